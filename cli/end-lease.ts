@@ -26,7 +26,7 @@ const requestMs = durationMs(10_000);
 const stopMs = 30_000;
 
 export interface EndOptions {
-  /** Runs the fence command on the holder. Only an administrator has the right to. */
+  /** Runs the fence command on the holder, which only an administrator may do. */
   readonly stop?: (lease: Lease) => Promise<Proof>;
   /** What a second operator did to the machine. */
   readonly statement?: string | undefined;
@@ -130,7 +130,8 @@ export const endLease = async (
   const { config } = retired;
   const { id } = config;
   const found = await context.lease.read(id);
-  // After the lease: a validator that was restored while the operator read the prompt keeps signing.
+  // Checked after reading the lease, so that a validator that was restored while the operator read
+  // the prompt keeps signing.
   if ((await context.records.past.retirement(id))?.atMs !== retired.atMs) {
     throw new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
       fix: `baton status ${id}`,

@@ -5,9 +5,9 @@ import { durationMs } from '../core/safety/time.ts';
 import type { Signs } from '../core/watch/still-signing.ts';
 import type { Context } from './context.ts';
 
-/** Whether all keys of an Ethereum validator were silent for an epoch, by all of its vantages. */
+/** Checks through every vantage that all keys of an Ethereum validator were silent for an epoch. */
 
-/** For up to two epochs of blocks from one vantage. */
+/** Time to read up to two epochs of blocks from one vantage. */
 const readMs = durationMs(300_000);
 const slotMs = durationMs(12_000);
 /** At the start of an epoch, the last duties of the previous one are due two slots later. */

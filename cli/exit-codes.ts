@@ -7,19 +7,19 @@ export const exitCodes = {
   badInput: 2,
   /** A drill found two signatures for one duty. */
   signedTwice: 3,
-  /** Refused by the lease, the policy or a person; nothing was changed. */
+  /** Refused by the lease, the policy or an operator; nothing was changed. */
   refused: 4,
-  /** AWS gave no answer: what was asked may or may not have happened. */
+  /** AWS did not respond, so the request may or may not have taken effect. */
   unreachable: 5,
-  /** A failover ended, but not with the candidate signing. */
+  /** A failover ended without the candidate signing. */
   notReached: 6,
-  /** `doctor` or `fence-test` found what must be mended before a failover can go well. */
+  /** `doctor` or `fence-test` found a problem that must be fixed before a failover can succeed. */
   notFit: 7,
   /** `verify-bundle` found that a bundle was changed, or that it contradicts itself. */
   bundleBroken: 8,
   /** `plan --detailed-exitcode`: the file would change something. */
   wouldChange: 9,
-  /** `recover` or `node add` is not at its end: a person goes on with it. */
+  /** `recover` or `node add` needs a manual step before it can continue. */
   handedOver: 10,
 } as const;
 

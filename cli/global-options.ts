@@ -1,4 +1,4 @@
-/** The options before or after any command. */
+/** The options that every command accepts. */
 export interface GlobalOptions {
   readonly json: boolean;
   readonly verbose: boolean;
@@ -8,9 +8,6 @@ export interface GlobalOptions {
   readonly settings?: string;
 }
 
-/**
- * True when somebody has said which stack is meant. Commands that can do without one ask AWS only
- * then.
- */
-export const namesStack = ({ stack, settings }: GlobalOptions): boolean =>
+/** Commands that also work without a stack call AWS only if one is specified. */
+export const isStackSpecified = ({ stack, settings }: GlobalOptions): boolean =>
   (stack ?? settings ?? process.env['BATON_STACK'] ?? process.env['BATON_KMS_KEY']) !== undefined;

@@ -3,27 +3,27 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Context } from './context.ts';
 
-/** A validator's own key in KMS, before anything rests on it. */
+/** Verifies a validator's own KMS key before anything depends on it. */
 
 const readMs = durationMs(10_000);
 
 /**
- * What the key must have: base64. A chain that tells none has no such key, and then no key is the
- * right one.
+ * In base64. A chain without a public key cannot use a KMS key, and no key matches the string that
+ * it gets.
  */
-export const publicKeyFor = (config: ValidatorConfig): string =>
+export const getExpectedPublicKey = (config: ValidatorConfig): string =>
   String(chainOf(config).publicKeyOf(config.chain));
 
 /**
- * Nothing for a key that is sealed.
- * @throws BatonError KeyInvalid when it is not the validator's key, KeyServiceFailed when KMS does
- * not say.
+ * Does nothing for a sealed key.
+ * @throws BatonError KeyInvalid if it is not the validator's key, or KeyServiceFailed if KMS does
+ * not respond.
  */
 export const checkKmsKey = async (
   { kmsKeys, clock }: Pick<Context, 'kmsKeys' | 'clock'>,
   config: ValidatorConfig,
 ): Promise<void> => {
   if (config.kmsKey !== undefined) {
-    await kmsKeys.check(config.kmsKey, publicKeyFor(config), clock.timeout(readMs));
+    await kmsKeys.check(config.kmsKey, getExpectedPublicKey(config), clock.timeout(readMs));
   }
 };

@@ -2,35 +2,34 @@ import * as z from 'zod';
 import { validatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
-import { namesStack, type GlobalOptions } from './global-options.ts';
+import { isStackSpecified, type GlobalOptions } from './global-options.ts';
 import { outputFor } from './output.ts';
 import { readText, valueOf } from './plan/text.ts';
 
 /**
- * Names for completion: from the stack where one is named, else from validators.yaml in this
- * folder.
+ * Names for shell completion: from the stack if one is specified, or else from ./validators.yaml.
  */
 
-const patienceMs = durationMs(3_000);
-/** Without a validator on the line, the nodes of so many are offered. */
-const mostRead = 20;
+const timeoutMs = durationMs(3_000);
+/** If no validator has been typed yet, the nodes of this many validators are offered. */
+const maxValidators = 20;
 
 // Only plain names reach the shell.
-const named = z.object({ id: validatorId, nodes: z.array(z.object({ name: validatorId })) });
+const namesSchema = z.object({ id: validatorId, nodes: z.array(z.object({ name: validatorId })) });
 
 interface NameSource {
   readonly ids: readonly string[];
-  readonly configOf: (id: string) => Promise<unknown>;
+  readonly readConfig: (id: string) => Promise<unknown>;
 }
 
 const fromFile = async (): Promise<NameSource> => {
   const file = 'validators.yaml';
   const { validators } = z
-    .object({ validators: z.array(named) })
+    .object({ validators: z.array(namesSchema) })
     .parse(valueOf(await readText(file), file));
   return {
     ids: validators.map(({ id }) => id),
-    configOf: async (id) => validators.find((one) => one.id === id),
+    readConfig: async (id) => validators.find((validator) => validator.id === id),
   };
 };
 
@@ -39,24 +38,26 @@ const fromStack = async (options: GlobalOptions): Promise<NameSource> => {
   const { records } = await connect(outputFor(options), options);
   return {
     ids: await records.readFleet(),
-    configOf: async (id) => (await records.readConfig(validatorId.parse(id)))?.config,
+    readConfig: async (id) => (await records.readConfig(validatorId.parse(id)))?.config,
   };
 };
 
-/** Never fails and never waits long: somebody has pressed Tab. */
+/** Never fails and never waits long, because it runs when the user presses Tab. */
 export const knownNames = async (
   kind: 'validator' | 'node',
   typed: readonly string[],
   options: GlobalOptions,
 ): Promise<readonly string[]> => {
   const read = async (): Promise<readonly string[]> => {
-    const { ids, configOf } = await (namesStack(options) ? fromStack(options) : fromFile());
+    const { ids, readConfig: configOf } = await (isStackSpecified(options)
+      ? fromStack(options)
+      : fromFile());
     if (kind === 'validator') return ids;
-    const meant = ids.filter((id) => typed.includes(id));
+    const typedIds = ids.filter((id) => typed.includes(id));
     const configs = await Promise.all(
-      (meant.length > 0 ? meant : ids.slice(0, mostRead)).map(configOf),
+      (typedIds.length > 0 ? typedIds : ids.slice(0, maxValidators)).map(configOf),
     );
-    return configs.flatMap((config) => named.parse(config).nodes.map(({ name }) => name));
+    return configs.flatMap((config) => namesSchema.parse(config).nodes.map(({ name }) => name));
   };
-  return (await Promise.race([read().catch(() => []), systemClock.sleep(patienceMs)])) ?? [];
+  return (await Promise.race([read().catch(() => []), systemClock.sleep(timeoutMs)])) ?? [];
 };

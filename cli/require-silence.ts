@@ -10,41 +10,44 @@ import type { Context } from './context.ts';
 import { checkEpochSilence } from './epoch-silence.ts';
 
 /**
- * Before a person's word lets somebody sign, or calls a machine lost, the chain is asked whether
- * the validator signs.
+ * Checks the chain for the validator's signatures before Baton trusts an operator's statement that
+ * a key is unused or a machine is lost.
  */
 
-const mostAtOnce = 20;
-/** Enough for a few blocks. Where they hold no signature, more time tells nothing that matters. */
+const maxConcurrency = 20;
+/** Enough for a few blocks. If they hold no signature, waiting longer adds nothing. */
 const blocksMs = durationMs(30_000);
-/** So long after the head stood still it counts as a halt: a little more. */
+/** Probe a little longer than it takes for a stalled head to count as a halt. */
 const spareMs = 5_000;
-const longestMs = 120_000;
+const maxProbeMs = 120_000;
 const requestMs = durationMs(10_000);
 
 const haltMs = ({ policy }: ValidatorConfig): DurationMs =>
-  durationMs(Math.min(policy.haltAfterMs + spareMs, longestMs));
+  durationMs(Math.min(policy.haltAfterMs + spareMs, maxProbeMs));
 
-type SilenceNeeds = Pick<Context, 'chains' | 'clock' | 'output'>;
+type SilenceContext = Pick<Context, 'chains' | 'clock' | 'output'>;
 
-const signsOf = async (context: SilenceNeeds, config: ValidatorConfig): Promise<Signs> => {
-  const look = (forMs: DurationMs, compared?: Compared) =>
+const probeSignatures = async (
+  context: SilenceContext,
+  config: ValidatorConfig,
+): Promise<Signs> => {
+  const probe = (forMs: DurationMs, compared?: Compared) =>
     lookForSigns(
       context,
       { config, compared, forMs },
       context.clock.timeout(durationMs(2 * forMs)),
     );
-  const first = await look(durationMs(Math.min(blocksMs, haltMs(config))));
-  // A signature in the newest block may be the last one before the chain stood still.
+  const first = await probe(durationMs(Math.min(blocksMs, haltMs(config))));
+  // A signature in the newest block may be the last one before the chain halted.
   if (first.signs.state !== 'signs' || first.alive) return first.signs;
-  const { signs } = await look(haltMs(config), first.compared);
+  const { signs } = await probe(haltMs(config), first.compared);
   // Only missed duties or a halt outweigh that signature. On Polkadot the next duty is far away.
   return signs.state === 'unseen' ? first.signs : signs;
 };
 
 /** The probes watch a few seconds. A vote earlier in the duty period counts too. */
 const checkDutyPeriod = async (
-  { chains, clock }: SilenceNeeds,
+  { chains, clock }: SilenceContext,
   config: ValidatorConfig,
   probed: Signs,
 ): Promise<Signs> => {
@@ -65,15 +68,15 @@ const checkDutyPeriod = async (
 
 /** For keys that Baton does not hold yet: each must be silent for a full duty period. */
 const checkKeys = async (
-  context: SilenceNeeds,
+  context: SilenceContext,
   config: ValidatorConfig,
   cache: RoundCache,
 ): Promise<Signs> =>
   config.chain.kind === 'ethereum'
     ? checkEpochSilence(context, config, cache)
-    : checkDutyPeriod(context, config, await signsOf(context, config));
+    : checkDutyPeriod(context, config, await probeSignatures(context, config));
 
-const warnIfUnconfirmed = ({ output }: SilenceNeeds, id: string, signs: Signs): void => {
+const warnIfUnconfirmed = ({ output }: SilenceContext, id: string, signs: Signs): void => {
   if (signs.state === 'signs' || signs.state === 'stopped') return;
   output.progress(
     `! ${id}: the chain cannot confirm that nobody signs with this key. ${signs.sentence} ${atStake}`,
@@ -81,11 +84,11 @@ const warnIfUnconfirmed = ({ output }: SilenceNeeds, id: string, signs: Signs): 
 };
 
 /**
- * @returns false when the chain cannot confirm it of all: that was told.
- * @throws BatonError HolderSigns: somebody signs with the key that is to be given to a node.
+ * @returns false, after a warning, if the chain cannot confirm the silence of every validator.
+ * @throws BatonError HolderSigns if something signs with a key that is about to be given to a node.
  */
 export const requireSilence = async (
-  context: SilenceNeeds,
+  context: SilenceContext,
   enrolling: readonly ValidatorConfig[],
 ): Promise<boolean> => {
   if (enrolling.length > 0) {
@@ -94,15 +97,15 @@ export const requireSilence = async (
     );
   }
   const cache = new RoundCache();
-  const found = await mapConcurrently(enrolling, mostAtOnce, async (config) => ({
+  const results = await mapConcurrently(enrolling, maxConcurrency, async (config) => ({
     id: config.id,
     signs: await checkKeys(context, config, cache),
   }));
-  for (const { id, signs } of found) warnIfUnconfirmed(context, id, signs);
-  const wrong = found.filter(({ signs: { state } }) => state === 'signs');
-  const [first] = wrong;
-  if (!first) return found.every(({ signs: { state } }) => state === 'stopped');
-  const names = wrong.map(({ id }) => id).join(', ');
+  for (const { id, signs } of results) warnIfUnconfirmed(context, id, signs);
+  const signing = results.filter(({ signs: { state } }) => state === 'signs');
+  const [first] = signing;
+  if (!first) return results.every(({ signs: { state } }) => state === 'stopped');
+  const names = signing.map(({ id }) => id).join(', ');
   throw new BatonError(
     'HolderSigns',
     `somebody signs for ${names} now; nothing was written. ${first.signs.sentence} ${atStake}`,
@@ -112,21 +115,23 @@ export const requireSilence = async (
   );
 };
 
-/** @throws BatonError HolderSigns: what signs is not lost, and is moved as planned work. */
+/**
+ * @throws BatonError HolderSigns, because a node that signs is not lost. Use a switchover for it.
+ */
 export const requireLost = async (
-  context: SilenceNeeds,
+  context: SilenceContext,
   config: ValidatorConfig,
-  of: { readonly holder: string; readonly to: string },
+  nodes: { readonly holder: string; readonly to: string },
 ): Promise<void> => {
-  const signs = await signsOf(context, config);
+  const signs = await probeSignatures(context, config);
   warnIfUnconfirmed(context, config.id, signs);
   const { state, sentence } = signs;
   if (state !== 'signs') return;
   throw new BatonError(
     'HolderSigns',
-    `${config.id} signs now, so ${of.holder} is not lost; nothing was started. ${sentence} ${atStake}`,
+    `${config.id} signs now, so ${nodes.holder} is not lost; nothing was started. ${sentence} ${atStake}`,
     {
-      fix: `Move it while it works: baton switchover ${config.id} --to ${of.to}. Or stop ${of.holder} first, and type this again.`,
+      fix: `Move it while it works: baton switchover ${config.id} --to ${nodes.to}. Or stop ${nodes.holder} first, and type this again.`,
     },
   );
 };

@@ -9,13 +9,13 @@ import type { GlobalOptions } from './global-options.ts';
 import { askAtTerminal } from './terminal.ts';
 
 /**
- * Finds out which stack a command speaks to, and leaves it in the environment, where the SDK reads
- * its own settings too.
+ * Determines which stack a command uses, and stores the result in the environment, where the SDK
+ * reads its own settings too.
  */
 
-const usualStack = 'baton';
-const needed = ['BATON_KMS_KEY', 'BATON_STATE_MACHINE'] as const;
-const isOurs = (name: string): boolean => /^(BATON|AWS)_/.test(name);
+const defaultStack = 'baton';
+const requiredVariables = ['BATON_KMS_KEY', 'BATON_STATE_MACHINE'] as const;
+const isSetting = (name: string): boolean => /^(BATON|AWS)_/.test(name);
 
 const loadVariables = ({ settings, profile, region }: GlobalOptions): void => {
   const { env } = process;
@@ -25,10 +25,11 @@ const loadVariables = ({ settings, profile, region }: GlobalOptions): void => {
       maxBytes: 1_000_000,
       fix: 'Give a file of NAME=value lines.',
     });
-    for (const [name, value] of Object.entries(parseEnv(text))) if (isOurs(name)) env[name] = value;
+    for (const [name, value] of Object.entries(parseEnv(text)))
+      if (isSetting(name)) env[name] = value;
   }
   // A shell keeps the line ends of a file from Windows, and `docker --env-file` keeps quotes.
-  for (const name of Object.keys(env).filter(isOurs)) {
+  for (const name of Object.keys(env).filter(isSetting)) {
     env[name] = env[name]?.trim().replace(/^(["'])(.*)\1$/, '$2');
     if (env[name] === '') delete env[name];
   }
@@ -43,7 +44,9 @@ const loadVariables = ({ settings, profile, region }: GlobalOptions): void => {
 
 const newClient = (): CloudFormationClient => new CloudFormationClient(limits(5_000));
 
-/** The SDK's own Region comes first. It does not read AWS_DEFAULT_REGION, as the AWS CLI does. */
+/**
+ * The SDK's own Region comes first. Unlike the AWS CLI, the SDK does not read AWS_DEFAULT_REGION.
+ */
 const findRegion = async (): Promise<string | undefined> => {
   try {
     return await newClient().config.region();
@@ -52,23 +55,21 @@ const findRegion = async (): Promise<string | undefined> => {
   }
 };
 
-/**
- * The credentials of a profile. Where it names a second factor, the person is asked for the code.
- */
-export const credentialsOfProfile = (profile: string): (() => Promise<AwsCredentials>) =>
+/** If the profile requires MFA, the operator is prompted for the code. */
+export const profileCredentials = (profile: string): (() => Promise<AwsCredentials>) =>
   defaultProvider({
     profile,
     mfaCodeProvider: async (serial) => (await askAtTerminal(`Code of ${serial}:`)) ?? '',
   });
 
-/** A code counts once, so all clients share the one session that it opens. */
+/** An MFA code works only once, so all clients share the session that it opens. */
 const loadCredentials = async (): Promise<void> => {
   const { env } = process;
   try {
     await newClient().config.credentials();
   } catch (error) {
     if (!(error as Error).message.includes('multi-factor') || !process.stdin.isTTY) throw error;
-    const session = await credentialsOfProfile(env['AWS_PROFILE'] ?? 'default')();
+    const session = await profileCredentials(env['AWS_PROFILE'] ?? 'default')();
     delete env['AWS_PROFILE'];
     env['AWS_ACCESS_KEY_ID'] = session.accessKeyId;
     env['AWS_SECRET_ACCESS_KEY'] = session.secretAccessKey;
@@ -76,7 +77,7 @@ const loadCredentials = async (): Promise<void> => {
   }
 };
 
-const whyNoCredentials = async (): Promise<string | null> => {
+const findCredentialsProblem = async (): Promise<string | null> => {
   try {
     await loadCredentials();
     return null;
@@ -90,51 +91,51 @@ const whyNoCredentials = async (): Promise<string | null> => {
   }
 };
 
-const notFound = (stack: string, cause: unknown): BatonError => {
+const describeStackError = (stack: string, cause: unknown): BatonError => {
   const { name } = cause as Error;
   const where = `${stack} in ${process.env['AWS_REGION']}`;
-  const refused = (message: string, fix: string): BatonError =>
+  const invalid = (message: string, fix: string): BatonError =>
     new BatonError('InputInvalid', message, { cause, field: '--stack', fix });
   if (name === 'ValidationError') {
-    return refused(
+    return invalid(
       `there is no stack ${where}`,
       'Name yours with --stack and --region, deploy one (baton eject), or try without AWS: baton local',
     );
   }
   if (name === 'AccessDenied') {
-    return refused(
+    return invalid(
       `you may not read the outputs of stack ${where} (cloudformation:DescribeStacks)`,
       'Use one of the stack’s roles for people, or export the variables of its output NextCommand.',
     );
   }
   if (/Token|Signature|UnrecognizedClient/.test(name)) {
-    return refused(`AWS refuses your credentials (${name})`, 'aws sso login');
+    return invalid(`AWS refuses your credentials (${name})`, 'aws sso login');
   }
-  const variables =
+  const fallbackFix =
     'Run it again, or export the variables of the stack’s output NextCommand: they need no CloudFormation.';
   const isLocal = process.env['BATON_LOCAL'] !== undefined;
   return new BatonError('LeaseUnreachable', `CloudFormation did not answer for stack ${where}`, {
     cause,
     fix: isLocal
       ? 'This terminal points at a local cloud. See whether it still runs: baton local status'
-      : variables,
+      : fallbackFix,
   });
 };
 
 export const variablesOfStack = async (
   stack: string,
 ): Promise<Record<string, string | undefined>> => {
-  const { Stacks: [found] = [] } = await newClient()
+  const { Stacks: [described] = [] } = await newClient()
     .send(new DescribeStacksCommand({ StackName: stack }))
     .catch((cause: unknown) => {
-      throw notFound(stack, cause);
+      throw describeStackError(stack, cause);
     });
   const output = (key: string): string => {
-    const value = found?.Outputs?.find(({ OutputKey }) => OutputKey === key)?.OutputValue;
+    const value = described?.Outputs?.find(({ OutputKey }) => OutputKey === key)?.OutputValue;
     if (value !== undefined) return value;
     throw new BatonError(
       'InputInvalid',
-      `stack ${stack} (${found?.StackStatus}) has no output ${key}`,
+      `stack ${stack} (${described?.StackStatus}) has no output ${key}`,
       {
         field: '--stack',
         fix: 'Name Baton’s home stack with --stack, or wait until its deployment has ended.',
@@ -160,23 +161,25 @@ export const loadSettings = async (options: GlobalOptions): Promise<void> => {
   loadVariables(options);
   const region = await findRegion();
   if (region) env['AWS_REGION'] = region;
-  const byVariables =
+  const usesVariables =
     options.stack === undefined &&
-    ['BATON_TABLE', ...needed].some((name) => env[name] !== undefined);
+    ['BATON_TABLE', ...requiredVariables].some((name) => env[name] !== undefined);
 
   const missing: { field: string; cause: string; fix: string }[] = [];
-  for (const field of byVariables ? needed.filter((name) => env[name] === undefined) : []) {
+  for (const field of usesVariables
+    ? requiredVariables.filter((name) => env[name] === undefined)
+    : []) {
     missing.push({
       field,
       cause: `${field} is not set`,
       fix: 'add --stack NAME, which finds all variables',
     });
   }
-  const noCredentials = await whyNoCredentials();
-  if (noCredentials !== null) {
+  const credentialsProblem = await findCredentialsProblem();
+  if (credentialsProblem !== null) {
     missing.push({
       field: '--profile',
-      cause: noCredentials,
+      cause: credentialsProblem,
       fix: 'aws sso login (or add --profile NAME)',
     });
   }
@@ -190,7 +193,7 @@ export const loadSettings = async (options: GlobalOptions): Promise<void> => {
       fix: `${fixes.join('; ')}. To try Baton without AWS: baton local`,
     });
   }
-  if (!byVariables) {
-    Object.assign(env, await variablesOfStack(options.stack ?? env['BATON_STACK'] ?? usualStack));
+  if (!usesVariables) {
+    Object.assign(env, await variablesOfStack(options.stack ?? env['BATON_STACK'] ?? defaultStack));
   }
 };

@@ -3,21 +3,21 @@ import { isPlaceholder } from '../core/approvals/statement.ts';
 import { parseWords, type Context } from './context.ts';
 
 /**
- * Words on which something rests: as the option gives them, or asked at the terminal.
- * @throws BatonError InputInvalid for none, or for an example of ours.
+ * Reads a reason or statement from its option, or else from a prompt.
+ * @throws BatonError InputInvalid if it is empty, or is one of Baton's own examples.
  */
 export const wordsFor = async (
   context: Pick<Context, 'ask'>,
   given: string | undefined,
   { option, question }: { readonly option: string; readonly question: string },
 ): Promise<string> => {
-  const said = given ?? (await context.ask(question)) ?? '';
+  const text = given ?? (await context.ask(question)) ?? '';
   const fix = `Say it in your own words after ${option}, or at a terminal.`;
-  if (said !== '' && isPlaceholder(said, [])) {
+  if (text !== '' && isPlaceholder(text, [])) {
     throw new BatonError('InputInvalid', 'that is only the example that Baton shows', {
       field: option,
       fix,
     });
   }
-  return parseWords(said, option);
+  return parseWords(text, option);
 };

@@ -1,8 +1,7 @@
 import { createInterface, type Interface } from 'node:readline/promises';
 
 /**
- * Questions at the terminal. Ctrl-C and Ctrl-D at a question end the command as Ctrl-C does
- * anywhere else.
+ * Terminal prompts. Ctrl-C and Ctrl-D at a prompt end the command, as Ctrl-C does anywhere else.
  */
 
 export interface Prompt {
@@ -18,13 +17,13 @@ export const openPrompt = (): Prompt => {
   };
   lines.once('close', interrupt);
   return {
-    // A question that was interrupted never settles: the signal ends the command.
+    // An interrupted prompt never settles, because the signal ends the command.
     question: (text) => lines.question(text).catch(() => new Promise<never>(() => undefined)),
     close: () => lines.off('close', interrupt).close(),
   };
 };
 
-/** One line, without spaces around it; null when there is no terminal. */
+/** Reads one line and trims it. Returns null if there is no terminal. */
 export const askAtTerminal = async (question: string): Promise<string | null> => {
   if (!process.stdin.isTTY) return null;
   const prompt = openPrompt();
@@ -37,8 +36,8 @@ export const askAtTerminal = async (question: string): Promise<string | null> =>
 
 export const isYes = (line: string | null): boolean => /^y(es)?$/i.test(line ?? '');
 
-/** Asks for a yes, or for exactly this word; false when there is no terminal. */
-export const confirmAtTerminal = async (question: string, word?: string): Promise<boolean> =>
-  word === undefined
+/** Prompts for a yes, or for exactly the expected text. Returns false if there is no terminal. */
+export const confirmAtTerminal = async (question: string, expected?: string): Promise<boolean> =>
+  expected === undefined
     ? isYes(await askAtTerminal(`${question} [y/N]`))
-    : (await askAtTerminal(question)) === word;
+    : (await askAtTerminal(question)) === expected;

@@ -3,9 +3,9 @@ import {
   countsOf,
   fail,
   healthStates,
-  not,
+  diagnose,
   ok,
-  seenAs,
+  checkObserved,
   worstOf,
   type Finding,
   type HealthState,
@@ -23,7 +23,7 @@ const findings = (...states: HealthState[]): Finding[] =>
 
 test('what was told is told with what to do next', () => {
   expect(ok('Well.')).toStrictEqual({ state: 'ok', sentence: 'Well.', next: null });
-  expect(not('warn', 'Soon.', 'baton status')).toStrictEqual({
+  expect(diagnose('warn', 'Soon.', 'baton status')).toStrictEqual({
     state: 'warn',
     sentence: 'Soon.',
     next: 'baton status',
@@ -37,11 +37,13 @@ test('what was told is told with what to do next', () => {
 
 test('only a value is judged: what was not read is unknown, what is broken fails', () => {
   const judge = (value: number) => ok(`It is ${value}.`);
-  expect(seenAs({ value: 1 }, 'next', judge)).toStrictEqual(ok('It is 1.'));
-  expect(seenAs({ unknown: 'No answer.' }, 'next', judge)).toStrictEqual(
-    not('unknown', 'No answer.', 'next'),
+  expect(checkObserved({ value: 1 }, 'next', judge)).toStrictEqual(ok('It is 1.'));
+  expect(checkObserved({ unknown: 'No answer.' }, 'next', judge)).toStrictEqual(
+    diagnose('unknown', 'No answer.', 'next'),
   );
-  expect(seenAs({ broken: 'No number.' }, 'next', judge)).toStrictEqual(fail('No number.', 'next'));
+  expect(checkObserved({ broken: 'No number.' }, 'next', judge)).toStrictEqual(
+    fail('No number.', 'next'),
+  );
 });
 
 describe('all together', () => {

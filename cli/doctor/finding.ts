@@ -1,14 +1,14 @@
 import type { ValidatorId } from '../../core/safety/ids.ts';
 
-/** What `baton doctor` found, one precondition of a failover at a time. */
+/** The findings of `baton doctor`. Each concerns one precondition of a failover. */
 
-/** What was read, or why it is not known. */
+/** A value that was read, or the reason why it is unknown or invalid. */
 export type Observed<T> =
   { readonly value: T } | { readonly unknown: string } | { readonly broken: string };
 
 /**
- * `unknown`: it was asked for and could not be told. `unchecked`: nobody asked. Neither counts as
- * ok.
+ * `unknown`: the check was attempted, without a result. `unchecked`: it was not attempted. Neither
+ * counts as ok.
  */
 export const healthStates = ['ok', 'warn', 'fail', 'unknown', 'unchecked'] as const;
 export type HealthState = (typeof healthStates)[number];
@@ -16,43 +16,43 @@ export type HealthState = (typeof healthStates)[number];
 export interface Diagnosis {
   readonly state: HealthState;
   readonly sentence: string;
-  /** What to type or do next; null when nothing is to be done. */
+  /** What to type or do next, or null. */
   readonly next: string | null;
 }
 
 export interface Finding extends Diagnosis {
-  /** Stable name of what was looked at. */
+  /** The stable name of the check. */
   readonly check: string;
   readonly validator: ValidatorId | null;
-  /** Name of the node, where it is about one. */
+  /** The node's name, if the finding concerns one. */
   readonly node: string | null;
 }
 
 export const ok = (sentence: string): Diagnosis => ({ state: 'ok', sentence, next: null });
-export const not = (state: HealthState, sentence: string, next: string): Diagnosis => ({
+export const diagnose = (state: HealthState, sentence: string, next: string): Diagnosis => ({
   state,
   sentence,
   next,
 });
-export const fail = (sentence: string, next: string): Diagnosis => not('fail', sentence, next);
+export const fail = (sentence: string, next: string): Diagnosis => diagnose('fail', sentence, next);
 
-export const valueOf = <T>(seen: Observed<T>): T | undefined =>
-  'value' in seen ? seen.value : undefined;
+export const valueOf = <T>(observed: Observed<T>): T | undefined =>
+  'value' in observed ? observed.value : undefined;
 
-type Unseen = Exclude<Observed<never>, { readonly value: never }>;
+type Unobserved = Exclude<Observed<never>, { readonly value: never }>;
 
-export const unseenAs = (seen: Unseen, next: string): Diagnosis =>
-  'broken' in seen ? fail(seen.broken, next) : not('unknown', seen.unknown, next);
+export const diagnoseUnobserved = (observed: Unobserved, next: string): Diagnosis =>
+  'broken' in observed ? fail(observed.broken, next) : diagnose('unknown', observed.unknown, next);
 
-export const seenAs = <T>(
-  seen: Observed<T>,
+export const checkObserved = <T>(
+  observed: Observed<T>,
   next: string,
-  tell: (value: T) => Diagnosis,
-): Diagnosis => ('value' in seen ? tell(seen.value) : unseenAs(seen, next));
+  check: (value: T) => Diagnosis,
+): Diagnosis => ('value' in observed ? check(observed.value) : diagnoseUnobserved(observed, next));
 
 export const countsOf = (findings: readonly Finding[]): Readonly<Record<HealthState, number>> => {
   const count = (state: HealthState): number =>
-    findings.filter((one) => one.state === state).length;
+    findings.filter((finding) => finding.state === state).length;
   return {
     ok: count('ok'),
     warn: count('warn'),
@@ -62,7 +62,7 @@ export const countsOf = (findings: readonly Finding[]): Readonly<Record<HealthSt
   };
 };
 
-/** The worst of all: what could not be told is worse than a warning, for it may be anything. */
+/** An unknown result is worse than a warning, because it could hide a failure. */
 export const worstOf = (findings: readonly Finding[]): 'ok' | 'fail' | 'unknown' => {
   const counts = countsOf(findings);
   if (counts.fail > 0) return 'fail';

@@ -9,46 +9,57 @@ import {
 import type { NodeId } from '../../core/safety/ids.ts';
 import {
   fail,
-  not,
+  diagnose,
   ok,
-  seenAs,
+  checkObserved,
   valueOf,
   type Diagnosis,
   type Finding,
   type Observed,
 } from './finding.ts';
 
-/** Judges the client on each node: its release, the setting that stops a standby, and its stop proof. */
+/**
+ * Checks the chain client on each node: its release, the setting that stops a standby, and its stop
+ * proof.
+ */
 
-const nameOf = ({ name, version }: TestedClient): string => `${name} ${version}`;
+const formatClient = ({ name, version }: TestedClient): string => `${name} ${version}`;
 
-const tellRelease = (
-  seen: ClientSeen | undefined,
+const checkRelease = (
+  client: ClientSeen | undefined,
   tested: readonly TestedClient[],
   validator: string,
 ): Diagnosis => {
-  if (!seen)
-    return not('unchecked', 'Its guard does not report a client.', `baton upgrade ${validator}`);
-  if (!seen.release) {
-    return not('unchecked', 'Its client does not report a version.', `baton status ${validator}`);
-  }
-  const runs = `It runs ${nameOf(seen.release)}.`;
-  const same = testedAs(tested, seen.release);
-  if (same) {
-    return ok(
-      `${runs} Baton was tested with ${same.standIn ? 'a stand-in for ' : ''}${nameOf(same)}.`,
+  if (!client)
+    return diagnose(
+      'unchecked',
+      'Its guard does not report a client.',
+      `baton upgrade ${validator}`,
+    );
+  if (!client.release) {
+    return diagnose(
+      'unchecked',
+      'Its client does not report a version.',
+      `baton status ${validator}`,
     );
   }
-  return not(
+  const runs = `It runs ${formatClient(client.release)}.`;
+  const same = testedAs(tested, client.release);
+  if (same) {
+    return ok(
+      `${runs} Baton was tested with ${same.standIn ? 'a stand-in for ' : ''}${formatClient(same)}.`,
+    );
+  }
+  return diagnose(
     'warn',
-    `${runs} Baton was tested only with ${tested.map(nameOf).join(', ')}.`,
+    `${runs} Baton was tested only with ${tested.map(formatClient).join(', ')}.`,
     `Try a move on a test network first: baton switchover ${validator} --reason drill`,
   );
 };
 
-const tellSetting = ({ state, sentence, fix }: NonNullable<ClientSeen['setting']>): Diagnosis => {
+const checkSetting = ({ state, sentence, fix }: NonNullable<ClientSeen['setting']>): Diagnosis => {
   if (state === 'off') return ok(sentence);
-  return state === 'on' ? fail(sentence, fix) : not('unchecked', sentence, fix);
+  return state === 'on' ? fail(sentence, fix) : diagnose('unchecked', sentence, fix);
 };
 
 export const judgeClients = (
@@ -57,16 +68,18 @@ export const judgeClients = (
 ): Finding[] => {
   const tested = testedClients[config.chain.kind];
   return config.nodes.flatMap(({ id, name }) => {
-    const seen = clients[id] ?? { value: undefined };
-    const of = { validator: config.id, node: name };
+    const observed = clients[id] ?? { value: undefined };
+    const subject = { validator: config.id, node: name };
     const release =
       tested &&
-      seenAs(seen, `baton status ${config.id}`, (found) => tellRelease(found, tested, config.id));
-    const setting = valueOf(seen)?.setting;
+      checkObserved(observed, `baton status ${config.id}`, (client) =>
+        checkRelease(client, tested, config.id),
+      );
+    const setting = valueOf(observed)?.setting;
     const check = setting?.sentence.startsWith(noProofPrefix) ? 'stop-proof' : 'client-settings';
     return [
-      ...(release ? [{ check: 'client', ...of, ...release }] : []),
-      ...(setting ? [{ check, ...of, ...tellSetting(setting) }] : []),
+      ...(release ? [{ check: 'client', ...subject, ...release }] : []),
+      ...(setting ? [{ check, ...subject, ...checkSetting(setting) }] : []),
     ];
   });
 };

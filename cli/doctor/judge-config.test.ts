@@ -3,11 +3,11 @@ import { registry } from '../../chains/registry.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf, robin } from '../../test/support/core.ts';
 import {
-  tellApprovers,
-  tellConfig,
-  tellPrincipals,
-  tellTiming,
-  tellVantages,
+  checkApprovers,
+  checkConfig,
+  checkPrincipals,
+  checkTiming,
+  checkVantages,
 } from './judge-config.ts';
 
 type One = Record<string, unknown>;
@@ -24,9 +24,9 @@ describe('principals', () => {
   const session = `arn:aws:sts::${account}:assumed-role`;
   test('of its own for each node are well, and so is one node', () => {
     const well = { state: 'ok', sentence: 'Each node has a principal of its own.', next: null };
-    expect(tellPrincipals(configOf())).toStrictEqual(well);
+    expect(checkPrincipals(configOf())).toStrictEqual(well);
     expect(
-      tellPrincipals(configOf((one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)))),
+      checkPrincipals(configOf((one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)))),
     ).toStrictEqual(well);
   });
   test.each([
@@ -37,7 +37,7 @@ describe('principals', () => {
     [`${session}/node/i-1`, `${role}/path/node`],
     [`${role}/a/node`, `${role}/b/node`],
   ])('%s and %s are one grantee', (first, second) => {
-    expect(tellPrincipals(configOf(set('principal', first, second)))).toStrictEqual({
+    expect(checkPrincipals(configOf(set('principal', first, second)))).toStrictEqual({
       state: 'fail',
       sentence: `amber and birch share the principal ${first}: a key that is granted to one is granted to both.`,
       next: `Give each node a role, or a session, of its own in validators.yaml, ${apply}   (hub-1)`,
@@ -51,8 +51,8 @@ describe('principals', () => {
     [`${role}/node`, `arn:aws:iam::${account}:user/node`],
     [`arn:aws:iam::${account}:user/node`, `${session}/node/i-1`],
   ])('%s and %s are two', (first, second) => {
-    expect(tellPrincipals(configOf(set('principal', first, second))).state).toBe('ok');
-    expect(tellPrincipals(configOf(set('principal', second, first))).state).toBe('ok');
+    expect(checkPrincipals(configOf(set('principal', first, second))).state).toBe('ok');
+    expect(checkPrincipals(configOf(set('principal', second, first))).state).toBe('ok');
   });
   test('are compared each with each', () => {
     const third = (one: One): void => {
@@ -64,7 +64,7 @@ describe('principals', () => {
       ];
       if (birch && amber) birch['principal'] = `${role}/cedar`;
     };
-    expect(tellPrincipals(configOf(third)).sentence).toMatch(/^cedar and birch share/);
+    expect(checkPrincipals(configOf(third)).sentence).toMatch(/^cedar and birch share/);
   });
 });
 
@@ -96,7 +96,7 @@ describe('vantages', () => {
     ],
     [['http://10.0.0.1:1317'], 'fail', 'Independent vantages: 1, but 2 are needed.'],
   ])('%j: %s', (urls, state, sentence) => {
-    expect(tellVantages(configOf(seenFrom(...urls)))).toStrictEqual({
+    expect(checkVantages(configOf(seenFrom(...urls)))).toStrictEqual({
       state,
       sentence,
       next: state === 'ok' ? null : next,
@@ -106,14 +106,16 @@ describe('vantages', () => {
     const three = (one: One): void => {
       one['policy'] = { verdict: { vantages: 3 } };
     };
-    expect(tellVantages(configOf(three)).sentence).toBe(
+    expect(checkVantages(configOf(three)).sentence).toBe(
       'Independent vantages: 2, but 3 are needed.',
     );
     const one = (of: One): void => {
       seenFrom('http://10.0.0.2:1')(of);
       of['policy'] = { verdict: { vantages: 1 } };
     };
-    expect(tellVantages(configOf(one)).sentence).toBe('Independent vantages: 1, but 2 are needed.');
+    expect(checkVantages(configOf(one)).sentence).toBe(
+      'Independent vantages: 1, but 2 are needed.',
+    );
   });
 });
 
@@ -153,36 +155,42 @@ describe('approvers', () => {
     [['user/robin', 'user/alex'], 1, 'ok', '1 approval needed, from 2 people or 0 roles.'],
     [['user/robin', 'role/approver'], 2, 'ok', '2 approvals needed, from 1 person or 1 role.'],
   ])('%j for a quorum of %i: %s', (approvers, quorum, state, sentence) => {
-    const told = tellApprovers(configOf(policy({ approvers, quorum })), { value: robin });
+    const told = checkApprovers(configOf(policy({ approvers, quorum })), { value: robin });
     expect(told).toStrictEqual({ state, sentence, next: state === 'ok' ? null : add });
   });
   test('that are too few are a warning only where a verdict acts alone', () => {
-    expect(tellApprovers(configOf(policy({ mode: 'auto' })), { value: robin }).state).toBe('warn');
+    expect(checkApprovers(configOf(policy({ mode: 'auto' })), { value: robin }).state).toBe('warn');
     expect(
-      tellApprovers(configOf(policy({ mode: 'auto', approvers: ['user/robin'] })), { value: robin })
-        .state,
+      checkApprovers(configOf(policy({ mode: 'auto', approvers: ['user/robin'] })), {
+        value: robin,
+      }).state,
     ).toBe('warn');
-    expect(tellApprovers(configOf(policy({ mode: 'watch' })), { value: robin }).state).toBe('fail');
+    expect(checkApprovers(configOf(policy({ mode: 'watch' })), { value: robin }).state).toBe(
+      'fail',
+    );
   });
   test('are not known to be enough for a caller who is not known', () => {
     const nobody = { unknown: 'Who?' };
-    expect(tellApprovers(configOf(), nobody)).toStrictEqual({
+    expect(checkApprovers(configOf(), nobody)).toStrictEqual({
       state: 'unknown',
       sentence: 'Who?',
       next: login,
     });
-    expect(tellApprovers(configOf(policy({})), nobody)).toMatchObject({ state: 'fail', next: add });
+    expect(checkApprovers(configOf(policy({})), nobody)).toMatchObject({
+      state: 'fail',
+      next: add,
+    });
   });
 });
 
 test('a configuration is judged by the rules of apply', () => {
-  expect(tellConfig(configOf(), registry)).toStrictEqual({
+  expect(checkConfig(configOf(), registry)).toStrictEqual({
     state: 'ok',
     sentence: 'Mode approve; evidence relinquished, stopped, powered-off.',
     next: null,
   });
   const wrong = configOf((one) => (one['holder'] = 'zebra'));
-  expect(tellConfig(wrong, registry)).toStrictEqual({
+  expect(checkConfig(wrong, registry)).toStrictEqual({
     state: 'fail',
     sentence: 'hub-1: holder is "zebra": expected one of its nodes amber, birch',
     next: 'Set holder to the name of the node that signs now.',
@@ -192,13 +200,13 @@ test('a configuration is judged by the rules of apply', () => {
 test('the timing is told with its sum', () => {
   const config = configOf();
   const sum = 'poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms';
-  expect(tellTiming(config)).toStrictEqual({
+  expect(checkTiming(config)).toStrictEqual({
     state: 'ok',
     sentence: `${sum} < lease 15000 ms; a silent guard has stopped after 18579 ms.`,
     next: null,
   });
   expect(
-    tellTiming({ ...config, timing: { ...config.timing, leaseMs: durationMs(8_000) } }),
+    checkTiming({ ...config, timing: { ...config.timing, leaseMs: durationMs(8_000) } }),
   ).toStrictEqual({
     state: 'fail',
     sentence: expect.stringMatching(/ ≥ lease 8000 ms; .*\.$/) as string,

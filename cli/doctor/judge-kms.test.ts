@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { configOf } from '../../test/support/core.ts';
-import { onlyNodesSign, tellKmsKey, tellKmsSigners } from './judge-kms.ts';
+import { onlyNodesSign, checkKmsKeyUsable, checkKmsSigners } from './judge-kms.ts';
 
 const roleOf = (name: string): string => `arn:aws:iam::123456789012:role/${name}`;
 const config = configOf((one) => {
@@ -117,37 +117,37 @@ const look = { key: { value: seen }, policy: { value: deny() }, publicKey: 'AAAA
 const next =
   'Check that your role has DoctorPolicy, that the stack’s SigningKeyArns lists the key, and that the key is enabled.';
 test('the key is told', () => {
-  expect(tellKmsKey(look)).toEqual({
+  expect(checkKmsKeyUsable(look)).toEqual({
     state: 'ok',
     sentence: 'The key in KMS is usable and belongs to this validator.',
     next: null,
   });
-  expect(tellKmsKey({ ...look, publicKey: 'BBBB' })).toEqual({
+  expect(checkKmsKeyUsable({ ...look, publicKey: 'BBBB' })).toEqual({
     state: 'fail',
     sentence:
       'The key in KMS cannot sign for this validator: its public key is AAAA, the validator’s is BBBB.',
     next: 'Correct kmsKey in validators.yaml, then: baton plan validators.yaml',
   });
-  expect(tellKmsKey({ ...look, key: { unknown: 'Not known: x.' } })).toEqual({
+  expect(checkKmsKeyUsable({ ...look, key: { unknown: 'Not known: x.' } })).toEqual({
     state: 'unknown',
     sentence: 'Not known: x.',
     next,
   });
 });
 test('who may sign is told', () => {
-  expect(tellKmsSigners(look, config)).toEqual({
+  expect(checkKmsSigners(look, config)).toEqual({
     state: 'ok',
     sentence:
       'Its key policy denies kms:Sign to all but the nodes. Anyone who can edit the policy can lift that.',
     next: null,
   });
-  expect(tellKmsSigners({ ...look, policy: { value: {} } }, config)).toEqual({
+  expect(checkKmsSigners({ ...look, policy: { value: {} } }, config)).toEqual({
     state: 'warn',
     sentence:
       'Its key policy does not deny kms:Sign to all but the nodes: anyone else with that permission can bypass the arbiter.',
     next: 'aws kms put-key-policy, with the Deny statement from docs/signing-key-policy.json',
   });
-  expect(tellKmsSigners({ ...look, policy: { unknown: 'Not known: x.' } }, config)).toEqual({
+  expect(checkKmsSigners({ ...look, policy: { unknown: 'Not known: x.' } }, config)).toEqual({
     state: 'unknown',
     sentence: 'Not known: x.',
     next,

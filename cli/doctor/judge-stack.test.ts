@@ -3,10 +3,10 @@ import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, cedar, configOf } from '../../test/support/core.ts';
 import type { Finding } from './finding.ts';
 import { judgeDeployed, judgeMachines } from './judge-stack.ts';
-import type { AlarmSeen, StackFacts, ValidatorFacts } from './stack-reader.ts';
+import type { AlarmFacts, StackFacts, ValidatorFacts } from './stack-reader.ts';
 
 const nowMs = epochMs(1_700_000_000_000);
-const alarm = (name: string, of: Partial<AlarmSeen> = {}): AlarmSeen => ({
+const alarm = (name: string, of: Partial<AlarmFacts> = {}): AlarmFacts => ({
   name: `baton-${name}`,
   state: 'OK',
   actionsEnabled: true,

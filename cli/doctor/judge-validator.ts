@@ -15,73 +15,71 @@ import type { EpochMs } from '../../core/safety/time.ts';
 import { whoMaySign } from '../../core/view/standing.ts';
 import {
   fail,
-  not,
+  diagnose,
   ok,
-  seenAs,
-  unseenAs,
+  checkObserved,
+  diagnoseUnobserved,
   valueOf,
   type Finding,
   type Observed,
   type Diagnosis,
 } from './finding.ts';
 import {
-  tellApprovers,
-  tellConfig,
-  tellPrincipals,
-  tellTiming,
-  tellVantages,
+  checkApprovers,
+  checkConfig,
+  checkPrincipals,
+  checkTiming,
+  checkVantages,
 } from './judge-config.ts';
 
-/** Whether a failover could go well now. Pure: `baton doctor` reads, this judges. */
+/** Checks whether a failover could succeed now. Pure: doctor.ts does the I/O. */
 
-/** What is not of one validator. */
+/** The state that all validators share. */
 export interface StackSeen {
   readonly table: {
     readonly state: 'safe' | 'unsafe' | 'unknown';
     readonly sentence: string;
     readonly next?: string;
   };
-  /** What freezes the fleet, or null. */
+  /** Why the breaker is open, or null. */
   readonly frozen: Observed<{ readonly sentence: string } | null>;
   /** The caller's ARN. */
   readonly caller: Observed<string>;
   readonly fleet: Observed<readonly ValidatorId[]>;
-  /** When the last alert test was acknowledged; null for never. */
+  /** When an alert test was last acknowledged, or null if none ever was. */
   readonly acknowledgedMs: Observed<number | null>;
 }
 
-/** One validator as it was read. */
 export interface ValidatorSeen {
   readonly validator: ValidatorId;
   readonly caller: Observed<string>;
   readonly config: Observed<ValidatorConfig | undefined>;
   readonly lease: Observed<Lease | undefined>;
   readonly claimRunning: Observed<boolean>;
-  /** The pause that holds now. */
+  /** The pause that is in effect. */
   readonly pause: Observed<{ readonly by: string; readonly reason: string } | undefined>;
   readonly history: Observed<readonly { readonly atMs: number }[]>;
-  /** What the last test of its fences found. */
+  /** The result of the last fence test. */
   readonly fenceTest: Observed<FenceTestRecord | undefined>;
-  /** Whether a sealed key lies in the vault; null when it was not asked for. */
+  /** Whether the vault holds a sealed key. Null without `--vault`. */
   readonly vault: Observed<boolean> | null;
-  /** Nodes that were fenced and not brought back. */
+  /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: Observed<readonly NodeId[]>;
-  /** The reports of its nodes, read twice, some seconds apart. */
+  /** The nodes' reports, read twice, some seconds apart. */
   readonly looks: Observed<{ readonly before: ReportSnapshot; readonly after: ReportSnapshot }>;
 }
 
-/** Days until practice is called overdue: what the stack's alarms begin with. */
+/** Days until a drill or an alert test is overdue. The stack's alarms have the same defaults. */
 export const overdueDays = { drill: 90, alertTest: 30 } as const;
 
 const tableStates = { safe: 'ok', unsafe: 'fail', unknown: 'unknown' } as const;
 
-/** @returns the findings that are of the whole stack. */
-export const judgeStack = (seen: StackSeen, nowMs: EpochMs): Finding[] => {
-  const { table, fleet } = seen;
+export const judgeStack = (reading: StackSeen, nowMs: EpochMs): Finding[] => {
+  const { table, fleet } = reading;
   const safe = table.state === 'safe';
   const tableNext =
     'Use a single-Region or strongly consistent table, and a role that may call dynamodb:DescribeTable on it.';
-  const told: [string, Diagnosis][] = [
+  const diagnoses: [string, Diagnosis][] = [
     [
       'table',
       {
@@ -92,13 +90,15 @@ export const judgeStack = (seen: StackSeen, nowMs: EpochMs): Finding[] => {
     ],
     [
       'caller',
-      seenAs(seen.caller, 'Log in (for example: aws sso login) and run it again.', (arn) =>
-        ok(`You are ${arn}.`),
+      checkObserved(
+        reading.caller,
+        'Log in (for example: aws sso login) and run it again.',
+        (arn) => ok(`You are ${arn}.`),
       ),
     ],
     [
       'fleet',
-      seenAs(fleet, 'baton status', ({ length }) =>
+      checkObserved(fleet, 'baton status', ({ length }) =>
         length === 0
           ? fail('No validator is configured.', 'baton apply validators.yaml')
           : ok(`Validators configured: ${length}.`),
@@ -106,35 +106,44 @@ export const judgeStack = (seen: StackSeen, nowMs: EpochMs): Finding[] => {
     ],
     [
       'breaker',
-      seenAs(seen.frozen, 'baton breaker', (frozen) =>
+      checkObserved(reading.frozen, 'baton breaker', (frozen) =>
         frozen === null ? ok('The breaker is closed.') : fail(frozen.sentence, 'baton breaker'),
       ),
     ],
     [
       'alert-test',
-      seenAs(seen.acknowledgedMs, 'baton alert-test', (atMs) => {
+      checkObserved(reading.acknowledgedMs, 'baton alert-test', (atMs) => {
         if (atMs === null) {
-          return not('warn', 'Nobody has ever acknowledged an alert test.', 'baton alert-test');
+          return diagnose(
+            'warn',
+            'Nobody has ever acknowledged an alert test.',
+            'baton alert-test',
+          );
         }
         const days = daysSince(atMs, nowMs);
         const sentence = `An alert test was acknowledged ${days} days ago.`;
         return days >= overdueDays.alertTest
-          ? not('warn', sentence, 'baton alert-test')
+          ? diagnose('warn', sentence, 'baton alert-test')
           : ok(sentence);
       }),
     ],
   ];
-  return told.map(([check, one]) => ({ check, validator: null, node: null, ...one }));
+  return diagnoses.map(([check, diagnosis]) => ({
+    check,
+    validator: null,
+    node: null,
+    ...diagnosis,
+  }));
 };
 
-const tellLease = (
+const checkLease = (
   { validator, lease, claimRunning }: ValidatorSeen,
   config: ValidatorConfig,
 ): Diagnosis =>
-  seenAs(lease, `baton status ${validator}`, (found) => {
-    const who = whoMaySign({ config, lease: found });
-    if (config.custody === 'gate') return ok(who);
-    if (!found) return fail(who, 'baton apply validators.yaml');
+  checkObserved(lease, `baton status ${validator}`, (found) => {
+    const signer = whoMaySign({ config, lease: found });
+    if (config.custody === 'gate') return ok(signer);
+    if (!found) return fail(signer, 'baton apply validators.yaml');
     const holder = config.nodes.find(({ id }) => id === found.holder);
     if (!holder) {
       return fail(
@@ -142,19 +151,23 @@ const tellLease = (
         'Put it back into validators.yaml, then: baton apply validators.yaml',
       );
     }
-    if (found.phase === 'HELD') return ok(who);
-    const where = `Term ${found.term} is ${found.phase}`;
-    return seenAs(claimRunning, `baton explain ${found.claim}`, (running) =>
+    if (found.phase === 'HELD') return ok(signer);
+    const termPhase = `Term ${found.term} is ${found.phase}`;
+    return checkObserved(claimRunning, `baton explain ${found.claim}`, (running) =>
       running
-        ? not('warn', `${where}; ${found.claim} is running.`, `baton explain ${found.claim}`)
+        ? diagnose(
+            'warn',
+            `${termPhase}; ${found.claim} is running.`,
+            `baton explain ${found.claim}`,
+          )
         : fail(
-            `${where} and ${found.claim} has ended. Baton will not continue automatically.`,
+            `${termPhase} and ${found.claim} has ended. Baton will not continue automatically.`,
             `baton failover ${validator}`,
           ),
     );
   });
 
-const tellDrill = (
+const checkDrill = (
   { validator, history }: ValidatorSeen,
   { nodes, custody }: ValidatorConfig,
   nowMs: EpochMs,
@@ -162,22 +175,22 @@ const tellDrill = (
   if (custody === 'gate') return ok('Custody gate: there is nothing to move.');
   const next = `baton switchover ${validator} --reason drill`;
   if (nodes.length < 2) {
-    return not(
+    return diagnose(
       'warn',
       'It has one node only: there is nowhere to move to.',
       'Add a node to validators.yaml, then: baton apply validators.yaml',
     );
   }
-  return seenAs(history, next, (failovers) => {
-    if (failovers.length === 0) return not('warn', 'It has never been moved.', next);
+  return checkObserved(history, next, (failovers) => {
+    if (failovers.length === 0) return diagnose('warn', 'It has never been moved.', next);
     const days = daysSince(Math.max(...failovers.map(({ atMs }) => atMs)), nowMs);
     return days >= overdueDays.drill
-      ? not('warn', `It was moved ${days} days ago.`, next)
+      ? diagnose('warn', `It was moved ${days} days ago.`, next)
       : ok(`It was moved ${days} days ago.`);
   });
 };
 
-const tellFences = (
+const checkFences = (
   { validator, fenceTest }: ValidatorSeen,
   config: ValidatorConfig,
   nowMs: EpochMs,
@@ -186,18 +199,25 @@ const tellFences = (
     return ok('Custody gate: nobody is fenced; closing the arbiter ends all signing.');
   }
   const next = `baton fence-test ${validator}`;
-  return seenAs(fenceTest, next, (record) => {
-    const { ok: well, sentence } = sayFences({ config, record }, nowMs);
-    return well
+  return checkObserved(fenceTest, next, (record) => {
+    const { ok: passed, sentence } = sayFences({ config, record }, nowMs);
+    return passed
       ? ok(sentence)
-      : not(failedOf(wantedFences(config), record).length > 0 ? 'fail' : 'warn', sentence, next);
+      : diagnose(
+          failedOf(wantedFences(config), record).length > 0 ? 'fail' : 'warn',
+          sentence,
+          next,
+        );
   });
 };
 
-const tellKey = ({ validator, vault }: ValidatorSeen, { kmsKey }: ValidatorConfig): Diagnosis => {
+const checkSealedKey = (
+  { validator, vault }: ValidatorSeen,
+  { kmsKey }: ValidatorConfig,
+): Diagnosis => {
   if (kmsKey !== undefined) {
     if (vault !== null && valueOf(vault) === true) {
-      return not(
+      return diagnose(
         'warn',
         'The key is in KMS, but the vault also holds a sealed key. Baton cannot tell whether they are the same.',
         `baton gate show ${validator}`,
@@ -207,38 +227,36 @@ const tellKey = ({ validator, vault }: ValidatorSeen, { kmsKey }: ValidatorConfi
   }
   const next = `baton doctor ${validator} --vault   (as custodian)`;
   if (vault === null) {
-    return not(
+    return diagnose(
       'unchecked',
       'Not checked: only a custodian may see whether the key is sealed.',
       next,
     );
   }
-  return seenAs(vault, next, (sealed) =>
+  return checkObserved(vault, next, (sealed) =>
     sealed
       ? ok('The key is sealed.')
       : fail('No key is sealed: none can be released.', `baton seal ${validator} --key-file FILE`),
   );
 };
 
-const restart = (validator: ValidatorId): string =>
+const restartHint = (validator: ValidatorId): string =>
   `On that machine: sudo systemctl restart baton-guard@${validator}.service`;
 
-type NamedDiagnosis = [check: string, node: string | null, told: Diagnosis];
+type NamedDiagnosis = [check: string, node: string | null, diagnosis: Diagnosis];
 
-/**
- * The reports that rose while they were watched: what others say is old, and counts for nothing.
- */
-type Fresh = ReportSnapshot;
+/** The reports that were rewritten while doctor watched. The others are stale, and are ignored. */
+type FreshReports = ReportSnapshot;
 
-const tellArmed = (config: ValidatorConfig, lease: Lease, fresh: Fresh): Diagnosis => {
+const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports): Diagnosis => {
   const report = fresh[lease.holder];
   if (config.policy.onControlPlaneLoss === 'hold') {
     return ok('By policy it keeps signing when it cannot read the lease.');
   }
   if (lease.phase !== 'HELD') {
-    return not('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
+    return diagnose('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
   }
-  if (!report) return not('unknown', 'Unknown: its guard is silent.', restart(config.id));
+  if (!report) return diagnose('unknown', 'Unknown: its guard is silent.', restartHint(config.id));
   return report.armed && report.armedTerm === lease.releasedTerm
     ? ok(
         `It stops by itself ${report.leaseMs} ms after it last read the lease${report.asks ? ', unless every other guard promises' : ''}.`,
@@ -249,10 +267,10 @@ const tellArmed = (config: ValidatorConfig, lease: Lease, fresh: Fresh): Diagnos
       );
 };
 
-const tellBuilds = (config: ValidatorConfig, fresh: Fresh): Diagnosis => {
+const checkBuilds = (config: ValidatorConfig, fresh: FreshReports): Diagnosis => {
   const builds = [...new Set(config.nodes.flatMap(({ id }) => fresh[id]?.build ?? []))];
   if (builds.length === 0) {
-    return not('unknown', 'No guard reports its build.', `baton status ${config.id}`);
+    return diagnose('unknown', 'No guard reports its build.', `baton status ${config.id}`);
   }
   if (builds.length === 1) return ok(`Every guard is build ${builds.join()}.`);
   const mixed = `The guards run builds ${builds.join(', ')}`;
@@ -261,32 +279,39 @@ const tellBuilds = (config: ValidatorConfig, fresh: Fresh): Diagnosis => {
     : fail(`${mixed}, which share no protocol.`, `baton upgrade ${config.id}`);
 };
 
-const tellNode = (
+const checkNode = (
   config: ValidatorConfig,
   { id, name }: NodeConfig,
-  of: { fresh: Fresh; known: boolean; head: number; quarantined: Observed<readonly NodeId[]> },
+  input: {
+    fresh: FreshReports;
+    known: boolean;
+    head: number;
+    quarantined: Observed<readonly NodeId[]>;
+  },
 ): NamedDiagnosis[] => {
-  const next = restart(config.id);
-  const report = of.fresh[id];
+  const next = restartHint(config.id);
+  const report = input.fresh[id];
   if (!report) {
-    const why = of.known ? 'Its guard has stopped reporting.' : 'Its guard has never reported.';
+    const reason = input.known
+      ? 'Its guard has stopped reporting.'
+      : 'Its guard has never reported.';
     return [
-      ['guard', name, fail(why, next)],
-      ['ready', name, not('unknown', 'Unknown: there is no recent report.', next)],
+      ['guard', name, fail(reason, next)],
+      ['ready', name, diagnose('unknown', 'Unknown: there is no recent report.', next)],
     ];
   }
   const status = `baton status ${config.id}`;
-  const ready = seenAs(of.quarantined, status, (held): Diagnosis => {
-    if (held.includes(id)) {
+  const ready = checkObserved(input.quarantined, status, (quarantined): Diagnosis => {
+    if (quarantined.includes(id)) {
       return fail(
         'Not ready: it was fenced and has not been readmitted.',
         `baton readmit ${config.id} ${name}`,
       );
     }
-    const why = notReady({ config, node: id, report, head: of.head, build: undefined });
-    return why === null
+    const reason = notReady({ config, node: id, report, head: input.head, build: undefined });
+    return reason === null
       ? ok(`Synced, at height ${String(report.height)}.`)
-      : fail(`Not ready: ${why}.`, status);
+      : fail(`Not ready: ${reason}.`, status);
   });
   return [
     ['guard', name, ok('Its guard is alive.')],
@@ -294,35 +319,35 @@ const tellNode = (
   ];
 };
 
-const tellGuards = (
+const checkGuards = (
   config: ValidatorConfig,
   { lease, quarantined }: { lease: Lease | undefined; quarantined: Observed<readonly NodeId[]> },
   { before, after }: { before: ReportSnapshot; after: ReportSnapshot },
 ): NamedDiagnosis[] => {
   const ids = config.nodes.map(({ id }) => id);
   const silent = silentIn(ids, [before, after]);
-  const fresh: Fresh = Object.fromEntries(
+  const fresh: FreshReports = Object.fromEntries(
     ids.filter((id) => !silent.includes(id)).map((id) => [id, after[id]]),
   );
   const head = Math.max(...ids.map((id) => fresh[id]?.height ?? 0));
   const holders = config.nodes.filter(({ id }) => id === lease?.holder);
   return [
     ...config.nodes.flatMap((node) =>
-      tellNode(config, node, { fresh, known: after[node.id] !== undefined, head, quarantined }),
+      checkNode(config, node, { fresh, known: after[node.id] !== undefined, head, quarantined }),
     ),
     ...holders.map(({ name }): NamedDiagnosis => [
       'armed',
       name,
-      tellArmed(config, lease as Lease, fresh),
+      checkArmed(config, lease as Lease, fresh),
     ]),
-    ['builds', null, tellBuilds(config, fresh)],
+    ['builds', null, checkBuilds(config, fresh)],
   ];
 };
 
-const tellPause = ({ validator, pause }: ValidatorSeen): Diagnosis =>
-  seenAs(pause, `baton status ${validator}`, (found) =>
+const checkPause = ({ validator, pause }: ValidatorSeen): Diagnosis =>
+  checkObserved(pause, `baton status ${validator}`, (found) =>
     found
-      ? not(
+      ? diagnose(
           'warn',
           `Paused by ${found.by}: ${found.reason}. No failover starts.`,
           `baton resume ${validator}`,
@@ -335,40 +360,52 @@ interface DoctorContext {
   readonly chains: ChainTable;
 }
 
-const ofOne = (
-  seen: ValidatorSeen,
+const runValidatorChecks = (
+  reading: ValidatorSeen,
   config: ValidatorConfig,
   { nowMs, chains }: DoctorContext,
 ): NamedDiagnosis[] => {
-  const { looks } = seen;
+  const { looks: reports } = reading;
   return [
-    ['configuration', null, tellConfig(config, chains)],
-    ['lease', null, tellLease(seen, config)],
-    ['pause', null, tellPause(seen)],
-    ['principals', null, tellPrincipals(config)],
-    ['vantages', null, tellVantages(config)],
-    ['approvers', null, tellApprovers(config, seen.caller)],
-    ['timing', null, tellTiming(config)],
-    ['key', null, tellKey(seen, config)],
-    ['drill', null, tellDrill(seen, config, nowMs)],
-    ['fences', null, tellFences(seen, config, nowMs)],
-    ...('value' in looks
-      ? tellGuards(
+    ['configuration', null, checkConfig(config, chains)],
+    ['lease', null, checkLease(reading, config)],
+    ['pause', null, checkPause(reading)],
+    ['principals', null, checkPrincipals(config)],
+    ['vantages', null, checkVantages(config)],
+    ['approvers', null, checkApprovers(config, reading.caller)],
+    ['timing', null, checkTiming(config)],
+    ['key', null, checkSealedKey(reading, config)],
+    ['drill', null, checkDrill(reading, config, nowMs)],
+    ['fences', null, checkFences(reading, config, nowMs)],
+    ...('value' in reports
+      ? checkGuards(
           config,
-          { lease: valueOf(seen.lease), quarantined: seen.quarantined },
-          looks.value,
+          { lease: valueOf(reading.lease), quarantined: reading.quarantined },
+          reports.value,
         )
-      : [['guards', null, unseenAs(looks, `baton status ${config.id}`)] as NamedDiagnosis]),
+      : [
+          [
+            'guards',
+            null,
+            diagnoseUnobserved(reports, `baton status ${config.id}`),
+          ] as NamedDiagnosis,
+        ]),
   ];
 };
 
-/** @returns the findings of one validator. Without its configuration nothing else can be told. */
-export const judgeValidator = (seen: ValidatorSeen, by: DoctorContext): Finding[] => {
-  const { validator } = seen;
-  const config = valueOf(seen.config);
+/** If the validator's configuration cannot be read, that is the only finding. */
+export const judgeValidator = (reading: ValidatorSeen, context: DoctorContext): Finding[] => {
+  const { validator } = reading;
+  const config = valueOf(reading.config);
   const missing = (): Diagnosis => fail('It is not configured.', 'baton apply validators.yaml');
-  const told = config
-    ? ofOne(seen, config, by)
-    : [['configuration', null, seenAs(seen.config, `baton status ${validator}`, missing)] as const];
-  return told.map(([check, node, one]) => ({ check, validator, node, ...one }));
+  const diagnoses = config
+    ? runValidatorChecks(reading, config, context)
+    : [
+        [
+          'configuration',
+          null,
+          checkObserved(reading.config, `baton status ${validator}`, missing),
+        ] as const,
+      ];
+  return diagnoses.map(([check, node, diagnosis]) => ({ check, validator, node, ...diagnosis }));
 };

@@ -14,23 +14,23 @@ import {
 } from '../../test/support/core.ts';
 import {
   canProve,
-  changesFor,
-  enoughBeside,
-  outlookOf,
+  suggestPolicyChanges,
+  hasQuorumWithout,
+  predictEvidence,
   outlooks,
-  type Lost,
+  type HolderFacts,
   type OutlookInput,
 } from './proof-outlook.ts';
 
 const running = { state: 'running', tag: 'baton' };
-const ec2 = (state: string, tag: string | null = 'baton'): Lost['machine'] => ({
+const ec2 = (state: string, tag: string | null = 'baton'): HolderFacts['machine'] => ({
   value: { state, tag },
 });
-const forgotten: Lost['machine'] = { value: undefined };
+const forgotten: HolderFacts['machine'] = { value: undefined };
 const unseen = { unknown: 'Not known: no answer.' };
 
 /** amber, silent and out of SSM's reach, is running as far as EC2 knows. */
-const lostOf = (of: Partial<Lost> = {}): Lost => ({
+const lostOf = (of: Partial<HolderFacts> = {}): HolderFacts => ({
   report: reportOf(),
   silent: true,
   agent: { value: 'ConnectionLost' },
@@ -39,7 +39,7 @@ const lostOf = (of: Partial<Lost> = {}): Lost => ({
 });
 
 interface Of {
-  readonly lost?: Partial<Lost>;
+  readonly lost?: Partial<HolderFacts>;
   readonly change?: (one: Record<string, unknown>) => void;
   readonly more?: Partial<OutlookInput>;
 }
@@ -71,7 +71,7 @@ const told = (
   of: Of = {},
   power: unknown = true,
 ): readonly [string, string] => {
-  const [one, ...others] = outlookOf(
+  const [one, ...others] = predictEvidence(
     inputOf({ change: policy({ evidence: [kind] }, power), ...of }),
   );
   if (one?.kind !== kind || others.length > 0) throw new Error('not of this kind alone');
@@ -83,7 +83,7 @@ test('there are five outlooks', () => {
 });
 test('each accepted kind is told, in the order of the policy', () => {
   const change = policy({ evidence: ['attested', 'powered-off', 'relinquished'] });
-  expect(outlookOf(inputOf({ change })).map(({ kind, outlook }) => [kind, outlook])).toEqual([
+  expect(predictEvidence(inputOf({ change })).map(({ kind, outlook }) => [kind, outlook])).toEqual([
     ['attested', 'people'],
     ['powered-off', 'expected'],
     ['relinquished', 'returns'],
@@ -253,7 +253,7 @@ describe('lapsed', () => {
       'Its guard was armed for term 1: it will have stopped 18579 ms after the term is taken.',
     ]);
   });
-  test.each<[string, Partial<Lost>]>([
+  test.each<[string, Partial<HolderFacts>]>([
     ['of one that was not', { report: reportOf({ armed: false }) }],
     ['of one that was armed for another term', { report: reportOf({ armedTerm: t(2) }) }],
     ['without a report', { report: undefined }],
@@ -302,10 +302,10 @@ describe('attested', () => {
     [['user/myrole/robin'], 1, false],
     [[], 1, false],
   ])('%j with a quorum of %i: %s', (approvers, quorum, enough) => {
-    expect(enoughBeside({ approvers, quorum }, robin)).toBe(enough);
+    expect(hasQuorumWithout({ approvers, quorum }, robin)).toBe(enough);
   });
   test('another one asks', () => {
-    expect(enoughBeside({ approvers: ['user/robin'], quorum: 1 }, sam)).toBe(true);
+    expect(hasQuorumWithout({ approvers: ['user/robin'], quorum: 1 }, sam)).toBe(true);
   });
 });
 
@@ -346,9 +346,9 @@ describe('what a custodian could change', () => {
   const gone = { machine: ec2('terminated') };
   const changes = (
     change: Of['change'],
-    lost: Partial<Lost> = gone,
+    lost: Partial<HolderFacts> = gone,
     more: Of['more'] = {},
-  ): string[] => changesFor(inputOf({ lost, more, ...(change ? { change } : {}) }));
+  ): string[] => suggestPolicyChanges(inputOf({ lost, more, ...(change ? { change } : {}) }));
 
   test('the strongest stands first', () => {
     expect(changes(policy({ evidence: ['stopped'] }, false))).toEqual([byPower, byLapse, byPeople]);
@@ -407,7 +407,7 @@ describe('what a custodian could change', () => {
   test('nothing is changed by asking', () => {
     const input = inputOf({ lost: gone });
     const before = structuredClone(input.config);
-    changesFor(input);
+    suggestPolicyChanges(input);
     expect(input.config).toEqual(before);
     expect(input.config.nodes.map(({ id }) => id)).toEqual([amber, birch]);
   });

@@ -11,14 +11,16 @@ import { lapseMs } from '../../core/safety/timing.ts';
 import type { Observed } from './finding.ts';
 
 /**
- * What could prove, as things are known now, that the recorded active cannot sign. Pure, and proof
- * of nothing: only Fence takes proofs.
+ * Predicts which kinds of evidence could prove that the holder cannot sign. This is only advice for
+ * the operator: only the Fence state accepts proofs.
  */
 
 /**
- * `expected`: it is there, or comes by itself once the term is taken. `people`: a second person
- * must state it. `unknown`: nobody could tell. `returns`: only if the machine came back. `never`:
- * not as the policy and the machine are.
+ * - `expected`: the proof exists, or will come automatically once the term is taken.
+ * - `people`: a second operator must attest.
+ * - `unknown`: it could not be determined.
+ * - `returns`: only if the machine comes back.
+ * - `never`: not with this policy and this machine.
  */
 export const outlooks = ['expected', 'people', 'unknown', 'returns', 'never'] as const;
 export type Outlook = (typeof outlooks)[number];
@@ -29,16 +31,14 @@ export interface Prospect {
   readonly sentence: string;
 }
 
-/** The recorded active as it is seen from outside. */
-export interface Lost {
+/** What can be observed of the holder from outside. */
+export interface HolderFacts {
   readonly report: NodeReport | undefined;
-  /** Its report stood still while it was watched, or there is none. */
+  /** Its guard wrote no new report while it was watched, or has never reported. */
   readonly silent: boolean;
-  /** What SSM says of its agent; undefined when SSM does not know it. */
+  /** The ping status of its SSM agent. Undefined if SSM does not know the node. */
   readonly agent: Observed<string | undefined>;
-  /**
-   * What EC2 says of it; undefined when EC2 does not know it. Null where it is no instance of EC2.
-   */
+  /** Its state in EC2. Undefined if EC2 cannot find it, and null if it is not an EC2 instance. */
   readonly machine: Observed<
     | { readonly state: string; readonly tag: string | null; readonly hibernates?: boolean }
     | undefined
@@ -48,33 +48,33 @@ export interface Lost {
 export interface OutlookInput {
   readonly config: ValidatorConfig;
   readonly lease: Lease;
-  /** The recorded active's entry in the configuration. */
+  /** The holder's entry in the configuration. */
   readonly node: NodeConfig;
-  readonly lost: Lost;
-  /** The fresh machine. */
+  readonly lost: HolderFacts;
+  /** The new machine. */
   readonly to: NodeId;
-  /** ARN of who would ask for the failover: not to attest it. */
+  /** The ARN of the requester, who may not attest. */
   readonly caller: string;
-  /** Name of the stack: the value of the tag that lets it stop a machine. */
+  /** The stack's name. It may stop only machines whose tag `baton` has this value. */
   readonly stack: string;
-  /** The guard is the signer, so that a lapse could be a proof: see ChainRules. */
+  /** The guard is the signer, so a lapsed lease could be a proof: see ChainRules. */
   readonly guardSigns: boolean;
 }
 
 type ExplainedOutlook = readonly [outlook: Outlook, sentence: string];
 
-/** The word of EC2 for it; null when that is not known, or it is no instance of EC2. */
-const stateOf = ({ machine }: Lost): string | null => {
+/** Null if the state is unknown, or the node is not an EC2 instance. */
+const getEc2State = ({ machine }: HolderFacts): string | null => {
   if (machine === null || !('value' in machine)) return null;
   return machine.value === undefined ? 'none' : machine.value.state;
 };
 
 const goneStates: readonly (string | null)[] = ['none', 'shutting-down', 'terminated'];
-const isGone = (lost: Lost): boolean => goneStates.includes(stateOf(lost));
-const reasonOf = (seen: Observed<unknown>): string =>
-  'unknown' in seen ? seen.unknown : (seen as { readonly broken: string }).broken;
+const isGone = (lost: HolderFacts): boolean => goneStates.includes(getEc2State(lost));
+const getFailureReason = (observed: Observed<unknown>): string =>
+  'unknown' in observed ? observed.unknown : (observed as { readonly broken: string }).broken;
 
-const relinquished = ({ lease, lost }: OutlookInput): ExplainedOutlook => {
+const predictRelinquished = ({ lease, lost }: OutlookInput): ExplainedOutlook => {
   if (lease.phase === 'FENCING' && lost.report?.relinquished?.term === lease.term) {
     return ['expected', `Its guard has given up term ${lease.term}.`];
   }
@@ -88,11 +88,11 @@ const relinquished = ({ lease, lost }: OutlookInput): ExplainedOutlook => {
   ];
 };
 
-const stopped = ({ lost }: OutlookInput): ExplainedOutlook => {
+const predictStopped = ({ lost }: OutlookInput): ExplainedOutlook => {
   const { agent } = lost;
   if (isGone(lost)) return ['never', 'Its machine is gone: no command runs on it.'];
-  if (!('value' in agent)) return ['unknown', reasonOf(agent)];
-  if (agent.value === 'Online' && stateOf(lost) !== 'stopped') {
+  if (!('value' in agent)) return ['unknown', getFailureReason(agent)];
+  if (agent.value === 'Online' && getEc2State(lost) !== 'stopped') {
     return [
       'expected',
       'SSM reports its agent as Online, but that may be minutes old. A successful stop command would be proof.',
@@ -104,11 +104,11 @@ const stopped = ({ lost }: OutlookInput): ExplainedOutlook => {
   ];
 };
 
-/** What EC2 could prove of it when it may switch it off. */
-const byEc2 = ({ lost, stack, node }: OutlookInput): ExplainedOutlook => {
-  const state = stateOf(lost);
+/** Assumes that the configuration lets EC2 power the node off. */
+const predictEc2PowerOff = ({ lost, stack, node }: OutlookInput): ExplainedOutlook => {
+  const state = getEc2State(lost);
   const { machine } = lost;
-  if (machine !== null && !('value' in machine)) return ['unknown', reasonOf(machine)];
+  if (machine !== null && !('value' in machine)) return ['unknown', getFailureReason(machine)];
   if (machine === null || !machine.value) {
     return ['never', `EC2 cannot find ${node.id}, so it cannot confirm that it is off.`];
   }
@@ -142,22 +142,22 @@ const byEc2 = ({ lost, stack, node }: OutlookInput): ExplainedOutlook => {
   return ['expected', `EC2 shows it as ${state}, and Baton will stop it once the term is taken.`];
 };
 
-const poweredOff = (of: OutlookInput): ExplainedOutlook => {
-  const power = powerOf(of.node);
+const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
+  const power = powerOf(input.node);
   if (power === null) {
     return [
       'never',
       'The node has power: false, so Baton cannot power it off and its EC2 state does not count.',
     ];
   }
-  if (power.kind === 'ec2') return byEc2(of);
+  if (power.kind === 'ec2') return predictEc2PowerOff(input);
   return [
     'unknown',
     `Once the term is taken, Baton cuts the power through its ${power.kind} and checks that it is off.`,
   ];
 };
 
-const lapsed = ({ lease, lost, config, to }: OutlookInput): ExplainedOutlook => {
+const predictLapsed = ({ lease, lost, config, to }: OutlookInput): ExplainedOutlook => {
   const { report } = lost;
   if (!report?.armed || report.armedTerm !== lease.releasedTerm) {
     return ['never', `Its guard did not declare itself armed for term ${lease.releasedTerm}.`];
@@ -175,52 +175,52 @@ const lapsed = ({ lease, lost, config, to }: OutlookInput): ExplainedOutlook => 
   ];
 };
 
-/** Entries that stand for everybody who may take a role. */
+/** Whether an approver entry covers everyone who can assume a role. */
 export const isGroup = (approver: string): boolean =>
   /(^|:)role\/|^permission-set\//.test(approver);
 
-/** Whether enough people may answer beside the one who asks. */
-export const enoughBeside = (
+/** Whether enough approvers are left when the requester is excluded. */
+export const hasQuorumWithout = (
   { approvers, quorum }: Pick<Policy, 'approvers' | 'quorum'>,
   caller: string,
 ): boolean => {
-  const people = new Set(approvers.map(personOf));
-  people.delete(personOf(caller));
-  return approvers.some(isGroup) || people.size >= quorum;
+  const others = new Set(approvers.map(personOf));
+  others.delete(personOf(caller));
+  return approvers.some(isGroup) || others.size >= quorum;
 };
 
-const attested = ({ config: { id, policy }, caller }: OutlookInput): ExplainedOutlook => {
-  const who = policy.approvers.join(', ');
-  if (!enoughBeside(policy, caller)) {
+const predictAttested = ({ config: { id, policy }, caller }: OutlookInput): ExplainedOutlook => {
+  const approvers = policy.approvers.join(', ');
+  if (!hasQuorumWithout(policy, caller)) {
     return [
       'never',
-      `${policy.quorum} of ${who} must attest. The requester cannot, so too few are left.`,
+      `${policy.quorum} of ${approvers} must attest. The requester cannot, so too few are left.`,
     ];
   }
   return [
     'people',
-    `${policy.quorum} of ${who}, other than the requester, must state how they stopped it: baton attest ${id}`,
+    `${policy.quorum} of ${approvers}, other than the requester, must state how they stopped it: baton attest ${id}`,
   ];
 };
 
-const tellers: Readonly<Record<EvidenceKind, (of: OutlookInput) => ExplainedOutlook>> = {
-  relinquished,
-  stopped,
-  'powered-off': poweredOff,
-  lapsed,
-  attested,
+const predictors: Readonly<Record<EvidenceKind, (input: OutlookInput) => ExplainedOutlook>> = {
+  relinquished: predictRelinquished,
+  stopped: predictStopped,
+  'powered-off': predictPoweredOff,
+  lapsed: predictLapsed,
+  attested: predictAttested,
 };
 
-/** @returns each kind that the policy accepts, in its order. */
-export const outlookOf = (of: OutlookInput): Prospect[] =>
-  of.config.policy.evidence.map((kind) => {
-    const [outlook, sentence] = tellers[kind](of);
+/** @returns a prospect for each kind of evidence that the policy accepts, in the policy's order. */
+export const predictEvidence = (input: OutlookInput): Prospect[] =>
+  input.config.policy.evidence.map((kind) => {
+    const [outlook, sentence] = predictors[kind](input);
     return { kind, outlook, sentence };
   });
 
 /**
- * False when nothing that is known now could lead to a proof: to begin would take the term, and end
- * with nobody signing.
+ * False if nothing that is known now could lead to a proof. A failover would then take the term and
+ * end with no node signing.
  */
 export const canProve = (prospects: readonly Prospect[]): boolean =>
   prospects.some(
@@ -228,19 +228,19 @@ export const canProve = (prospects: readonly Prospect[]): boolean =>
   );
 
 /**
- * What the custodian could change in validators.yaml so that there could be a proof, strongest
- * first. Each is a decision of people: it changes what they are ready to believe, and not what is
- * true.
+ * Changes to validators.yaml that would make a proof possible, strongest first. Each is the
+ * operators' decision, because it changes what they trust and not what is true.
  */
-export const changesFor = (of: OutlookInput): string[] => {
-  const { config, node } = of;
+export const suggestPolicyChanges = (input: OutlookInput): string[] => {
+  const { config, node } = input;
   const { policy } = config;
-  const power = node.power === false || !accepts(policy, 'powered-off') ? byEc2(of) : null;
+  const power =
+    node.power === false || !accepts(policy, 'powered-off') ? predictEc2PowerOff(input) : null;
   const lapse =
-    !accepts(policy, 'lapsed') && of.guardSigns && policy.onControlPlaneLoss !== 'hold'
-      ? lapsed(of)
+    !accepts(policy, 'lapsed') && input.guardSigns && policy.onControlPlaneLoss !== 'hold'
+      ? predictLapsed(input)
       : null;
-  const people = !accepts(policy, 'attested') || !enoughBeside(policy, of.caller);
+  const needsAttestation = !accepts(policy, 'attested') || !hasQuorumWithout(policy, input.caller);
   return [
     ...(power?.[0] === 'expected'
       ? [`power: true for ${node.name}, and powered-off in policy.evidence. ${power[1]}`]
@@ -250,7 +250,7 @@ export const changesFor = (of: OutlookInput): string[] => {
           `lapsed in policy.evidence, with policy.assumptions.lapsed: clocks within ${config.timing.drift * 100} %, no machine resumed. ${lapse[1]}`,
         ]
       : []),
-    ...(people
+    ...(needsAttestation
       ? [
           'attested in policy.evidence, with policy.assumptions.attested and approvers other than the requester: a second person attests.',
         ]

@@ -7,19 +7,22 @@ import type { ClientSeen } from '../../core/guard/client.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
-import { publicKeyFor } from '../kms-key.ts';
+import { getExpectedPublicKey } from '../kms-key.ts';
 import { valueOf } from '../plan/text.ts';
 import type { Observed } from './finding.ts';
-import type { KmsKeyLook } from './judge-kms.ts';
-import type { DocumentSeen, StackFacts, ValidatorFacts, StackLook } from './stack-reader.ts';
+import type { KmsKeyFacts } from './judge-kms.ts';
+import type { DocumentFacts, StackFacts, ValidatorFacts, StackLook } from './stack-reader.ts';
 
-/** Reads what judge-stack.ts judges. */
+/** Reads the facts that check-stack.ts checks. */
 
 const readMs = durationMs(10_000);
 const root = join(import.meta.dirname, '..', '..');
 export const documentNames = ['fence', 'rejoin', 'inspect'] as const;
 
-/** What was read, or that it is not known: another failure than a BatonError is a defect. */
+/**
+ * Turns a BatonError into an unknown or broken observation. Any other error is a bug, and is
+ * rethrown.
+ */
 export const seenOf = async <T>(read: Promise<T>): Promise<Observed<T>> => {
   try {
     return { value: await read };
@@ -31,29 +34,29 @@ export const seenOf = async <T>(read: Promise<T>): Promise<Observed<T>> => {
   }
 };
 
-const documentsOf = (look: StackLook, signal: AbortSignal): Promise<DocumentSeen[]> =>
+const compareDocuments = (reader: StackLook, signal: AbortSignal): Promise<DocumentFacts[]> =>
   Promise.all(
     documentNames.map(async (name) => {
       const file = join(root, 'infra', 'documents', `${name}.yaml`);
-      const here = valueOf(await readFile(file, 'utf8'), file);
-      const full = `${look.stack}-${name}`;
-      const there = await look.document(full, signal);
+      const local = valueOf(await readFile(file, 'utf8'), file);
+      const fullName = `${reader.stack}-${name}`;
+      const deployed = await reader.document(fullName, signal);
       return {
-        name: full,
-        missing: there === null,
-        same: canonicalJson(there) === canonicalJson(here),
+        name: fullName,
+        missing: deployed === null,
+        same: canonicalJson(deployed) === canonicalJson(local),
       };
     }),
   );
 
-const runbookNames = async (): Promise<string[]> =>
+const listRunbooks = async (): Promise<string[]> =>
   (await readdir(join(root, 'docs', 'runbooks')))
     .filter((file) => file.endsWith('.md') && file !== 'README.md')
     .map((file) => file.slice(0, -3));
 
 export const readDeployed = async (context: Context): Promise<StackFacts> => {
   const signal = context.clock.timeout(readMs);
-  const { look } = context;
+  const { look: reader } = context;
   const [
     documents,
     keyState,
@@ -65,18 +68,18 @@ export const readDeployed = async (context: Context): Promise<StackFacts> => {
     concurrency,
     runbooks,
   ] = await Promise.all([
-    seenOf(documentsOf(look, signal)),
-    seenOf(look.keyState(signal)),
+    seenOf(compareDocuments(reader, signal)),
+    seenOf(reader.keyState(signal)),
     seenOf(context.secrets.look(signal)),
-    seenOf(look.alarms(signal)),
-    seenOf(look.subscriptions(signal)),
-    seenOf(look.schedules(signal)),
-    seenOf(look.clockAheadMs(signal)),
-    seenOf(look.concurrency(signal)),
-    runbookNames(),
+    seenOf(reader.alarms(signal)),
+    seenOf(reader.subscriptions(signal)),
+    seenOf(reader.schedules(signal)),
+    seenOf(reader.clockAheadMs(signal)),
+    seenOf(reader.concurrency(signal)),
+    listRunbooks(),
   ]);
   return {
-    stack: look.stack,
+    stack: reader.stack,
     documents,
     keyState,
     secrets,
@@ -93,32 +96,32 @@ const readKmsKey = async (
   { kmsKeys }: Context,
   config: ValidatorConfig,
   signal: AbortSignal,
-): Promise<KmsKeyLook | null> => {
+): Promise<KmsKeyFacts | null> => {
   if (config.kmsKey === undefined) return null;
   const [key, policy] = await Promise.all([
     seenOf(kmsKeys.read(config.kmsKey, signal)),
     seenOf(kmsKeys.policy(config.kmsKey, signal)),
   ]);
-  return { key, policy, publicKey: publicKeyFor(config) };
+  return { key, policy, publicKey: getExpectedPublicKey(config) };
 };
 
 /** Many nodes share a site, whose documents are read once. */
-const documentsAt = new WeakMap<StackLook, Promise<Observed<DocumentSeen[]>>>();
+const documentsBySite = new WeakMap<StackLook, Promise<Observed<DocumentFacts[]>>>();
 
-const readAway = async (
-  look: StackLook,
+const readRemoteSites = async (
+  reader: StackLook,
   { nodes }: ValidatorConfig,
   signal: AbortSignal,
-): Promise<NonNullable<ValidatorFacts['away']>> => {
+): Promise<NonNullable<ValidatorFacts['remoteNodes']>> => {
   const entries = nodes.map(async (node) => {
-    const there = look.at(node);
-    if (!there) return [];
-    const reading = documentsAt.get(there) ?? seenOf(documentsOf(there, signal));
-    documentsAt.set(there, reading);
+    const siteReader = reader.at(node);
+    if (!siteReader) return [];
+    const reading = documentsBySite.get(siteReader) ?? seenOf(compareDocuments(siteReader, signal));
+    documentsBySite.set(siteReader, reading);
     const [documents, agents, machines] = await Promise.all([
       reading,
-      seenOf(there.agents([node.id], signal)),
-      seenOf(there.machines([node.id], signal)),
+      seenOf(siteReader.agents([node.id], signal)),
+      seenOf(siteReader.machines([node.id], signal)),
     ]);
     return [[node.id, { documents, agents, machines }] as const];
   });
@@ -130,17 +133,17 @@ export const readMachines = async (
   config: ValidatorConfig,
 ): Promise<ValidatorFacts> => {
   const signal = context.clock.timeout(readMs);
-  const { look, records, chains } = context;
+  const { look: reader, records, chains } = context;
   const nodes = config.nodes.map(({ id }) => id);
   const [away, agents, machines, watched, head, kmsKey] = await Promise.all([
-    readAway(look, config, signal),
-    seenOf(look.agents(nodes, signal)),
-    seenOf(look.machines(nodes, signal)),
+    readRemoteSites(reader, config, signal),
+    seenOf(reader.agents(nodes, signal)),
+    seenOf(reader.machines(nodes, signal)),
     seenOf(records.readWatch(config.id, 'home', signal).then((found) => found?.state)),
     seenOf(chains.headOf(config, signal)),
     readKmsKey(context, config, signal),
   ]);
-  return { stack: look.stack, away, agents, machines, watched, head, kmsKey };
+  return { stack: reader.stack, remoteNodes: away, agents, machines, watched, head, kmsKey };
 };
 
 export const readClients = async (

@@ -14,9 +14,9 @@ import type { Elsewhere } from '../../adapters/aws/reach.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import type { AlarmSeen, MachineSeen, StackLook } from './stack-reader.ts';
+import type { AlarmFacts, MachineFacts, StackLook } from './stack-reader.ts';
 
-/** StackLook by the SDK. */
+/** Implements StackReader with the AWS SDK. */
 
 export interface LookClients {
   readonly ssm: SSMClient;
@@ -29,7 +29,7 @@ export interface LookClients {
   readonly lambda: LambdaClient;
 }
 
-export interface LookOptions {
+export interface ReaderOptions {
   readonly clients: LookClients;
   readonly elsewhere?: Elsewhere<Pick<LookClients, 'ssm' | 'ec2'>>;
   readonly stack: string;
@@ -40,11 +40,11 @@ export interface LookOptions {
 
 const maxPages = 10;
 
-const asked = async <T>(what: string, call: () => Promise<T>): Promise<T> => {
+const callAws = async <T>(operation: string, call: () => Promise<T>): Promise<T> => {
   try {
     return await call();
   } catch (cause) {
-    throw new BatonError('ProbeFailed', `${what} failed: ${(cause as Error).name}`, {
+    throw new BatonError('ProbeFailed', `${operation} failed: ${(cause as Error).name}`, {
       cause,
       fix: 'Check your role’s permissions, then run it again.',
     });
@@ -52,22 +52,24 @@ const asked = async <T>(what: string, call: () => Promise<T>): Promise<T> => {
 };
 
 /**
- * Every page of a list. What stands on later pages than ten is not known, so then there is no
- * answer.
+ * @throws BatonError ProbeFailed if there are more than `maxPages`, because a partial list could
+ * hide a problem.
  */
-const pages = async <T>(
-  what: string,
-  page: (token: string | undefined) => Promise<{ items: readonly T[]; next: string | undefined }>,
+const readAllPages = async <T>(
+  operation: string,
+  readPage: (
+    token: string | undefined,
+  ) => Promise<{ items: readonly T[]; next: string | undefined }>,
 ): Promise<T[]> => {
   const all: T[] = [];
   let token: string | undefined;
-  for (let read = 0; read < maxPages; read += 1) {
-    const { items, next } = await asked(what, () => page(token));
+  for (let pageCount = 0; pageCount < maxPages; pageCount += 1) {
+    const { items, next } = await callAws(operation, () => readPage(token));
     all.push(...items);
     if (next === undefined) return all;
     token = next;
   }
-  throw new BatonError('ProbeFailed', `${what} has more than ${maxPages} pages`, {
+  throw new BatonError('ProbeFailed', `${operation} has more than ${maxPages} pages`, {
     fix: 'Check it in the AWS console.',
   });
 };
@@ -79,15 +81,18 @@ const pages = async <T>(
 const ownAlarm = /^([^-]+|failover-.+)$/;
 const ownSchedule = /^[^-]+(-[^-]+)?$/;
 
-const ownOf = <T extends { readonly name: string }>(
+const filterOwn = <T extends { readonly name: string }>(
   stack: string,
-  own: RegExp,
+  pattern: RegExp,
   all: readonly T[],
-): T[] => all.filter(({ name }) => own.test(name.slice(stack.length + 1)));
+): T[] => all.filter(({ name }) => pattern.test(name.slice(stack.length + 1)));
 
-const alarmsOf = ({ clients, stack }: LookOptions, signal: AbortSignal): Promise<AlarmSeen[]> =>
-  pages('cloudwatch:DescribeAlarms', async (token) => {
-    const found = await clients.cloudwatch.send(
+const readAlarms = (
+  { clients, stack }: ReaderOptions,
+  signal: AbortSignal,
+): Promise<AlarmFacts[]> =>
+  readAllPages('cloudwatch:DescribeAlarms', async (token) => {
+    const response = await clients.cloudwatch.send(
       new DescribeAlarmsCommand({
         AlarmNamePrefix: `${stack}-`,
         AlarmTypes: ['MetricAlarm', 'CompositeAlarm'],
@@ -96,35 +101,38 @@ const alarmsOf = ({ clients, stack }: LookOptions, signal: AbortSignal): Promise
       }),
       { abortSignal: signal },
     );
-    const all = [...(found.MetricAlarms ?? []), ...(found.CompositeAlarms ?? [])];
-    const items = all.map((one) => ({
-      name: one.AlarmName ?? '',
-      state: one.StateValue ?? '',
-      actionsEnabled: one.ActionsEnabled ?? false,
-      actions: one.AlarmActions?.length ?? 0,
-      sinceMs: one.StateUpdatedTimestamp?.getTime() ?? 0,
+    const all = [...(response.MetricAlarms ?? []), ...(response.CompositeAlarms ?? [])];
+    const items = all.map((alarm) => ({
+      name: alarm.AlarmName ?? '',
+      state: alarm.StateValue ?? '',
+      actionsEnabled: alarm.ActionsEnabled ?? false,
+      actions: alarm.AlarmActions?.length ?? 0,
+      sinceMs: alarm.StateUpdatedTimestamp?.getTime() ?? 0,
     }));
-    return { items: ownOf(stack, ownAlarm, items), next: found.NextToken };
+    return { items: filterOwn(stack, ownAlarm, items), next: response.NextToken };
   });
 
-const subscriptionsOf = async (
-  { clients, topic }: LookOptions,
+const readSubscriptions = async (
+  { clients, topic }: ReaderOptions,
   signal: AbortSignal,
 ): ReturnType<StackLook['subscriptions']> => {
   if (topic === undefined) return null;
-  const all = await pages('sns:ListSubscriptionsByTopic', async (token) => {
-    const found = await clients.sns.send(
+  const all = await readAllPages('sns:ListSubscriptionsByTopic', async (token) => {
+    const response = await clients.sns.send(
       new ListSubscriptionsByTopicCommand({ TopicArn: topic, NextToken: token }),
       { abortSignal: signal },
     );
-    return { items: found.Subscriptions ?? [], next: found.NextToken };
+    return { items: response.Subscriptions ?? [], next: response.NextToken };
   });
   const confirmed = all.filter(({ SubscriptionArn: arn }) => arn?.startsWith('arn:')).length;
   return { confirmed, pending: all.length - confirmed };
 };
 
-/** The Date of the reply, against the middle of the time that the call took. */
-const aheadOf = async ({ clients, clock }: LookOptions, signal: AbortSignal): Promise<number> => {
+/** Compares the response's Date header with the midpoint of the call. */
+const measureClockSkew = async (
+  { clients, clock }: ReaderOptions,
+  signal: AbortSignal,
+): Promise<number> => {
   const command = new GetCallerIdentityCommand({});
   let date: unknown;
   command.middlewareStack.add(
@@ -138,41 +146,41 @@ const aheadOf = async ({ clients, clock }: LookOptions, signal: AbortSignal): Pr
     { step: 'deserialize', priority: 'high' },
   );
   const before = clock.epochMs();
-  await asked('sts:GetCallerIdentity', () => clients.sts.send(command, { abortSignal: signal }));
-  const told = typeof date === 'string' ? Date.parse(date) : Number.NaN;
-  if (Number.isNaN(told)) {
+  await callAws('sts:GetCallerIdentity', () => clients.sts.send(command, { abortSignal: signal }));
+  const serverMs = typeof date === 'string' ? Date.parse(date) : Number.NaN;
+  if (Number.isNaN(serverMs)) {
     throw new BatonError('ProbeFailed', 'AWS’s reply has no date', { fix: 'Run it again.' });
   }
-  return (before + clock.epochMs()) / 2 - told;
+  return (before + clock.epochMs()) / 2 - serverMs;
 };
 
-const agentsOf = async (
-  { clients }: LookOptions,
+const readAgents = async (
+  { clients }: ReaderOptions,
   nodes: readonly NodeId[],
   signal: AbortSignal,
 ): Promise<Record<string, string | undefined>> => {
-  const all = await pages('ssm:DescribeInstanceInformation', async (token) => {
+  const all = await readAllPages('ssm:DescribeInstanceInformation', async (token) => {
     const filter = { Key: 'InstanceIds', Values: [...nodes] };
-    const found = await clients.ssm.send(
+    const response = await clients.ssm.send(
       new DescribeInstanceInformationCommand({ Filters: [filter], NextToken: token }),
       { abortSignal: signal },
     );
-    return { items: found.InstanceInformationList ?? [], next: found.NextToken };
+    return { items: response.InstanceInformationList ?? [], next: response.NextToken };
   });
   return Object.fromEntries(all.map(({ InstanceId: id = '', PingStatus: ping }) => [id, ping]));
 };
 
-/** One call for each: a single unknown id makes EC2 refuse all of a list. */
-const machineOf = async (
-  { clients }: LookOptions,
+/** One call for each node, because a single unknown id makes EC2 refuse a whole list. */
+const readMachine = async (
+  { clients }: ReaderOptions,
   node: NodeId,
   signal: AbortSignal,
-): Promise<MachineSeen | undefined> => {
+): Promise<MachineFacts | undefined> => {
   try {
-    const found = await clients.ec2.send(new DescribeInstancesCommand({ InstanceIds: [node] }), {
+    const response = await clients.ec2.send(new DescribeInstancesCommand({ InstanceIds: [node] }), {
       abortSignal: signal,
     });
-    const [machine] = (found.Reservations ?? []).flatMap(({ Instances }) => Instances ?? []);
+    const [machine] = (response.Reservations ?? []).flatMap(({ Instances }) => Instances ?? []);
     return (
       machine && {
         state: machine.State?.Name ?? 'unknown',
@@ -186,28 +194,31 @@ const machineOf = async (
   }
 };
 
-export const lookBySdk = (options: LookOptions): StackLook => {
+export const lookBySdk = (options: ReaderOptions): StackLook => {
   const { clients, stack, keyId } = options;
-  const looks = new Map<object, StackLook>();
+  const siteReaders = new Map<object, StackLook>();
   return {
     stack,
     at: (site) => {
-      const there = options.elsewhere?.(site);
-      if (there && !looks.has(there)) {
-        looks.set(there, lookBySdk({ ...options, clients: { ...clients, ...there } }));
+      const siteClients = options.elsewhere?.(site);
+      if (siteClients && !siteReaders.has(siteClients)) {
+        siteReaders.set(
+          siteClients,
+          lookBySdk({ ...options, clients: { ...clients, ...siteClients } }),
+        );
       }
-      return there && looks.get(there);
+      return siteClients && siteReaders.get(siteClients);
     },
     concurrency: (signal) =>
-      asked('lambda:GetAccountSettings', async () => {
+      callAws('lambda:GetAccountSettings', async () => {
         const { AccountLimit } = await clients.lambda.send(new GetAccountSettingsCommand({}), {
           abortSignal: signal,
         });
         return AccountLimit?.UnreservedConcurrentExecutions ?? 0;
       }),
     document: (name, signal) =>
-      asked(`ssm:GetDocument of ${name}`, async () => {
-        const found = await clients.ssm
+      callAws(`ssm:GetDocument of ${name}`, async () => {
+        const response = await clients.ssm
           .send(new GetDocumentCommand({ Name: name, DocumentFormat: 'JSON' }), {
             abortSignal: signal,
           })
@@ -215,10 +226,10 @@ export const lookBySdk = (options: LookOptions): StackLook => {
             if (error.name === 'InvalidDocument') return null;
             throw error;
           });
-        return found && (JSON.parse(found.Content ?? '') as unknown);
+        return response && (JSON.parse(response.Content ?? '') as unknown);
       }),
     keyState: (signal) =>
-      asked(
+      callAws(
         'kms:DescribeKey',
         async () =>
           (
@@ -227,32 +238,34 @@ export const lookBySdk = (options: LookOptions): StackLook => {
             })
           ).KeyMetadata?.KeyState ?? 'unknown',
       ),
-    alarms: (signal) => alarmsOf(options, signal),
-    subscriptions: (signal) => subscriptionsOf(options, signal),
+    alarms: (signal) => readAlarms(options, signal),
+    subscriptions: (signal) => readSubscriptions(options, signal),
     schedules: (signal) =>
-      pages('scheduler:ListSchedules', async (token) => {
-        const found = await clients.scheduler.send(
+      readAllPages('scheduler:ListSchedules', async (token) => {
+        const response = await clients.scheduler.send(
           new ListSchedulesCommand({ NamePrefix: `${stack}-`, NextToken: token }),
           { abortSignal: signal },
         );
         return {
-          items: ownOf(
+          items: filterOwn(
             stack,
             ownSchedule,
-            (found.Schedules ?? []).map(({ Name: name = '', State: state = '' }) => ({
+            (response.Schedules ?? []).map(({ Name: name = '', State: state = '' }) => ({
               name,
               state,
             })),
           ),
-          next: found.NextToken,
+          next: response.NextToken,
         };
       }),
-    clockAheadMs: (signal) => aheadOf(options, signal),
-    agents: (nodes, signal) => agentsOf(options, nodes, signal),
+    clockAheadMs: (signal) => measureClockSkew(options, signal),
+    agents: (nodes, signal) => readAgents(options, nodes, signal),
     machines: async (nodes, signal) => {
-      const known = nodes.filter((id) => id.startsWith('i-'));
-      const found = await asked('ec2:DescribeInstances', () =>
-        Promise.all(known.map(async (id) => [id, await machineOf(options, id, signal)] as const)),
+      const instances = nodes.filter((id) => id.startsWith('i-'));
+      const found = await callAws('ec2:DescribeInstances', () =>
+        Promise.all(
+          instances.map(async (id) => [id, await readMachine(options, id, signal)] as const),
+        ),
       );
       return Object.fromEntries(found);
     },

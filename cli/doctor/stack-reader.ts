@@ -2,56 +2,55 @@ import type { SecretsSeen } from '../../adapters/aws/secrets.ts';
 import type { NamedSite } from '../../core/config/site.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Observed } from './finding.ts';
-import type { KmsKeyLook } from './judge-kms.ts';
+import type { KmsKeyFacts } from './judge-kms.ts';
 
 /**
- * What `baton doctor` asks AWS about the stack and the machines. Reads only. Each rejects with a
- * BatonError when there is no answer.
+ * The read-only AWS queries of `baton doctor`. Each rejects with a BatonError if it gets no
+ * response.
  */
 
-export interface AlarmSeen {
+export interface AlarmFacts {
   readonly name: string;
   readonly state: string;
   readonly actionsEnabled: boolean;
-  /** How many are told when it rings. */
+  /** The number of actions that run when it fires. */
   readonly actions: number;
-  /** Since when it has had this state, by the clock of CloudWatch. */
+  /** When it entered this state, by CloudWatch's clock. */
   readonly sinceMs: number;
 }
 
-export interface MachineSeen {
+export interface MachineFacts {
   readonly state: string;
-  /** Value of its tag `baton`, which lets a fence reach it. */
+  /** The value of its tag `baton`, which lets a fence reach it. */
   readonly tag: string | null;
-  /** It was launched so that it can be hibernated. */
+  /** It was launched with hibernation enabled. */
   readonly hibernates?: boolean;
 }
 
 export interface StackLook {
-  /** The stack's name, as the state machine's name begins. */
+  /** The stack's name, taken from the prefix of the state machine's name. */
   readonly stack: string;
   /**
-   * The same look, whose documents, agents and machines are those of another site; undefined at
-   * home.
+   * A reader for the documents, agents and machines of another site. Undefined for the home site.
    */
   at(site: NamedSite): StackLook | undefined;
-  /** How many functions without a reservation may run at once in the account. */
+  /** The account's unreserved Lambda concurrency. */
   concurrency(signal: AbortSignal): Promise<number>;
-  /** Content of a document, parsed. */
+  /** The parsed content of an SSM document. */
   document(name: string, signal: AbortSignal): Promise<unknown>;
-  /** State of the custody key, `Enabled` when it can be used. */
+  /** The state of the custody key, which is `Enabled` if it can be used. */
   keyState(signal: AbortSignal): Promise<string>;
-  alarms(signal: AbortSignal): Promise<readonly AlarmSeen[]>;
-  /** Null when nobody said which topic. */
+  alarms(signal: AbortSignal): Promise<readonly AlarmFacts[]>;
+  /** Null if no topic is configured. */
   subscriptions(
     signal: AbortSignal,
   ): Promise<{ readonly confirmed: number; readonly pending: number } | null>;
   schedules(
     signal: AbortSignal,
   ): Promise<readonly { readonly name: string; readonly state: string }[]>;
-  /** How far this machine's clock is ahead of AWS's, in milliseconds, to about a second. */
+  /** How far this machine's clock is ahead of AWS's, accurate to about a second. */
   clockAheadMs(signal: AbortSignal): Promise<number>;
-  /** What SSM says of the agents that it knows. */
+  /** The ping status of each agent that SSM knows. */
   agents(
     nodes: readonly NodeId[],
     signal: AbortSignal,
@@ -60,11 +59,11 @@ export interface StackLook {
   machines(
     nodes: readonly NodeId[],
     signal: AbortSignal,
-  ): Promise<Readonly<Record<string, MachineSeen | undefined>>>;
+  ): Promise<Readonly<Record<string, MachineFacts | undefined>>>;
 }
 
-/** A document of the stack beside the one of this checkout. */
-export interface DocumentSeen {
+/** How a deployed SSM document compares with the one in this version of Baton. */
+export interface DocumentFacts {
   readonly name: string;
   readonly same: boolean;
   readonly missing?: boolean;
@@ -72,11 +71,11 @@ export interface DocumentSeen {
 
 export interface StackFacts {
   readonly stack: string;
-  readonly documents: Observed<readonly DocumentSeen[]>;
+  readonly documents: Observed<readonly DocumentFacts[]>;
   readonly keyState: Observed<string>;
   readonly secrets: Observed<SecretsSeen>;
-  readonly alarms: Observed<readonly AlarmSeen[]>;
-  /** Names of the alarms that this checkout has runbooks for, without the stack's name. */
+  readonly alarms: Observed<readonly AlarmFacts[]>;
+  /** The alarms that this version has runbooks for, without the stack's prefix. */
   readonly runbooks: readonly string[];
   readonly subscriptions: Observed<{ readonly confirmed: number; readonly pending: number } | null>;
   readonly schedules: Observed<readonly { readonly name: string; readonly state: string }[]>;
@@ -85,17 +84,17 @@ export interface StackFacts {
 }
 
 export interface ValidatorFacts {
-  /** By id, what its own site says of each node that is not at home. */
-  readonly away?: Readonly<
+  /** For each node outside the home site, by id: the facts read from its own site. */
+  readonly remoteNodes?: Readonly<
     Record<string, Pick<ValidatorFacts, 'agents' | 'machines'> & Pick<StackFacts, 'documents'>>
   >;
   readonly stack: string;
   readonly agents: Observed<Readonly<Record<string, string | undefined>>>;
-  readonly machines: Observed<Readonly<Record<string, MachineSeen | undefined>>>;
-  /** What the watch says of it; it stores nothing while all is well. */
+  readonly machines: Observed<Readonly<Record<string, MachineFacts | undefined>>>;
+  /** The verdict of Watch, which stores none while the validator is healthy. */
   readonly watched: Observed<string | undefined>;
-  /** The head of the chain as the vantages show it here, or null. */
+  /** The head of the chain as the vantages show it from this machine, or null. */
   readonly head: Observed<number | null>;
-  /** The key in KMS; null when a sealed one is used. */
-  readonly kmsKey: KmsKeyLook | null;
+  /** Null if the validator uses a sealed key. */
+  readonly kmsKey: KmsKeyFacts | null;
 }

@@ -3,7 +3,7 @@ import { validatorId } from '../../core/safety/ids.ts';
 import { minutesPerMonth } from '../cost/model.ts';
 import { readPrices } from '../cost/prices.ts';
 import { configOf } from '../../test/support/core.ts';
-import { tellWatchers, watcherUsd } from './watchers.ts';
+import { diagnoseWatchers, watcherUsd } from './watchers.ts';
 
 /**
  * So many validators, so many of them on each chain, and what `baton doctor` says of so many
@@ -26,7 +26,7 @@ const told = (validators: number, perChain: number, watchers: number): string =>
     name,
     state: 'ENABLED',
   }));
-  const { state, sentence, next } = tellWatchers(
+  const { state, sentence, next } = diagnoseWatchers(
     { stack: 'baton', schedules: { value: [...schedules, ...others] } },
     configs,
   );
@@ -71,7 +71,7 @@ describe('how many watchers a fleet needs', () => {
   });
   test('what nobody may read is unknown', () => {
     expect(
-      tellWatchers({ stack: 'baton', schedules: { unknown: 'Not known: no.' } }, [configOf()]),
+      diagnoseWatchers({ stack: 'baton', schedules: { unknown: 'Not known: no.' } }, [configOf()]),
     ).toEqual({
       state: 'unknown',
       sentence: 'Not known: no.',

@@ -4,7 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 
-/** What `baton init` was told: by a person at a terminal, or by a file for scripts. */
+/** The answers to `baton init`, from a terminal or from a JSON file. */
 
 /** The validator's own systemd unit, as guard/install.sh takes it. */
 export const unit = z.string().regex(/^[A-Za-z0-9@._-]{1,100}\.service$/, 'expected NAME.service');
@@ -16,26 +16,27 @@ export const socket = z
     'expected a path in a folder that only the node’s user may write to',
   );
 
-/** Named in the steps that come next, and in no other place. */
-const installed = { unit: unit.optional(), socket: socket.optional() };
+/** Used only in the next steps that `init` prints, not in validators.yaml. */
+const installFields = { unit: unit.optional(), socket: socket.optional() };
 
 export const draftNode = node.partial({ id: true, principal: true });
 
-const aboutValidator = z.strictObject({
+const validatorAnswers = z.strictObject({
   validator: z.record(z.string(), z.unknown()),
-  ...installed,
+  ...installFields,
 });
-const aboutNode = z.strictObject({
+const nodeAnswers = z.strictObject({
   node: z.strictObject({ validator: validatorId, ...draftNode.shape }),
-  ...installed,
+  ...installFields,
 });
 
 /**
- * `validator` as it stands in validators.yaml, or `node`, with the validator that it is added to.
+ * Either a `validator` as in validators.yaml, or a `node` with the id of the validator that it
+ * joins.
  */
-export type InitAnswers = z.infer<typeof aboutValidator> | z.infer<typeof aboutNode>;
+export type InitAnswers = z.infer<typeof validatorAnswers> | z.infer<typeof nodeAnswers>;
 
-/** @throws BatonError InputInvalid with the field that is wrong. */
+/** @throws BatonError InputInvalid, which names the invalid field. */
 export const answersIn = (text: string, file: string): InitAnswers => {
   let value: unknown;
   try {
@@ -48,6 +49,6 @@ export const answersIn = (text: string, file: string): InitAnswers => {
     });
   }
   const schema =
-    value !== null && typeof value === 'object' && 'node' in value ? aboutNode : aboutValidator;
+    value !== null && typeof value === 'object' && 'node' in value ? nodeAnswers : validatorAnswers;
   return parseWith(schema, value, { what: file, code: 'InputInvalid' });
 };

@@ -11,11 +11,11 @@ import { decodeText } from '../../adapters/os/text-file.ts';
 import { documentOf, valueOf } from '../plan/text.ts';
 import type { InitAnswers } from './answers.ts';
 
-/** The text of validators.yaml with what was answered, and how it gets onto the disk. */
+/** Builds the text of validators.yaml from the answers, and writes files atomically. */
 
 const header =
   ' One file for the whole fleet. `baton plan` shows what it would change, `baton apply` writes it.';
-const about: Readonly<Record<string, string>> = {
+const fieldComments: Readonly<Record<string, string>> = {
   holder: ' the node that signs first; the lease records it after that',
   nodes: ' machines that could sign',
   vantages: ' endpoints that observe the chain, independent of the nodes',
@@ -23,12 +23,12 @@ const about: Readonly<Record<string, string>> = {
 };
 const format = { lineWidth: 0 } as const;
 
-const explained = (document: Document): string => {
+const formatWithComments = (document: Document): string => {
   document.commentBefore = header;
-  const one = document.getIn(['validators', 0], true) as
+  const validator = document.getIn(['validators', 0], true) as
     { items?: { key: { value?: unknown; commentBefore?: string | null } }[] } | undefined;
-  for (const { key } of one?.items ?? []) {
-    const comment = about[String(key.value)];
+  for (const { key } of validator?.items ?? []) {
+    const comment = fieldComments[String(key.value)];
     if (comment !== undefined) key.commentBefore = comment;
   }
   return document.toString(format);
@@ -39,12 +39,12 @@ export interface Made {
   readonly file: ValidatorsFile;
 }
 
-const made = (text: string, file: string): Made => ({
+const toDraft = (text: string, file: string): Made => ({
   text,
   file: parseDraftFile(valueOf(text, file), registry),
 });
 
-/** A file that holds this validator alone. @throws BatonError as `apply` would. */
+/** Creates a file with only this validator. @throws BatonError as `apply` would. */
 export const newFile = (answers: InitAnswers, file: string): Made => {
   if (!('validator' in answers)) {
     throw new BatonError('InputInvalid', 'a node can only be added to an existing file', {
@@ -52,7 +52,10 @@ export const newFile = (answers: InitAnswers, file: string): Made => {
       fix: 'Type it again with --add.',
     });
   }
-  return made(explained(new Document({ version: 1, validators: [answers.validator] })), file);
+  return toDraft(
+    formatWithComments(new Document({ version: 1, validators: [answers.validator] })),
+    file,
+  );
 };
 
 const addNode = (
@@ -60,19 +63,18 @@ const addNode = (
   { validator, ...node }: Extract<InitAnswers, { node: unknown }>['node'],
   file: ValidatorsFile,
 ): void => {
-  const at = file.validators.findIndex(({ id }) => id === validator);
-  if (at < 0) {
+  const index = file.validators.findIndex(({ id }) => id === validator);
+  if (index < 0) {
     throw new BatonError('ValidatorUnknown', `${validator} is not in the file`, {
       field: 'node.validator',
       fix: `Name one of these: ${file.validators.map(({ id }) => id).join(', ')}`.slice(0, 300),
     });
   }
-  document.addIn(['validators', at, 'nodes'], document.createNode(node));
+  document.addIn(['validators', index, 'nodes'], document.createNode(node));
 };
 
 /**
- * The file with one validator or node more. Its comments stay, and everything else says what it
- * said.
+ * Adds one validator or node to the file. Comments are kept, and nothing else changes.
  * @throws BatonError as `apply` would.
  */
 export const addedTo = (text: string, answers: InitAnswers, file: string): Made => {
@@ -82,17 +84,17 @@ export const addedTo = (text: string, answers: InitAnswers, file: string): Made 
   else if (isSeq(document.get('validators'))) {
     document.addIn(['validators'], document.createNode(answers.validator));
   }
-  const after = made(document.toString(format), file);
-  const same = (id: string, index: number): boolean => {
+  const after = toDraft(document.toString(format), file);
+  const isUnchanged = (id: string, index: number): boolean => {
     const old = before.validators[index];
     const now = after.file.validators[index];
-    const wanted =
+    const withoutAddition =
       'node' in answers && answers.node.validator === id && now
         ? { ...now, nodes: now.nodes.slice(0, -1) }
         : now;
-    return canonicalJson(old) === canonicalJson(wanted);
+    return canonicalJson(old) === canonicalJson(withoutAddition);
   };
-  if (before.validators.every(({ id }, index) => same(id, index))) return after;
+  if (before.validators.every(({ id }, index) => isUnchanged(id, index))) return after;
   throw new BatonError(
     'ConfigInvalid',
     `${file} is structured so that this edit would also change something else`,
@@ -100,13 +102,13 @@ export const addedTo = (text: string, answers: InitAnswers, file: string): Made 
   );
 };
 
-const alreadyThere = (file: string): BatonError =>
+const alreadyExists = (file: string): BatonError =>
   new BatonError('InputInvalid', `${file} already exists; nothing was written`, {
     field: '--out',
     fix: 'Add to it with --add, name another file with --out, or replace it with --force.',
   });
 
-/** @returns the text, or undefined when there is no such file. */
+/** @returns undefined if the file does not exist. */
 export const textOf = async (file: string): Promise<string | undefined> => {
   try {
     return decodeText(await readFile(file));
@@ -119,29 +121,33 @@ export const textOf = async (file: string): Promise<string | undefined> => {
   }
 };
 
-/** @throws BatonError InputInvalid when it is there and must not be replaced. */
+/** @throws BatonError InputInvalid if the file exists and must not be replaced. */
 export const requireFree = async (file: string, force: boolean): Promise<void> => {
-  if (!force && (await textOf(file)) !== undefined) throw alreadyThere(file);
+  if (!force && (await textOf(file)) !== undefined) throw alreadyExists(file);
 };
 
-/** Exactly this text, or no file; `anything` with --force. */
+/** What a write may replace: exactly this text, no file (null), or anything (`--force`). */
 export type Overwrite = { readonly exactly: string | null } | 'anything';
 
-const put = async (text: string, file: string, over: Overwrite): Promise<void> => {
+const writeViaTempFile = async (
+  text: string,
+  file: string,
+  overwrite: Overwrite,
+): Promise<void> => {
   const target = await realpath(file).catch(() => file);
   const mode = await stat(target).then(
-    (found) => found.mode & 0o777,
+    (stats) => stats.mode & 0o777,
     () => 0o644,
   );
-  const beside = join(dirname(target), `.baton-init-${randomHex(8)}`);
-  const handle = await open(beside, 'wx', mode);
+  const tempFile = join(dirname(target), `.baton-init-${randomHex(8)}`);
+  const handle = await open(tempFile, 'wx', mode);
   try {
     await handle.writeFile(text);
     await handle.sync();
     await handle.close();
-    // A link fails when somebody made the file in between; a rename would not.
-    if (over !== 'anything' && over.exactly === null) await link(beside, target);
-    else if (over !== 'anything' && (await textOf(target)) !== over.exactly) {
+    // Unlike a rename, a link fails if the file was created in the meantime.
+    if (overwrite !== 'anything' && overwrite.exactly === null) await link(tempFile, target);
+    else if (overwrite !== 'anything' && (await textOf(target)) !== overwrite.exactly) {
       throw new BatonError(
         'PlanChanged',
         `${file} was changed in the meantime; nothing was written`,
@@ -150,25 +156,28 @@ const put = async (text: string, file: string, over: Overwrite): Promise<void> =
         },
       );
     } else {
-      await rename(beside, target);
+      await rename(tempFile, target);
     }
   } finally {
     await handle.close().catch(() => undefined);
-    await unlink(beside).catch(() => undefined);
+    await unlink(tempFile).catch(() => undefined);
   }
 };
 
 /**
  * Writes the whole file or nothing.
- * @param over what it replaces.
  * @throws BatonError InputInvalid, PlanChanged or ConfigInvalid.
  */
-export const writeWhole = async (text: string, file: string, over: Overwrite): Promise<void> => {
+export const writeWhole = async (
+  text: string,
+  file: string,
+  overwrite: Overwrite,
+): Promise<void> => {
   try {
-    await put(text, file, over);
+    await writeViaTempFile(text, file, overwrite);
   } catch (cause) {
     if (cause instanceof BatonError) throw cause;
-    if ((cause as { code?: unknown }).code === 'EEXIST') throw alreadyThere(file);
+    if ((cause as { code?: unknown }).code === 'EEXIST') throw alreadyExists(file);
     throw new BatonError('ConfigInvalid', `cannot write ${file}`, {
       cause,
       fix: 'Give a writable path with --out.',

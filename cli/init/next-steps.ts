@@ -4,16 +4,18 @@ import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { hasId, hasPrincipal } from '../../core/config/draft.ts';
 import { version } from '../../adapters/os/installation.ts';
 
-/** What is to be done for exactly this validator before it can be failed over. */
+/** The steps that remain after `baton init` before this validator can be failed over. */
 
-/** What a guard must know of the deployed stack. */
+/** What a guard must know about the deployed stack. */
 export interface GuardStack {
   readonly region: string;
   readonly table: string;
   readonly keyId: string;
 }
 
-/** Each node's guard file lies beside validators.yaml, under the name that it has on the node. */
+/**
+ * Each node's guard file is kept beside validators.yaml, under the name that it has on the node.
+ */
 export const guardFileOf = (out: string, validator: string, node: string): string =>
   join(dirname(out), 'guards', node, `${validator}.json`);
 
@@ -25,33 +27,36 @@ export interface Install {
 
 export interface NodeSteps {
   readonly node: string;
-  /** Name of its role or user in IAM; empty until `baton node add` has made it. */
+  /** The name of its IAM role or user. Empty until `baton node add` has created it. */
   readonly role: string;
-  /** Tags of the role: they say which items of the table this node may read and write. */
+  /** The role's tags, which determine the table items that this node may read and write. */
   readonly tags: Readonly<Record<string, string>>;
   /**
-   * Leading keys that its policies then allow it: the lease to read, or the arbiter to ask and its
-   * membership to read; its own report to write.
+   * The leading keys that its policies then allow: the lease (read), or the arbiter (write) and its
+   * membership (read), and its own report (write).
    */
   readonly keys: readonly string[];
-  /** Outputs of the stack that name the policies to attach. */
+  /** The stack outputs that name the policies to attach. */
   readonly policies: readonly string[];
   /** The guard’s configuration, /etc/baton/VALIDATOR.json. */
   readonly guard: Readonly<Record<string, unknown>>;
-  /** Arguments of guard/install.sh. */
+  /** The command line of guard/install.sh. */
   readonly install: string;
 }
 
-const roleOf = (principal: string): string => {
+const parseRoleName = (principal: string): string => {
   const [, ...names] = principal.split('/');
   return (principal.includes(':assumed-role/') ? names[0] : names.at(-1)) ?? '';
 };
 
 /**
- * With policy `ask`: where this guard is asked, and every other node; how to make the keys is in
- * docs/active-active.md.
+ * With the policy `ask`: this guard's listen address, and every other node. docs/active-active.md
+ * shows how to create the keys.
  */
-const peersFor = ({ nodes, policy }: ValidatorConfig, id: string): Record<string, unknown> =>
+const buildPeersConfig = (
+  { nodes, policy }: ValidatorConfig,
+  id: string,
+): Record<string, unknown> =>
   policy.onControlPlaneLoss === 'ask'
     ? {
         peers: {
@@ -68,8 +73,8 @@ const peersFor = ({ nodes, policy }: ValidatorConfig, id: string): Record<string
       }
     : {};
 
-/** Outputs of the stack that name the policies of this validator's nodes. */
-export const policiesOf = ({ custody, kmsKey }: ValidatorConfig): string[] => [
+/** The stack outputs that name the policies of this validator's nodes. */
+export const listPolicyOutputs = ({ custody, kmsKey }: ValidatorConfig): string[] => [
   'NodePolicyArn',
   ...(custody === 'gate' ? ['GateNodePolicyArn'] : []),
   ...(kmsKey === undefined ? [] : ['SigningNodePolicyArn']),
@@ -88,7 +93,7 @@ export const nodeSteps = (
   const socket = socketOf ? ` --socket ${install.socket ?? '/run/NAME/privval.sock'}` : '';
   return {
     node: node.name,
-    role: hasPrincipal(node) ? roleOf(node.principal) : '',
+    role: hasPrincipal(node) ? parseRoleName(node.principal) : '',
     tags: { 'baton-node': id, 'baton-validator': config.id },
     keys: [
       ...(activeActive
@@ -96,7 +101,7 @@ export const nodeSteps = (
         : [`lease#${config.id}`]),
       `node#${config.id}#${id}`,
     ],
-    policies: policiesOf(config),
+    policies: listPolicyOutputs(config),
     guard: {
       validator: config.id,
       node: id,
@@ -109,25 +114,25 @@ export const nodeSteps = (
       paths: { keyDir: `/run/baton/${config.id}`, stateDir: `/var/lib/baton/${config.id}` },
       timing: config.timing,
       onControlPlaneLoss: config.policy.onControlPlaneLoss,
-      ...peersFor(config, node.id),
+      ...buildPeersConfig(config, node.id),
       build: version(),
     },
     install: `./install.sh --validator ${config.id} --config ${config.id}.json --unit ${unit}${socket}`,
   };
 };
 
-const machineTag = (id: string): string =>
+const tagCommand = (id: string): string =>
   id.startsWith('mi-')
     ? `aws ssm add-tags-to-resource --resource-type ManagedInstance --resource-id ${id} --tags Key=baton,Value=STACK`
     : `aws ec2 create-tags --resources ${id} --tags Key=baton,Value=STACK`;
 
-const linesOf = (config: ValidatorConfig, steps: NodeSteps, out: string): string[] => {
+const formatNodeSteps = (config: ValidatorConfig, steps: NodeSteps, out: string): string[] => {
   if (steps.role === '') {
     return [
       `${guardFileOf(out, config.id, steps.node)} configures the guard of ${steps.node}. Fill in any word in CAPITALS.`,
     ];
   }
-  const open = 'region' in steps.guard ? '' : 'region, table, keyId and ';
+  const missingFields = 'region' in steps.guard ? '' : 'region, table, keyId and ';
   const id = steps.tags['baton-node'] ?? '';
   return [
     `On ${steps.node} (${id}):`,
@@ -136,15 +141,15 @@ const linesOf = (config: ValidatorConfig, steps: NodeSteps, out: string): string
     `    aws iam tag-role --role-name ${steps.role} --tags ${Object.entries(steps.tags)
       .map(([key, value]) => `Key=${key},Value=${value}`)
       .join(' ')}`,
-    `    ${machineTag(id)}   (STACK is the name of the stack; without it no fence reaches the machine)`,
-    `  ${guardFileOf(out, config.id, steps.node)} is its guard’s configuration. Fill in ${open}any word in CAPITALS.`,
+    `    ${tagCommand(id)}   (STACK is the name of the stack; without it no fence reaches the machine)`,
+    `  ${guardFileOf(out, config.id, steps.node)} is its guard’s configuration. Fill in ${missingFields}any word in CAPITALS.`,
     '  Copy it to the node with the folder guard/ of `baton eject`. Then, as root:',
     `    ${steps.install}`,
     `    It makes baton-guard@${config.id}.service, and a drop-in baton.conf that binds ${String(steps.guard['unit'])} to it.`,
   ];
 };
 
-const addOf = ({ id, nodes }: ValidatorConfig, file: string): string[] => {
+const nodeAddCommands = ({ id, nodes }: ValidatorConfig, file: string): string[] => {
   const names = nodes.filter((node) => !hasPrincipal(node)).map(({ name }) => name);
   return names.length === 0
     ? []
@@ -153,16 +158,16 @@ const addOf = ({ id, nodes }: ValidatorConfig, file: string): string[] => {
       ];
 };
 
-const sealOf = (config: ValidatorConfig): string =>
+const sealCommand = (config: ValidatorConfig): string =>
   `baton seal ${config.id} --key-file ${chainOf(config).setup.seal}`;
 
 /**
- * The commands, in their order.
- * @param enrolled a node is added to it: its key is sealed, and nothing is to be stated.
+ * The commands to run next, in order.
+ * @param enrolled true if a node joins an existing validator, whose key is already sealed.
  */
 export const commandsFor = (config: ValidatorConfig, file: string, enrolled: boolean): string[] => [
-  ...addOf(config, file),
-  ...(enrolled || config.kmsKey !== undefined ? [] : [sealOf(config)]),
+  ...nodeAddCommands(config, file),
+  ...(enrolled || config.kmsKey !== undefined ? [] : [sealCommand(config)]),
   `baton plan ${file}`,
   `baton apply ${file} --plan ID`,
   ...(config.custody === 'gate'
@@ -171,14 +176,13 @@ export const commandsFor = (config: ValidatorConfig, file: string, enrolled: boo
   `baton doctor ${config.id} --vault`,
 ];
 
-/** For people. */
 export const stepLines = (
   config: ValidatorConfig,
   nodes: readonly NodeSteps[],
   commands: readonly string[],
   out: string,
 ): string[] => [
-  ...nodes.flatMap((one) => linesOf(config, one, out)),
+  ...nodes.flatMap((steps) => formatNodeSteps(config, steps, out)),
   'Then run these commands, each with a role that allows it:',
   ...commands.map((command) => `  ${command}`),
 ];

@@ -10,11 +10,11 @@ import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import { shortLease } from '../../core/config/short-lease.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { socket, unit, type InitAnswers, type draftNode } from './answers.ts';
-import { ask, askYes, listOf, untilAccepted, type Terminal } from './terminal.ts';
+import { ask, askYes, splitList, promptUntilValid, type Terminal } from './terminal.ts';
 
 /**
- * The questions of `baton init`. Each answer goes through the schema that reads validators.yaml,
- * each group through its checks.
+ * The prompts of `baton init`. Each answer is validated by the schema of validators.yaml, and each
+ * group of answers by its cross-field checks.
  */
 
 type Node = z.input<typeof draftNode>;
@@ -22,11 +22,11 @@ type ValidatorDraft = Omit<z.input<typeof validatorConfig>, 'nodes'> & { nodes: 
 type PolicyDraft = z.input<typeof policy>;
 
 const name = node.shape.name;
-const mostNodes = 20;
-const mostVantages = 10;
+const maxNodes = 20;
+const maxVantages = 10;
 
-/** A whole validator around one part, so that the part alone is judged. */
-const around = (part: Partial<ValidatorDraft>): void => {
+/** Validates one part in isolation, by filling in the rest of a valid validator. */
+const validatePart = (part: Partial<ValidatorDraft>): void => {
   const filler = {
     id: 'filler',
     chain: { kind: 'cometbft', chainId: 'filler', publicKey: `${'A'.repeat(43)}=` },
@@ -43,13 +43,13 @@ const around = (part: Partial<ValidatorDraft>): void => {
   checkValidator(validatorConfig.parse(withStandIns({ ...filler, ...part })), registry);
 };
 
-const readers: Readonly<Record<string, (text: string) => unknown>> = {
-  array: listOf,
+const parsers: Readonly<Record<string, (text: string) => unknown>> = {
+  array: splitList,
   number: Number,
 };
 
-/** Every field of a chain that has no default, by its own schema and in its words. */
-const askChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> => {
+/** Prompts for every field that has no default, with the description from the chain's schema. */
+const promptChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> => {
   const kind = await ask(terminal, {
     field: 'chain.kind',
     about: `Kind of chain: ${Object.keys(registry).join(', ')} (systemd is any daemon)`,
@@ -60,9 +60,9 @@ const askChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> =>
   const given: ValidatorDraft['chain'] = { kind };
   for (const [field, schema] of Object.entries<z.ZodType>(fields)) {
     if (schema.safeParse(undefined).success) continue;
-    const plain = readers[schema.type] ?? String;
+    const parse = parsers[schema.type] ?? String;
     const pasted = registry[kind]?.pasted?.[field];
-    const read = (line: string): unknown => (pasted ? pasted(plain(line)) : plain(line));
+    const read = (line: string): unknown => (pasted ? pasted(parse(line)) : parse(line));
     given[field] = await ask(terminal, {
       field: `chain.${field}`,
       about: schema.description ?? field,
@@ -75,8 +75,11 @@ const askChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> =>
 
 type Custody = Pick<ValidatorDraft, 'custody' | 'kmsKey'>;
 
-/** Asked where the chain has a signer that asks the arbiter; elsewhere there is one custody. */
-const askCustody = async (terminal: Terminal, chain: ValidatorDraft['chain']): Promise<Custody> => {
+/** Prompts only for chains whose signer supports the arbiter. All others have custody `release`. */
+const promptCustody = async (
+  terminal: Terminal,
+  chain: ValidatorDraft['chain'],
+): Promise<Custody> => {
   const rules = registry[chain.kind];
   if (rules?.arbiter?.(chain) !== true) return {};
   const custody = await ask(terminal, {
@@ -97,7 +100,7 @@ const askCustody = async (terminal: Terminal, chain: ValidatorDraft['chain']): P
   return kmsKey === '' ? { custody } : { custody, kmsKey };
 };
 
-const askSite = async (terminal: Terminal): Promise<NamedSite> => {
+const promptSite = async (terminal: Terminal): Promise<NamedSite> => {
   const account = await ask(terminal, {
     field: 'account',
     about: 'Its AWS account, or Enter for the stack’s',
@@ -113,7 +116,7 @@ const askSite = async (terminal: Terminal): Promise<NamedSite> => {
 
 export const askNode = async (terminal: Terminal): Promise<Node> => {
   const { principal, url } = node.shape;
-  const called = await ask(terminal, { field: 'name', about: 'Name of the node', schema: name });
+  const nodeName = await ask(terminal, { field: 'name', about: 'Name of the node', schema: name });
   const id = await ask(terminal, {
     field: 'id',
     about:
@@ -129,7 +132,7 @@ export const askNode = async (terminal: Terminal): Promise<Node> => {
             'Enter lets Baton make its role. For a role of your own: arn:aws:sts::ACCOUNT:assumed-role/ROLE/SESSION',
           schema: z.literal('').or(principal),
         });
-  const site = role === '' ? await askSite(terminal) : {};
+  const site = role === '' ? await promptSite(terminal) : {};
   const power =
     id.startsWith('i-') &&
     (await askYes(
@@ -137,27 +140,29 @@ export const askNode = async (terminal: Terminal): Promise<Node> => {
       'May EC2 switch it off when nothing else proves that it stopped?',
       true,
     ));
-  const at = await ask(terminal, {
+  const endpoint = await ask(terminal, {
     field: 'url',
     about: 'Its own chain endpoint, or Enter for none',
     schema: url.or(z.literal('')),
   });
   return {
-    name: called,
+    name: nodeName,
     ...(id === '' ? {} : { id }),
     ...(role === '' ? {} : { principal: role }),
     ...site,
     ...(power ? { power } : {}),
-    ...(at === '' || at === undefined ? {} : { url: at }),
+    ...(endpoint === '' || endpoint === undefined ? {} : { url: endpoint }),
   };
 };
 
-const askNodes = async (terminal: Terminal): Promise<Pick<ValidatorDraft, 'nodes' | 'holder'>> => {
+const promptNodes = async (
+  terminal: Terminal,
+): Promise<Pick<ValidatorDraft, 'nodes' | 'holder'>> => {
   const nodes = [await askNode(terminal)];
-  while (nodes.length < mostNodes && (await askYes(terminal, 'Another node?', nodes.length < 2))) {
+  while (nodes.length < maxNodes && (await askYes(terminal, 'Another node?', nodes.length < 2))) {
     nodes.push(await askNode(terminal));
   }
-  const names = nodes.map((one) => one.name);
+  const names = nodes.map((entry) => entry.name);
   const holder = await ask(terminal, {
     field: 'holder',
     about: 'Which node signs today?',
@@ -167,22 +172,22 @@ const askNodes = async (terminal: Terminal): Promise<Pick<ValidatorDraft, 'nodes
   return { holder, nodes };
 };
 
-const askVantages = async (terminal: Terminal): Promise<ValidatorDraft['vantages']> => {
+const promptVantages = async (terminal: Terminal): Promise<ValidatorDraft['vantages']> => {
   terminal.say(
     'Vantages are endpoints that observe the chain. Name at least two that are not among the nodes.',
   );
   const vantages: ValidatorDraft['vantages'] = [];
   while (
     vantages.length < 2 ||
-    (vantages.length < mostVantages && (await askYes(terminal, 'Another vantage?', false)))
+    (vantages.length < maxVantages && (await askYes(terminal, 'Another vantage?', false)))
   ) {
-    const called = await ask(terminal, {
+    const vantageName = await ask(terminal, {
       field: 'name',
       about: `Name of vantage ${vantages.length + 1}`,
       schema: vantage.shape.name,
     });
     vantages.push({
-      name: called,
+      name: vantageName,
       url: await ask(terminal, {
         field: 'url',
         about: 'Its endpoint, http:// or https://',
@@ -193,10 +198,10 @@ const askVantages = async (terminal: Terminal): Promise<ValidatorDraft['vantages
   return vantages;
 };
 
-const assumption = (kind: 'lapsed' | 'attested') =>
+const assumptionSchema = (kind: 'lapsed' | 'attested') =>
   policy.shape.assumptions.unwrap().shape[kind].unwrap();
 
-const askEvidence = async (
+const promptEvidence = async (
   terminal: Terminal,
 ): Promise<Pick<PolicyDraft, 'evidence' | 'assumptions'>> => {
   const evidence = await ask(terminal, {
@@ -204,7 +209,7 @@ const askEvidence = async (
     about: `What may prove that a node cannot sign (${evidenceKinds.join(', ')})`,
     schema: policy.shape.evidence,
     fallback: 'relinquished, stopped, powered-off',
-    read: listOf,
+    read: splitList,
   });
   const needed = (['lapsed', 'attested'] as const).filter((kind) => evidence?.includes(kind));
   const assumptions: Record<string, string> = {};
@@ -212,13 +217,16 @@ const askEvidence = async (
     assumptions[kind] = await ask(terminal, {
       field: `policy.assumptions.${kind}`,
       about: `${kind} depends on an assumption. State it in your own words`,
-      schema: assumption(kind),
+      schema: assumptionSchema(kind),
     });
   }
   return { evidence, ...(needed.length === 0 ? {} : { assumptions }) };
 };
 
-const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promise<PolicyDraft> => {
+const promptPolicy = async (
+  terminal: Terminal,
+  custody: Custody['custody'],
+): Promise<PolicyDraft> => {
   const mode = await ask(terminal, {
     field: 'policy.mode',
     about: 'Mode: watch (only tell), approve (ask people) or auto (act alone)',
@@ -231,7 +239,7 @@ const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promi
       'Who may approve, comma-separated (role/NAME, user/NAME, an ARN or slack/TEAM/USER/NAME)',
     schema: policy.shape.approvers.unwrap(),
     fallback: 'role/baton-approver',
-    read: listOf,
+    read: splitList,
   });
   const quorum = await ask(terminal, {
     field: 'policy.quorum',
@@ -240,8 +248,8 @@ const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promi
     fallback: '1',
     read: Number,
   });
-  const evidence = await askEvidence(terminal);
-  // Without the arbiter nothing is signed, so there is nothing to choose.
+  const evidence = await promptEvidence(terminal);
+  // An active-active node cannot sign without the arbiter, so there is nothing to choose.
   if (custody === 'gate') return { mode, approvers, quorum, ...evidence };
   const onControlPlaneLoss = await ask(terminal, {
     field: 'policy.onControlPlaneLoss',
@@ -253,12 +261,12 @@ const askPolicy = async (terminal: Terminal, custody: Custody['custody']): Promi
   return { mode, approvers, quorum, ...evidence, onControlPlaneLoss };
 };
 
-const askTiming = async (
+const promptTiming = async (
   terminal: Terminal,
   offered: ValidatorDraft['timing'],
 ): Promise<ValidatorDraft['timing']> => {
-  const plain = timing.parse(offered ?? {});
-  terminal.say(`Timing: ${timingArithmetic(plain).sentence}.`);
+  const defaults = timing.parse(offered ?? {});
+  terminal.say(`Timing: ${timingArithmetic(defaults).sentence}.`);
   if (!(await askYes(terminal, 'Change it?', false))) return offered;
   const given: Record<string, number> = {};
   for (const field of ['pollMs', 'readTimeoutMs', 'stopMs', 'marginMs', 'leaseMs'] as const) {
@@ -268,7 +276,7 @@ const askTiming = async (
         field: `timing.${field}`,
         about: field,
         schema,
-        fallback: String(plain[field]),
+        fallback: String(defaults[field]),
         read: Number,
       }),
     );
@@ -276,78 +284,79 @@ const askTiming = async (
   return given;
 };
 
-/** How the guard is installed: asked for the steps that come next alone. */
-const askInstall = async (
+/** These answers are used only in the next steps that `init` prints. */
+const promptInstall = async (
   terminal: Terminal,
   kind: string,
 ): Promise<Pick<InitAnswers, 'unit' | 'socket'>> => {
-  const named = await ask(terminal, {
+  const unitName = await ask(terminal, {
     field: 'unit',
     about: 'systemd unit of the validator on its nodes, or Enter',
     schema: unit.or(z.literal('')),
   });
-  const at = registry[kind]?.socketOf
+  const socketPath = registry[kind]?.socketOf
     ? await ask(terminal, {
         field: 'socket',
         about: 'Path of its priv_validator_laddr socket, or Enter',
         schema: socket.or(z.literal('')),
       })
     : '';
-  return { ...(named === '' ? {} : { unit: named }), ...(at === '' ? {} : { socket: at }) };
+  return {
+    ...(unitName === '' ? {} : { unit: unitName }),
+    ...(socketPath === '' ? {} : { socket: socketPath }),
+  };
 };
 
-/**
- * Everything about one validator.
- * @throws BatonError InputInvalid when an answer is wrong twenty times.
- */
+/** @throws BatonError InputInvalid after twenty invalid answers to one prompt. */
 export const askValidator = async (
   terminal: Terminal,
   known: readonly string[],
 ): Promise<InitAnswers> => {
-  const fresh = validatorId.refine((id) => !known.includes(id), 'it is already in the file');
+  const unusedId = validatorId.refine((id) => !known.includes(id), 'it is already in the file');
   const id = await ask(terminal, {
     field: 'id',
     about: 'Id of the validator, 1–40 of a–z, 0–9 and -',
-    schema: fresh,
+    schema: unusedId,
   });
-  const itsChain = await askChain(terminal);
-  const custody = await askCustody(terminal, itsChain);
-  const nodes = await untilAccepted(
+  const chain = await promptChain(terminal);
+  const custody = await promptCustody(terminal, chain);
+  const nodes = await promptUntilValid(
     terminal,
-    () => askNodes(terminal),
+    () => promptNodes(terminal),
     (given) => {
-      around({ ...given, ...custody, chain: itsChain });
+      validatePart({ ...given, ...custody, chain });
     },
   );
-  const vantages = await untilAccepted(
+  const vantages = await promptUntilValid(
     terminal,
-    () => askVantages(terminal),
+    () => promptVantages(terminal),
     (given) => {
-      around({ vantages: given });
+      validatePart({ vantages: given });
     },
   );
-  const itsPolicy = await untilAccepted(
+  const chosenPolicy = await promptUntilValid(
     terminal,
-    () => askPolicy(terminal, custody.custody),
+    () => promptPolicy(terminal, custody.custody),
     (given) => {
-      around({ ...nodes, policy: given, chain: itsChain });
+      validatePart({ ...nodes, policy: given, chain });
     },
   );
-  const itsTiming = await untilAccepted(
+  const chosenTiming = await promptUntilValid(
     terminal,
-    () => askTiming(terminal, itsPolicy?.evidence?.includes('lapsed') ? shortLease : undefined),
+    () =>
+      promptTiming(terminal, chosenPolicy?.evidence?.includes('lapsed') ? shortLease : undefined),
     (given) => {
-      around(given === undefined ? {} : { timing: given });
+      validatePart(given === undefined ? {} : { timing: given });
     },
   );
-  const one: ValidatorDraft = {
+  const validator: ValidatorDraft = {
     id,
-    chain: itsChain,
+    chain,
     ...custody,
     ...nodes,
     vantages,
-    policy: itsPolicy,
-    ...(itsTiming === undefined ? {} : { timing: itsTiming }),
+    policy: chosenPolicy,
+    ...(chosenTiming === undefined ? {} : { timing: chosenTiming }),
   };
-  return { validator: one, ...(await askInstall(terminal, itsChain.kind)) };
+  return { validator, ...(await promptInstall(terminal, chain.kind)) };
 };

@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { firstIssue } from '../../core/parse.ts';
 import { openPrompt } from '../terminal.ts';
 
-/** Questions to a person, each answered by a line. */
+/** Line-based prompts at a terminal. */
 
 export interface Terminal {
   ask(question: string): Promise<string>;
@@ -11,10 +11,10 @@ export interface Terminal {
   close(): void;
 }
 
-/** A wrong answer is asked for again so often. */
+/** How often a prompt is repeated after an invalid answer. */
 const maxTries = 20;
 
-/** @throws BatonError InputInvalid when nobody sits there. */
+/** @throws BatonError InputInvalid if stdin is not a terminal. */
 export const terminalHere = (): Terminal => {
   if (!process.stdin.isTTY) {
     throw new BatonError('InputInvalid', 'there is no terminal for the questions', {
@@ -37,31 +37,31 @@ const back = '<';
 class WentBack extends Error {}
 
 /**
- * Lets a person go back. The questions start again, and all answers but the last are replayed in
- * silence.
+ * Lets the operator go back one question. The questions start again, and all answers but the last
+ * are replayed without output.
  */
 export const withWayBack = async <T>(
   terminal: Terminal,
   questions: (terminal: Terminal) => Promise<T>,
 ): Promise<T> => {
-  const given: { question: string; line: string }[] = [];
+  const history: { question: string; line: string }[] = [];
   let next = 0;
   const replaying: Terminal = {
     close: () => terminal.close(),
     say: (line) => {
-      if (next >= given.length) terminal.say(line);
+      if (next >= history.length) terminal.say(line);
     },
     ask: async (question) => {
-      const line = given[next]?.line ?? (await terminal.ask(question));
+      const line = history[next]?.line ?? (await terminal.ask(question));
       if (line.trim() !== back) {
-        given[next] = { question, line };
+        history[next] = { question, line };
         next += 1;
         return line;
       }
-      // Refused answers to this question go too, and so does every try of the one before.
-      while (given.at(-1)?.question === question) given.pop();
-      const before = given.at(-1)?.question;
-      while (before !== undefined && given.at(-1)?.question === before) given.pop();
+      // Drop the rejected answers to this question, and every answer to the previous one.
+      while (history.at(-1)?.question === question) history.pop();
+      const before = history.at(-1)?.question;
+      while (before !== undefined && history.at(-1)?.question === before) history.pop();
       throw new WentBack();
     },
   };
@@ -77,25 +77,25 @@ export const withWayBack = async <T>(
 };
 
 export interface Question<S extends z.ZodType> {
-  /** Name of the field, as it stands in the file. */
+  /** The field's name in validators.yaml. */
   readonly field: string;
   readonly about: string;
   readonly schema: S;
-  /** What Enter means. */
+  /** The value of an empty answer. */
   readonly fallback?: string;
-  /** Makes a value of the line, before the schema judges it. */
+  /** Converts the line before the schema validates it. */
   readonly read?: (line: string) => unknown;
 }
 
-const tooOften = (field: string): BatonError =>
+const tooManyTries = (field: string): BatonError =>
   new BatonError('InputInvalid', `${field} was answered wrongly ${maxTries} times`, {
     field,
     fix: 'Read README.md, validators.yaml, and run baton init again.',
   });
 
 /**
- * Asks until the schema takes the answer, and says what is wrong with each that it does not.
- * @throws BatonError InputInvalid after twenty.
+ * Prompts until the schema accepts the answer, and prints the problem with each rejected one.
+ * @throws BatonError InputInvalid after `maxTries`.
  */
 export const ask = async <S extends z.ZodType>(
   terminal: Terminal,
@@ -107,11 +107,11 @@ export const ask = async <S extends z.ZodType>(
       await terminal.ask(`${about}${fallback === undefined ? '' : ` [${fallback}]`}: `)
     ).trim();
     const value = read(line === '' && fallback !== undefined ? fallback : line);
-    const found = schema.safeParse(value);
-    if (found.success) return value as z.input<S>;
-    terminal.say(`  ${field}: ${firstIssue(found.error).message}`);
+    const parsed = schema.safeParse(value);
+    if (parsed.success) return value as z.input<S>;
+    terminal.say(`  ${field}: ${firstIssue(parsed.error).message}`);
   }
-  throw tooOften(field);
+  throw tooManyTries(field);
 };
 
 /** @throws BatonError InputInvalid after twenty answers that are neither yes nor no. */
@@ -128,21 +128,21 @@ export const askYes = async (
     if (/^(y|yes|n|no)$/.test(line)) return line.startsWith('y');
     terminal.say('  Type y or n.');
   }
-  throw tooOften(about);
+  throw tooManyTries(about);
 };
 
-/** Words between commas. */
-export const listOf = (line: string): string[] =>
+/** Splits a comma-separated list. */
+export const splitList = (line: string): string[] =>
   line
     .split(',')
     .map((part) => part.trim())
     .filter((part) => part !== '');
 
 /**
- * Asks a group of questions until what they give together is accepted.
- * @param check throws a BatonError that says what does not fit.
+ * Repeats a group of prompts until their answers are valid together.
+ * @param check throws a BatonError that describes the problem.
  */
-export const untilAccepted = async <T>(
+export const promptUntilValid = async <T>(
   terminal: Terminal,
   questions: () => Promise<T>,
   check: (given: T) => void,
@@ -158,5 +158,5 @@ export const untilAccepted = async <T>(
       terminal.say(`  ${error.fix} These questions again:`);
     }
   }
-  throw tooOften('this part');
+  throw tooManyTries('this part');
 };

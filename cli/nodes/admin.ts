@@ -11,15 +11,15 @@ import { type DeployedStack, Stacks } from '../../adapters/aws/stacks.ts';
 import { type NamedSite, type Site, siteFrom, siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Context } from '../context.ts';
-import { credentialsOfProfile } from '../settings.ts';
+import { profileCredentials } from '../settings.ts';
 import { Ejected } from './ejected.ts';
 import { step } from './step.ts';
 
 export interface AdminOptions {
   readonly from?: string;
-  /** AWS profiles of the nodes' other accounts, between commas. */
+  /** Comma-separated AWS profiles for the nodes' other accounts. */
   readonly profiles?: string;
-  /** ARNs of permissions boundaries in those accounts, between commas. */
+  /** Comma-separated ARNs of permissions boundaries in those accounts. */
   readonly boundaries?: string;
   readonly yes?: boolean;
 }
@@ -33,35 +33,35 @@ export interface AdminSite extends Site {
 }
 
 /**
- * What an administrator works with. Installing is root's work on a node, so no role of the stack
- * may do it.
+ * The context of administrator commands. Installing runs as root on a node, so none of the stack's
+ * roles may do it.
  */
 export interface Admin extends Context {
   readonly home: Home;
   readonly stack: DeployedStack;
   readonly ejected: Ejected;
   readonly bucket: InstallBucket;
-  /** @throws BatonError InputInvalid when no profile is of that account. */
+  /** @throws BatonError InputInvalid if no profile belongs to that account. */
   readonly at: (site?: NamedSite) => AdminSite;
 }
 
 const requestMs = 30_000;
 const uploadMs = 600_000;
 
-export const betweenCommas = (text = ''): string[] =>
+export const splitCommas = (text = ''): string[] =>
   text
     .split(',')
-    .map((one) => one.trim())
-    .filter((one) => one !== '');
+    .map((item) => item.trim())
+    .filter((item) => item !== '');
 export const accountIn = (arn: string): string => arn.split(':')[4] ?? '';
 
-const callersOf = async (
+const loadCallers = async (
   context: Context,
   profiles: readonly string[],
 ): Promise<Map<string, ClientPlace>> => {
   const callers = new Map<string, ClientPlace>();
   for (const profile of profiles) {
-    const caller = { credentials: credentialsOfProfile(profile) };
+    const caller = { credentials: profileCredentials(profile) };
     const arn = await whoAmI(sts(caller)).catch((cause: unknown) => {
       throw new BatonError('InputInvalid', `profile ${profile} gives no valid credentials`, {
         cause,
@@ -74,7 +74,7 @@ const callersOf = async (
   return callers.set(accountIn(await context.whoAmI()), {});
 };
 
-/** Reads the home stack; again after it was deployed. */
+/** Reads the home stack. Call it again after a deployment. */
 export const withStack = async (admin: Omit<Admin, 'stack' | 'bucket'>): Promise<Admin> => {
   const { stack: name, region } = admin.home;
   const stack = await step(admin, `Reading stack ${name}`, () => admin.at().stacks.read(name));
@@ -112,7 +112,7 @@ export const adminOf = async (context: Context, options: AdminOptions): Promise<
   }
   const ejected = new Ejected(options.from);
   const home = homeBy(BATON_STATE_MACHINE, BATON_KMS_KEY);
-  const callers = await callersOf(context, betweenCommas(options.profiles));
+  const callers = await loadCallers(context, splitCommas(options.profiles));
   const open = (site: Site): AdminSite => {
     const caller = callers.get(site.account);
     if (!caller) {
@@ -144,7 +144,7 @@ export const adminOf = async (context: Context, options: AdminOptions): Promise<
         document: `${home.stack}-fence`,
         deliverySeconds: 30,
       }),
-      boundary: betweenCommas(options.boundaries).find((arn) => accountIn(arn) === site.account),
+      boundary: splitCommas(options.boundaries).find((arn) => accountIn(arn) === site.account),
     };
   };
   const sites = new Map<string, AdminSite>();

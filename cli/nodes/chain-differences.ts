@@ -1,7 +1,7 @@
 import { chainOf } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 
-/** The order of a list of keys means nothing. */
+/** The order of a list of keys does not matter. */
 const normalize = (value: unknown): string =>
   Array.isArray(value) ? value.map(String).toSorted().join() : String(value);
 

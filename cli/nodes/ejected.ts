@@ -20,11 +20,11 @@ const placeholder = JSON.stringify({
 });
 
 /**
- * A small template with its documents written in: CloudFormation itself includes files from S3
- * only. A template in a request may have 51,200 bytes, so `reach` is deployed with
+ * Loads a small template with its documents inlined, because CloudFormation includes files only
+ * from S3. A template in a request may have 51,200 bytes, so `reach` is deployed with
  * SeparateDocuments=true, and the two documents that it then does not create get a placeholder.
  */
-export const templateIn = (folder: string, name: TemplateName): string => {
+export const loadTemplate = (folder: string, name: TemplateName): string => {
   const read = (file: string): string => readFileSync(join(folder, 'templates', file), 'utf8');
   return read(`${name}.yaml`).replaceAll(
     /Fn::Transform: \{ Name: AWS::Include, Parameters: \{ Location: (\S+) \} \}/g,
@@ -38,25 +38,27 @@ export const templateIn = (folder: string, name: TemplateName): string => {
 const nodeArchs: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64' };
 
 /**
- * The folder that `baton eject` wrote. What people read there is what gets deployed and installed.
+ * The folder that `baton eject` wrote. What operators review there is exactly what gets deployed
+ * and installed.
  */
 export class Ejected {
   readonly folder: string;
   /** Version and commit. */
   readonly build: string;
-  /** The sum of SHA256SUMS, which stands for the whole guard. */
+  /** The checksum of SHA256SUMS, which identifies the whole guard. */
   readonly release: string;
-  /** The Node that a machine without one gets, as `node-v24.21.0`. */
+  /** The Node version for machines that have none, such as `node-v24.21.0`. */
   readonly runtime: string;
   readonly #nodes = new Map<string, Promise<Buffer>>();
 
   /** @throws BatonError InputInvalid. */
-  constructor(named: string | undefined) {
-    this.folder = named ?? (existsSync('guard/VERSION') ? '.' : 'baton-stack');
-    const isWhole = ['guard/VERSION', 'templates', 'node-sums.txt'].every((path) =>
+  constructor(folder: string | undefined) {
+    this.folder = folder ?? (existsSync('guard/VERSION') ? '.' : 'baton-stack');
+    const isComplete = ['guard/VERSION', 'templates', 'node-sums.txt'].every((path) =>
       existsSync(join(this.folder, path)),
     );
-    this.build = (isWhole && /^version=([\w .+-]+)$/m.exec(this.#read('guard/VERSION'))?.[1]) || '';
+    this.build =
+      (isComplete && /^version=([\w .+-]+)$/m.exec(this.#read('guard/VERSION'))?.[1]) || '';
     if (this.build.split(' ')[0] !== version()) {
       throw new BatonError(
         'InputInvalid',
@@ -82,7 +84,7 @@ export class Ejected {
     );
   }
 
-  /** @param machine as `uname -m` tells it. */
+  /** @param machine the output of `uname -m`. */
   nodeArchive(machine: string): Promise<Buffer> {
     const archive = this.#nodes.get(machine) ?? this.#packNode(nodeArchs[machine]);
     this.#nodes.set(machine, archive);
@@ -90,8 +92,8 @@ export class Ejected {
   }
 
   /**
-   * npm is the one source that every user of Baton reaches. The sum shows that the binary is the
-   * one from nodejs.org.
+   * npm is the one source that every user of Baton can reach. The checksum shows that the binary is
+   * the one from nodejs.org.
    */
   async #packNode(arch: string | undefined): Promise<Buffer> {
     const byHand = 'Install Node 22 or later on the machine.';

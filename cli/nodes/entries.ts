@@ -8,9 +8,7 @@ import { writeWhole } from '../init/file.ts';
 import { documentOf, readText, valueOf } from '../plan/text.ts';
 import { failed } from './step.ts';
 
-/**
- * Nodes as validators.yaml lists them: choosing some, and writing to their entries. Comments stay.
- */
+/** Selects nodes from validators.yaml and edits their entries, keeping the file's comments. */
 
 export interface NodeEntry {
   readonly config: ValidatorConfig;
@@ -25,7 +23,7 @@ export interface NodeChoice {
 
 export const labelOf = ({ config, node }: NodeEntry): string => `${config.id}/${node.name}`;
 
-const validatorsIn = (text: string, file: string): ValidatorConfig[] =>
+const parseValidators = (text: string, file: string): ValidatorConfig[] =>
   parseDraftFile(valueOf(text, file), registry).validators;
 
 /** @throws BatonError InputInvalid, ValidatorUnknown or HolderUnknown. */
@@ -39,7 +37,7 @@ export const chooseNodes = async (
       fix: 'baton node --help',
     });
   }
-  const entries = validatorsIn(await readText(file), file)
+  const entries = parseValidators(await readText(file), file)
     .filter(({ id }) => (validator ?? id) === id)
     .flatMap((config) => config.nodes.map((node) => ({ config, node })));
   if (entries.length === 0) {
@@ -50,36 +48,40 @@ export const chooseNodes = async (
   }
   if (all) return entries;
   return [...new Set(names)].flatMap((name) => {
-    const found = entries.filter(({ node }) => node.name === name || node.id === name);
-    if (found.length === 0) {
+    const matches = entries.filter(({ node }) => node.name === name || node.id === name);
+    if (matches.length === 0) {
       throw new BatonError('HolderUnknown', `${file} names no node ${name}`, {
         field: 'NAMES',
         fix: 'Check the name. To write a new node into the file: baton init --add',
       });
     }
-    if (found.length > 1) {
-      throw new BatonError('InputInvalid', `${name} could be ${found.map(labelOf).join(' or ')}`, {
-        field: '--validator',
-        fix: 'Add --validator ID.',
-      });
+    if (matches.length > 1) {
+      throw new BatonError(
+        'InputInvalid',
+        `${name} could be ${matches.map(labelOf).join(' or ')}`,
+        {
+          field: '--validator',
+          fix: 'Add --validator ID.',
+        },
+      );
     }
-    return found;
+    return matches;
   });
 };
 
 /** Follows aliases, which `getIn` does not. */
-const partAt = (document: Document, path: readonly (string | number)[]): unknown =>
+const resolvePath = (document: Document, path: readonly (string | number)[]): unknown =>
   path.reduce<unknown>((part, key) => {
     const inner: unknown = isCollection(part) ? part.get(key, true) : undefined;
     return isAlias(inner) ? inner.resolve(document) : inner;
   }, document.contents);
 
-const open = async (file: string, { config, node }: NodeEntry) => {
+const locateEntry = async (file: string, { config, node }: NodeEntry) => {
   const text = await readText(file);
-  const validators = validatorsIn(text, file);
-  const at = validators.findIndex(({ id }) => id === config.id);
-  const index = validators[at]?.nodes.findIndex(({ name }) => name === node.name) ?? -1;
-  return { text, validators, at, index, document: documentOf(text, file) };
+  const validators = parseValidators(text, file);
+  const validatorIndex = validators.findIndex(({ id }) => id === config.id);
+  const index = validators[validatorIndex]?.nodes.findIndex(({ name }) => name === node.name) ?? -1;
+  return { text, validators, at: validatorIndex, index, document: documentOf(text, file) };
 };
 
 export const writeField = async (
@@ -88,9 +90,9 @@ export const writeField = async (
   field: 'id' | 'principal',
   value: string,
 ): Promise<void> => {
-  const { text, validators, at, index, document } = await open(file, entry);
-  if (validators[at]?.nodes[index]?.[field] === value) return;
-  const node = partAt(document, ['validators', at, 'nodes', index]);
+  const { text, validators, at: validatorIndex, index, document } = await locateEntry(file, entry);
+  if (validators[validatorIndex]?.nodes[index]?.[field] === value) return;
+  const node = resolvePath(document, ['validators', validatorIndex, 'nodes', index]);
   if (!isMap(node)) {
     throw failed(
       `${file} takes ${labelOf(entry)} from a merge key`,
@@ -102,25 +104,25 @@ export const writeField = async (
 };
 
 /**
- * @returns false when a person must do it: other validators share the entry, or the rest would be
- * invalid.
+ * @returns false if an operator must do it by hand, because other validators share the entry or the
+ * rest would be invalid.
  */
 export const dropEntry = async (
   file: string,
   entry: NodeEntry,
   holder: string,
 ): Promise<boolean> => {
-  const { text, validators, at, index, document } = await open(file, entry);
-  const validator = partAt(document, ['validators', at]);
-  const nodes = partAt(document, ['validators', at, 'nodes']);
+  const { text, validators, at: validatorIndex, index, document } = await locateEntry(file, entry);
+  const validator = resolvePath(document, ['validators', validatorIndex]);
+  const nodes = resolvePath(document, ['validators', validatorIndex, 'nodes']);
   if (!isMap(validator) || !isSeq(nodes) || !nodes.delete(index)) return false;
-  if (validators[at]?.holder === entry.node.name) validator.set('holder', holder);
+  if (validators[validatorIndex]?.holder === entry.node.name) validator.set('holder', holder);
   let after: string;
   try {
     after = document.toString({ lineWidth: 0 });
     if (
-      canonicalJson(validatorsIn(after, file).toSpliced(at, 1)) !==
-      canonicalJson(validators.toSpliced(at, 1))
+      canonicalJson(parseValidators(after, file).toSpliced(validatorIndex, 1)) !==
+      canonicalJson(validators.toSpliced(validatorIndex, 1))
     ) {
       return false;
     }

@@ -10,14 +10,16 @@ import type { NodeEntry } from './entries.ts';
 
 export type GuardFile = Readonly<Record<string, unknown>> & { readonly unit: string };
 
-const textsIn = (value: unknown): string[] => {
+const collectStrings = (value: unknown): string[] => {
   if (typeof value === 'string') return [value];
-  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(textsIn) : [];
+  return typeof value === 'object' && value !== null
+    ? Object.values(value).flatMap(collectStrings)
+    : [];
 };
 
 /**
- * The guard's configuration that `baton init` wrote. The guard itself checks the rest, on its node.
- * @throws BatonError ConfigInvalid when it is missing, or still holds a placeholder.
+ * Reads the guard configuration that `baton init` wrote. The guard validates the rest on its node.
+ * @throws BatonError ConfigInvalid if it is missing, or still contains a placeholder.
  */
 export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntry): GuardFile => {
   const file = guardFileOf(validatorsFile, config.id, node.name);
@@ -28,13 +30,13 @@ export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntr
     fix: 'Copy the file of another node, or write it as docs/add-a-node.md shows.',
   });
   const value = valueOf(text, file);
-  const known = new Set(textsIn(config));
-  const placeholders = textsIn(nodeSteps(config, node, {}).guard).filter(
-    (one) => /[A-Z]{4}/.test(one) && !known.has(one),
+  const known = new Set(collectStrings(config));
+  const placeholders = collectStrings(nodeSteps(config, node, {}).guard).filter(
+    (string) => /[A-Z]{4}/.test(string) && !known.has(string),
   );
-  const left = textsIn(value).filter((one) => placeholders.includes(one));
-  if (left.length > 0) {
-    throw new BatonError('ConfigInvalid', `${file} still holds ${left.join(', ')}`, {
+  const unfilled = collectStrings(value).filter((string) => placeholders.includes(string));
+  if (unfilled.length > 0) {
+    throw new BatonError('ConfigInvalid', `${file} still holds ${unfilled.join(', ')}`, {
       field: 'guards',
       fix: 'Replace each word in CAPITALS, then run it again.',
     });

@@ -7,15 +7,15 @@ import { labelOf, type NodeEntry } from './entries.ts';
 import { failed, poll } from './step.ts';
 import { isOlder } from './versions.ts';
 
-/** Jobs for infra/documents/install.yaml. */
+/** Runs jobs on a node through the SSM document `install`. */
 
 const text = z.string().max(100);
-/** A text is empty where the node has no such thing. */
+/** What is installed on a node. A field is empty if the node lacks that part. */
 const installed = z.object({
   nonce: text,
   arch: text,
   hasNode: z.boolean(),
-  /** Sums of the guard and of its configuration. */
+  /** Checksums of the guard and of its configuration. */
   release: text,
   config: text,
   /** systemd's states of the guard and of the validator. */
@@ -30,12 +30,12 @@ export type Installed = z.infer<typeof installed>;
 
 export type InstallJob = Readonly<Record<string, string | undefined>>;
 
-/** The document's time, and that of its delivery. */
+/** The document's timeout plus its delivery time. */
 const jobMs = 1_000_000;
-/** The first that hands parameters over as variables. */
-const leastAgent = '3.3.2746.0';
+/** The first SSM agent that passes parameters as environment variables. */
+const minAgentVersion = '3.3.2746.0';
 
-const encoded = (job: InstallJob): string => {
+const encodeJob = (job: InstallJob): string => {
   const lines = Object.entries(job)
     .map(([name, value = '']) => `${name}=${value}\n`)
     .join('');
@@ -57,9 +57,9 @@ export const requireAgent = async (admin: Admin, entry: NodeEntry, waitMs = 0): 
       'Its role needs AmazonSSMManagedInstanceCore. An agent that started without a role may need a restart. For a lost machine, node remove takes --gone.',
     );
   }
-  if (isOlder(version, leastAgent)) {
+  if (isOlder(version, minAgentVersion)) {
     throw failed(
-      `${labelOf(entry)}: its SSM agent is ${version}: expected ${leastAgent} or later`,
+      `${labelOf(entry)}: its SSM agent is ${version}: expected ${minAgentVersion} or later`,
       `aws ssm send-command --document-name AWS-UpdateSSMAgent --instance-ids ${node.id}${siteHint(node)}  `,
     );
   }
@@ -78,7 +78,7 @@ export const runJob = async (
     node,
     validator: entry.config.id,
     nonce,
-    more: { Job: encoded({ ...job, runtime: admin.ejected.runtime }) },
+    more: { Job: encodeJob({ ...job, runtime: admin.ejected.runtime }) },
   });
   const result = await poll(
     admin,
@@ -86,10 +86,10 @@ export const runJob = async (
     () => install.result({ commandId, node }),
     ({ outcome }) => outcome !== 'pending',
   );
-  const told = result.outcome === 'done' ? installed.safeParse(result.output).data : undefined;
-  if (told?.nonce === nonce) {
-    if (told.warning) admin.output.progress(`! ${labelOf(entry)}: ${told.warning}`);
-    return told;
+  const reported = result.outcome === 'done' ? installed.safeParse(result.output).data : undefined;
+  if (reported?.nonce === nonce) {
+    if (reported.warning) admin.output.progress(`! ${labelOf(entry)}: ${reported.warning}`);
+    return reported;
   }
   if (result.outcome === 'failed' && result.code === 'HolderSigns') {
     throw new BatonError(
@@ -104,7 +104,7 @@ export const runJob = async (
   );
 };
 
-/** Puts a file into the stack's bucket. @returns the fields by which a job names it. */
+/** Uploads a file to the stack's bucket. @returns the job fields that refer to it. */
 export const offer = async (
   { bucket }: Admin,
   name: string,
@@ -114,7 +114,9 @@ export const offer = async (
   return { [`${name}Url`]: url, [`${name}Sum`]: sum };
 };
 
-/** The job that installs the ejected guard. Without a configuration the node keeps its own. */
+/**
+ * The job that installs the ejected guard. If no configuration is added, the node keeps its own.
+ */
 export const guardJob = async (
   admin: Admin,
   { hasNode, arch }: Installed,

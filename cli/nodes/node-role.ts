@@ -1,16 +1,18 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { hasPrincipal } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
-import { policiesOf } from '../init/next-steps.ts';
-import { type Admin, betweenCommas } from './admin.ts';
-import { templateIn } from './ejected.ts';
+import { listPolicyOutputs } from '../init/next-steps.ts';
+import { type Admin, splitCommas } from './admin.ts';
+import { loadTemplate } from './ejected.ts';
 import type { NodeEntry } from './entries.ts';
 import { failed } from './step.ts';
 
-/** A node's role at home: one stack of infra/templates/node.yaml for each machine. */
+/**
+ * Manages a node's role in the home account. Each machine has its own stack of the `node` template.
+ */
 
-/** NodePolicy knows so many tags. */
-const mostValidators = 4;
+/** NodePolicy supports this many validator tags. */
+const maxValidators = 4;
 
 const stackName = ({ home }: Admin, { id }: NodeConfig): string => `${home.stack}-node-${id}`;
 
@@ -25,13 +27,15 @@ export const roleOf = (
   };
 };
 
-/** The file names a role that somebody made by hand. Baton leaves it alone. */
+/**
+ * Whether the file names a role that an operator created by hand. Baton leaves such a role alone.
+ */
 export const hasOwnRole = (admin: Admin, node: NodeConfig): boolean =>
   hasPrincipal(node) && node.principal !== roleOf(admin, node).principal;
 
 /** @throws BatonError ConfigInvalid. */
 export const policyArnsOf = ({ stack }: Admin, config: ValidatorConfig): string[] =>
-  policiesOf(config).map((output) => {
+  listPolicyOutputs(config).map((output) => {
     const arn = stack.outputs[output];
     if (arn !== undefined) return arn;
     throw new BatonError(
@@ -46,18 +50,15 @@ export const addToRole = async (admin: Admin, { config, node }: NodeEntry): Prom
   const { account, region } = admin.at(node);
   const { NodeRolePrefix, PermissionsBoundaryArn } = admin.stack.parameters;
   const before = (await stacks.read(stackName(admin, node)))?.parameters ?? {};
-  const validators = new Set([...betweenCommas(before['Validators']), config.id]);
-  if (validators.size > mostValidators) {
+  const validators = new Set([...splitCommas(before['Validators']), config.id]);
+  if (validators.size > maxValidators) {
     throw failed(
-      `${node.name} serves ${before['Validators']} already, and at most ${mostValidators} fit`,
+      `${node.name} serves ${before['Validators']} already, and at most ${maxValidators} fit`,
       'Name another machine.',
     );
   }
-  const policies = new Set([
-    ...betweenCommas(before['PolicyArns']),
-    ...policyArnsOf(admin, config),
-  ]);
-  await stacks.deploy(stackName(admin, node), templateIn(admin.ejected.folder, 'node'), {
+  const policies = new Set([...splitCommas(before['PolicyArns']), ...policyArnsOf(admin, config)]);
+  await stacks.deploy(stackName(admin, node), loadTemplate(admin.ejected.folder, 'node'), {
     NodeId: node.id,
     NodeAccount: account,
     NodeRegion: region,
@@ -68,17 +69,17 @@ export const addToRole = async (admin: Admin, { config, node }: NodeEntry): Prom
   });
 };
 
-/** The role goes with its last validator. @returns the validators that it still serves. */
+/** The role is deleted with its last validator. @returns the validators that it still serves. */
 export const removeFromRole = async (
   admin: Admin,
   { config, node }: NodeEntry,
 ): Promise<string[]> => {
   const { stacks } = admin.at();
   const name = stackName(admin, node);
-  const left = betweenCommas((await stacks.read(name))?.parameters['Validators']).filter(
+  const remaining = splitCommas((await stacks.read(name))?.parameters['Validators']).filter(
     (id) => id !== config.id,
   );
-  if (left.length === 0) await stacks.delete(name);
-  else await stacks.setParameter(name, 'Validators', left.join());
-  return left;
+  if (remaining.length === 0) await stacks.delete(name);
+  else await stacks.setParameter(name, 'Validators', remaining.join());
+  return remaining;
 };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { templateIn } from './ejected.ts';
+import { loadTemplate } from './ejected.ts';
 import { root } from '../../adapters/os/installation.ts';
 import type { Admin, AdminSite } from './admin.ts';
 import { deploySite, maxHomeStackName, siteLine } from './sites.ts';
@@ -44,7 +44,7 @@ test('the longest name that the templates accept is deployed', async () => {
   expect(deployed).toEqual([`${stack}-reach`, `${stack}-documents`, `${stack}-machines`]);
   for (const name of ['reach', 'machines'] as const) {
     const [, pattern = ''] =
-      /HomeStack:[^]*?AllowedPattern: ['"]?([^'"\n]+)/.exec(templateIn(root, name)) ?? [];
+      /HomeStack:[^]*?AllowedPattern: ['"]?([^'"\n]+)/.exec(loadTemplate(root, name)) ?? [];
     expect([stack, `${stack}b`].map((one) => new RegExp(pattern).test(one))).toEqual([true, false]);
   }
 });

@@ -1,12 +1,15 @@
 import { isSameSite, type NamedSite, type Site, siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Admin, AdminSite } from './admin.ts';
-import { templateIn, type TemplateName } from './ejected.ts';
+import { loadTemplate, type TemplateName } from './ejected.ts';
 import { failed, step } from './step.ts';
 
-/** The stacks that each site with nodes needs: `machines`, and away from home `reach` and `documents`. */
+/**
+ * The stacks that each site with nodes needs: `machines`, and outside the home site also `reach`
+ * and `documents`.
+ */
 
-/** Role, instance profile and policy of infra/templates/machines.yaml share this name. */
+/** The role, instance profile and policy of the `machines` template share this name. */
 export const machineRole = ({ home }: Admin, { region }: Site): string =>
   `${home.stack}-machine-${region}`;
 
@@ -17,8 +20,8 @@ export const sitesOf = (admin: Admin, nodes: readonly NamedSite[]): AdminSite[] 
 /** A site's role STACK-reach-REGION-fence-test must fit into IAM's 64 characters. */
 export const maxHomeStackName = 32;
 
-/** @throws BatonError InputInvalid when the stack's name is too long for them. */
-const templatesAt = ({ home }: Admin, site: Site): Exclude<TemplateName, 'node'>[] => {
+/** @throws BatonError InputInvalid if the stack's name is too long for the site's role names. */
+const listTemplates = ({ home }: Admin, site: Site): Exclude<TemplateName, 'node'>[] => {
   if (home.stack.length > maxHomeStackName) {
     throw new BatonError(
       'InputInvalid',
@@ -33,14 +36,14 @@ const templatesAt = ({ home }: Admin, site: Site): Exclude<TemplateName, 'node'>
 };
 
 export const siteLine = (admin: Admin, site: Site): string =>
-  `${siteName(site)}: deploy ${templatesAt(admin, site)
+  `${siteName(site)}: deploy ${listTemplates(admin, site)
     .map((name) => `${admin.ejected.folder}/templates/${name}.yaml`)
     .join(' and ')}`;
 
 export const deploySite = async (admin: Admin, site: AdminSite): Promise<void> => {
   const { home, stack, ejected } = admin;
   const { FenceRoleArn, RejoinRoleArn, FenceTestRoleArn } = stack.outputs;
-  const own = {
+  const parameters = {
     reach: {
       ExternalId: home.externalId,
       FenceRoleArn,
@@ -50,7 +53,7 @@ export const deploySite = async (admin: Admin, site: AdminSite): Promise<void> =
     },
     machines: { NodeRolePrefix: stack.parameters['NodeRolePrefix'] },
   };
-  for (const template of templatesAt(admin, site)) {
+  for (const template of listTemplates(admin, site)) {
     const name = `${home.stack}-${template}`;
     await step(admin, `${siteName(site)}: deploying stack ${name}`, async () => {
       const before = (await site.stacks.read(name))?.parameters ?? {};
@@ -61,13 +64,16 @@ export const deploySite = async (admin: Admin, site: AdminSite): Promise<void> =
           'Delete it if that Baton has no node there any more.',
         );
       }
-      const usual = (site.account === home.account ? stack.parameters : before)[
+      const defaultBoundary = (site.account === home.account ? stack.parameters : before)[
         'PermissionsBoundaryArn'
       ];
-      const forRoles = { HomeAccount, PermissionsBoundaryArn: site.boundary ?? usual ?? '' };
-      await site.stacks.deploy(name, templateIn(ejected.folder, template), {
+      const roleParameters = {
+        HomeAccount,
+        PermissionsBoundaryArn: site.boundary ?? defaultBoundary ?? '',
+      };
+      await site.stacks.deploy(name, loadTemplate(ejected.folder, template), {
         HomeStack: home.stack,
-        ...(template === 'documents' ? {} : { ...forRoles, ...own[template] }),
+        ...(template === 'documents' ? {} : { ...roleParameters, ...parameters[template] }),
       });
     });
   }

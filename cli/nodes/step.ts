@@ -3,8 +3,8 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
 
 /**
- * Steps of `baton node` and `baton upgrade`. Each finds out what is done already, so nothing is
- * remembered between runs.
+ * The steps of `baton node` and `baton upgrade`. Each detects what is already done, so no state is
+ * kept between runs.
  */
 
 export const again = 'Then run the same command again: it continues from here.';
@@ -12,15 +12,15 @@ export const again = 'Then run the same command again: it continues from here.';
 export const failed = (message: string, fix: string): BatonError =>
   new BatonError('SetupFailed', message, { fix: `${fix} ${again}` });
 
-/** Shows the step, and names it in what AWS throws. */
+/** Prints the step's name, and adds it to any error from AWS. */
 export const step = async <T>(
   { output }: Pick<Context, 'output'>,
   name: string,
-  act: () => Promise<T>,
+  action: () => Promise<T>,
 ): Promise<T> => {
   output.progress(name);
   try {
-    return await act();
+    return await action();
   } catch (cause) {
     if (cause instanceof BatonError) throw cause;
     const { name: kind, message } = cause as Error;
@@ -36,17 +36,17 @@ export const step = async <T>(
 
 const pollMs = durationMs(1_000);
 
-/** Looks until it is content or the time is over. @returns the last look. */
+/** Polls until `isDone` or the time is up. @returns the last value. */
 export const poll = async <T>(
   { clock }: Pick<Context, 'clock'>,
   limitMs: number,
-  look: () => Promise<T>,
-  isContent: (seen: T) => boolean,
+  read: () => Promise<T>,
+  isDone: (value: T) => boolean,
 ): Promise<T> => {
   const startedMs = clock.steadyMs();
   for (;;) {
-    const seen = await look();
-    if (isContent(seen) || elapsedMs(startedMs, clock.steadyMs()) >= limitMs) return seen;
+    const value = await read();
+    if (isDone(value) || elapsedMs(startedMs, clock.steadyMs()) >= limitMs) return value;
     await clock.sleep(pollMs);
   }
 };

@@ -1,8 +1,11 @@
-const byNumbers = new Intl.Collator('en', { numeric: true });
+const numericOrder = new Intl.Collator('en', { numeric: true });
 
-/** Versions with any count of numbers. A release candidate is older than its release. */
-export const isOlder = (version: string, than: string): boolean => {
-  const [numbers = '', early = 'z'] = version.split('-');
-  const [thanNumbers = '', thanEarly = 'z'] = than.split('-');
-  return (byNumbers.compare(numbers, thanNumbers) || byNumbers.compare(early, thanEarly)) < 0;
+/** Compares versions with any number of parts. A release candidate is older than its release. */
+export const isOlder = (version: string, other: string): boolean => {
+  const [numbers = '', prerelease = 'z'] = version.split('-');
+  const [otherNumbers = '', otherPrerelease = 'z'] = other.split('-');
+  return (
+    (numericOrder.compare(numbers, otherNumbers) ||
+      numericOrder.compare(prerelease, otherPrerelease)) < 0
+  );
 };

@@ -10,13 +10,12 @@ import { unreadIn } from '../../core/other-builds.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { readLast } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
-import { consequenceOf, type Consequence } from './consequence.ts';
-import { fieldChanges, fieldLine, newFields, type FieldChange } from './fields.ts';
+import { findConsequence, type Consequence } from './consequence.ts';
+import { diffFields, formatFieldChange, diffFromDefaults, type FieldChange } from './fields.ts';
 import { readText, valueOf } from './text.ts';
 
 /**
- * What a file would change of what is stored now: read for `baton plan` and for `baton apply`
- * alike. Writes nothing.
+ * Compares validators.yaml with what is stored, for `baton plan` and `baton apply`. Writes nothing.
  */
 
 export type ChangeKind = 'enrol' | 'change' | 'unchanged';
@@ -24,54 +23,61 @@ export type ChangeKind = 'enrol' | 'change' | 'unchanged';
 export interface Change {
   readonly config: ValidatorConfig;
   readonly kind: ChangeKind;
-  /** Hash of the configuration that is stored, or null: what is written replaces exactly this. */
+  /** The hash of the stored configuration, or null. The write replaces exactly that version. */
   readonly over: string | null;
   readonly before: ValidatorConfig | undefined;
   readonly fields: readonly (FieldChange & { readonly consequence: Consequence | null })[];
   /** A replacement key that `apply` has admitted with this change. */
   readonly staged?: Vault | undefined;
-  /** The sum of the timing, in words. */
+  /** The timing arithmetic, as text. */
   readonly timing: string;
 }
 
 export interface Changes {
   readonly changes: readonly Change[];
-  /** Configured, and not in the file: they stay as they are. */
+  /** Validators that are stored but not in the file. They stay unchanged. */
   readonly kept: readonly ValidatorId[];
-  /** 64 hex digits: of the text of the file and of all that is stored of its validators. */
+  /**
+   * The plan id: a hash (64 hex digits) of the file's text and of everything stored for its
+   * validators.
+   */
   readonly id: string;
 }
 
-type StoredChange = { readonly change: Change; readonly seen: Readonly<Record<string, unknown>> };
+type StoredChange = {
+  readonly change: Change;
+  readonly fingerprint: Readonly<Record<string, unknown>>;
+};
 
-type Reads = Pick<Context, 'records' | 'lease' | 'arbiter'>;
+type ReadContext = Pick<Context, 'records' | 'lease' | 'arbiter'>;
 
 /**
- * Two custodies of one key would be two answers to who may sign: whatever stands in the table of
- * one keeps the other out.
+ * A key with both a lease and an arbiter would have two authorities on who may sign, so an item of
+ * one custody in the table rules out the other.
  */
 const requireCustody = (
   { id, custody }: ValidatorConfig,
-  of: { readonly stored: string | undefined; readonly other: boolean },
+  existing: { readonly stored: string | undefined; readonly other: boolean },
 ): void => {
-  if ((of.stored === undefined || of.stored === custody) && !of.other) return;
-  const now = custody === 'gate' ? 'release' : 'gate';
-  const end = now === 'gate' ? `baton gate close ${id}` : `baton retire ${id} --stop`;
+  if ((existing.stored === undefined || existing.stored === custody) && !existing.other) return;
+  const enrolledCustody = custody === 'gate' ? 'release' : 'gate';
+  const endCommand =
+    enrolledCustody === 'gate' ? `baton gate close ${id}` : `baton retire ${id} --stop`;
   throw new BatonError(
     'CustodyFixed',
-    `${id}: custody is ${custody} in the file, and it was enrolled with ${now}: it never changes`,
+    `${id}: custody is ${custody} in the file, and it was enrolled with ${enrolledCustody}: it never changes`,
     {
       field: `${id}.custody`,
-      fix: `Keep custody ${now}. To change it, ${end}, then enrol the key under another id (docs/active-active.md).`,
+      fix: `Keep custody ${enrolledCustody}. To change it, ${endCommand}, then enrol the key under another id (docs/active-active.md).`,
     },
   );
 };
 
 /**
- * A file of this version cannot say what a newer one has stored: it would be gone, and nothing
- * would show it.
+ * A file for this version cannot express fields that a newer version has stored. Applying it would
+ * drop them silently.
  */
-const requireKnown = (config: ValidatorConfig): void => {
+const requireNoUnknownFields = (config: ValidatorConfig): void => {
   const names = [...new Set(unreadIn(config))];
   if (names.length === 0) return;
   throw new BatonError(
@@ -83,7 +89,10 @@ const requireKnown = (config: ValidatorConfig): void => {
   );
 };
 
-export const changeOf = async (context: Reads, config: ValidatorConfig): Promise<StoredChange> => {
+export const changeOf = async (
+  context: ReadContext,
+  config: ValidatorConfig,
+): Promise<StoredChange> => {
   const stored = await context.records.readConfig(config.id);
   if (!stored && (await context.records.past.retirement(config.id))) {
     throw new BatonError('ValidatorRetired', `${config.id} is retired, but is still in the file`, {
@@ -93,11 +102,11 @@ export const changeOf = async (context: Reads, config: ValidatorConfig): Promise
   }
   const lease = await context.lease.read(config.id);
   // The lanes of added keys are not open yet.
-  const found = await readLast(context, stored?.config ?? config);
+  const arbiter = await readLast(context, stored?.config ?? config);
   const activeActive = config.custody === 'gate';
   requireCustody(config, {
     stored: stored?.config.custody,
-    other: (activeActive ? lease : found) !== undefined,
+    other: (activeActive ? lease : arbiter) !== undefined,
   });
   if (lease && !config.nodes.some((node) => node.id === lease.holder)) {
     throw new BatonError(
@@ -109,57 +118,61 @@ export const changeOf = async (context: Reads, config: ValidatorConfig): Promise
       },
     );
   }
-  if (stored) requireKnown(stored.config);
-  const over = stored?.hash ?? null;
-  const ifEnrolled = over === hashOf(config) ? 'unchanged' : 'change';
-  const kind: ChangeKind = !(activeActive ? found : lease) ? 'enrol' : ifEnrolled;
-  const fields = stored ? fieldChanges(stored.config, config) : newFields(config);
+  if (stored) requireNoUnknownFields(stored.config);
+  const storedHash = stored?.hash ?? null;
+  const ifEnrolled = storedHash === hashOf(config) ? 'unchanged' : 'change';
+  const kind: ChangeKind = !(activeActive ? arbiter : lease) ? 'enrol' : ifEnrolled;
+  const fields = stored ? diffFields(stored.config, config) : diffFromDefaults(config);
   const change: Change = {
     config,
     kind,
-    over,
+    over: storedHash,
     before: stored?.config,
     fields:
       kind === 'unchanged'
         ? []
-        : fields.map((one) => ({ ...one, consequence: consequenceOf(one, config) })),
+        : fields.map((field) => ({ ...field, consequence: findConsequence(field, config) })),
     timing: timingArithmetic(config.timing).sentence,
   };
-  const seen = {
+  const fingerprint = {
     validator: config.id,
-    config: over,
+    config: storedHash,
     lease: lease ? { term: lease.term, phase: lease.phase, holder: lease.holder } : null,
-    ...(found ? { arbiter: found.phase } : {}),
+    ...(arbiter ? { arbiter: arbiter.phase } : {}),
   };
-  return { change, seen };
+  return { change, fingerprint };
 };
 
 /**
- * Reads the file, checks all of it, and compares it with what is stored.
+ * Reads and validates the whole file, and compares it with what is stored.
  * @throws BatonError ConfigInvalid, ChainUnknown, TimingUnsafe or HolderUnknown; LeaseUnreachable
- * when the table gives no answer.
+ * if the table does not respond.
  */
-export const changesOf = async (context: Reads, file: string): Promise<Changes> =>
+export const changesOf = async (context: ReadContext, file: string): Promise<Changes> =>
   changesIn(context, await readText(file), file);
 
-/** The same of a text that is to stand in the file. */
-export const changesIn = async (context: Reads, text: string, file: string): Promise<Changes> => {
-  const wanted = parseValidatorsFile(valueOf(text, file), registry).validators;
-  const found: StoredChange[] = [];
-  for (const config of wanted) found.push(await changeOf(context, config));
+/** Like `diffFile`, for text that has not been written to the file yet. */
+export const changesIn = async (
+  context: ReadContext,
+  text: string,
+  file: string,
+): Promise<Changes> => {
+  const configs = parseValidatorsFile(valueOf(text, file), registry).validators;
+  const diffs: StoredChange[] = [];
+  for (const config of configs) diffs.push(await changeOf(context, config));
   const fleet = await context.records.readFleet();
   return {
-    changes: found.map(({ change }) => change),
-    kept: fleet.filter((id) => !wanted.some((config) => config.id === id)),
+    changes: diffs.map(({ change }) => change),
+    kept: fleet.filter((id) => !configs.some((config) => config.id === id)),
     id: hashOf({
       file: createHash('sha256').update(text).digest('hex'),
       fleet,
-      stored: found.map(({ seen }) => seen),
+      stored: diffs.map(({ fingerprint: seen }) => seen),
     }),
   };
 };
 
-const heads: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>> = {
+const headings: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>> = {
   enrol: ({ id, holder, custody }) =>
     custody === 'gate'
       ? `+ ${id}: enrol with an arbiter; nodes sign once they are added to it`
@@ -168,22 +181,22 @@ const heads: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>> =
   unchanged: ({ id }) => `= ${id}: unchanged`,
 };
 
-/** For people: every field that changes, and what it means. */
+/** Lists every field that changes, with its consequence. */
 export const changeLines = ({ config, kind, fields, timing, staged }: Change): string[] => [
-  heads[kind](config),
+  headings[kind](config),
   ...(staged && kind === 'change' ? ['  ~ the sealed key is replaced'] : []),
-  ...fields.flatMap((one) => [
-    `  ${fieldLine(one)}`,
-    ...(one.consequence === null
+  ...fields.flatMap((field) => [
+    `  ${formatFieldChange(field)}`,
+    ...(field.consequence === null
       ? []
-      : [`      ${one.consequence.risky ? '! ' : ''}${one.consequence.sentence}`]),
+      : [`      ${field.consequence.risky ? '! ' : ''}${field.consequence.sentence}`]),
   ]),
   ...(kind === 'unchanged' ? [] : [`  timing: ${timing}`]),
 ];
 
 /**
- * What is not in the file is never taken away: a validator that nobody watches any more would be
- * worse than one too many.
+ * A validator that is missing from the file is never removed, because an unwatched validator is
+ * worse than a superfluous one.
  */
 export const keptLines = (kept: readonly ValidatorId[]): string[] =>
   kept.flatMap((id) => [
@@ -195,8 +208,8 @@ const planDigits = /^[a-f0-9]{8,64}$/;
 export const shortId = (id: string): string => id.slice(0, 12);
 
 /**
- * @throws BatonError InputInvalid for digits that are none, PlanChanged when the file or what is
- * stored is not what was planned.
+ * @throws BatonError InputInvalid for a malformed id, or PlanChanged if the file or the stored
+ * state has changed since the plan.
  */
 export const requirePlan = (id: string, plan: string, file: string): void => {
   if (!planDigits.test(plan)) {

@@ -1,22 +1,22 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { FieldChange } from './fields.ts';
 
-/** What a changed field means for who may sign, in words. */
+/** Explains what a changed field means for who may sign. */
 
 export interface Consequence {
   readonly sentence: string;
-  /** Somebody should read it twice. */
+  /** The operator should review this change carefully. */
   readonly risky: boolean;
 }
 
-type Tell = (change: FieldChange, config: ValidatorConfig) => Consequence | null;
+type Rule = (change: FieldChange, config: ValidatorConfig) => Consequence | null;
 
-const plain = (sentence: string): Consequence => ({ sentence, risky: false });
-const risky = (sentence: string): Consequence => ({ sentence, risky: true });
+const plain = (message: string): Consequence => ({ sentence: message, risky: false });
+const risky = (message: string): Consequence => ({ sentence: message, risky: true });
 const unquoted = (json: string | null): string => (json ?? '').replace(/^"(.*)"$/s, '$1');
-const lower = ({ before, after }: FieldChange): boolean => Number(after) < Number(before);
+const isDecrease = ({ before, after }: FieldChange): boolean => Number(after) < Number(before);
 
-const evidence: Tell = ({ op, before, after }, { policy }) => {
+const evidence: Rule = ({ op, before, after }, { policy }) => {
   const kind = unquoted(op === '-' ? before : after);
   if (op === '-') {
     return plain(
@@ -36,7 +36,7 @@ const evidence: Tell = ({ op, before, after }, { policy }) => {
   return plain(`${kind} will lead to a release.`);
 };
 
-const approvers: Tell = ({ op, before, after }) => {
+const approvers: Rule = ({ op, before, after }) => {
   if (op === '-') return plain(`${unquoted(before)} can no longer approve.`);
   const group = /^(role|permission-set)\//.test(unquoted(after))
     ? ', as may everyone who can assume that role'
@@ -44,7 +44,7 @@ const approvers: Tell = ({ op, before, after }) => {
   return risky(`${unquoted(after)} may approve failovers${group}.`);
 };
 
-const mode: Tell = ({ after }) => {
+const mode: Rule = ({ after }) => {
   if (after === '"auto"') {
     return risky(
       'Baton moves the right to sign without approval, unless the stack has ApprovalRequired=true.',
@@ -57,7 +57,7 @@ const mode: Tell = ({ after }) => {
   );
 };
 
-const nodes: Tell = ({ op, path, after, before }) => {
+const nodes: Rule = ({ op, path, after, before }) => {
   const [, name = '', field = '', part] = path.split('.');
   if (field === 'id' && op === '+') return plain(`${name} may be chosen to sign.`);
   if (field === 'id' && op === '-') {
@@ -90,14 +90,14 @@ const nodes: Tell = ({ op, path, after, before }) => {
 const timingConsequence =
   'The functions use it from now on. Each guard uses its own file: change the timing there too (guard/install.sh).';
 
-const rules: readonly (readonly [RegExp, Tell])[] = [
+const rules: readonly (readonly [RegExp, Rule])[] = [
   [/^policy\.evidence$/, evidence],
   [/^policy\.approvers$/, approvers],
   [/^policy\.mode$/, mode],
   [
     /^policy\.quorum$/,
     (change) =>
-      change.op === '~' && lower(change)
+      change.op === '~' && isDecrease(change)
         ? risky('Fewer people must agree.')
         : plain('This many people must agree.'),
   ],
@@ -116,19 +116,21 @@ const rules: readonly (readonly [RegExp, Tell])[] = [
   [
     /^policy\.maxPerDay$/,
     (change) =>
-      lower(change)
+      isDecrease(change)
         ? null
         : risky('Baton may move it more often within a day before a person must look.'),
   ],
   [
     /^policy\.watermarkMargin$/,
     (change) =>
-      lower(change) ? risky('A new holder begins to sign closer to the last observed duty.') : null,
+      isDecrease(change)
+        ? risky('A new holder begins to sign closer to the last observed duty.')
+        : null,
   ],
   [
     /^policy\.maxLag$/,
     (change) =>
-      lower(change) ? null : plain('A standby may be further behind and still be chosen.'),
+      isDecrease(change) ? null : plain('A standby may be further behind and still be chosen.'),
   ],
   [/^policy\.verdict\./, () => plain('It changes how soon the validator counts as failing.')],
   [
@@ -183,7 +185,7 @@ const rules: readonly (readonly [RegExp, Tell])[] = [
   ],
   [
     /^timing\.coolDownMs$/,
-    (change) => (lower(change) ? risky('Two failovers may follow each other sooner.') : null),
+    (change) => (isDecrease(change) ? risky('Two failovers may follow each other sooner.') : null),
   ],
   [
     /^timing\.(leaseMs|drift|marginMs|stopMs|pollMs|readTimeoutMs)$/,
@@ -191,6 +193,6 @@ const rules: readonly (readonly [RegExp, Tell])[] = [
   ],
 ];
 
-/** What this change means, or null when there is nothing to add to the values. */
-export const consequenceOf = (change: FieldChange, config: ValidatorConfig): Consequence | null =>
+/** @returns null if there is nothing to add to the values. */
+export const findConsequence = (change: FieldChange, config: ValidatorConfig): Consequence | null =>
   rules.find(([path]) => path.test(change.path))?.[1](change, config) ?? null;

@@ -2,55 +2,58 @@ import { canonicalJson } from '../../core/canonical.ts';
 import { policy, type ValidatorConfig } from '../../core/config/config.ts';
 import { timing } from '../../core/safety/timing.ts';
 
-/** How one configuration of a validator differs from another, field by field. */
+/** Compares two configurations of a validator, field by field. */
 
 export interface FieldChange {
-  /** `+` added, `~` another value, `-` removed. */
+  /** `+` added, `~` changed, `-` removed. */
   readonly op: '+' | '~' | '-';
-  /** Where it stands; nodes and vantages by name, not by place. */
+  /** Nodes and vantages appear by name, not by index. */
   readonly path: string;
-  /** As JSON; null when it was not there, or is not any more. Of a new validator the default. */
+  /** As JSON, or null if the field is absent. For a new validator, `before` is the default. */
   readonly before: string | null;
   readonly after: string | null;
 }
 
-/** Lists whose order means nothing: their entries come and go. */
-const sets = ['policy.approvers', 'policy.evidence'];
+/** Lists whose order does not matter. Their entries are only added and removed. */
+const setPaths = ['policy.approvers', 'policy.evidence'];
 
-const named = (item: unknown): string | undefined => {
+const getName = (item: unknown): string | undefined => {
   const name = (item as { name?: unknown } | null)?.name;
   return typeof name === 'string' ? name : undefined;
 };
 
 type Leaves = Map<string, string>;
 
-/** Leaf values by path. An entry of a set is its own path, with the value beside it. */
-const leavesOf = (value: unknown, path = ''): Leaves => {
-  const under = (key: string): string => (path === '' ? key : `${path}.${key}`);
+/** Leaf values by path. Each entry of a set gets its own path, which includes its value. */
+const flatten = (value: unknown, path = ''): Leaves => {
+  const childPath = (key: string): string => (path === '' ? key : `${path}.${key}`);
   if (value === null || typeof value !== 'object') return new Map([[path, canonicalJson(value)]]);
-  if (sets.includes(path)) {
+  if (setPaths.includes(path)) {
     return new Map(
-      (value as unknown[]).map((item) => [under(`[${canonicalJson(item)}]`), canonicalJson(item)]),
+      (value as unknown[]).map((item) => [
+        childPath(`[${canonicalJson(item)}]`),
+        canonicalJson(item),
+      ]),
     );
   }
   const entries = Array.isArray(value)
-    ? value.map((item, index): [string, unknown] => [named(item) ?? String(index), item])
+    ? value.map((item, index): [string, unknown] => [getName(item) ?? String(index), item])
     : Object.entries(value);
   return new Map(
     entries
       .filter(([, item]) => item !== undefined)
-      .flatMap(([key, item]) => [...leavesOf(item, under(key))]),
+      .flatMap(([key, item]) => [...flatten(item, childPath(key))]),
   );
 };
 
 const withoutEntry = (path: string): string => path.replace(/\.\[.*\]$/s, '');
 
-const order = (a: FieldChange, b: FieldChange): number => {
+const byPath = (a: FieldChange, b: FieldChange): number => {
   if (a.path === b.path) return a.op < b.op ? 1 : -1;
   return a.path < b.path ? -1 : 1;
 };
 
-const opOf = (before: string | null, after: string | null): FieldChange['op'] => {
+const toOperation = (before: string | null, after: string | null): FieldChange['op'] => {
   if (before === null) return '+';
   return after === null ? '-' : '~';
 };
@@ -61,26 +64,25 @@ const compare = (old: Leaves, next: Leaves): FieldChange[] =>
       const before = old.get(key) ?? null;
       const after = next.get(key) ?? null;
       if (before === after) return [];
-      return [{ op: opOf(before, after), path: withoutEntry(key), before, after }];
+      return [{ op: toOperation(before, after), path: withoutEntry(key), before, after }];
     })
-    .sort(order);
+    .sort(byPath);
 
-/** Every field that differs, in the order of their paths. */
-export const fieldChanges = (before: ValidatorConfig, after: ValidatorConfig): FieldChange[] =>
-  compare(leavesOf(before), leavesOf(after));
+/** Every field that differs, sorted by path. */
+export const diffFields = (before: ValidatorConfig, after: ValidatorConfig): FieldChange[] =>
+  compare(flatten(before), flatten(after));
 
-/** What the configuration of a new validator says beyond the defaults; `before` is the default. */
-export const newFields = (config: ValidatorConfig): FieldChange[] => {
-  const plain = leavesOf({ policy: policy.parse({}), timing: timing.parse({}) });
-  return compare(plain, leavesOf(config))
+/** The fields of a new validator that differ from the defaults. */
+export const diffFromDefaults = (config: ValidatorConfig): FieldChange[] => {
+  const defaults = flatten({ policy: policy.parse({}), timing: timing.parse({}) });
+  return compare(defaults, flatten(config))
     .filter(({ op }) => op !== '-')
     .map((change) => ({ ...change, op: '+' }));
 };
 
-const shown = (value: string | null): string => value ?? '(none)';
+const formatValue = (value: string | null): string => value ?? '(none)';
 
-/** One line for people, without indentation. */
-export const fieldLine = ({ op, path, before, after }: FieldChange): string =>
+export const formatFieldChange = ({ op, path, before, after }: FieldChange): string =>
   op === '~'
-    ? `~ ${path}: ${shown(before)} → ${shown(after)}`
-    : `${op} ${path}: ${shown(op === '+' ? after : before)}`;
+    ? `~ ${path}: ${formatValue(before)} → ${formatValue(after)}`
+    : `${op} ${path}: ${formatValue(op === '+' ? after : before)}`;

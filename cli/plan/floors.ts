@@ -10,128 +10,137 @@ import type { Context } from '../context.ts';
 import type { Change } from './changes.ts';
 
 /**
- * A floor that lies far above the head of its chain keeps a validator silent until the chain has
- * come there, and no floor ever falls. It is the sign state of another chain, or a validator that
- * was given another chain: asked about, never taken in silence.
+ * A starting watermark far above the chain head keeps a validator silent until the chain gets
+ * there, and a watermark never falls. The usual cause is the sign state of another chain, or a
+ * validator that was pointed at another chain. The operator must therefore accept it explicitly.
  */
 /** A validator may have been down for some days before it is enrolled. */
 const farBelow = 100_000;
 const headMs = durationMs(10_000);
 
-const secondsEach: Readonly<Record<string, number>> = {
+const blockSeconds: Readonly<Record<string, number>> = {
   cometbft: 6,
   ethereum: 12,
   solana: 0.4,
   near: 0.6,
   polkadot: 6,
 };
-const lengths: readonly (readonly [name: string, seconds: number])[] = [
+const timeUnits: readonly (readonly [name: string, seconds: number])[] = [
   ['years', 31_557_600],
   ['days', 86_400],
   ['hours', 3_600],
   ['minutes', 60],
 ];
 
-const wordsOf = (seconds: number): string => {
-  const [name, length] = lengths.find(([, one]) => seconds >= one) ?? ['minutes', 60];
+const formatDuration = (seconds: number): string => {
+  const [name, length] = timeUnits.find(([, unitSeconds]) => seconds >= unitSeconds) ?? [
+    'minutes',
+    60,
+  ];
   return `${(seconds / length).toFixed(1)} ${name}`;
 };
 
-const shown = (height: number): string => height.toLocaleString('en');
+const formatHeight = (height: number): string => height.toLocaleString('en');
 
 export interface FarFloor {
-  /** What a person types to say that it is meant. */
+  /** What the operator types to accept it. */
   readonly height: number;
   readonly sentence: string;
   readonly fix: string;
 }
 
-type FloorNeeds = Pick<Context, 'records' | 'lease' | 'arbiter' | 'chains' | 'clock'>;
+type WatermarkContext = Pick<Context, 'records' | 'lease' | 'arbiter' | 'chains' | 'clock'>;
 
-/** The fields of `chain` that say which chain it is. */
-const whichChain = /^chain\.(kind|chainId|genesisValidatorsRoot|genesisHash)$/;
+/** The fields of `chain` that identify the network. */
+const chainIdentityField = /^chain\.(kind|chainId|genesisValidatorsRoot|genesisHash)$/;
 
 /**
- * What it would cost, or null when the floor is where it can be.
- * @param head null when it cannot be seen.
+ * Describes the downtime that the watermark would cause, or returns null if it is plausible.
+ * @param head null if it cannot be observed.
  */
 export const farFloor = (
   { config }: Pick<Change, 'config'>,
-  floor: Watermark,
+  watermark: Watermark,
   head: number | null,
 ): Pick<FarFloor, 'height' | 'sentence'> | null => {
-  const height = reachOf(floor, dutyKindOf(config));
+  const height = reachOf(watermark, dutyKindOf(config));
   if (head === null) {
     return {
       height,
-      sentence: `${config.id} signs nothing below ${shown(height)}, and too few vantages show where the chain is: it may be far below.`,
+      sentence: `${config.id} signs nothing below ${formatHeight(height)}, and too few vantages show where the chain is: it may be far below.`,
     };
   }
   if (height <= head + farAhead) return null;
-  const each = secondsEach[config.chain.kind];
-  const time = each === undefined ? '' : `, for about ${wordsOf((height - head) * each)}`;
+  const seconds = blockSeconds[config.chain.kind];
+  const time =
+    seconds === undefined ? '' : `, for about ${formatDuration((height - head) * seconds)}`;
   return {
     height,
-    sentence: `${config.id} would sign nothing until the chain is at ${shown(height)}${time}: it is at ${shown(head)}.`,
+    sentence: `${config.id} would sign nothing until the chain is at ${formatHeight(height)}${time}: it is at ${formatHeight(head)}.`,
   };
 };
 
 /**
- * A sign state that adds nothing: an old copy, or of another chain. What may have been signed is
- * covered by the head, but somebody took the wrong file.
+ * Warns about a sign state that adds nothing, because it is an old copy or from another chain. The
+ * head covers what may have been signed, but the operator probably took the wrong file.
  */
-export const lowFloor = (
+export const checkLowWatermark = (
   config: ValidatorConfig,
-  mark: Watermark,
+  watermark: Watermark,
   head: number | null,
 ): string | null => {
   const duty = dutyKindOf(config);
-  const goesOn = 'Baton uses the head of the chain instead.';
-  if (mark.kind !== duty.kind) {
-    return `${config.id}: the sealed sign state is for another kind of chain, and is ignored. ${goesOn}`;
+  const fallback = 'Baton uses the head of the chain instead.';
+  if (watermark.kind !== duty.kind) {
+    return `${config.id}: the sealed sign state is for another kind of chain, and is ignored. ${fallback}`;
   }
-  const height = reachOf(mark, duty);
+  const height = reachOf(watermark, duty);
   if (head === null || height >= head - farBelow) return null;
-  return `${config.id}: the sealed sign state ends at ${shown(height)}, and the chain is at ${shown(head)}: is it from the last signer? ${goesOn}`;
+  return `${config.id}: the sealed sign state ends at ${formatHeight(height)}, and the chain is at ${formatHeight(head)}: is it from the last signer? ${fallback}`;
 };
 
-/** What an imported sign state would do to the floor. */
+/** Whether an imported sign state is far above the head. */
 export const farState = async (
-  context: FloorNeeds,
+  context: WatermarkContext,
   config: ValidatorConfig,
   vault: Vault | undefined,
 ): Promise<FarFloor | null> => {
-  const mark = vault?.watermark;
-  if (mark?.kind !== dutyKindOf(config).kind) return null;
+  const watermark = vault?.watermark;
+  if (watermark?.kind !== dutyKindOf(config).kind) return null;
   const head = await context.chains.headOf(config, context.clock.timeout(headMs));
-  // Without a head nobody is enrolled at all.
-  const far = head === null ? null : farFloor({ config }, mark, head);
+  // Without a head, enrolment fails anyway.
+  const far = head === null ? null : farFloor({ config }, watermark, head);
   const fix = `Is it the sign state of another chain? Seal again with the right one: baton seal ${config.id} --key-file FILE --state FILE --replace.`;
   return (
     far && { ...far, sentence: `The sealed sign state is far above the head. ${far.sentence}`, fix }
   );
 };
 
-/** What is signed on the chain that an enrolled validator is given anew. */
-const ofAnotherChain = async (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
+/**
+ * Whether the current watermark would block an enrolled validator on the chain that it changes to.
+ */
+const checkChainChange = async (
+  context: WatermarkContext,
+  change: Change,
+): Promise<FarFloor | null> => {
   const { config, fields } = change;
-  if (!fields.some(({ op, path }) => op === '~' && whichChain.test(path))) return null;
-  const floor =
+  if (!fields.some(({ op, path }) => op === '~' && chainIdentityField.test(path))) return null;
+  const watermark =
     config.custody === 'gate'
       ? (await readLast(context, config))?.watermark
       : (await context.lease.read(config.id))?.watermark;
-  if (!floor) return null;
+  if (!watermark) return null;
   const fix = `The same key on a relaunched chain is a validator of its own, with a floor of its own: docs/new-chain.md.`;
-  if (floor.kind !== dutyKindOf(config).kind) {
+  if (watermark.kind !== dutyKindOf(config).kind) {
     return {
-      height: heightOf(floor),
+      height: heightOf(watermark),
       sentence: `${config.id} has a floor of another kind of chain: its key could never be released again.`,
       fix,
     };
   }
   const far = farFloor(
     change,
-    floor,
+    watermark,
     await context.chains.headOf(config, context.clock.timeout(headMs)),
   );
   return (
@@ -143,33 +152,39 @@ const ofAnotherChain = async (context: FloorNeeds, change: Change): Promise<FarF
   );
 };
 
-/** What a person must be asked about this change, or null. */
-export const floorToAsk = async (context: FloorNeeds, change: Change): Promise<FarFloor | null> => {
+/** The watermark that the operator must accept for this change, or null. */
+export const floorToAsk = async (
+  context: WatermarkContext,
+  change: Change,
+): Promise<FarFloor | null> => {
   const { config, kind, staged } = change;
   if (kind === 'unchanged') return null;
   if (kind === 'change') {
-    return (await ofAnotherChain(context, change)) ?? farState(context, config, staged);
+    return (await checkChainChange(context, change)) ?? farState(context, config, staged);
   }
   const { vaults } = context.records;
   const vault = (await vaults.readStaged(config.id)) ?? (await vaults.readKey(config.id));
   return farState(context, config, vault);
 };
 
-/** The change as people read it, with the floor said beside the chain. */
+/** Adds the warning to the first changed field of `chain`. */
 export const withFloor = (change: Change, far: FarFloor | null): Change => {
-  const at = change.fields.findIndex(
-    ({ path }) => whichChain.test(path) || path.startsWith('chain.'),
+  const fieldIndex = change.fields.findIndex(
+    ({ path }) => chainIdentityField.test(path) || path.startsWith('chain.'),
   );
-  if (far === null || at === -1) return change;
+  if (far === null || fieldIndex === -1) return change;
   const consequence = { risky: true, sentence: `${far.sentence} ${far.fix}` };
   return {
     ...change,
-    fields: change.fields.map((one, index) => (index === at ? { ...one, consequence } : one)),
+    fields: change.fields.map((field, index) =>
+      index === fieldIndex ? { ...field, consequence } : field,
+    ),
   };
 };
 
 /**
- * The height is typed, at the terminal or as an option: a yes to many things is none to this.
+ * The operator must type the height, at the prompt or in `--accept-floor`. A general `--yes` does
+ * not accept it.
  * @throws BatonError InputInvalid.
  */
 export const requireAccepted = async (

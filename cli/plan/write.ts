@@ -12,14 +12,16 @@ import { highestMark, raiseFloorTo } from '../admission/floor.ts';
 import { forEachLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import type { Change } from './changes.ts';
-import { lowFloor } from './floors.ts';
+import { checkLowWatermark } from './floors.ts';
 
 /** The writes of `apply` and `undo`. A key reaches a lease or an arbiter only with an admission. */
 
 const headMs = durationMs(10_000);
 const firstTerm = 1 as Term;
 
-/** Replaces only the configuration that was shown: one that somebody wrote in between stays. */
+/**
+ * Replaces only the configuration that the plan showed. One that was written in the meantime stays.
+ */
 export const writeOver = async (
   context: Context,
   { config, over, before: replaced }: Change,
@@ -40,19 +42,19 @@ export const writeOver = async (
 
 export interface Floor {
   readonly floor: Watermark;
-  /** Why the sealed sign state adds nothing to it, or null. */
+  /** Set if the sealed sign state adds nothing to the watermark. */
   readonly low: string | null;
 }
 
 /**
- * What a new key must not sign: at or below the head and a margin, or what the old signer's state
- * says, whichever is higher.
+ * A new key must not sign at or below this: the head plus a margin, or the previous signer's state,
+ * whichever is higher.
  */
 export const readFloor = async (context: Context, { config, vault }: Admission): Promise<Floor> => {
   const duty = dutyKindOf(config);
-  const mark = vault?.watermark;
+  const imported = vault?.watermark;
   const head = await context.chains.headOf(config, context.clock.timeout(headMs));
-  const before = mark?.kind === duty.kind ? mark : null;
+  const before = imported?.kind === duty.kind ? imported : null;
   const floor = computeStartingWatermark({
     before,
     duty,
@@ -60,10 +62,14 @@ export const readFloor = async (context: Context, { config, vault }: Admission):
     head,
     margin: config.policy.watermarkMargin,
   });
-  if (floor) return { floor, low: mark === undefined ? null : lowFloor(config, mark, head) };
-  const why =
+  if (floor)
+    return {
+      floor,
+      low: imported === undefined ? null : checkLowWatermark(config, imported, head),
+    };
+  const reason =
     'too few vantages show the head of the chain, so Baton cannot tell which duties may already be signed';
-  throw new BatonError('WatermarkUnknown', `${config.id}: ${why}`, {
+  throw new BatonError('WatermarkUnknown', `${config.id}: ${reason}`, {
     field: 'vantages',
     fix: 'Check the vantage URLs, then run it again.',
   });
@@ -127,7 +133,7 @@ const prepareLease = async (
   };
 };
 
-/** Custody gate: nobody signs until a node is added. */
+/** Active-active: no node signs until one is added as a member. */
 const openArbiter = async (
   context: Context,
   config: ValidatorConfig,
@@ -152,7 +158,7 @@ const openArbiter = async (
 };
 
 export interface WriteOptions {
-  /** From `readFloor`, after the chain was checked for silence. */
+  /** From `readStartingWatermark`, after the chain was checked for silence. */
   readonly floor: Watermark | undefined;
   /** What this command has written before, for error messages. */
   readonly written?: readonly string[];

@@ -19,10 +19,10 @@ import {
   onlyAdds,
   sayApproval,
   sayFloor,
-  type RecoverSeen,
+  type RecoveryState,
 } from './next-step.ts';
 
-const seenOf = (of: Partial<RecoverSeen> = {}): RecoverSeen => ({
+const seenOf = (of: Partial<RecoveryState> = {}): RecoveryState => ({
   validator: v,
   to: { name: 'birch', id: birch },
   lease: leaseOf(),

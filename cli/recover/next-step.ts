@@ -9,32 +9,32 @@ import {
   type NodeHeights,
   type Watermark,
 } from '../../core/safety/watermark.ts';
-import { canProve, enoughBeside, type Prospect } from '../doctor/proof-outlook.ts';
+import { canProve, hasQuorumWithout, type Prospect } from '../doctor/proof-outlook.ts';
 
 /**
- * Cold recovery: what `baton recover` does next, from what was read. Pure; it starts what
- * `baton failover` starts, and proves nothing itself.
+ * Decides what `baton recover` does next. Pure. Recovery starts an ordinary failover, and proves
+ * nothing itself.
  */
 
 /**
- * Whose hands these are, as far as the name of the role tells it. `other` may be allowed anything:
- * it is tried.
+ * The caller's role, judging by its name. `other` may have any permission, so each step is
+ * attempted.
  */
 export type Hand = 'requester' | 'approver' | 'custodian' | 'deployer' | 'other';
-const hands = ['requester', 'approver', 'custodian', 'deployer'] as const;
+const stackRoles = ['requester', 'approver', 'custodian', 'deployer'] as const;
 
-/** @param arn the caller's, as STS tells it. */
+/** @param arn the caller's ARN, from STS. */
 export const handOf = (arn: string, stack: string): Hand => {
-  const role = /:assumed-role\/(?:AWSReservedSSO_)?([^/]+?)(?:_[0-9a-f]{16})?\/[^/]+$/.exec(
+  const roleName = /:assumed-role\/(?:AWSReservedSSO_)?([^/]+?)(?:_[0-9a-f]{16})?\/[^/]+$/.exec(
     arn,
   )?.[1];
-  return hands.find((hand) => role === `${stack}-${hand}`) ?? 'other';
+  return stackRoles.find((role) => roleName === `${stack}-${role}`) ?? 'other';
 };
 
-export const mayApply = (hand: Hand): boolean => hand === 'custodian' || hand === 'other';
-export const mayStart = (hand: Hand): boolean => hand === 'requester' || hand === 'other';
+export const mayApply = (role: Hand): boolean => role === 'custodian' || role === 'other';
+export const mayStart = (role: Hand): boolean => role === 'requester' || role === 'other';
 
-/** True when the file changes nothing but this: one node more. */
+/** Whether the only change is the addition of this node. */
 export const onlyAdds = (
   fields: readonly { readonly op: string; readonly path: string }[],
   name: string,
@@ -42,20 +42,20 @@ export const onlyAdds = (
   fields.length > 0 &&
   fields.every(({ op, path }) => op === '+' && path.startsWith(`nodes.${name}.`));
 
-export interface RecoverSeen {
+export interface RecoveryState {
   readonly validator: ValidatorId;
-  /** Who is to sign. */
+  /** The node that should take over. */
   readonly to: { readonly name: string; readonly id: NodeId };
   readonly lease: Lease;
   /**
-   * What drives this validator already, and whom it lets sign; null for whomever Assess chooses.
+   * The execution that is already moving this validator. `to` is null if Assess chooses the target.
    */
   readonly running: { readonly execution: ExecutionName; readonly to: NodeId | null } | null;
   readonly paused: { readonly by: string; readonly reason: string } | null;
   readonly prospects: readonly Prospect[];
-  /** As `changesFor` tells them. */
+  /** From `suggestPolicyChanges`. */
   readonly changes: readonly string[];
-  /** Why Assess would not take it as the candidate, or null. */
+  /** Why Assess would not accept the node as the candidate, or null. */
   readonly notReady: string | null;
 }
 
@@ -78,17 +78,17 @@ const refuse = (code: ErrorCode, sentence: string, fix: string): NextStep => ({
   fix,
 });
 
-/** What to do with a validator whose configuration holds the new machine. */
-export const nextStep = (seen: RecoverSeen): NextStep => {
-  const { lease, to, running, paused, validator } = seen;
+/** Expects the new machine to be in the stored configuration already. */
+export const nextStep = (state: RecoveryState): NextStep => {
+  const { lease, to, running, paused, validator } = state;
   if (running) {
-    // Assess never chooses the recorded active.
+    // Assess never chooses the holder.
     const ours = running.to === to.id || (running.to === null && lease.holder !== to.id);
     if (ours) return { step: 'follow', execution: running.execution };
-    const where = running.to ?? 'another node';
+    const target = running.to ?? 'another node';
     return refuse(
       'RecoverRefused',
-      `${running.execution} is moving ${validator} to ${where} already`,
+      `${running.execution} is moving ${validator} to ${target} already`,
       `baton explain ${running.execution}`,
     );
   }
@@ -99,8 +99,8 @@ export const nextStep = (seen: RecoverSeen): NextStep => {
         sentence: `${to.name} is the recorded active of ${validator} in term ${lease.term}.`,
       };
     }
-    const where = `${to.name} is the recorded active already, term ${lease.term} is ${lease.phase} and no execution is running`;
-    return refuse('RecoverRefused', where, `baton explain ${lease.claim}`);
+    const message = `${to.name} is the recorded active already, term ${lease.term} is ${lease.phase} and no execution is running`;
+    return refuse('RecoverRefused', message, `baton explain ${lease.claim}`);
   }
   if (paused) {
     return refuse(
@@ -109,35 +109,39 @@ export const nextStep = (seen: RecoverSeen): NextStep => {
       `baton resume ${validator}`,
     );
   }
-  if (!canProve(seen.prospects)) {
-    const why = `at present, nothing could prove that ${lease.holder} cannot sign: a failover would end with nobody signing, so none was started`;
-    const how =
-      seen.changes.length === 0
+  if (!canProve(state.prospects)) {
+    const message = `at present, nothing could prove that ${lease.holder} cannot sign: a failover would end with nobody signing, so none was started`;
+    const suggestion =
+      state.changes.length === 0
         ? ''
-        : ` A custodian could change validators.yaml: ${seen.changes.join(' Or: ')}`;
-    return refuse('EvidenceImpossible', why, `Bring ${lease.holder} back if you can.${how}`);
+        : ` A custodian could change validators.yaml: ${state.changes.join(' Or: ')}`;
+    return refuse(
+      'EvidenceImpossible',
+      message,
+      `Bring ${lease.holder} back if you can.${suggestion}`,
+    );
   }
-  return seen.notReady === null ? { step: 'start' } : { step: 'wait', why: seen.notReady };
+  return state.notReady === null ? { step: 'start' } : { step: 'wait', why: state.notReady };
 };
 
-/** Who is asked before anything is fenced, in words; null where the policy asks nobody. */
+/** Describes who must approve before the fence begins. Null if the policy requires no approval. */
 export const sayApproval = (
   { id, policy }: Pick<ValidatorConfig, 'id' | 'policy'>,
   caller: string,
 ): string | null => {
   const { mode, quorum, approvers } = policy;
   if (mode === 'auto') return null;
-  const asked = `${quorum} of ${approvers.join(', ')} must approve it, and the requester cannot`;
-  return enoughBeside(policy, caller)
-    ? `${asked}: baton approve ${id}`
-    : `${asked}: too few are left, so it would expire.`;
+  const requirement = `${quorum} of ${approvers.join(', ')} must approve it, and the requester cannot`;
+  return hasQuorumWithout(policy, caller)
+    ? `${requirement}: baton approve ${id}`
+    : `${requirement}: too few are left, so it would expire.`;
 };
 
 /**
- * What the next holder would be given as its floor if the fence were proven now: a later proof
- * gives a higher one. Null when that cannot be told.
+ * The starting watermark that the next holder would get if the fence were proven now. A later proof
+ * gives a higher one. Null if it cannot be determined.
  */
-export const floorNow = (of: {
+export const floorNow = (input: {
   readonly lease: Lease;
   readonly duty: DutyNumbering;
   readonly head: number | null;
@@ -145,25 +149,24 @@ export const floorNow = (of: {
   readonly nodes: NodeHeights;
 }): Watermark | null =>
   computeStartingWatermark({
-    before: of.lease.watermark ?? null,
-    duty: of.duty,
+    before: input.lease.watermark ?? null,
+    duty: input.duty,
     evidence: {},
-    head: of.head,
-    margin: of.margin,
-    nodes: of.nodes,
+    head: input.head,
+    margin: input.margin,
+    nodes: input.nodes,
   });
 
-/** The floor in words. */
 export const sayFloor = (
-  floor: Watermark | null,
-  of: { readonly to: string; readonly from: string },
+  watermark: Watermark | null,
+  nodes: { readonly to: string; readonly from: string },
 ): string => {
-  if (floor === null) {
-    return `The floor of ${of.to} cannot be determined from here. ReleaseKey asks the vantages itself, and releases nothing until they answer.`;
+  if (watermark === null) {
+    return `The floor of ${nodes.to} cannot be determined from here. ReleaseKey asks the vantages itself, and releases nothing until they answer.`;
   }
-  const unit = floor.kind === 'consensus' ? 'height' : 'slot';
+  const unit = watermark.kind === 'consensus' ? 'height' : 'slot';
   return [
-    `${of.to} will sign nothing at or below ${unit} ${heightOf(floor)}, because ${of.from} may have signed that far. That rises until the fence is proven.`,
-    `Those duties are missed on purpose. Only a proof that carries the exact last duty of ${of.from} lowers the floor.`,
+    `${nodes.to} will sign nothing at or below ${unit} ${heightOf(watermark)}, because ${nodes.from} may have signed that far. That rises until the fence is proven.`,
+    `Those duties are missed on purpose. Only a proof that carries the exact last duty of ${nodes.from} lowers the floor.`,
   ].join(' ');
 };

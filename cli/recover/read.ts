@@ -10,23 +10,23 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { readState } from '../commands/explain-policy.ts';
 import type { Context } from '../context.ts';
 import { valueOf } from '../doctor/finding.ts';
-import { changesFor, outlookOf } from '../doctor/proof-outlook.ts';
+import { suggestPolicyChanges, predictEvidence } from '../doctor/proof-outlook.ts';
 import { readMachines } from '../doctor/read.ts';
-import { floorNow, type RecoverSeen } from './next-step.ts';
+import { floorNow, type RecoveryState } from './next-step.ts';
 
 /**
- * What a recovery goes by, read once: what Assess reads, what AWS says of the lost machine, and
- * what runs already.
+ * Reads what a recovery depends on: what Assess reads, what AWS reports about the lost machine, and
+ * any running execution.
  */
 
 export interface Looked {
-  readonly seen: RecoverSeen;
+  readonly seen: RecoveryState;
   readonly floor: Watermark | null;
-  /** Name of the recorded active. */
+  /** The holder's name. */
   readonly from: string;
 }
 
-const asked = z.looseObject({ to: nodeId.optional(), notBefore: z.string().optional() });
+const executionInput = z.looseObject({ to: nodeId.optional(), notBefore: z.string().optional() });
 
 /** @throws BatonError LeaseMissing. */
 export const needLease = async (context: Context, validator: ValidatorId): Promise<Lease> => {
@@ -38,33 +38,33 @@ export const needLease = async (context: Context, validator: ValidatorId): Promi
 };
 
 /**
- * What moves this validator now. A term that is HELD may have an execution too, which waits for
- * approval; one that waits for its window does not count.
+ * The execution that is moving this validator now. A HELD term can have one too, which is waiting
+ * for approval. One that is waiting for its window does not count.
  */
-const runningOf = async (
+const findRunningMove = async (
   context: Context,
   lease: Lease,
   claimRunning: boolean,
-): Promise<RecoverSeen['running']> => {
+): Promise<RecoveryState['running']> => {
   if (lease.phase !== 'HELD') {
     return claimRunning ? { execution: lease.claim, to: lease.candidate } : null;
   }
-  const ofThisTerm = `${lease.validator}.t${lease.term}.`;
+  const termPrefix = `${lease.validator}.t${lease.term}.`;
   for (const { name } of await context.workflow.list({ running: true })) {
     const execution = executionName.safeParse(name).data;
-    if (execution === undefined || !name.startsWith(ofThisTerm)) continue;
+    if (execution === undefined || !name.startsWith(termPrefix)) continue;
     const [first] = await context.workflow.fullHistory(execution);
-    const input = jsonBy(asked, String(first?.details['input']));
+    const input = jsonBy(executionInput, String(first?.details['input']));
     if (input?.notBefore === undefined) return { execution, to: input?.to ?? null };
   }
   return null;
 };
 
 /**
- * The recorded active's entry. The configuration always holds it: nothing is applied without it.
+ * The configuration always contains the holder, because `apply` refuses a file without it.
  * @throws BatonError HolderUnknown.
  */
-const holderOf = (config: ValidatorConfig, { holder }: Lease): NodeConfig => {
+const requireHolderNode = (config: ValidatorConfig, { holder }: Lease): NodeConfig => {
   const node = config.nodes.find(({ id }) => id === holder);
   if (node) return node;
   throw new BatonError(
@@ -77,17 +77,20 @@ const holderOf = (config: ValidatorConfig, { holder }: Lease): NodeConfig => {
   );
 };
 
-/** Watches the reports for some seconds, as Assess does: one look alone shows nothing. */
+/**
+ * Watches the reports for some seconds, as Assess does, because a single read cannot show that a
+ * guard is alive.
+ */
 export const look = async (
   context: Context,
   validator: ValidatorId,
-  of: { to: NodeConfig; caller: string },
+  options: { to: NodeConfig; caller: string },
 ): Promise<Looked> => {
-  const { to, caller } = of;
+  const { to, caller } = options;
   const { state } = await readState(context, validator);
   const { config, reports, silent, quarantined, paused } = state;
   const lease = state.lease ?? (await needLease(context, validator));
-  const node = holderOf(config, lease);
+  const node = requireHolderNode(config, lease);
   const { agents, machines, head: chainHead } = await readMachines(context, config);
   const head = valueOf(chainHead) ?? null;
   const instance = 'value' in machines ? { value: machines.value[node.id] } : machines;
@@ -110,7 +113,7 @@ export const look = async (
   };
   const report = reports[to.id];
   const nodes = { heights: [report?.height, lost.report?.height], maxLag: config.policy.maxLag };
-  const why = notReady({
+  const notReadyReason = notReady({
     config,
     node: to.id,
     report,
@@ -132,11 +135,11 @@ export const look = async (
       validator,
       to,
       lease,
-      running: await runningOf(context, lease, state.claimRunning),
+      running: await findRunningMove(context, lease, state.claimRunning),
       paused,
-      prospects: outlookOf(input),
-      changes: changesFor(input),
-      notReady: why,
+      prospects: predictEvidence(input),
+      changes: suggestPolicyChanges(input),
+      notReady: notReadyReason,
     },
   };
 };

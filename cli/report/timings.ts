@@ -2,26 +2,26 @@ import { z } from 'zod';
 import { exitsOf, type WorkflowEvent } from '../../core/failover/history.ts';
 import { jsonBy } from '../../core/parse.ts';
 
-/** When an execution passed each of its steps, by the clock of the workflow service alone. */
+/** When an execution completed each step, by the clock of Step Functions alone. */
 
-/** Milliseconds since the execution was started; null for what did not happen. */
+/** Milliseconds since the execution started, or null for a step that did not happen. */
 export interface Timings {
   readonly approvedMs: number | null;
   readonly termTakenMs: number | null;
   readonly fencedMs: number | null;
   readonly releasedMs: number | null;
-  /** When Verify had seen the new holder sign. */
+  /** When Verify saw the new holder sign. */
   readonly signedMs: number | null;
   readonly endedMs: number | null;
-  /** Time in which it waited for people, of all the above. */
+  /** The total time spent waiting for approvers. */
   readonly askedMs: number;
 }
 
-const said = z.looseObject({ state: z.string().optional(), answer: z.string().optional() });
+const stateOutput = z.looseObject({ state: z.string().optional(), answer: z.string().optional() });
 
-const asks: readonly string[] = ['RequestApproval', 'RequestAttestation'];
+const waitingStates: readonly string[] = ['RequestApproval', 'RequestAttestation'];
 
-const askedMsOf = (events: readonly WorkflowEvent[]): number => {
+const sumWaitingMs = (events: readonly WorkflowEvent[]): number => {
   let [sum, sinceMs]: [number, number | null] = [0, null];
   for (const { type, state = '', atMs } of events) {
     if (
@@ -33,7 +33,7 @@ const askedMsOf = (events: readonly WorkflowEvent[]): number => {
       sum += atMs - sinceMs;
       sinceMs = null;
     }
-    if (type.endsWith('StateEntered') && asks.includes(state)) sinceMs = atMs;
+    if (type.endsWith('StateEntered') && waitingStates.includes(state)) sinceMs = atMs;
   }
   return sum;
 };
@@ -47,20 +47,20 @@ const endings: readonly string[] = [
 
 export const timingsOf = (events: readonly WorkflowEvent[]): Timings => {
   const startedMs = events[0]?.atMs ?? 0;
-  const since = (found: WorkflowEvent | undefined): number | null =>
-    found ? found.atMs - startedMs : null;
-  const left = (
+  const since = (event: WorkflowEvent | undefined): number | null =>
+    event ? event.atMs - startedMs : null;
+  const exitTime = (
     state: string,
-    is: (of: z.infer<typeof said>) => boolean = () => true,
+    matches: (output: z.infer<typeof stateOutput>) => boolean = () => true,
   ): number | null =>
-    since(exitsOf(events, state).find(({ output }) => is(jsonBy(said, output) ?? {})));
+    since(exitsOf(events, state).find(({ output }) => matches(jsonBy(stateOutput, output) ?? {})));
   return {
-    approvedMs: left('RequestApproval', ({ answer }) => answer === 'approved'),
-    termTakenMs: left('TakeTerm', (of) => 'term' in of),
-    fencedMs: left('Fence', ({ state }) => state === 'fenced'),
-    releasedMs: left('ReleaseKey', (of) => 'holder' in of),
-    signedMs: left('Verify', ({ state }) => state === 'signing'),
+    approvedMs: exitTime('RequestApproval', ({ answer }) => answer === 'approved'),
+    termTakenMs: exitTime('TakeTerm', (output) => 'term' in output),
+    fencedMs: exitTime('Fence', ({ state }) => state === 'fenced'),
+    releasedMs: exitTime('ReleaseKey', (output) => 'holder' in output),
+    signedMs: exitTime('Verify', ({ state }) => state === 'signing'),
     endedMs: since(events.findLast(({ type }) => endings.includes(type))),
-    askedMs: askedMsOf(events),
+    askedMs: sumWaitingMs(events),
   };
 };

@@ -8,24 +8,24 @@ import type { ChainConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { decodeText, readBytes } from '../../adapters/os/text-file.ts';
 
-/** Opens what a person gives to `--key-file`. */
+/** Reads and parses the file that is given to `--key-file`. */
 
 const field = '--key-file';
 const maxSealedBytes = 65_536;
 const seedBytes = 32;
 
 export interface KeyToSeal extends Pick<OpenedKey, 'publicKeys' | 'voter'> {
-  /** As the guard reads it. The caller wipes it, and `forPeople`. */
+  /** In the format that the guard reads. The caller must wipe it, and `original` too. */
   readonly plaintext: Buffer;
-  /** As the chain's own programs read it. */
+  /** In the format that the chain's own programs read, for the recovery copy. */
   readonly forPeople: Buffer;
-  /** Null for bytes that Baton does not read. */
+  /** Null for bytes that Baton does not parse. */
   readonly publicKey: string | null;
   readonly told: string;
   readonly passedOver: readonly string[];
 }
 
-const framedIn = async (text: string): Promise<OpenedKey | null> => {
+const parseKnownFormat = async (text: string): Promise<OpenedKey | null> => {
   for (const format of Object.values(keyFormats)) {
     const opened = await format.read(text);
     if (opened) return opened;
@@ -57,18 +57,18 @@ const isMistake = (text: string): boolean => {
 
 const unrecognised = (file: string, text: string, chain: ChainConfig | undefined): BatonError => {
   const expected = chain && keyFormatOf(chain)?.about;
-  const why =
+  const reason =
     parseJson(text) === undefined && /^\s*[{[]/.test(text)
       ? 'is not valid JSON: it was cut short or edited'
       : 'is not in a key format that Baton knows';
   const next = expected === undefined ? 'For kind systemd, add --raw.' : `Give ${expected}.`;
-  return new BatonError('KeyInvalid', `${file} ${why}`, {
+  return new BatonError('KeyInvalid', `${file} ${reason}`, {
     field,
     fix: `Nothing was sealed; keep every copy of the key. ${next}`,
   });
 };
 
-const asItIs = (bytes: Buffer): KeyToSeal => ({
+const toRawKey = (bytes: Buffer): KeyToSeal => ({
   plaintext: bytes,
   forPeople: bytes,
   publicKey: null,
@@ -99,7 +99,7 @@ const openBytes = async (
 ): Promise<KeyToSeal> => {
   const text = decodeText(bytes);
   let reason = 'it is not in a key format that Baton knows';
-  const framed = await framedIn(text).catch((error: unknown) => {
+  const framed = await parseKnownFormat(text).catch((error: unknown) => {
     if (chain || !(error instanceof UnsupportedKey)) throw error;
     reason = error.message;
     return null;
@@ -110,14 +110,14 @@ const openBytes = async (
     warn(
       `${file} is sealed unparsed, because ${reason}. That suits kind systemd. For another chain keep every copy, and seal again with --file.`,
     );
-    return asItIs(bytes);
+    return toRawKey(bytes);
   }
-  const forPeople = framed ? Buffer.from(text) : Buffer.from(bytes);
+  const original = framed ? Buffer.from(text) : Buffer.from(bytes);
   bytes.fill(0);
   const fingerprint = createHash('sha256').update(opened.publicKey).digest('hex').slice(0, 12);
   return {
     ...opened,
-    forPeople,
+    forPeople: original,
     told: `the key is sealed; public key ${opened.publicKey} (${fingerprint})`,
     passedOver: [],
   };
@@ -135,7 +135,7 @@ export const readKeyFile = async (file: string, options: KeyFileOptions): Promis
     tooLarge: 'KeyTooLarge',
   });
   if (bytes.length === 0) throw new BatonError('KeyInvalid', `${file} is empty`, { field, fix });
-  // Any daemon gets the file as it is. Of a CometBFT key file it gets the seed, unless --raw is
+  // A daemon gets the file unchanged. From a CometBFT key file it gets the seed, unless --raw is
   // given.
   const isDaemon = chain !== undefined && keyFormatOf(chain) === undefined;
   const isRaw = raw || (isDaemon && !decodeText(bytes).includes('"tendermint/PrivKeyEd25519"'));
@@ -147,7 +147,7 @@ export const readKeyFile = async (file: string, options: KeyFileOptions): Promis
       { field, fix },
     );
   }
-  return isRaw ? asItIs(bytes) : openBytes(file, bytes, options);
+  return isRaw ? toRawKey(bytes) : openBytes(file, bytes, options);
 };
 
 /** @throws BatonError InputInvalid or KeyInvalid. */
@@ -169,7 +169,7 @@ export const readKeystores = async (
   const range = [publicKeys[0], publicKeys.at(-1)]
     .map((key) => `${key?.slice(0, 14)}…`)
     .join(' to ');
-  const told =
+  const summary =
     publicKeys.length === 1
       ? `the key is sealed: ${publicKeys[0]}`
       : `${publicKeys.length} keys are sealed: ${range}, all of them ${set}`;
@@ -178,7 +178,7 @@ export const readKeystores = async (
     forPeople: Buffer.from(forImport),
     publicKey: set,
     publicKeys,
-    told,
+    told: summary,
     passedOver,
   };
 };

@@ -74,7 +74,7 @@ const findMismatch = (config: ValidatorConfig, state: SealedState): string | nul
 
 /**
  * Earlier releases recorded no `imported` and ignored a state that did not fit. Their keys must
- * still enrol, so those only get the warning of `lowFloor`.
+ * still enrol, so those only get the warning of `checkLowWatermark`.
  * @throws BatonError InputInvalid.
  */
 export const requireStateFits = (config: ValidatorConfig, state: SealedState): void => {

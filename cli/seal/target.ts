@@ -46,7 +46,7 @@ const loadNamed = async (validator: ValidatorId, file: string): Promise<Validato
   });
 };
 
-/** Nobody named this file, so it may be unfinished. */
+/** The operator did not name this file, so it may be unfinished. */
 const loadDefault = async (
   validator: ValidatorId,
   warn: Warn,

@@ -9,16 +9,19 @@ import type { Admin } from '../nodes/admin.ts';
 import { labelOf } from '../nodes/entries.ts';
 import { guardJob, type Installed, offer, requireAgent, runJob } from '../nodes/installer.ts';
 import { poll, step } from '../nodes/step.ts';
-import type { WantedClient } from './client.ts';
+import type { ClientTarget } from './client.ts';
 import { type RollActions, stopped } from './roll.ts';
 
-/** What the steps of roll.ts do in AWS. */
+/** Implements the steps of roll.ts in AWS. */
 
-/** For a guard that an interrupted run has just restarted. */
-const firstLookMs = 20_000;
+/** Time for a guard that an interrupted run has just restarted. */
+const firstWaitMs = 20_000;
 
-/** Null when one node can be taken away now. */
-export const whyUnwell = async (context: Context, validator: string): Promise<string | null> => {
+/** @returns null if the validator is healthy enough to take one node out of service. */
+export const findHealthProblem = async (
+  context: Context,
+  validator: string,
+): Promise<string | null> => {
   const { state, verdict } = await readState(context, validator);
   const { config, lease, reports, head, silent, quarantined, paused, frozen } = state;
   if (paused) return 'it is paused';
@@ -29,7 +32,7 @@ export const whyUnwell = async (context: Context, validator: string): Promise<st
   let signers = 0;
   for (const { id, name } of config.nodes) {
     const report = reports[id];
-    const why = notReady({
+    const reason = notReady({
       config,
       node: id,
       report,
@@ -38,7 +41,7 @@ export const whyUnwell = async (context: Context, validator: string): Promise<st
       silent: silent.includes(id),
       quarantined: quarantined.includes(id),
     });
-    if (why !== null) return `${name} is not ready: ${why}`;
+    if (reason !== null) return `${name} is not ready: ${reason}`;
     const mustSign = lease
       ? lease.holder === id
       : mayAsk(await context.members.read(config.id, id));
@@ -52,67 +55,74 @@ export const whyUnwell = async (context: Context, validator: string): Promise<st
 export const actionsOf = (
   admin: Admin,
   config: ValidatorConfig,
-  { client, waitMs }: { client: WantedClient | undefined; waitMs: number },
+  { client, waitMs }: { client: ClientTarget | undefined; waitMs: number },
 ): RollActions => {
   const { id } = config;
-  const look = async (node: NodeConfig): Promise<Installed> => {
+  const inspect = async (node: NodeConfig): Promise<Installed> => {
     await requireAgent(admin, { config, node });
-    const found = await runJob(admin, { config, node }, { act: 'look', clientPath: client?.path });
-    if (found.release === '') {
+    const installed = await runJob(
+      admin,
+      { config, node },
+      { act: 'look', clientPath: client?.path },
+    );
+    if (installed.release === '') {
       throw stopped(
         config,
         `${node.name} has no installed guard`,
         `Install one: baton node add ${node.name} --validator ${id}.`,
       );
     }
-    return found;
+    return installed;
   };
   const isGuardDue = ({ release }: Installed): boolean => release !== admin.ejected.release;
   const isClientDue = ({ clientMark }: Installed): boolean =>
-    client?.mark !== undefined && clientMark !== client.mark;
-  let patienceMs = Math.min(firstLookMs, waitMs);
+    client?.checksum !== undefined && clientMark !== client.checksum;
+  let limitMs = Math.min(firstWaitMs, waitMs);
   return {
     requireWell: async () => {
       const lease = await admin.lease.read(id);
       if (lease && lease.term > 1 && (await admin.workflow.isRunning(lease.claim))) {
         await follow(admin, lease.claim);
       }
-      const why = await step(admin, `${id}: waiting until it signs and every node is ready`, () =>
-        poll(
-          admin,
-          patienceMs,
-          () => whyUnwell(admin, id),
-          (seen) => seen === null,
-        ),
+      const reason = await step(
+        admin,
+        `${id}: waiting until it signs and every node is ready`,
+        () =>
+          poll(
+            admin,
+            limitMs,
+            () => findHealthProblem(admin, id),
+            (problem) => problem === null,
+          ),
       );
-      if (why !== null) throw stopped(config, why, `See baton doctor ${id}.`);
-      patienceMs = waitMs;
+      if (reason !== null) throw stopped(config, reason, `See baton doctor ${id}.`);
+      limitMs = waitMs;
       return (await admin.lease.read(id))?.holder;
     },
     look: async (node) => {
-      const found = await step(
+      const installed = await step(
         admin,
         `${labelOf({ config, node })}: checking what is installed`,
-        () => look(node),
+        () => inspect(node),
       );
       if (client) {
         admin.output.progress(
-          `${labelOf({ config, node })}: client ${found.clientVersion || 'reports no version'}`,
+          `${labelOf({ config, node })}: client ${installed.clientVersion || 'reports no version'}`,
         );
       }
       return {
-        isDue: isGuardDue(found) || isClientDue(found),
-        client: client && found.clientVersion,
+        isDue: isGuardDue(installed) || isClientDue(installed),
+        client: client && installed.clientVersion,
       };
     },
-    upgrade: (node, as) =>
+    upgrade: (node, role) =>
       step(admin, `${labelOf({ config, node })}: upgrading`, async () => {
-        const stop = as === 'holder' ? 'yes' : 'no';
-        const found = await look(node);
-        if (isGuardDue(found)) {
-          await runJob(admin, { config, node }, { ...(await guardJob(admin, found)), stop });
+        const stop = role === 'holder' ? 'yes' : 'no';
+        const installed = await inspect(node);
+        if (isGuardDue(installed)) {
+          await runJob(admin, { config, node }, { ...(await guardJob(admin, installed)), stop });
         }
-        if (!client || !isClientDue(found)) return;
+        if (!client || !isClientDue(installed)) return;
         const file = client.binary && (await offer(admin, 'client', client.binary));
         await runJob(
           admin,
@@ -122,7 +132,7 @@ export const actionsOf = (
             stop,
             clientPath: client.path,
             clientPackage: client.package,
-            clientMark: client.mark,
+            clientMark: client.checksum,
             ...file,
           },
         );

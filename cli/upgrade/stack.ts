@@ -41,7 +41,7 @@ const samDeploy = async ({ home, ejected }: Admin, canaries: string): Promise<vo
 
 /**
  * Deploys the ejected stack. With canaries, all other validators first move to an alias of the
- * functions that run now.
+ * currently deployed functions.
  */
 export const upgradeStack = async (admin: Admin, canaries: readonly string[]): Promise<void> => {
   const { stack, region } = admin.home;

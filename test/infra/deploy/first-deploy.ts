@@ -1,4 +1,4 @@
-import { templateIn } from '../../../cli/nodes/ejected.ts';
+import { loadTemplate } from '../../../cli/nodes/ejected.ts';
 import { maxHomeStackName } from '../../../cli/nodes/sites.ts';
 import { type Resolved, resolveTemplate, type Template } from '../../../local/template/index.ts';
 import { root } from '../../../adapters/os/installation.ts';
@@ -96,8 +96,8 @@ export const bodyFindings = (): Finding[] =>
   smallTemplates
     .filter(
       (name) =>
-        Buffer.byteLength(templateIn(root, name)) > 51_200 ||
-        /[^\n -~]/.test(templateIn(root, name)),
+        Buffer.byteLength(loadTemplate(root, name)) > 51_200 ||
+        /[^\n -~]/.test(loadTemplate(root, name)),
     )
     .map((name) =>
       finding(

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { templateIn } from '../../../cli/nodes/ejected.ts';
+import { loadTemplate } from '../../../cli/nodes/ejected.ts';
 import type { Resolved, Template } from '../../../local/template/index.ts';
 import { readYaml } from '../../../local/template/read.ts';
 import { checkovFindings, checkovReport, lintIgnoreFindings } from './checkov.ts';
@@ -62,7 +62,7 @@ export const lintFindings = async (
     add(
       `infra/templates/${name}.yaml`,
       `${name}.json`,
-      readYaml(templateIn(template.folder, name), { tags: true }),
+      readYaml(loadTemplate(template.folder, name), { tags: true }),
     );
   }
   add('planted', 'planted.json', planted);

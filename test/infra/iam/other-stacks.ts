@@ -1,4 +1,4 @@
-import { templateIn, type TemplateName } from '../../../cli/nodes/ejected.ts';
+import { loadTemplate, type TemplateName } from '../../../cli/nodes/ejected.ts';
 import type { Site } from '../../../core/config/site.ts';
 import { namedIn } from '../../../local/aws/sites.ts';
 import { type Resolved, resolveTemplate } from '../../../local/template/index.ts';
@@ -28,7 +28,7 @@ export const stacksFor = (
 ): Resolved[] => {
   const output = (name: string): string => home.outputs[name]?.Value ?? '';
   const deploy = (name: TemplateName, site: Site, parameters: Record<string, string>) =>
-    resolveText(templateIn(root, name), site, `${home.stack}-${name}`, parameters);
+    resolveText(loadTemplate(root, name), site, `${home.stack}-${name}`, parameters);
   const common = { HomeStack: home.stack, HomeAccount: home.account };
   const roles = Object.fromEntries(
     ['FenceRoleArn', 'RejoinRoleArn', 'FenceTestRoleArn'].map((name) => [name, output(name)]),

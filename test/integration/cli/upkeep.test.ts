@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
 import { keyOf, putItem } from '../../../adapters/aws/items.ts';
 import { unlist } from '../../../cli/commands/node-remove.ts';
 import { chooseNodes, dropEntry, type NodeEntry, writeField } from '../../../cli/nodes/entries.ts';
-import { whyUnwell } from '../../../cli/upgrade/actions.ts';
+import { findHealthProblem } from '../../../cli/upgrade/actions.ts';
 import { silent } from '../../../cli/drill/enrol.ts';
 import {
   alive,
@@ -117,7 +117,7 @@ test('with custody gate, a member stays, and the arbiter closes first', async ()
   const path = await enrolled((one) => (one['custody'] = 'gate'));
   await baton('gate', 'add', 'hub-1', 'amber');
   alive([amber, birch]);
-  expect(await whyUnwell(context(), hub)).toBe('fewer than two members sign');
+  expect(await findHealthProblem(context(), hub)).toBe('fewer than two members sign');
   expect(await refusal('node', 'remove', 'amber', '--file', path, '--yes')).toEqual([
     4,
     'StillInUse',
@@ -129,7 +129,7 @@ test('with custody gate, a member stays, and the arbiter closes first', async ()
 
 test('an upgrade waits for a validator that is not well', async () => {
   await enrolled();
-  const why = () => whyUnwell(context(), hub);
+  const why = () => findHealthProblem(context(), hub);
   alive([amber, birch]);
   expect(await why()).toBeNull();
   await records().writeWatch(hub, 'home', {

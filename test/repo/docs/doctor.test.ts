@@ -74,7 +74,7 @@ const machines: ValidatorFacts = {
   stack: 'baton',
   agents: unknown,
   machines: unknown,
-  away: { [birch]: { agents: unknown, machines: unknown, documents: unknown } },
+  remoteNodes: { [birch]: { agents: unknown, machines: unknown, documents: unknown } },
   watched: unknown,
   head: unknown,
   kmsKey: { key: unknown, policy: unknown, publicKey: '' },
