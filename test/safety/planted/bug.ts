@@ -26,7 +26,7 @@ export type Catcher =
       readonly kind: 'explore';
       readonly scope: string;
       readonly quick: boolean;
-      readonly maxStates?: number;
+      readonly maxStates?: number | undefined;
     }
   | { readonly kind: 'sim'; readonly args: readonly string[] }
   | { readonly kind: 'test'; readonly file: string };
@@ -41,7 +41,7 @@ export const edit = (file: string, find: string, replace: string, nth?: Edit['nt
 /** A scope of `npm run explore -- --quick`. */
 export const quick = (scope: string): Catcher => ({ kind: 'explore', scope, quick: true });
 /** A scope of `npm run explore`. */
-export const full = (scope: string, maxStates: number): Catcher => ({
+export const full = (scope: string, maxStates?: number): Catcher => ({
   kind: 'explore',
   scope,
   quick: false,

@@ -279,7 +279,7 @@ export const watermarkBugs: readonly Bug[] = [
         'if (vote === null || head > 0) return',
       ),
     ],
-    catchers: [full('needed', undefined)],
+    catchers: [full('needed')],
   },
   {
     name: 'only-a-handover-records-a-vote',
@@ -291,12 +291,12 @@ export const watermarkBugs: readonly Bug[] = [
         '',
       ),
     ],
-    catchers: [full('needed', undefined)],
+    catchers: [full('needed')],
   },
   {
     name: 'new-term-forgets-earlier-votes',
     story: 'Votes that were recorded in earlier terms are ignored.',
     edits: [edit('core/failover/lower-floor.ts', '...earlierVotes,', '')],
-    catchers: [full('needed', undefined)],
+    catchers: [full('needed')],
   },
 ];
