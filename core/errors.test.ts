@@ -27,6 +27,15 @@ test('an error is named by its code and says what, why, where and the fix', () =
   });
 });
 
+test('a reason refines the code without replacing it', () => {
+  const error = new BatonError('ApprovalInvalid', 'declined', {
+    reason: 'NotConfirmed',
+    fix: '--yes',
+  });
+  expect(error.name).toBe('ApprovalInvalid');
+  expect(error.toJSON()).toMatchObject({ code: 'ApprovalInvalid', reason: 'NotConfirmed' });
+});
+
 test('an error without cause and field has neither', () => {
   const error = new BatonError('Paused', 'hub-1 is paused', { fix: 'Run baton resume hub-1.' });
   expect('cause' in error).toBe(false);

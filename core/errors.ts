@@ -134,19 +134,52 @@ export const errorCodes = [
 /** Stable code of a failure: also the error name that the state machine matches. */
 export type ErrorCode = (typeof errorCodes)[number];
 
-/**
- * Parts of a failure message: `fix` is the next command or edit, in words a tired person can
- * follow.
- */
+/** Codes are frozen, and some cover several situations. A reason tells those apart. */
+export const errorReasons = [
+  /** The table responded, but other writers won the race on every try. Retry. */
+  'WriteContention',
+  /** Someone else changed the item after this command read it. */
+  'ConcurrentChange',
+  /** A service other than the lease table did not respond. */
+  'ServiceUnreachable',
+  /** Your role lacks a permission. */
+  'AccessDenied',
+  /** Your AWS credentials are missing or have expired. */
+  'CredentialsInvalid',
+  /** You declined the confirmation prompt. */
+  'NotConfirmed',
+  /** Baton produced a result or an item that fails its own schema. Report it. */
+  'OutputInvalid',
+  /** A newer version of Baton wrote the data. Upgrade this program. */
+  'UpgradeRequired',
+  /** The command stopped waiting, but the execution continues. */
+  'StillRunning',
+] as const;
+export type ErrorReason = (typeof errorReasons)[number];
+
 export interface ErrorParts {
+  /** The next command or edit. */
   readonly fix: string;
+  readonly reason?: ErrorReason | undefined;
   readonly cause?: unknown;
   readonly field?: string | undefined;
+}
+
+/** Logs a failure that the caller survives. */
+export type LogFailure = (message: string, error: unknown) => void;
+
+interface ErrorJson {
+  code: ErrorCode;
+  reason?: ErrorReason;
+  message: string;
+  fix: string;
+  field?: string;
 }
 
 /** The one error class. Its `name` is its code, so that Step Functions can match it. */
 export class BatonError extends Error {
   readonly code: ErrorCode;
+  readonly reason: ErrorReason | undefined;
   readonly fix: string;
   readonly field: string | undefined;
 
@@ -154,13 +187,15 @@ export class BatonError extends Error {
     super(message, parts.cause === undefined ? undefined : { cause: parts.cause });
     this.name = code;
     this.code = code;
+    this.reason = parts.reason;
     this.fix = parts.fix;
     this.field = parts.field;
   }
 
-  toJSON(): { code: ErrorCode; message: string; fix: string; field?: string } {
+  toJSON(): ErrorJson {
     return {
       code: this.code,
+      ...(this.reason === undefined ? {} : { reason: this.reason }),
       message: this.message,
       fix: this.fix,
       ...(this.field === undefined ? {} : { field: this.field }),

@@ -152,6 +152,7 @@ export const parseWritten = <S extends z.ZodType>(
       of.code,
       `${of.what}: upgrade this program: a newer one wrote it, for readers that know ${missing}`,
       {
+        reason: 'UpgradeRequired',
         field: 'needs',
         fix: 'Upgrade this program, and try it again: docs/upgrade.md.',
       },

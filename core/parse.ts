@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { BatonError, type ErrorCode } from './errors.ts';
+import { BatonError, type ErrorCode, type ErrorReason } from './errors.ts';
 
 const secretField = /(key|token|box|secret|seed|password)/i;
 const publicField = /^(publicKeys?|kmsKey|keyId|keyDir|babeKey)$/;
@@ -49,7 +49,7 @@ const shown = (value: unknown, path: readonly PropertyKey[]): string => {
 export const parseWith = <S extends z.ZodType>(
   schema: S,
   value: unknown,
-  of: { what: string; code: ErrorCode; fix?: string },
+  of: { what: string; code: ErrorCode; reason?: ErrorReason; fix?: string },
 ): z.output<S> => {
   const found = schema.safeParse(value);
   if (found.success) return found.data;
@@ -57,6 +57,7 @@ export const parseWith = <S extends z.ZodType>(
   const field = path.length === 0 ? of.what : bounded(path.map(String).join('.'), longestField);
   const message = `${of.what}: ${field === of.what ? '' : `${field} `}is ${shown(value, path)}: ${bounded(expected, longestReason)}`;
   throw new BatonError(of.code, message, {
+    reason: of.reason,
     field,
     fix: of.fix ?? `Mend ${field} and run it again.`,
   });

@@ -128,6 +128,7 @@ const strange = (route: Route<unknown>, status: number, body: unknown): BatonErr
   const said = `the approvals endpoint answers ${status}${word.success ? ` ${JSON.stringify(word.data.message.slice(0, longestShown))}` : ''}`;
   if (status === 401 || status === 403) {
     return new BatonError(route.denied, said, {
+      reason: 'AccessDenied',
       fix: `${route.whoMay} (aws sts get-caller-identity shows yours), and check the clock of this machine.`,
     });
   }
@@ -210,7 +211,7 @@ export class ApprovalsEndpoint implements Answers, Requests {
         error: new BatonError(
           route.silent,
           `the approvals endpoint gives no answer: ${name}: ${message}`,
-          { cause, fix: route.again },
+          { reason: 'ServiceUnreachable', cause, fix: route.again },
         ),
         status: null,
       };

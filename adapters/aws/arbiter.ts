@@ -174,6 +174,7 @@ export const compileClosing = (
 const mine = (what: string) => ({
   what,
   code: 'LeaseInvalid' as const,
+  reason: 'OutputInvalid' as const,
   fix: 'This is a defect of Baton: report it.',
 });
 

@@ -3,6 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 
 export const nobodyKnown = (cause: unknown): BatonError =>
   new BatonError('InputInvalid', `AWS does not know who you are: ${(cause as Error).name}`, {
+    reason: 'CredentialsInvalid',
     cause,
     fix: 'Log in (for example: aws sso login) and run it again.',
   });

@@ -51,6 +51,7 @@ export class MemberStore {
     parseWith(member, of, {
       what: 'member',
       code: 'LeaseInvalid',
+      reason: 'OutputInvalid',
       fix: 'This is a defect of Baton: report it.',
     });
     const condition =

@@ -75,6 +75,7 @@ export class SecretParameter<S extends z.ZodType> {
       const { name: kind } = cause as Error;
       if (kind === 'ParameterNotFound') return null;
       throw new BatonError('WorkflowFailed', `parameter ${name} gives no answer: ${kind}`, {
+        reason: 'ServiceUnreachable',
         cause,
         field: name,
         fix: again,

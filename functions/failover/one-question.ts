@@ -82,5 +82,8 @@ export const openQuestion = async (
     if (open && !(await replace(deps, open, plan.execution, signal))) continue;
     if (await approvals.point(record, seen, signal)) return true;
   }
-  throw new BatonError('LeaseUnreachable', `${maxTries} other questions came in between`, { fix });
+  throw new BatonError('LeaseUnreachable', `${maxTries} other questions came in between`, {
+    reason: 'WriteContention',
+    fix,
+  });
 };

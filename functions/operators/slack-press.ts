@@ -92,6 +92,7 @@ const ask = async (
     return `The dialog for the attestation of ${record.validator} is open for ${by}.`;
   }
   throw new BatonError('ApprovalInvalid', 'the dialog could not be opened', {
+    reason: 'ServiceUnreachable',
     fix: `Press Attest again; or type: baton attest ${record.validator}`,
   });
 };
