@@ -6,7 +6,7 @@ import { guardDynamo, kms } from '../adapters/aws/clients.ts';
 import { Keys } from '../adapters/aws/keys.ts';
 import { LeaseStore } from '../adapters/aws/lease.ts';
 import { MemberStore } from '../adapters/aws/members.ts';
-import { Records } from '../adapters/aws/records.ts';
+import { createRecords } from '../adapters/aws/records.ts';
 import { TableCheck } from '../adapters/aws/table.ts';
 import type { Driver, DriverOptions } from '../chains/driver.ts';
 import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
@@ -104,7 +104,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
     client: guardDynamo(config.timing.readTimeoutMs, { region, ...caller }),
     table: config.table,
   };
-  const records = new Records(table);
+  const records = createRecords(table);
   const lease = new LeaseStore(table);
   const { stateDir } = config.paths;
   const keys = new Keys({ client: kms({ region, ...caller }), keyId: config.keyId });

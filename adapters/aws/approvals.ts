@@ -14,7 +14,17 @@ import {
 } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { compared, type Compared } from '../../core/watch/still-signing.ts';
-import { absent, fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
+import {
+  absent,
+  fromItem,
+  keyOf,
+  putItem,
+  readItem,
+  readParsed,
+  putIf,
+  type Table,
+} from './items.ts';
+import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const pointer = z.strictObject({ open: z.string().regex(/^[a-f0-9]{32}$/) });
 /** All but the token: people have no use for it, and IAM can hold them to exactly these fields. */
@@ -68,21 +78,14 @@ export class Approvals {
    * Makes a stored record the validator's question, in place of exactly the one that was seen.
    * @returns false when another question came in between.
    */
-  async point(
+  point(
     { validator, id }: ApprovalRecord,
     seen: string | undefined,
     signal?: AbortSignal,
   ): Promise<boolean> {
     const unchanged =
       seen === undefined ? absent : { text: '#open = :seen', values: { ':seen': seen } };
-    const { outcome } = await putItem(
-      this.#table,
-      keyOf.approvals(validator),
-      { open: id },
-      unchanged,
-      signal,
-    );
-    return outcome === 'done';
+    return putIf(this.#table, keyOf.approvals(validator), { open: id }, unchanged, signal);
   }
 
   /** The id of the validator's newest question. */
@@ -91,17 +94,9 @@ export class Approvals {
   }
 
   /** Ends a question before its time. False when an answer came in between. */
-  async close(record: ApprovalRecord, signal?: AbortSignal): Promise<boolean> {
+  close(record: ApprovalRecord, signal?: AbortSignal): Promise<boolean> {
     const closed = { ...record, state: 'expired', version: record.version + 1 };
-    const unanswered = { text: '#version = :seen', values: { ':seen': record.version } };
-    const { outcome } = await putItem(
-      this.#table,
-      keyOf.approval(record.id),
-      closed,
-      unanswered,
-      signal,
-    );
-    return outcome === 'done';
+    return putIf(this.#table, keyOf.approval(record.id), closed, sameVersion(record), signal);
   }
 
   /** A record without its task token, which does not leave the table. */
@@ -159,41 +154,40 @@ export class Approvals {
    * @throws BatonError ApprovalUnknown, or the refusal of core `decide`.
    */
   async decide(id: string, given: Decision, signal?: AbortSignal): Promise<ApprovalRecord> {
-    for (let tries = 0; tries < maxTries; tries += 1) {
+    let result!: ApprovalRecord;
+    const prepare = async (isRetry: boolean): Promise<ConditionalPut | null> => {
       const record = await this.read(id, signal);
       if (!record) {
         throw new BatonError('ApprovalUnknown', 'there is no such approval', {
           fix: 'baton status',
         });
       }
-      if (
-        tries > 0 &&
-        record.decisions.some((one) => canonicalJson(one) === canonicalJson(given))
-      ) {
-        return record;
+      const isCounted = record.decisions.some(
+        (decision) => canonicalJson(decision) === canonicalJson(given),
+      );
+      if (isRetry && isCounted) {
+        result = record;
+        return null;
       }
-      const judged = decide(record, given);
-      if (judged.outcome === 'refused') {
-        throw new BatonError(judged.code, judged.reason, {
+      const decided = decide(record, given);
+      if (decided.outcome === 'refused') {
+        throw new BatonError(decided.code, decided.reason, {
           fix: `baton status ${record.validator}`,
         });
       }
-      const unanswered = ['#version = :seen', '#state = :pending'].join(' AND ');
+      result = decided.record;
       const condition = {
-        text: unanswered,
+        text: '#version = :seen AND #state = :pending',
         values: { ':seen': record.version, ':pending': 'pending' },
       };
-      const written = await putItem(
-        this.#table,
-        keyOf.approval(id),
-        readable(judged.record),
-        condition,
-        signal,
-      );
-      if (written.outcome === 'done') return judged.record;
-    }
-    throw new BatonError('LeaseUnreachable', `${maxTries} other answers came in between`, {
+      return { item: readable(result), condition };
+    };
+    await readModifyWrite(this.#table, keyOf.approval(id), prepare, {
+      signal,
+      maxTries,
+      formatContention: (tries) => `${tries} other answers came in between`,
       fix: 'Answer again.',
     });
+    return result;
   }
 }

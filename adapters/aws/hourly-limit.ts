@@ -1,4 +1,3 @@
-import { BatonError } from '../../core/errors.ts';
 import {
   lifted,
   starts,
@@ -13,7 +12,8 @@ import {
 } from '../../core/failover/hourly-limit.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
-import { absent, putItem, readParsed, type Table } from './items.ts';
+import { putItem, readParsed, type Table } from './items.ts';
+import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 /**
  * Under `breaker#`, so that whoever may read what freezes the fleet may read this too. Functions
@@ -160,30 +160,20 @@ export class Limits extends StartsSeen {
   }
 
   /** False when there is nothing to change. */
-  async #change(
+  #change(
     chain: string,
     next: (record: Starts | undefined) => Starts | null,
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
-    for (let tries = 0; tries < maxTries; tries += 1) {
-      const record = await this.read(chain, signal);
-      const wanted = next(record);
-      if (wanted === null) return false;
-      const condition =
-        record === undefined
-          ? absent
-          : { text: '#version = :before', values: { ':before': record.version } };
-      if (
-        (await putItem(this.table, keyOf.starts(chain), wanted, condition, signal)).outcome ===
-        'done'
-      ) {
-        return true;
-      }
-    }
-    throw new BatonError(
-      'LeaseUnreachable',
-      `the count of ${chain} was changed ${maxTries} times in between`,
-      { fix: 'Run it again.' },
-    );
+    const prepare = async (): Promise<ConditionalPut | null> => {
+      const stored = await this.read(chain, signal);
+      const item = next(stored);
+      return item && { item, condition: sameVersion(stored) };
+    };
+    return readModifyWrite(this.table, keyOf.starts(chain), prepare, {
+      signal,
+      maxTries,
+      formatContention: (tries) => `the count of ${chain} was changed ${tries} times in between`,
+    });
   }
 }

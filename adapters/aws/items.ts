@@ -1,5 +1,6 @@
 import {
   ConditionalCheckFailedException,
+  DeleteItemCommand,
   GetItemCommand,
   PutItemCommand,
   UpdateItemCommand,
@@ -252,6 +253,26 @@ export const putItem = async (
     return isDeepStrictEqual(found, unmarshall(item))
       ? { outcome: 'done' }
       : { outcome: 'refused', found };
+  }
+};
+
+/** As `putItem`. Returns false if the condition failed. */
+export const putIf = async (...args: Parameters<typeof putItem>): Promise<boolean> =>
+  (await putItem(...args)).outcome === 'done';
+
+/** @throws BatonError LeaseUnreachable. */
+export const deleteItem = async (
+  { client, table }: Table,
+  pk: string,
+  signal?: AbortSignal,
+): Promise<void> => {
+  try {
+    await client.send(
+      new DeleteItemCommand({ TableName: table, Key: { pk: { S: pk } } }),
+      withSignal(signal),
+    );
+  } catch (cause) {
+    throw unreachable(`delete ${pk}`, cause);
   }
 };
 

@@ -5,11 +5,11 @@ import { sheetOf, surveyNote, type SurveyNote } from '../../core/fleet/survey-no
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { nameOfReport, reportName, type ReportName } from '../../core/watch/holder-word.ts';
 import { outage, type Outage } from '../../core/watch/outage.ts';
-import { absent, fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
+import { fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
+import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const attempts = z.object({ version: z.number(), attempts: z.array(attempt) });
 const sheet = z.object({ notes: z.array(surveyNote.extend({ validator: z.string() })) });
-const maxTries = 8;
 
 /** The next write replaces an item that a hand has broken. */
 const unlessBroken = (error: unknown): undefined => {
@@ -37,21 +37,16 @@ export class Journal {
 
   async noteAttempt(validator: ValidatorId, one: Attempt, signal?: AbortSignal): Promise<void> {
     const pk = keyOf.attempts(validator);
-    for (let tries = 0; tries < maxTries; tries += 1) {
-      const found = await readParsed(this.#table, pk, attempts, signal);
-      const next = {
-        ...found,
-        version: (found?.version ?? 0) + 1,
-        attempts: withAttempt(found?.attempts ?? [], one),
+    const prepare = async (): Promise<ConditionalPut> => {
+      const stored = await readParsed(this.#table, pk, attempts, signal);
+      const item = {
+        ...stored,
+        version: (stored?.version ?? 0) + 1,
+        attempts: withAttempt(stored?.attempts ?? [], one),
       };
-      const unchanged = found
-        ? { text: '#version = :seen', values: { ':seen': found.version } }
-        : absent;
-      if ((await putItem(this.#table, pk, next, unchanged, signal)).outcome === 'done') return;
-    }
-    throw new BatonError('LeaseUnreachable', `${maxTries} other writes to ${pk} came in between`, {
-      fix: 'Run it again.',
-    });
+      return { item, condition: sameVersion(stored) };
+    };
+    await readModifyWrite(this.#table, pk, prepare, { signal });
   }
 
   readOutage(

@@ -4,7 +4,7 @@ import { hashOf } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Item } from './batch.ts';
-import { absent, keyOf, putItem, readParsed, unreachable, type Table } from './items.ts';
+import { absent, keyOf, readParsed, unreachable, putIf, type Table } from './items.ts';
 
 /** One item for each key on each network. It names the only validator that may receive the key. */
 const keyClaim = z.strictObject({
@@ -31,12 +31,11 @@ export class KeyClaims {
   }
 
   /** @returns false if the stored claim is no longer `expected`. */
-  async replace(key: string, claim: KeyClaim, expected: KeyClaim | undefined): Promise<boolean> {
+  replace(key: string, claim: KeyClaim, expected: KeyClaim | undefined): Promise<boolean> {
     const condition = expected
       ? { text: '#attempt = :attempt', values: { ':attempt': expected.attempt } }
       : absent;
-    const { outcome } = await putItem(this.#table, keyOf.keyClaim(hashOf(key)), claim, condition);
-    return outcome === 'done';
+    return putIf(this.#table, keyOf.keyClaim(hashOf(key)), claim, condition);
   }
 
   /**
@@ -80,6 +79,7 @@ export class KeyClaims {
         'LeaseUnreachable',
         'you may not list the validators (dynamodb:Scan), so Baton cannot check whether another one has this key',
         {
+          reason: 'AccessDenied',
           cause,
           fix: 'Use the custodian role. If the stack is older than this program, deploy the new template first: docs/upgrade.md.',
         },

@@ -1,5 +1,5 @@
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { describe, expect, test } from 'vitest';
+import { ConditionalCheckFailedException, DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { describe, expect, test, vi } from 'vitest';
 import {
   enrol,
   reinstate,
@@ -25,7 +25,7 @@ import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire
 import { Approvals } from './approvals.ts';
 import { toItem } from './items.ts';
 import { compileWrite, LeaseStore } from './lease.ts';
-import { Records } from './records.ts';
+import { createRecords } from './records.ts';
 
 interface Sent {
   readonly command: string;
@@ -260,7 +260,7 @@ test('a peek is an eventually consistent read, held to its key all the same', as
 test('every read is a consistent GetItem of one key', async () => {
   const { client, sent } = noting();
   const table = { client, table: 'baton' };
-  const [records, approvals] = [new Records(table), new Approvals(table)];
+  const [records, approvals] = [createRecords(table), new Approvals(table)];
   const reads = [
     new LeaseStore(table).read(v),
     records.readReport(v, amber),
@@ -295,8 +295,16 @@ describe('a call to the guards', () => {
       },
     ]);
   });
-  test('that fails is told, and throws nothing', async () => {
-    const client = { send: () => Promise.reject(new Error('down')) } as unknown as DynamoDBClient;
-    expect(await new LeaseStore({ client, table: 'baton' }).call(v, 'ab')).toBe(false);
+  test('that fails returns false, and logs the cause unless there is no lease', async () => {
+    const outage = new Error('down');
+    const noLease = new ConditionalCheckFailedException({ message: 'absent', $metadata: {} });
+    const logFailure = vi.fn();
+    for (const error of [outage, noLease]) {
+      const client = { send: () => Promise.reject(error) } as unknown as DynamoDBClient;
+      expect(await new LeaseStore({ client, table: 'baton' }, logFailure).call(v, 'ab')).toBe(
+        false,
+      );
+    }
+    expect(logFailure.mock.calls).toEqual([['Could not wake the guards of hub-1.', outage]]);
   });
 });

@@ -3,7 +3,7 @@ import {
   UpdateItemCommand,
   type UpdateItemCommandInput,
 } from '@aws-sdk/client-dynamodb';
-import { BatonError } from '../../core/errors.ts';
+import { BatonError, type LogFailure } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import {
@@ -91,9 +91,12 @@ const fields = lease.partial();
 
 export class LeaseStore {
   readonly #table: Table;
+  readonly #logFailure: LogFailure | undefined;
 
-  constructor(table: Table) {
+  /** @param logFailure receives the failures of `call`, which never throws. */
+  constructor(table: Table, logFailure?: LogFailure) {
     this.#table = table;
+    this.#logFailure = logFailure;
   }
 
   /** A consistent read. @throws BatonError LeaseUnreachable or LeaseInvalid. */
@@ -129,7 +132,11 @@ export class LeaseStore {
     try {
       await this.#table.client.send(sent, withSignal(signal));
       return true;
-    } catch {
+    } catch (error) {
+      // The condition fails for a validator without a lease, which has no guards to wake.
+      if (!(error instanceof ConditionalCheckFailedException)) {
+        this.#logFailure?.(`Could not wake the guards of ${validator}.`, error);
+      }
       return false;
     }
   }
@@ -151,6 +158,7 @@ export class LeaseStore {
     parseWith(fields, write.set, {
       what: write.transition,
       code: 'LeaseInvalid',
+      reason: 'OutputInvalid',
       fix: 'This is a defect of Baton: report it.',
     });
     const parse = (item: Item): Lease =>

@@ -18,7 +18,7 @@ import {
 import { Approvals } from './approvals.ts';
 import { keyOf, readItem, toItem, type Table } from './items.ts';
 import { LeaseStore } from './lease.ts';
-import { Records } from './records.ts';
+import { createRecords, type Records } from './records.ts';
 import { RelayLog } from './relay-log.ts';
 import { SlackThreads } from './slack-threads.ts';
 
@@ -156,7 +156,7 @@ describe('what a newer build wrote stays when this one', () => {
     ],
   ])('%s', async (_, pk, item, change, changed) => {
     await put(pk, item);
-    await change(new Records(table));
+    await change(createRecords(table));
     expect(await stored(pk)).toEqual({ pk, ...newer, ...item, ...changed });
   });
 
@@ -193,7 +193,7 @@ describe('what a newer build wrote stays when this one', () => {
 
 test('a new thing takes nothing over from the one before', async () => {
   await put(keyOf.planned(v), planned);
-  const records = new Records(table);
+  const records = createRecords(table);
   await records.writePlanned(
     v,
     { ...(planned as never as Parameters<Records['writePlanned']>[1]), execution: run('two') },
@@ -213,7 +213,7 @@ test('a guard goes on under a lease with a field that it does not know, and no f
       relinquished: { term: t(2), watermark: { kind: 'slot', slot: 5, size: 1 } as never },
     }),
   );
-  const word = (await new Records(table).readReport(v, amber))?.relinquished;
+  const word = (await createRecords(table).readReport(v, amber))?.relinquished;
   const watermark = word?.watermark ?? undefined;
   const claim = { validator: v, term: t(2), claim: run('one') };
   await leases.mustWrite(

@@ -5,7 +5,7 @@ import type { Quarantine } from '../../core/failover/quarantine.ts';
 import { amber, t, v } from '../../test/support/core.ts';
 import { Refusal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
-import { Records } from './records.ts';
+import { createRecords } from './records.ts';
 
 /**
  * The circuit breaker and the quarantine, as they go over the wire: each written over exactly what
@@ -14,7 +14,7 @@ import { Records } from './records.ts';
 
 const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
   const { sent, options } = wired(answer);
-  return { sent, records: new Records({ client: new DynamoDBClient(options), table: 'baton' }) };
+  return { sent, records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 const refused = (found?: Record<string, unknown>): Answer =>
   new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});

@@ -3,8 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { validatorId } from '../../core/safety/ids.ts';
 import { v } from '../../test/support/core.ts';
 import { Refusal, someSignal, wired } from '../../test/support/wire.ts';
+import type { History } from './failover-records.ts';
 import { toItem } from './items.ts';
-import { Records, type History } from './records.ts';
+import { createRecords } from './records.ts';
 
 /** The two lists of the table: each is read, and written again only if nobody came in between. */
 
@@ -27,7 +28,7 @@ const listed = (overtakes: number, ...items: (Record<string, unknown> | undefine
   return {
     sent,
     written,
-    records: new Records({ client: new DynamoDBClient(options), table: 'baton' }),
+    records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }),
   };
 };
 

@@ -6,7 +6,7 @@ import type { PlannedMove } from '../../core/failover/planned-move.ts';
 import { alex, birch, configOf, run, v } from '../../test/support/core.ts';
 import { Refusal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
-import { Records } from './records.ts';
+import { createRecords } from './records.ts';
 
 /** What is written over exactly what was read, and over nothing else. */
 
@@ -22,7 +22,7 @@ const refused = (found?: Record<string, unknown>): Answer =>
   new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});
 const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
   const { sent, options } = wired(answer);
-  return { sent, records: new Records({ client: new DynamoDBClient(options), table: 'baton' }) };
+  return { sent, records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 
 describe('a configuration', () => {

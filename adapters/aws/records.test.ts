@@ -8,7 +8,8 @@ import type { ReportCondition } from '../../core/safety/sole-writer.ts';
 import { alex, amber, birch, configOf, reportOf, run, t, v } from '../../test/support/core.ts';
 import { Refusal, someSignal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
 import { toItem } from './items.ts';
-import { Records, type WatchRecord } from './records.ts';
+import { createRecords, type Records } from './records.ts';
+import type { WatchRecord } from './watch-records.ts';
 
 const nonce = '0123456789abcdef'.repeat(2);
 const vault = {
@@ -38,7 +39,7 @@ const refused = (found?: Record<string, unknown>): Answer =>
 
 const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
   const { sent, options } = wired(answer);
-  return { sent, records: new Records({ client: new DynamoDBClient(options), table: 'baton' }) };
+  return { sent, records: createRecords({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 const holding = (item: Record<string, unknown>): Records =>
   recordsWith(() => ({ Item: toItem(item) })).records;
@@ -130,13 +131,15 @@ describe('what is read', () => {
     const { records } = recordsWith(() => ({
       Item: toItem({ pk: 'config#hub-1', config, hash: 'of something else' }),
     }));
-    expect(await records.readAsks(v)).toEqual({
+    expect(await records.readShardKey(v)).toEqual({
       asks: '["cometbft","[\\"one\\",\\"http://a.example:1\\"]"]',
       probeMs: 2_000,
     });
-    expect(await recordsWith(() => ({})).records.readAsks(v)).toBeUndefined();
+    expect(await recordsWith(() => ({})).records.readShardKey(v)).toBeUndefined();
     const broken = toItem({ pk: 'config#hub-1', config: { ...config, timing: { probeMs: 0 } } });
-    await expect(recordsWith(() => ({ Item: broken })).records.readAsks(v)).rejects.toMatchObject({
+    await expect(
+      recordsWith(() => ({ Item: broken })).records.readShardKey(v),
+    ).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
   });

@@ -88,9 +88,9 @@ describe('a note', () => {
             { id: 'm0', taken: ['hook', 'chat'] },
           ],
         }),
-        ConditionExpression: '#version = :version',
+        ConditionExpression: '#version = :seen',
         ExpressionAttributeNames: { '#version': 'version' },
-        ExpressionAttributeValues: { ':version': { N: '3' } },
+        ExpressionAttributeValues: { ':seen': { N: '3' } },
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
       },
     ]);

@@ -1,5 +1,7 @@
 import * as z from 'zod';
-import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
+import { BatonError } from '../../core/errors.ts';
+import { keyOf, readParsed, type Table } from './items.ts';
+import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 /**
  * Who has taken which message of the topic: a message that is delivered again goes to the others
@@ -41,7 +43,6 @@ export const servedBy = (
     .flatMap(({ taken }) => taken);
 
 const pk = keyOf.relay();
-const asRead = '#version = :version';
 
 export class RelayLog {
   readonly #table: Table;
@@ -68,27 +69,22 @@ export class RelayLog {
     names: readonly string[],
     signal?: AbortSignal,
   ): Promise<boolean> {
-    for (let attempt = 0; attempt < mostTries; attempt += 1) {
-      const found = await this.#read(signal);
-      const { outcome } = await putItem(
-        this.#table,
-        pk,
-        withNames(found, alert, names),
-        conditionOf(found),
-        signal,
-      );
-      if (outcome === 'done') return true;
+    const prepare = async (): Promise<ConditionalPut> => {
+      const stored = await this.#read(signal);
+      return { item: withNames(stored, alert, names), condition: sameVersion(stored) };
+    };
+    try {
+      return await readModifyWrite(this.#table, pk, prepare, { signal, maxTries: mostTries });
+    } catch (error) {
+      if (error instanceof BatonError && error.reason === 'WriteContention') return false;
+      throw error;
     }
-    return false;
   }
 
   #read(signal: AbortSignal | undefined): Promise<Log | undefined> {
     return readParsed(this.#table, pk, log, signal);
   }
 }
-
-const conditionOf = (found: Log | undefined) =>
-  found === undefined ? absent : { text: asRead, values: { ':version': found.version } };
 
 const withNames = (
   found: Log | undefined,

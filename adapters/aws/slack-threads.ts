@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { slackMessageAt, type SlackMessageAt } from '../../core/config/slack-names.ts';
-import { BatonError } from '../../core/errors.ts';
-import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
+import { keyOf, readParsed, type Table } from './items.ts';
+import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 /**
  * What Slack shows about each execution: its messages, and what was said already. No answer depends
@@ -114,28 +114,23 @@ export class SlackThreads {
     signal: AbortSignal | undefined,
   ): Promise<boolean> {
     const attempt = this.#randomHex(8);
-    for (let tries = 0; tries < maxTries; tries += 1) {
-      const found = await this.#stored(execution, signal);
-      // A write of ours whose reply was lost.
-      if (found?.attempt === attempt) return true;
-      const changed = change(found ?? { messages: [], said: [] });
-      if (changed === null) return false;
-      const condition =
-        found === undefined
-          ? absent
-          : { text: '#version = :seen', values: { ':seen': found.version } };
-      const value = {
-        ...found,
-        messages: changed.messages,
-        said: changed.said,
-        version: (found?.version ?? 0) + 1,
-        attempt,
-      };
-      const written = await putItem(this.#table, keyOf.slack(execution), value, condition, signal);
-      if (written.outcome === 'done') return true;
-    }
-    throw new BatonError('LeaseUnreachable', `${maxTries} other writes came in between`, {
+    let wroteEarlier = false;
+    const prepare = async (): Promise<ConditionalPut | null> => {
+      const stored = await this.#stored(execution, signal);
+      // An earlier try succeeded, but its response was lost.
+      wroteEarlier = stored?.attempt === attempt;
+      const changed = wroteEarlier ? null : change(stored ?? { messages: [], said: [] });
+      if (changed === null) return null;
+      const { messages, said } = changed;
+      const item = { ...stored, messages, said, version: (stored?.version ?? 0) + 1, attempt };
+      return { item, condition: sameVersion(stored) };
+    };
+    const wrote = await readModifyWrite(this.#table, keyOf.slack(execution), prepare, {
+      signal,
+      maxTries,
+      formatContention: (tries) => `${tries} other writes came in between`,
       fix: 'It is tried again.',
     });
+    return wrote || wroteEarlier;
   }
 }

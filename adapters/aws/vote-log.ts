@@ -1,5 +1,4 @@
 import * as z from 'zod';
-import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import {
   appendVotes,
@@ -8,11 +7,11 @@ import {
   type RecordedVote,
 } from '../../core/safety/recorded-votes.ts';
 import { watermark } from '../../core/safety/watermark.ts';
-import { absent, fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
+import { fromItem, keyOf, readItem, readParsed, type Table } from './items.ts';
+import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const logItem = z.object({ version: z.number().int().min(1), votes: z.array(recordedVote) });
 const importedState = z.object({ watermark: watermark.optional() });
-const maxTries = 8;
 
 /**
  * The votes that earlier terms recorded. They have an item of their own, because guards of the
@@ -45,18 +44,13 @@ export class VoteLog {
   ): Promise<void> {
     if (votes.length === 0) return;
     const pk = keyOf.signed(validator);
-    for (let tries = 0; tries < maxTries; tries += 1) {
-      const found = await readParsed(this.#table, pk, logItem, signal);
-      const appended = appendVotes(found?.votes ?? [], votes);
-      if (appended === null) return;
-      const next = { ...found, version: (found?.version ?? 0) + 1, votes: appended };
-      const unchanged = found
-        ? { text: '#version = :seen', values: { ':seen': found.version } }
-        : absent;
-      if ((await putItem(this.#table, pk, next, unchanged, signal)).outcome === 'done') return;
-    }
-    throw new BatonError('LeaseUnreachable', `${maxTries} other writes to ${pk} came in between`, {
-      fix: 'Run it again.',
-    });
+    const prepare = async (): Promise<ConditionalPut | null> => {
+      const stored = await readParsed(this.#table, pk, logItem, signal);
+      const appended = appendVotes(stored?.votes ?? [], votes);
+      if (appended === null) return null;
+      const item = { ...stored, version: (stored?.version ?? 0) + 1, votes: appended };
+      return { item, condition: sameVersion(stored) };
+    };
+    await readModifyWrite(this.#table, pk, prepare, { signal });
   }
 }

@@ -1,6 +1,6 @@
 import { dynamo } from '../../adapters/aws/clients.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
-import { Records } from '../../adapters/aws/records.ts';
+import { createRecords } from '../../adapters/aws/records.ts';
 import { RoundCache } from '../../chains/index.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
@@ -65,7 +65,7 @@ const lockStep = (fleet: readonly ValidatorId[]) => {
   const known = new Map<ValidatorId, Watched>();
   const one = async (validator: ValidatorId): Promise<void> => {
     // A reader of its own each time: it knows nothing of the round before.
-    const own = { ...deps, records: new Records(table), lease: new LeaseStore(table) };
+    const own = { ...deps, records: createRecords(table), lease: new LeaseStore(table) };
     const of = {
       validator,
       vantage: homeVantage,
@@ -98,7 +98,7 @@ let beats = 0;
  * The others are measured one after the other; here all of them live, and share as this one does.
  */
 const others = {
-  readAsks: deps.records.readAsks.bind(deps.records),
+  readShardKey: deps.records.readShardKey.bind(deps.records),
   readWatcher: async () => ({ owner, generation: 1, round: (beats += 1), plan: sharing.plan() }),
 };
 const sharing: Shards = new Shards(

@@ -10,7 +10,7 @@ import { Approvals } from '../../adapters/aws/approvals.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
 import { surveyMayLag } from '../../adapters/aws/items.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
-import { Records } from '../../adapters/aws/records.ts';
+import { createRecords } from '../../adapters/aws/records.ts';
 import type { Chains } from '../../chains/index.ts';
 import { everything } from '../../functions/console/fleet.ts';
 import { hashOf } from '../../core/canonical.ts';
@@ -323,7 +323,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     randomHex: (bytes: number) => 'a'.repeat(2 * bytes),
     measure: sparing(counted(metrics)),
     lease: new LeaseStore(table),
-    records: new Records(table),
+    records: createRecords(table),
     approvals: new Approvals(table),
     alertTests: new AlertTests(table),
     fenceTests: new FenceTests(table),
@@ -343,7 +343,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
     settings: { dryRun: false, approvalRequired: true },
   } as unknown as Deps;
   const lagging = { ...table, mayLag: surveyMayLag };
-  const ofSurvey = { records: new Records(lagging), fenceTests: new FenceTests(lagging) };
+  const ofSurvey = { records: createRecords(lagging), fenceTests: new FenceTests(lagging) };
   const { signal } = new AbortController();
   let surveySeconds = 0;
   for (let minute = 0; minute <= minutesBefore; minute += 1) {

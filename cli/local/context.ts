@@ -20,7 +20,7 @@ import { KmsKeys } from '../../adapters/aws/kms-key.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { MemberStore } from '../../adapters/aws/members.ts';
 import { elsewhere, homeBy } from '../../adapters/aws/reach.ts';
-import { Records } from '../../adapters/aws/records.ts';
+import { createRecords } from '../../adapters/aws/records.ts';
 import { StackSecrets } from '../../adapters/aws/secrets.ts';
 import { TableCheck } from '../../adapters/aws/table.ts';
 import { Workflow } from '../../adapters/aws/workflow.ts';
@@ -61,7 +61,7 @@ export const contextFor = (
   return {
     table,
     lease: new LeaseStore(table),
-    records: new Records(table),
+    records: createRecords(table),
     limits: new StartsSeen(table),
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),

@@ -1,4 +1,4 @@
-import type { FenceIntent } from '../../adapters/aws/records.ts';
+import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { siteOf } from '../../core/config/site.ts';
 import { nonceOf } from '../../core/failover/fence-nonce.ts';

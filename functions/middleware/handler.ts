@@ -1,4 +1,3 @@
-import { Logger } from '@aws-lambda-powertools/logger';
 import middy from '@middy/core';
 import type { Context } from 'aws-lambda';
 import * as z from 'zod';
@@ -8,6 +7,7 @@ import { parseWith } from '../../core/parse.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Deps, Makers } from './deps.ts';
+import { logger } from './log.ts';
 
 /**
  * The frame of every function: input and output held to contract.ts, a deadline for every call, one
@@ -48,8 +48,6 @@ export interface Verb<I extends z.ZodType, O extends z.ZodType> {
  */
 const unceasing = ['Watch', 'Survey'];
 
-const logger = new Logger();
-
 const sentenceOf = (value: unknown): string =>
   value !== null && typeof value === 'object' && 'sentence' in value ? String(value.sentence) : '';
 
@@ -75,7 +73,7 @@ export const logged = (name: string, { clock, measure }: Pick<Deps, Framed>) => 
       logger.error(error?.message ?? 'unknown', {
         function: name,
         code: error?.name ?? 'Unknown',
-        fix: error instanceof BatonError ? error.fix : undefined,
+        ...(error instanceof BatonError && { reason: error.reason, fix: error.fix }),
       });
       ended('Failed');
     },
@@ -154,6 +152,7 @@ export const frameOf =
     return parseWith(verb.output, result, {
       what: `output of ${verb.name}`,
       code: 'InputInvalid',
+      reason: 'OutputInvalid',
       fix: 'This is a defect of Baton: report it with the execution name.',
     });
   };

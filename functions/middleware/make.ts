@@ -13,7 +13,7 @@ import { SecretParameter } from '../../adapters/aws/parameter.ts';
 import { Power } from '../../adapters/aws/power.ts';
 import { PowerSightings } from '../../adapters/aws/power-sightings.ts';
 import { elsewhere, homeBy, type ReachPurpose } from '../../adapters/aws/reach.ts';
-import { Records } from '../../adapters/aws/records.ts';
+import { createRecords, type Records } from '../../adapters/aws/records.ts';
 import { RelayLog } from '../../adapters/aws/relay-log.ts';
 import { Slack } from '../../adapters/aws/slack.ts';
 import { SlackParameter } from '../../adapters/aws/slack-settings.ts';
@@ -32,6 +32,7 @@ import * as destinations from '../../adapters/alerts/index.ts';
 import * as runtime from '../../adapters/os/clock.ts';
 import type { Relay, Settings } from './deps.ts';
 import { variable } from './environment.ts';
+import { logFailure } from './log.ts';
 import { emf, sparing, type Measure } from './metrics.ts';
 
 /**
@@ -56,16 +57,16 @@ export const settings = (): Settings => ({
   approvalRequired: variable('BATON_APPROVAL_REQUIRED'),
 });
 export const measure = (): Measure => sparing(emf());
-export const lease = (): LeaseStore => new LeaseStore(table());
-export const records = (): Records => new Records(table());
+export const lease = (): LeaseStore => new LeaseStore(table(), logFailure);
+export const records = (): Records => createRecords(table());
 const lagging = (): Table => ({ ...table(), mayLag: surveyMayLag });
-export const surveyRecords = (): Records => new Records(lagging());
+export const surveyRecords = (): Records => createRecords(lagging());
 export const surveyFenceTests = (): FenceTests => new FenceTests(lagging());
 let many: Table | undefined;
 const batched = (): Table => (many ??= { ...table(), batch: new BatchReads(table()) });
 /** For whoever reads the items of the whole fleet again and again. */
-export const fleetRecords = (): Records => new Records(batched());
-export const fleetLease = (): LeaseStore => new LeaseStore(batched());
+export const fleetRecords = (): Records => createRecords(batched());
+export const fleetLease = (): LeaseStore => new LeaseStore(batched(), logFailure);
 export const limits = (): Limits => new Limits(table(), variable('BATON_FAILOVERS_PER_HOUR'));
 export const fleetLimits = (): Limits =>
   new Limits(batched(), variable('BATON_FAILOVERS_PER_HOUR'));

@@ -38,7 +38,7 @@ const chainOf = (count: number, change: (world: World) => void = () => undefined
   const deps = (): Deps => {
     const made = world.deps();
     made.records.readFleet = async () => fleet.now;
-    made.records.readAsks = async () => ({ asks: 'the same', probeMs: durationMs(5_000) });
+    made.records.readShardKey = async () => ({ asks: 'the same', probeMs: durationMs(5_000) });
     made.records.keepWatcher = async () => true;
     made.records.readConfig = async (id) => {
       const config = { ...world.config, id };

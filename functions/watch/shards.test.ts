@@ -52,7 +52,7 @@ const rig = (fleet: readonly ValidatorId[]) => {
     const deps = world.deps();
     deps.lease.read = async (validator) => leaseOf({ validator });
     deps.records.readFleet = async () => [...read];
-    deps.records.readAsks = async (id) => {
+    deps.records.readShardKey = async (id) => {
       const chain = chainOf(id);
       if (chain === null) throw new Error('unreadable');
       return { asks: `chain-${chain}`, probeMs: durationMs(5_000) };

@@ -37,7 +37,7 @@ export interface Part {
 }
 
 interface ShardDeps {
-  readonly records: Pick<Records, 'readAsks' | 'readWatcher'>;
+  readonly records: Pick<Records, 'readShardKey' | 'readWatcher'>;
   readonly clock: Clock;
 }
 
@@ -98,7 +98,7 @@ export class Shards {
     let shortestMs: DurationMs | null = null;
     const read = async (validator: ValidatorId): Promise<VantageQueries> => {
       // Whose configuration cannot be read is looked at all the same, alone.
-      const found = await this.#deps.records.readAsks(validator, signal).catch(() => undefined);
+      const found = await this.#deps.records.readShardKey(validator, signal).catch(() => undefined);
       if (found) shortestMs = durationMs(Math.min(shortestMs ?? found.probeMs, found.probeMs));
       return { validator, asks: found?.asks ?? null };
     };

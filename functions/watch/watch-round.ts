@@ -1,4 +1,4 @@
-import type { WatchRecord } from '../../adapters/aws/records.ts';
+import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import { type ValidatorConfig, chainLabel } from '../../core/config/config.ts';
 import { askingOf, episodeAfter } from '../../core/failover/asking.ts';

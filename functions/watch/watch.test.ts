@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
+import { BatonError } from '../../core/errors.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { birch, configOf, fencing, robin, run, t, v } from '../../test/support/core.ts';
 import { makersOf, never, World } from '../../test/support/deps.ts';
@@ -6,6 +7,7 @@ import { measuring, type Measured } from '../../test/support/measure.ts';
 import * as contract from '../contract.ts';
 import { settle } from '../failover/settle.ts';
 import { handlerOf, type Act } from '../middleware/handler.ts';
+import { logger } from '../middleware/log.ts';
 import { watch } from './watch.ts';
 
 const driven = { validator: v, term: t(2), claim: run('one') };
@@ -27,6 +29,25 @@ describe('watch', () => {
     );
     expect(again.started).toEqual([]);
     expect(world.started.length).toBe(1);
+  });
+  test('logs a configuration that it cannot read, and keeps running', async () => {
+    const warn = vi.spyOn(logger, 'warn').mockReturnValue();
+    const world = new World();
+    const deps = world.deps();
+    const error = new BatonError('LeaseUnreachable', 'no answer', {
+      fix: '',
+      cause: new Error('timeout'),
+    });
+    vi.spyOn(deps.records, 'readConfig').mockRejectedValueOnce(error);
+    const { rounds } = await world.clock.run(
+      watch({}, deps, never, () => 30_000 - world.clock.steadyMs()),
+    );
+    expect(rounds).toBeGreaterThan(0);
+    expect(warn).toHaveBeenCalledExactlyOnceWith('Could not read the configuration of hub-1.', {
+      error: 'LeaseUnreachable: no answer',
+      cause: 'Error: timeout',
+    });
+    warn.mockRestore();
   });
   test('hands over without a gap or an overlap', async () => {
     const world = new World();

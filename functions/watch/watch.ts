@@ -6,6 +6,7 @@ import { LastHeads } from '../cache/last-heads.ts';
 import { watch as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { handlerOf, type Task } from '../middleware/handler.ts';
+import { logFailure } from '../middleware/log.ts';
 import * as make from '../middleware/make.ts';
 import { tellHeld } from './hourly-limit.ts';
 import { Shards } from './shards.ts';
@@ -26,7 +27,11 @@ const readConfigs = async (
 ): Promise<KeptConfigs> => {
   const atMs = clock.steadyMs();
   const configs = await Promise.all(
-    fleet.map((id) => records.readConfig(id, signal).catch(() => undefined)),
+    fleet.map((id) =>
+      records.readConfig(id, signal).catch((error: unknown) => {
+        logFailure(`Could not read the configuration of ${id}.`, error);
+      }),
+    ),
   );
   return new Map(
     configs.flatMap((found) => (found ? [[found.config.id, { config: found.config, atMs }]] : [])),
@@ -57,7 +62,9 @@ const tellAll = async (
         deps,
         { held: first.held, config: first.config, seen: { failing, all: all.length } },
         signal,
-      ).catch(() => undefined);
+      ).catch((error: unknown) => {
+        logFailure(`Could not notify operators that failovers on ${chain} are held back.`, error);
+      });
     }
   }
 };

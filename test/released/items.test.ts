@@ -10,7 +10,7 @@ import type { Table } from '../../adapters/aws/items.ts';
 import { Keys } from '../../adapters/aws/keys.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { MemberStore } from '../../adapters/aws/members.ts';
-import { Records } from '../../adapters/aws/records.ts';
+import { createRecords, type Records } from '../../adapters/aws/records.ts';
 import { RelayLog } from '../../adapters/aws/relay-log.ts';
 import { SlackThreads } from '../../adapters/aws/slack-threads.ts';
 import { TableCheck } from '../../adapters/aws/table.ts';
@@ -38,7 +38,7 @@ const [v, n] = [
   (name: string): ValidatorId => validatorId.parse(name),
   (name: string): NodeId => nodeId.parse(name),
 ];
-const records = (): Records => new Records(table);
+const records = (): Records => createRecords(table);
 const slack = (): SlackThreads =>
   new SlackThreads({ table, randomHex: (bytes) => '0'.repeat(2 * bytes) });
 

@@ -13,7 +13,7 @@ import { StartsSeen } from '../../adapters/aws/hourly-limit.ts';
 import { KmsKeys } from '../../adapters/aws/kms-key.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { MemberStore } from '../../adapters/aws/members.ts';
-import { Records } from '../../adapters/aws/records.ts';
+import { createRecords, type Records } from '../../adapters/aws/records.ts';
 import { TableCheck, type TableSafety } from '../../adapters/aws/table.ts';
 import type { Execution, FullEvent, Listed, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
@@ -114,7 +114,7 @@ export const contextFor = (output: Output): Context => {
   const context: Context = {
     table,
     lease: new LeaseStore(table),
-    records: new Records(table),
+    records: createRecords(table),
     limits: new StartsSeen(table),
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),
@@ -123,7 +123,7 @@ export const contextFor = (output: Output): Context => {
       {
         approvals,
         clock,
-        records: new Records(table),
+        records: createRecords(table),
         chains: seen(),
         measure: unmeasured,
         answers: { sendAnswer },
@@ -273,7 +273,7 @@ export const set = (of: {
   if (of.unreachable !== undefined) unreachable = of.unreachable;
   if (of.safety !== undefined) safety = of.safety;
 };
-export const records = (): Records => new Records({ client, table: 'baton' });
+export const records = (): Records => createRecords({ client, table: 'baton' });
 export const statement = 'I removed every other copy of this key.';
 export const enrolled = async (change?: Parameters<typeof yaml>[0]): Promise<string> => {
   const path = file('validators.yaml', stringify(yaml(change)));

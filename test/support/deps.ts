@@ -1,8 +1,10 @@
 import type { AlertTest } from '../../adapters/aws/alert-test.ts';
-import type { FenceIntent, Records, WatchRecord } from '../../adapters/aws/records.ts';
+import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
+import type { Records } from '../../adapters/aws/records.ts';
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import type { TableSafety } from '../../adapters/aws/table.ts';
 import type { VoteLog } from '../../adapters/aws/vote-log.ts';
+import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import type { Listed, Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';

@@ -1,7 +1,7 @@
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { keyOf, toItem } from '../../../adapters/aws/items.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
-import { Records } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
 import { everything } from '../../../functions/console/fleet.ts';
@@ -43,7 +43,7 @@ export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
   const clock = new VirtualClock();
   const deps = {
     clock,
-    records: new Records(table),
+    records: createRecords(table),
     lease: new LeaseStore(table),
     approvals: new Approvals(table),
     workflow,

@@ -4,7 +4,7 @@ import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { SecretParameter } from '../../../adapters/aws/parameter.ts';
 import { Power } from '../../../adapters/aws/power.ts';
 import { PowerSightings } from '../../../adapters/aws/power-sightings.ts';
-import { Records } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { Command } from '../../../adapters/aws/ssm-command.ts';
 import { hashOf } from '../../../core/canonical.ts';
 import { fenceTest } from '../../../functions/drills/fence-test.ts';
@@ -110,7 +110,7 @@ export const callsOfFences = async (onCall: OnCall): Promise<void> => {
       clock: systemClock,
       randomHex,
       measure: unmeasured,
-      records: new Records(table),
+      records: createRecords(table),
       lease: new LeaseStore(table),
       inspectCommand: new Command({
         client: clients.ssm,

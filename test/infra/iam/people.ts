@@ -17,7 +17,7 @@ import { keyOf, toItem } from '../../../adapters/aws/items.ts';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
-import { Records } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { StackSecrets } from '../../../adapters/aws/secrets.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
@@ -171,7 +171,7 @@ const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
     look: lookBySdk({ clients, stack: 'baton', keyId, topic, clock: systemClock }),
     table,
     lease: new LeaseStore(table),
-    records: new Records(table),
+    records: createRecords(table),
     limits: new StartsSeen(table),
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),

@@ -1,7 +1,7 @@
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { Notify } from '../../../adapters/aws/notify.ts';
-import { Records } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { Slack } from '../../../adapters/aws/slack.ts';
 import { SlackParameter } from '../../../adapters/aws/slack-settings.ts';
 import { SlackThreads } from '../../../adapters/aws/slack-threads.ts';
@@ -84,7 +84,7 @@ const partsOf = (
     chains,
     measure: unmeasured,
     approvals: new Approvals(table),
-    records: new Records(table),
+    records: createRecords(table),
     answers: new TaskAnswers(clients.sfn),
     questions: new TaskQuestions(clients.sfn),
     lease: new LeaseStore(table),

@@ -11,7 +11,7 @@ import { stringify } from 'yaml';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
-import { Records } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Recorder } from '../../../bench/gate/recorder.ts';
 import { delimited } from '../../../chains/cometbft/privval/write.ts';
@@ -98,7 +98,7 @@ const startWorld = async (label: string) => {
       ...contextFor(silent(() => undefined)),
       keys,
       table,
-      records: new Records(table),
+      records: createRecords(table),
       arbiter: new ArbiterStore(table),
       members: new MemberStore(table),
       tableCheck: new TableCheck(table),

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { Records } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { hashOf } from '../../../core/canonical.ts';
 import { validatorConfig } from '../../../core/config/config.ts';
 import { frozenBy } from '../../../core/failover/breaker.ts';
@@ -23,7 +23,7 @@ const [writerA, writerB] = ['a'.repeat(32), 'b'.repeat(32)];
 
 const reportTests = (at: () => Bench): void => {
   test('a report stands on what its guard knows to be there', async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     const one = (sequence: number, after: number, of: Partial<NodeReport> = {}) =>
       reportOf({ validator, writer: writerA, sequence, after, ...of });
     const over = (sequence: number, writer = writerA) => ({
@@ -58,7 +58,7 @@ const reportTests = (at: () => Bench): void => {
     expect(await records.readReport(validator, amber)).toEqual(taken);
   });
   test('a guard that cannot write leaves word for the one that does', async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     const first = reportOf({ validator, writer: writerA, sequence: 1, after: 0 });
     await records.writeReport(first);
     expect(await records.markRival(first, writerB)).toBe(true);
@@ -71,7 +71,7 @@ const reportTests = (at: () => Bench): void => {
     expect(await records.readReport(validator, amber)).toEqual(second);
   });
   test('the table judges a report as the rule does', async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     const small = fc.integer({ min: 0, max: 3 });
     const writer = fc.constantFrom(writerA, writerB);
     await fc.assert(
@@ -105,7 +105,7 @@ const reportTests = (at: () => Bench): void => {
     );
   });
   test("a node's item that speaks for another node or validator is not trusted", async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     await putRaw(at(), `node#${validator}#${amber}`, reportOf({ validator, node: birch }));
     await expect(records.readReport(validator, amber)).rejects.toMatchObject({
       code: 'LeaseInvalid',
@@ -120,7 +120,7 @@ const reportTests = (at: () => Bench): void => {
 const configTests = (at: () => Bench): void => {
   test('a configuration is read as it was written, with its hash', async () => {
     const [records, config] = [
-      new Records(at()),
+      createRecords(at()),
       validatorConfig.parse({ ...configOf(), id: fresh() }),
     ];
     expect(await records.readConfig(config.id)).toBeUndefined();
@@ -129,7 +129,7 @@ const configTests = (at: () => Bench): void => {
   });
   test('a configuration changed beside its hash is not trusted: a plan binds to that hash', async () => {
     const [records, config] = [
-      new Records(at()),
+      createRecords(at()),
       validatorConfig.parse({ ...configOf(), id: fresh() }),
     ];
     const policy = { ...config.policy, evidence: [...config.policy.evidence, 'lapsed'] };
@@ -141,7 +141,7 @@ const configTests = (at: () => Bench): void => {
   });
   test('the configuration of another validator is not trusted under this key', async () => {
     const [records, config, other] = [
-      new Records(at()),
+      createRecords(at()),
       validatorConfig.parse({ ...configOf(), id: fresh() }),
       fresh(),
     ];
@@ -149,7 +149,7 @@ const configTests = (at: () => Bench): void => {
     await expect(records.readConfig(other)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
   test('the fleet only grows: of many that add to it at once, none is lost', async () => {
-    const records = new Records(at());
+    const records = createRecords(at());
     const added = Array.from({ length: 6 }, fresh);
     await records.writeFleet([fresh()]);
     await Promise.all(added.map((one) => records.writeFleet([one])));
@@ -158,7 +158,7 @@ const configTests = (at: () => Bench): void => {
     expect(new Set(found).size).toBe(found.length);
   });
   test('pause, vault and watch are kept and taken away', async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     const [pause, vault] = [
       { by: alex, reason: 'Upgrade.', atMs: 1 },
       { box: 'Ym94', dataKey: 'a2V5' },
@@ -181,7 +181,7 @@ const configTests = (at: () => Bench): void => {
     expect(await records.readWatch(validator, 'home')).toBeUndefined();
   });
   test('of many that suspect at once each is kept, and a clearance ends only what was there', async () => {
-    const records = new Records(at());
+    const records = createRecords(at());
     const before = (await records.readBreaker()).suspicions?.last ?? 0;
     const suspect = () =>
       records.suspect({
@@ -209,7 +209,7 @@ const configTests = (at: () => Bench): void => {
     });
   });
   test('an item with a field that only a newer build knows is read without it, unless it is needed', async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     const pause = { by: alex, reason: 'Upgrade.', atMs: 1 };
     await putRaw(at(), `pause#${validator}`, { ...pause, until: 2 });
     expect(await records.readPause(validator)).toMatchObject(pause);
@@ -220,7 +220,7 @@ const configTests = (at: () => Bench): void => {
 
 const courseTests = (at: () => Bench): void => {
   test('the watch has one owner', async () => {
-    const [records, vantage] = [new Records(at()), fresh()];
+    const [records, vantage] = [createRecords(at()), fresh()];
     expect(await records.keepWatcher(vantage, { owner: 'first', atMs: 7 })).toBe(false);
     await records.takeWatcher(vantage, { owner: 'first', plan: 'p1' });
     expect(await records.keepWatcher(vantage, { owner: 'first', atMs: 7 })).toBe(true);
@@ -236,7 +236,7 @@ const courseTests = (at: () => Bench): void => {
     });
   });
   test('the history keeps the newest 20, each once', async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     for (let index = 0; index < 22; index += 1) {
       await records.addHistory(validator, { execution: `x-${index}`, atMs: index });
     }
@@ -247,7 +247,7 @@ const courseTests = (at: () => Bench): void => {
     );
   });
   test('of failovers that are counted at once, none is lost to the circuit breaker', async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     await Promise.all(
       Array.from({ length: 6 }, (_, index) =>
         records.addHistory(validator, { execution: `x-${index}`, atMs: 7 }),
@@ -264,7 +264,7 @@ const courseTests = (at: () => Bench): void => {
     ]);
   });
   test('a command id once recorded is not taken away by a late intent', async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     expect(await records.readFenceIntent(validator, t(2))).toBeUndefined();
     await records.writeFenceIntent(validator, t(2), { nonce });
     expect(await records.readFenceIntent(validator, t(2))).toEqual({ nonce });
@@ -275,7 +275,7 @@ const courseTests = (at: () => Bench): void => {
     expect(await records.readFenceIntent(validator, t(3))).toBeUndefined();
   });
   test('an intent of somebody else in this term is not covered, and is told', async () => {
-    const [records, validator] = [new Records(at()), fresh()];
+    const [records, validator] = [createRecords(at()), fresh()];
     await records.writeFenceIntent(validator, t(2), { nonce });
     await expect(
       records.writeFenceIntent(validator, t(2), { nonce: 'b'.repeat(32) }),

@@ -1,5 +1,5 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import { Records } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { breaker } from '../../../cli/commands/breaker.ts';
 import { frozenBy } from '../../../core/failover/breaker.ts';
 import { clientsFor } from './clients.ts';
@@ -26,7 +26,7 @@ export const suspectAfter = (world: World, afterMs: number): void => {
     timeoutMs: 3_000,
     line: () => whole,
   };
-  const records = new Records({
+  const records = createRecords({
     client: clientsFor(wire, services, caller).dynamo,
     table: tableName,
   });

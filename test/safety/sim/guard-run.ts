@@ -1,3 +1,4 @@
+import { createRecords, type Records } from '../../../adapters/aws/records.ts';
 import { configOf, nodeOf } from '../../../chains/cometbft/config.ts';
 import type { Driver } from '../../../chains/driver.ts';
 import { nodeOf as parseDaemonNode } from '../../../chains/systemd/config.ts';
@@ -8,7 +9,6 @@ import { privateKeyOf, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { dirname } from 'node:path';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
-import { Records } from '../../../adapters/aws/records.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
@@ -234,7 +234,7 @@ export class GuardRun {
     const { clock } = this.proc;
     const clients = this.#clients(config);
     const table = { client: clients.dynamo, table: tableName };
-    const [lease, records] = [new LeaseStore(table), new Records(table)];
+    const [lease, records] = [new LeaseStore(table), createRecords(table)];
     const keys = new Keys({ client: clients.kms, keyId: config.keyId });
     const unit = this.#machine.daemon?.openUnit(config, clock);
     if (unit) this.#auditUnit(unit, config, records);

@@ -2,6 +2,7 @@ import type { z } from 'zod';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { BatchReads } from '../../../adapters/aws/batch.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { Command } from '../../../adapters/aws/ssm-command.ts';
 import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
 import { Keys } from '../../../adapters/aws/keys.ts';
@@ -9,7 +10,6 @@ import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { Limits } from '../../../adapters/aws/hourly-limit.ts';
 import { Notify } from '../../../adapters/aws/notify.ts';
 import { Power } from '../../../adapters/aws/power.ts';
-import { Records } from '../../../adapters/aws/records.ts';
 import { RelayLog } from '../../../adapters/aws/relay-log.ts';
 import { SlackThreads } from '../../../adapters/aws/slack-threads.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
@@ -148,7 +148,7 @@ export class Lambda {
       settings: { dryRun: false, approvalRequired: false },
       measure: unmeasured,
       lease: new LeaseStore(read),
-      records: new Records(read),
+      records: createRecords(read),
       limits: new Limits(read, 5),
       approvals: new Approvals(table),
       fenceCommand: command('baton-fence'),

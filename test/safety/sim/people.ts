@@ -1,3 +1,4 @@
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { answer } from '../../../cli/commands/approve.ts';
 import { readmit } from '../../../cli/commands/readmit.ts';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
@@ -9,7 +10,6 @@ import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
 import { Notify } from '../../../adapters/aws/notify.ts';
 import { StartsSeen } from '../../../adapters/aws/hourly-limit.ts';
-import { Records } from '../../../adapters/aws/records.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
 import type { Context } from '../../../cli/context.ts';
@@ -80,7 +80,7 @@ export const requestsBy = (
     async () => by,
     () => ({
       clock,
-      records: new Records(table),
+      records: createRecords(table),
       alertTests: new AlertTests(table),
       workflow: new Workflow({ client: clients.sfn, stateMachine }),
       notify: new Notify({ client: clients.sns, topic }),
@@ -129,7 +129,7 @@ export class People {
       table,
       lease: new LeaseStore(table),
       look: {} as Context['look'],
-      records: new Records(table),
+      records: createRecords(table),
       limits: new StartsSeen(table),
       arbiter: new ArbiterStore(table),
       members: new MemberStore(table),

@@ -1,5 +1,5 @@
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
-import { Records } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { takeTerm } from '../../../core/safety/lease.ts';
 import { attemptId, executionName } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -25,7 +25,7 @@ export const startRogue = (world: World, machine: Machine, alsoAsHolder: boolean
     line: () => machine.line,
   };
   const table = { client: clientsFor(world.wire, world.services, caller).dynamo, table: tableName };
-  const [leases, records] = [new LeaseStore(table), new Records(table)];
+  const [leases, records] = [new LeaseStore(table), createRecords(table)];
   const lie = async (): Promise<void> => {
     const lease = await leases.read(validator);
     if (!lease || (lease.holder === machine.options.node.id && !alsoAsHolder)) return;

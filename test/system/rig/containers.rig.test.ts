@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { keyOf, toItem, type Table } from '../../../adapters/aws/items.ts';
-import { Records } from '../../../adapters/aws/records.ts';
+import { createRecords } from '../../../adapters/aws/records.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { scriptOf } from '../../../local/aws/ssm.ts';
 import { startDynamo, type LocalDynamo } from '../../../local/dynamo.ts';
@@ -219,7 +219,8 @@ const define = async (name: string, scenario: Scenario, chain: object = daemonCh
 const installer = (name: string, options = `--config /root/${name}.json`) =>
   sh(`sh /share/guard/install.sh --validator ${name} --unit ${name}.service ${options}`);
 const removeGuard = (name: string) => sh(`systemctl disable --now baton-guard@${name}`);
-const readReport = (name: string) => new Records(table).readReport(validatorId.parse(name), amber);
+const readReport = (name: string) =>
+  createRecords(table).readReport(validatorId.parse(name), amber);
 
 const countSignatures = (name: string) =>
   statSync(join(root, 'signed', name), { throwIfNoEntry: false })?.size ?? 0;

@@ -8,13 +8,13 @@ import type {
 } from '@aws-sdk/client-dynamodb';
 import { AlertTests } from '../../../../adapters/aws/alert-test.ts';
 import { FenceTests } from '../../../../adapters/aws/fence-tests.ts';
+import { createRecords } from '../../../../adapters/aws/records.ts';
 import { BatonError } from '../../../../core/errors.ts';
 import { Approvals } from '../../../../adapters/aws/approvals.ts';
 import { ArbiterStore } from '../../../../adapters/aws/arbiter.ts';
 import { LeaseStore } from '../../../../adapters/aws/lease.ts';
 import { MemberStore } from '../../../../adapters/aws/members.ts';
 import { StartsSeen } from '../../../../adapters/aws/hourly-limit.ts';
-import { Records } from '../../../../adapters/aws/records.ts';
 import { TaskAnswers } from '../../../../adapters/aws/task-tokens.ts';
 import { Workflow } from '../../../../adapters/aws/workflow.ts';
 import { chains } from '../../../../chains/index.ts';
@@ -187,7 +187,7 @@ const worldFor = ({
     table: at,
     lease: new LeaseStore(at),
     look: {} as Context['look'],
-    records: new Records(at),
+    records: createRecords(at),
     limits: new StartsSeen(at),
     arbiter: new ArbiterStore(at),
     members: new MemberStore(at),
@@ -196,7 +196,7 @@ const worldFor = ({
       {
         approvals,
         clock,
-        records: new Records(at),
+        records: createRecords(at),
         chains: seen,
         measure: unmeasured,
         answers: new TaskAnswers(workflow as never),

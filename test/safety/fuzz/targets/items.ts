@@ -4,7 +4,7 @@ import { AlertTests } from '../../../../adapters/aws/alert-test.ts';
 import { Approvals } from '../../../../adapters/aws/approvals.ts';
 import type { Table } from '../../../../adapters/aws/items.ts';
 import { LeaseStore } from '../../../../adapters/aws/lease.ts';
-import { Records } from '../../../../adapters/aws/records.ts';
+import { createRecords } from '../../../../adapters/aws/records.ts';
 import { withUnread, unreadIn } from '../../../../core/other-builds.ts';
 import { nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
 import { attributeOf, itemOf, mutateItem, plainOf, type Item } from '../attributes.ts';
@@ -171,7 +171,7 @@ const records: readonly Kind[] = [
       episode: random.hex(8),
       paged: random.once(2),
     }),
-    read: (table) => new Records(table).readWatch(id, 'east'),
+    read: (table) => createRecords(table).readWatch(id, 'east'),
     check: check.isShape({
       samples: check.listOf(check.isShape({ observations: isObservations }), 0, 40),
       state: check.isOneOf('healthy', 'suspect', 'failing', 'halted', 'unobservable'),
@@ -185,7 +185,7 @@ const records: readonly Kind[] = [
       generation: random.below(99),
       round: random.below(99),
     }),
-    read: (table) => new Records(table).readWatcher('east'),
+    read: (table) => createRecords(table).readWatcher('east'),
     check: check.isShape({
       owner: text,
       generation: check.isInt(-Infinity),
@@ -199,7 +199,7 @@ const records: readonly Kind[] = [
       atMs: random.below(1e12),
       ...(random.once(2) ? { untilMs: random.below(1e12) } : {}),
     }),
-    read: (table) => new Records(table).readPause(id),
+    read: (table) => createRecords(table).readPause(id),
     check: check.isShape({
       by: text,
       reason: text,
@@ -214,7 +214,7 @@ const records: readonly Kind[] = [
       ...(random.once(2) ? { publicKey: 'x' } : {}),
       ...(random.once(2) ? { watermark: example.watermarkOf(random) } : {}),
     }),
-    read: (table) => new Records(table).readVault(id),
+    read: (table) => createRecords(table).readVault(id),
     check: check.isShape({
       box: text,
       dataKey: text,
@@ -228,7 +228,7 @@ const records: readonly Kind[] = [
       ...(random.once(2) ? { commandId: 'c-1' } : {}),
       ...(random.once(2) ? { waitedMs: random.below(99_000) } : {}),
     }),
-    read: (table) => new Records(table).readFenceIntent(id, term.parse(2)),
+    read: (table) => createRecords(table).readFenceIntent(id, term.parse(2)),
     check: check.isShape({
       nonce: check.isHex(32),
       commandId: check.maybe(check.isText(0, 64)),
@@ -242,7 +242,7 @@ const records: readonly Kind[] = [
         atMs: index,
       })),
     }),
-    read: (table) => new Records(table).readHistory(id),
+    read: (table) => createRecords(table).readHistory(id),
     stored: (failovers) => ({ failovers }),
     check: check.isShape({
       failovers: check.listOf(check.isShape({ execution: text, atMs: number }), 0, 20),
@@ -252,7 +252,7 @@ const records: readonly Kind[] = [
     make: (random) => ({
       validators: Array.from({ length: random.below(4) }, (_, index) => `hub-${index}`),
     }),
-    read: (table) => new Records(table).readFleet(),
+    read: (table) => createRecords(table).readFleet(),
     stored: (validators) => ({ validators }),
     check: check.isShape({ validators: check.listOf(check.isValidatorId, 0, 1_000) }),
   },
@@ -283,7 +283,7 @@ const config: readonly Kind[] = [
       const made = example.configPlain(random);
       return { config: made, hash: hashed(made) };
     },
-    read: (table) => new Records(table).readConfig(id),
+    read: (table) => createRecords(table).readConfig(id),
     withDefaults: true,
     mend: (changed) => {
       const made = (changed as Plain | null)?.['config'];
@@ -300,10 +300,10 @@ const config: readonly Kind[] = [
 
 export const itemTargets: readonly Target[] = [
   lease,
-  itemTarget('item-report', 'Records.readReport', [
+  itemTarget('item-report', 'records.readReport', [
     {
       make: example.reportPlain,
-      read: (table) => new Records(table).readReport(id, node),
+      read: (table) => createRecords(table).readReport(id, node),
       check: check.isReport,
     },
   ]),
@@ -315,7 +315,7 @@ export const itemTargets: readonly Target[] = [
       check: check.isApproval,
     },
   ]),
-  itemTarget('item-config', 'Records.readConfig', config),
+  itemTarget('item-config', 'records.readConfig', config),
   itemTarget(
     'item-records',
     'watch records, watchers, pauses, vaults, fence intents, history, fleet, alert test',

@@ -1,0 +1,135 @@
+import * as z from 'zod';
+import { hashOf } from '../../core/canonical.ts';
+import { chain, validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
+import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
+import type { DurationMs } from '../../core/safety/time.ts';
+import { timing } from '../../core/safety/timing.ts';
+import { asksOf } from '../../core/watch/shard.ts';
+import {
+  absent,
+  fromItem,
+  invalid,
+  keyOf,
+  putIf,
+  readItem,
+  readParsed,
+  type Table,
+} from './items.ts';
+import { ParseCache } from './parse-cache.ts';
+import { readModifyWrite, type ConditionalPut } from './read-modify-write.ts';
+
+const configItem = z.strictObject({ config: validatorConfig, hash: z.string().length(64) });
+export interface StoredConfig {
+  config: ValidatorConfig;
+  hash: string;
+}
+
+/** The hash covers the fields as stored, without the defaults that a newer schema adds. */
+const rawConfigItem = z.strictObject({
+  config: z.record(z.string(), z.unknown()),
+  hash: z.string(),
+});
+
+/** The fields that decide which watcher probes a validator, and how often. */
+const shardFields = z.object({
+  config: z.object({
+    chain: z.object({ kind: chain.shape.kind }),
+    vantages: validatorConfig.shape.vantages,
+    timing: z.object({ probeMs: timing.shape.probeMs }).prefault({}),
+  }),
+});
+
+const fleetItem = z.strictObject({ validators: z.array(validatorId).max(10_000) });
+
+/** New validators are appended, so the length and the last id reveal a concurrent write. */
+const updateFleet = async (
+  table: Table,
+  update: (current: readonly ValidatorId[]) => ValidatorId[],
+  signal?: AbortSignal,
+): Promise<void> => {
+  const prepare = async (): Promise<ConditionalPut | null> => {
+    const stored = await readParsed(table, keyOf.fleet(), fleetItem, signal);
+    const current = stored?.validators ?? [];
+    const validators = update(current);
+    if (validators.length === current.length) return null;
+    const condition =
+      current.length === 0
+        ? { text: 'attribute_not_exists(#validators[0])', values: {} }
+        : {
+            text: `size(#validators) = :seen AND #validators[${current.length - 1}] = :last`,
+            values: { ':seen': current.length, ':last': current.at(-1) },
+          };
+    return { item: { ...stored, validators }, condition };
+  };
+  await readModifyWrite(table, keyOf.fleet(), prepare, {
+    signal,
+    formatContention: (tries) => `the fleet was changed ${tries} times in between`,
+  });
+};
+
+/** Each validator's configuration, and the list of all validators. */
+export const configRecords = (table: Table) => {
+  const cache = new ParseCache<StoredConfig>();
+  return {
+    /**
+     * Verifies the hash, because plans are bound to it.
+     * @throws BatonError LeaseUnreachable or LeaseInvalid.
+     */
+    async readConfig(
+      validator: ValidatorId,
+      signal?: AbortSignal,
+    ): Promise<StoredConfig | undefined> {
+      const pk = keyOf.config(validator);
+      const item = await readItem(table, pk, signal);
+      if (item === undefined || 'retired' in item) return undefined;
+      return cache.of(pk, item, () => {
+        const raw = fromItem(item, rawConfigItem, pk);
+        if (hashOf(raw.config) !== raw.hash) {
+          throw invalid(pk, 'the configuration does not have the hash that stands beside it');
+        }
+        const stored = fromItem(item, configItem, pk);
+        if (stored.config.id !== validator) {
+          throw invalid(pk, `it is the configuration of ${stored.config.id}`);
+        }
+        return stored;
+      });
+    },
+
+    /** Unverified and uncached, because every watcher reads it for the whole fleet. */
+    async readShardKey(
+      validator: ValidatorId,
+      signal?: AbortSignal,
+    ): Promise<{ asks: string; probeMs: DurationMs } | undefined> {
+      const stored = await readParsed(table, keyOf.config(validator), shardFields, signal);
+      return stored && { asks: asksOf(stored.config), probeMs: stored.config.timing.probeMs };
+    },
+
+    /**
+     * @param options.over the hash of the configuration to replace, or null if there must be none.
+     * The write is unconditional if omitted.
+     * @returns false if a different configuration is stored.
+     */
+    writeConfig(
+      config: ValidatorConfig,
+      { over }: { readonly over?: string | null } = {},
+    ): Promise<boolean> {
+      const unchanged =
+        over === null ? absent : { text: '#hash = :over', values: { ':over': over } };
+      const item = { config, hash: hashOf(config) };
+      return putIf(table, keyOf.config(config.id), item, over === undefined ? null : unchanged);
+    },
+
+    async readFleet(signal?: AbortSignal): Promise<ValidatorId[]> {
+      return (await readParsed(table, keyOf.fleet(), fleetItem, signal))?.validators ?? [];
+    },
+
+    /** Adds validators and removes none. */
+    writeFleet(validators: readonly ValidatorId[], signal?: AbortSignal): Promise<void> {
+      return updateFleet(table, (current) => [...new Set([...current, ...validators])], signal);
+    },
+
+    dropFromFleet(validator: ValidatorId): Promise<void> {
+      return updateFleet(table, (current) => current.filter((id) => id !== validator));
+    },
+  };
+};

@@ -1,0 +1,110 @@
+import * as z from 'zod';
+import { quarantine, type Quarantine } from '../../core/failover/quarantine.ts';
+import { clientSeen, type ClientSeen } from '../../core/guard/client.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import { nodeReport, type NodeReport } from '../../core/safety/report.ts';
+import type { ReportCondition, WriteReply } from '../../core/safety/sole-writer.ts';
+import { rest, type PlacedReport, type TableClaim } from '../../core/safety/table-identity.ts';
+import { keyOf, putIf, putItem, readParsed, type Table } from './items.ts';
+import { exactly, putReport } from './report.ts';
+
+const clientItem = z.strictObject({ client: clientSeen });
+
+type NodeKey = Pick<NodeReport, 'validator' | 'node'>;
+
+const readReport = (
+  table: Table,
+  key: NodeKey,
+  signal?: AbortSignal,
+): Promise<NodeReport | undefined> =>
+  readParsed(table, keyOf.node(key.validator, key.node), nodeReport, signal, key);
+
+/** The items about one node: what its guard reports, and whether it is quarantined. */
+export const nodeRecords = (table: Table) => ({
+  readReport(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<NodeReport | undefined> {
+    return readReport(table, { validator, node }, signal);
+  },
+
+  /**
+   * The report, with the table that its guard uses. The table claim is read first, so the report
+   * includes every term that the guard relinquished before it made that claim.
+   */
+  async readPlaced(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<PlacedReport | undefined> {
+    const claim = await readParsed(table, keyOf.rest(validator, node), rest, signal);
+    const report = await readReport(table, { validator, node }, signal);
+    return report && claim ? { ...report, rest: claim } : report;
+  },
+
+  /** @param expected the report that it may replace; unconditional if omitted. */
+  writeReport(
+    report: NodeReport,
+    expected?: ReportCondition,
+    signal?: AbortSignal,
+  ): Promise<WriteReply> {
+    return putReport(table, report, expected, signal);
+  },
+
+  /**
+   * Records in a report that a second guard wants to write it. The first guard finds out with its
+   * next write. Returns false if the report has changed since it was read.
+   */
+  async markRival(report: NodeReport, rival: string, signal?: AbortSignal): Promise<boolean> {
+    const { outcome } = await putReport(table, { ...report, rival }, exactly(report), signal);
+    return outcome !== 'refused';
+  },
+
+  async writeRest(
+    { validator, node }: NodeKey,
+    claim: TableClaim,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(table, keyOf.rest(validator, node), claim, null, signal);
+  },
+
+  async readClient(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<ClientSeen | undefined> {
+    return (await readParsed(table, keyOf.client(validator, node), clientItem, signal))?.client;
+  },
+
+  /** A separate item, because a guard that was rolled back rejects a report with unknown fields. */
+  async writeClient(
+    { validator, node }: NodeKey,
+    client: ClientSeen,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    await putItem(table, keyOf.client(validator, node), { client }, null, signal);
+  },
+
+  readQuarantine(
+    validator: ValidatorId,
+    node: NodeId,
+    signal?: AbortSignal,
+  ): Promise<Quarantine | undefined> {
+    return readParsed(table, keyOf.quarantine(validator, node), quarantine, signal);
+  },
+
+  /** Returns false if the node has been fenced in a later term. */
+  writeQuarantine(
+    validator: ValidatorId,
+    node: NodeId,
+    record: Quarantine,
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    const noLaterFence = {
+      text: 'attribute_not_exists(#pk) OR #term <= :term',
+      values: { ':term': record.term },
+    };
+    return putIf(table, keyOf.quarantine(validator, node), record, noLaterFence, signal);
+  },
+});

@@ -1,0 +1,16 @@
+import { Logger } from '@aws-lambda-powertools/logger';
+import type { LogFailure } from '../../core/errors.ts';
+
+export const logger = new Logger();
+
+const describe = (error: unknown): string =>
+  error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+
+/** Logs names and messages only: the other properties of an SDK error may hold its request. */
+export const logFailure: LogFailure = (message, error) => {
+  const cause = error instanceof Error ? error.cause : undefined;
+  logger.warn(message, {
+    error: describe(error),
+    ...(cause !== undefined && { cause: describe(cause) }),
+  });
+};
