@@ -9,7 +9,7 @@ import { version } from '../adapters/os/installation.ts';
 import type { Context } from './context.ts';
 import type { GlobalOptions } from './global-options.ts';
 import { outputFor, type Output } from './output.ts';
-import type { Run, RunHere } from './program/action.ts';
+import type { Program, Run, RunHere } from './program/action.ts';
 import { registerCompletion } from './program/completion.ts';
 import { registerControls } from './program/controls.ts';
 import { withExamples } from './program/examples.ts';
@@ -43,7 +43,7 @@ Exit codes:
 export const programFor = (
   make: MakeContext = fromSettings,
   outputOf: (options: { json: boolean; verbose: boolean }) => Output = outputFor,
-): Command => {
+): Program => {
   const program = new Command('baton')
     .description('Moves the right to sign to a healthy standby. Never lets two nodes sign.')
     .option('--json', 'print one JSON object', false)
@@ -61,15 +61,14 @@ export const programFor = (
   const runHere: RunHere =
     (action) =>
     async (...args) => {
-      const output = outputOf(program.opts<GlobalOptions>());
+      const output = outputOf(program.opts());
       try {
-        output.answer(await action(output, ...args.filter((arg) => typeof arg === 'string')));
+        output.answer(await action(output, ...args));
       } catch (error) {
         output.failure(error);
       }
     };
-  const connect = async (output: Output): Promise<Context> =>
-    make(output, program.opts<GlobalOptions>());
+  const connect = async (output: Output): Promise<Context> => make(output, program.opts());
   const run: Run = (action) =>
     runHere(async (output, ...args) => action(await connect(output), ...args));
 

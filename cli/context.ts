@@ -258,7 +258,7 @@ export const parseWords = (text: string, option: string): string =>
 /** @throws BatonError ApprovalInvalid unless `--yes` was given, or the person agrees. */
 export const requireYes = async (
   { confirm }: Pick<Context, 'confirm'>,
-  yes: boolean,
+  yes: boolean | undefined,
   question: string,
   word?: string,
 ): Promise<void> => {

@@ -2,24 +2,28 @@ import { BatonError } from '../core/errors.ts';
 import { utcMoments, withoutSpans } from '../core/approvals/moments.ts';
 import { printable, printableJson } from '../core/safety/text.ts';
 import { exitCodeOf, exitCodes } from './exit-codes.ts';
+import type { JsonOutput, OutputName } from './json/index.ts';
 
-/** What a command found or did: lines for people, one JSON object for programs. */
-export interface Answer {
+/**
+ * What a command returns: `lines` for the terminal, and `json` for `--json`.
+ * @typeParam Name selects the schema in cli/json that `json` must match.
+ */
+export interface CommandResult<Name extends OutputName = OutputName> {
   readonly lines: readonly string[];
-  readonly json: Readonly<Record<string, unknown>>;
+  readonly json: JsonOutput<Name>;
   readonly exitCode?: number;
 }
 
 /** Where a command writes. `progress` never mixes with the answer: it goes to stderr. */
 export interface Output {
-  answer(answer: Answer): void;
+  answer(result: CommandResult): void;
   failure(error: unknown): void;
   progress(line: string): void;
   /**
    * One of many answers: on a terminal in the place of the one before, elsewhere only what is new
    * in it. `at` says when.
    */
-  show(answer: Answer, at: string): void;
+  show(result: CommandResult, at: string): void;
 }
 
 interface Streams {

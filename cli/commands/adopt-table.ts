@@ -21,7 +21,7 @@ import { requireIdentity } from '../adopted-table.ts';
 import { readWhole } from '../arbiter-lanes.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { changesOf } from '../plan/changes.ts';
 import { raiseArbiter } from '../raise-arbiter.ts';
 import { wordsFor } from '../stated.ts';
@@ -32,7 +32,7 @@ import { wordsFor } from '../stated.ts';
  */
 
 export interface AdoptOptions {
-  readonly yes: boolean;
+  readonly yes?: boolean;
   /** A machine that can never sign again, by its id or its name. */
   readonly without?: string;
   readonly statement?: string;
@@ -296,7 +296,7 @@ export const adoptTable = async (
   context: Context,
   file: string,
   options: AdoptOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'adopt-table'>> => {
   const table = await requireIdentity(context);
   const { configs, others } = await heldAgainst(context, file);
   const seen: ValidatorInTable[] = [];

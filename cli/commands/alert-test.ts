@@ -4,7 +4,7 @@ import { parseWith } from '../../core/parse.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 const typed = z
   .string()
@@ -37,7 +37,7 @@ const toldOf = async (context: Context, id: string): Promise<Relays | undefined>
   return undefined;
 };
 
-const send = async (context: Context, wait: boolean): Promise<Answer> => {
+const send = async (context: Context, wait: boolean): Promise<CommandResult<'alert-test'>> => {
   const { by, test: id = '' } = await context.requests.request({ want: 'alert-test' });
   const next = '  next: baton alert-test --ack CODE   (CODE is in the message)';
   const sent = 'A test message is on its way to all alert recipients.';
@@ -56,7 +56,7 @@ const send = async (context: Context, wait: boolean): Promise<Answer> => {
   };
 };
 
-const status = async (context: Context): Promise<Answer> => {
+const status = async (context: Context): Promise<CommandResult<'alert-test'>> => {
   const found = await context.alertTests.read();
   if (!found) {
     return {
@@ -92,7 +92,10 @@ const status = async (context: Context): Promise<Answer> => {
   };
 };
 
-const acknowledge = async (context: Context, text: string): Promise<Answer> => {
+const acknowledge = async (
+  context: Context,
+  text: string,
+): Promise<CommandResult<'alert-test'>> => {
   const code = parseWith(typed, text, {
     what: '--ack',
     code: 'InputInvalid',
@@ -119,7 +122,10 @@ export interface AlertTestOptions {
 }
 
 /** Proves that alerts reach people: a message with a code, and somebody who types it. */
-export const alertTest = (context: Context, options: AlertTestOptions): Promise<Answer> => {
+export const alertTest = (
+  context: Context,
+  options: AlertTestOptions,
+): Promise<CommandResult<'alert-test'>> => {
   if (options.ack !== undefined) return acknowledge(context, options.ack);
   return options.status === true ? status(context) : send(context, options.wait === true);
 };

@@ -4,7 +4,7 @@ import { isPlaceholder } from '../../core/approvals/statement.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { checkAdmission, requireSilentKeys, type Admission } from '../admission/admit.ts';
 import { type Context, parseWords } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import {
   changeLines,
   changesOf,
@@ -19,7 +19,7 @@ import { readFloor, writeChange, writeEnrolment, type Floor } from '../plan/writ
 const shortestAttest = 20;
 
 export interface ApplyOptions {
-  readonly yes: boolean;
+  readonly yes?: boolean;
   /** The statement of a person that no other copy of the key can sign; needed to enrol. */
   readonly attest?: string;
   /**
@@ -129,7 +129,8 @@ const confirmSilence = async (
 ): Promise<'confirmed' | 'attested' | 'declined'> => {
   if (await requireSilentKeys(context, admissions)) return 'confirmed';
   const configs = admissions.flatMap(({ mustBeSilent }) => mustBeSilent ?? []);
-  const statement = options.attest || (await statementFor(context, configs, { yes: options.yes }));
+  const statement =
+    options.attest || (await statementFor(context, configs, { yes: options.yes === true }));
   requireStatement('giving a new key to', configs, statement);
   const isAccepted = options.yes || (await context.confirm('Enrol on your word alone?'));
   return isAccepted ? 'attested' : 'declined';
@@ -140,7 +141,7 @@ export const apply = async (
   context: Context,
   file: string,
   options: ApplyOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'apply'>> => {
   const read = await changesOf(context, file);
   const { id } = read;
   if (options.plan !== undefined) requirePlan(id, options.plan, file);
@@ -174,7 +175,7 @@ export const apply = async (
       json: { ...json, applied: false },
     };
   }
-  const refused = {
+  const refused: CommandResult<'apply'> = {
     lines: ['Nothing was written. Add --yes to skip the confirmation.'],
     json: { ...json, applied: false },
     exitCode: 4,

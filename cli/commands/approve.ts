@@ -13,7 +13,7 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { isYes } from '../terminal.ts';
 
 export interface AnswerOptions {
@@ -143,7 +143,7 @@ export const answer = async (
   context: Context,
   name: string,
   options: AnswerOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'approve'>> => {
   const given =
     options.statement === undefined ? undefined : parseWords(options.statement, '--statement');
   const { config } = await configOf(context, parseValidator(name));

@@ -12,7 +12,7 @@ import { utcOf } from '../../core/safety/time.ts';
 import { frozenNow } from '../../functions/queries/breaker.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { wordsFor } from '../stated.ts';
 import { chainLines, lift, readChains } from './held-back.ts';
 
@@ -74,7 +74,7 @@ const halfwayLines = (halfway: readonly string[] | null, frozen: boolean): strin
   ];
 };
 
-const show = async (context: Context): Promise<Answer> => {
+const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
   const frozen = await frozenNow(context);
   const { clearance } = await context.records.readBreaker().catch(() => ({ clearance: undefined }));
   const chains = await readChains(context);
@@ -110,7 +110,7 @@ const clear = async (
   context: Context,
   wanted: string,
   words: string | undefined,
-): Promise<Answer> => {
+): Promise<CommandResult<'breaker'>> => {
   const reason = await wordsFor(context, words, {
     option: '--reason',
     question: 'What did you find, and why is it safe now?',
@@ -165,7 +165,7 @@ const tellStop = ({ requests }: Context): Promise<boolean> =>
   );
 
 /** One write, which every function on the way to a new signer reads. */
-const trip = async (context: Context, words: string): Promise<Answer> => {
+const trip = async (context: Context, words: string): Promise<CommandResult<'breaker'>> => {
   const reason = parseWith(stopWords, words, {
     what: '--reason',
     code: 'InputInvalid',
@@ -209,7 +209,10 @@ const trip = async (context: Context, words: string): Promise<Answer> => {
 };
 
 /** What freezes the fleet or holds failovers back, and the end of it. */
-export const breaker = (context: Context, options: BreakerOptions): Promise<Answer> => {
+export const breaker = (
+  context: Context,
+  options: BreakerOptions,
+): Promise<CommandResult<'breaker'>> => {
   const { clear: number, lift: validator, reason } = options;
   const wanted = [
     number !== undefined && '--clear',

@@ -13,11 +13,11 @@ import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { bundleOf, longestBundle, mostRecords } from '../bundle/format.ts';
 import { approvalIdsIn, bundleRecords, inputIn } from '../bundle/records.ts';
 import type { Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 export interface BundleOptions {
   readonly out?: string;
-  readonly force: boolean;
+  readonly force?: boolean;
 }
 
 /** Items read at a time. */
@@ -107,7 +107,7 @@ export const bundle = async (
   context: Context,
   name: string,
   options: BundleOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'bundle'>> => {
   const execution = parseWith(executionName, name, { what: 'EXECUTION', code: 'InputInvalid' });
   const found = await collect(context, execution);
   const records = bundleRecords({
@@ -127,7 +127,7 @@ export const bundle = async (
     );
   }
   const file = options.out ?? `${execution}.bundle.jsonl`;
-  write(file, text, options.force);
+  write(file, text, options.force === true);
   return {
     lines: [
       `Wrote ${records.length} records of ${execution} to ${file}.`,

@@ -21,7 +21,7 @@ import { readWhole } from '../arbiter-lanes.ts';
 import { type Context, parseValidator, requireYes } from '../context.ts';
 import { endLease } from '../end-lease.ts';
 import { writeWhole, textOf } from '../init/file.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { valueOf } from '../plan/text.ts';
 import { lastMarkOf } from './export-state.ts';
 
@@ -93,8 +93,8 @@ const alreadyCarried = (validator: string, to = 'somebody else'): BatonError =>
 export const exportKey = async (
   context: Context,
   name: string,
-  options: { readonly to: string; readonly out?: string; readonly yes: boolean },
-): Promise<Answer> => {
+  options: { readonly to: string; readonly out?: string; readonly yes?: boolean },
+): Promise<CommandResult<'export-key'>> => {
   const { records, keys } = context;
   const validator = parseValidator(name);
   const fix = 'Give the output CustodyKeyArn of the other stack.';
@@ -171,7 +171,10 @@ export const exportKey = async (
   };
 };
 
-export const importKey = async (context: Context, file: string): Promise<Answer> => {
+export const importKey = async (
+  context: Context,
+  file: string,
+): Promise<CommandResult<'import-key'>> => {
   const fix = 'Give the file that baton export-key wrote.';
   const text = readTextFile(file, { field: 'FILE', maxBytes: 1_000_000, fix });
   const {

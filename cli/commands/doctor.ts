@@ -22,14 +22,14 @@ import { readClients, readDeployed, readMachines, seenOf } from '../doctor/read.
 import { checkSharedKeys } from '../doctor/shared-keys.ts';
 import { judgeWatchers } from '../doctor/watchers.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 export interface DoctorOptions {
   /**
    * Look for the sealed keys too: a custodian may, and for anybody else the refused read would look
    * like an attack.
    */
-  readonly vault: boolean;
+  readonly vault?: boolean;
   /** List what is ok too. */
   readonly all?: boolean;
 }
@@ -176,7 +176,7 @@ export const doctor = async (
   context: Context,
   name: string | undefined,
   options: DoctorOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'doctor'>> => {
   const findings = await findingsOf(
     context,
     name === undefined ? undefined : parseValidator(name),

@@ -15,7 +15,8 @@ import { readReports } from '../../functions/queries/reports.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { JsonOutput } from '../json/index.ts';
+import type { CommandResult } from '../output.ts';
 import { timingsOf, type Timings } from '../report/timings.ts';
 import { findingsOf } from './doctor.ts';
 import { follow, nodeNamed } from './failover.ts';
@@ -25,10 +26,14 @@ import { follow, nodeNamed } from './failover.ts';
  * every precondition of Assess applies.
  */
 
+interface RealDrillResult extends CommandResult<'drill'> {
+  readonly json: Extract<JsonOutput<'drill'>, { legs: unknown }>;
+}
+
 export interface RealDrillOptions {
   readonly to?: string;
   readonly window?: string;
-  readonly yes: boolean;
+  readonly yes?: boolean;
 }
 
 const lookMs = durationMs(2_000);
@@ -224,7 +229,7 @@ class RealDrill {
   }
 
   /** Where things stand, and what to type next. */
-  async ended(why: string | null, next: string | null): Promise<Answer> {
+  async ended(why: string | null, next: string | null): Promise<RealDrillResult> {
     const { id: validator } = this.#config;
     const lease = await this.#context.lease.read(validator);
 
@@ -251,7 +256,7 @@ class RealDrill {
   }
 
   /** Interrupted: nothing is undone and nothing more is started. */
-  interrupted(from: NodeId): Promise<Answer> {
+  interrupted(from: NodeId): Promise<RealDrillResult> {
     const { id } = this.#config;
     const back = `baton switchover ${id} --to ${from} --reason drill`;
     const open = this.#open;
@@ -269,7 +274,7 @@ const drillBoth = async (
   config: ValidatorConfig,
   lease: Lease,
   of: { context: Context; to: NodeId | undefined },
-): Promise<Answer> => {
+): Promise<RealDrillResult> => {
   const { context, to } = of;
   const { id: validator } = config;
   const from = lease.holder;
@@ -334,7 +339,7 @@ export const drillReal = async (
   context: Context,
   name: string,
   options: RealDrillOptions,
-): Promise<Answer> => {
+): Promise<RealDrillResult> => {
   const { config } = await configOf(context, parseValidator(name));
   checkWindow(context, options.window);
   const to = options.to === undefined ? undefined : nodeNamed(config.nodes, options.to);

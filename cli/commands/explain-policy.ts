@@ -4,7 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
-import { holding } from '../../core/failover/pause.ts';
+import { holding, type Pause } from '../../core/failover/pause.ts';
 import { withinADay } from '../../core/failover/preconditions.ts';
 import { notReady } from '../../core/failover/standby.ts';
 import type { Term } from '../../core/safety/ids.ts';
@@ -17,7 +17,7 @@ import { readReports, uncalledMs, untilRisen } from '../../functions/queries/rep
 import { lookHere } from '../../functions/queries/table-identity.ts';
 import { isDriven } from '../../functions/queries/validator.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { explain } from './explain.ts';
 import { preconditionLine, marks } from './explain-preconditions.ts';
 
@@ -32,7 +32,7 @@ export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
 export const stateOf = async (
   context: Context,
   { config, hash }: { config: ValidatorConfig; hash: string },
-): Promise<{ state: AssessState; verdict: VerdictState }> => {
+): Promise<{ state: AssessState & { readonly paused: Pause | null }; verdict: VerdictState }> => {
   const { records, clock } = context;
   const signal = clock.timeout(readMs);
   const nodes = config.nodes.map(({ id }) => id);
@@ -194,7 +194,10 @@ const nodesOf = ({ config, lease, reports, silent, quarantined, head }: AssessSt
  * What the policy of a validator says, what it is judged by, and what Assess would answer now.
  * Changes and starts nothing.
  */
-export const explainPolicy = async (context: Context, name: string): Promise<Answer> => {
+export const explainPolicy = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<'explain'>> => {
   const { state, verdict } = await readState(context, name);
   const { config, lease, paused, history, nowMs } = state;
   const risk = riskOf(config);
@@ -241,7 +244,10 @@ export const explainPolicy = async (context: Context, name: string): Promise<Ans
  * Every precondition of Assess as it stands now, for each of those who might ask. Changes and
  * starts nothing.
  */
-const explainPreconditions = async (context: Context, name: string): Promise<Answer> => {
+const explainPreconditions = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<'explain'>> => {
   const { state, verdict } = await readState(context, name);
   const found = suppositions.map((one) => supposed(state, one));
   // One request is held to the same preconditions as another, in the same order; `required` says
@@ -297,7 +303,7 @@ export const explainAny = (
   context: Context,
   name: string,
   validator: string | undefined,
-): Promise<Answer> => {
+): Promise<CommandResult<'explain'>> => {
   const about = live[name];
   if (!about && validator === undefined) return explain(context, name);
   if (about && validator !== undefined) return about(context, validator);

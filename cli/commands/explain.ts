@@ -6,7 +6,7 @@ import { executionName } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { endingIn, endingLines } from '../../core/view/standing.ts';
 import type { Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { preconditionLines, preconditionsIn } from './explain-preconditions.ts';
 
 export { stepsOf, type ShownStep };
@@ -17,7 +17,10 @@ export const stepLine = (step: ShownStep): string =>
   `  +${seconds(step.startedMs).padStart(8)}  ${step.state.padEnd(18)} ${step.sentence}${step.tookMs >= 100 ? `  (${seconds(step.tookMs)})` : ''}`;
 
 /** What an execution did and why, state by state, in the sentences that each step gave. */
-export const explain = async (context: Context, name: string): Promise<Answer> => {
+export const explain = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<'explain'>> => {
   const execution = parseWith(executionName, name, { what: 'EXECUTION', code: 'InputInvalid' });
   const described = await context.workflow.describe(execution);
   const events = await context.workflow.history(execution);

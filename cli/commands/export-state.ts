@@ -7,7 +7,7 @@ import { isEnded } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { nodeLabel, type Context, configOf, parseValidator } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { floorNow } from '../recover/next-step.ts';
 import { stateOf } from './explain-policy.ts';
 
@@ -68,7 +68,7 @@ export const exportStateOf = async (
   context: Context,
   name: string,
   options: { readonly format: string },
-): Promise<Answer> => {
+): Promise<CommandResult<'export-state'>> => {
   const validator = parseValidator(name);
   const retired = await context.records.past.retirement(validator);
   const { config } = retired ?? (await configOf(context, validator));

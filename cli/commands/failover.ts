@@ -18,7 +18,7 @@ import { randomHex } from '../../adapters/os/clock.ts';
 import { configOf, needRelease, parseValidator, parseWords, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { parseAt, parseWindow, type MoveWindow } from '../move-window.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { stepLine, stepsOf } from './explain.ts';
 import { planMove, targetOf } from './planned.ts';
 
@@ -132,7 +132,7 @@ export const endedAs = (
   validator: ValidatorId,
   execution: ExecutionName,
   ended: Execution,
-): Answer => {
+): CommandResult<'failover'> => {
   const reached = ended.status === 'SUCCEEDED';
   return {
     lines: endingLines(
@@ -158,7 +158,7 @@ const join = async (
   validator: ValidatorId,
   execution: ExecutionName,
   wait: boolean,
-): Promise<Answer> => {
+): Promise<CommandResult<'failover'>> => {
   const line = `${execution} is already waiting for approval; your request joins it.`;
   if (!wait) {
     return {
@@ -179,7 +179,7 @@ export const failover = async (
   context: Context,
   name: string,
   options: FailoverOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'failover'>> => {
   const { config, hash } = await configOf(context, parseValidator(name));
   needRelease(config);
   const reason = parseWords(options.reason, '--reason');

@@ -9,7 +9,7 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 export interface FenceTestOptions {
   /** A node's name or id. */
@@ -51,7 +51,7 @@ export const fenceTest = async (
   context: Context,
   name: string | undefined,
   { node }: FenceTestOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'fence-test'>> => {
   const only = name === undefined ? undefined : parseValidator(name);
   if (node !== undefined && only === undefined) {
     throw new BatonError('InputInvalid', '--node needs the validator too', {

@@ -10,7 +10,7 @@ import { explainsSignatures } from '../admission/own-signer.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
 import { closeLanes, readWhole, type WholeArbiter } from '../arbiter-lanes.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { farFloor } from '../plan/floors.ts';
 
 /**
@@ -22,7 +22,7 @@ export const gateVerbs = ['show', 'add', 'remove', 'close'] as const;
 export type GateVerb = (typeof gateVerbs)[number];
 
 export interface GateOptions {
-  readonly yes: boolean;
+  readonly yes?: boolean;
 }
 
 const activeActiveConfig = async (context: Context, name: string): Promise<ValidatorConfig> => {
@@ -67,7 +67,7 @@ const stateOf = (member: Member | undefined, report: NodeReport | undefined): st
   return `member, ${doing}${report.synced ? '' : ', not synced'}${report.distress === null ? '' : `: ${report.distress}`}`;
 };
 
-const show = async (context: Context, config: ValidatorConfig): Promise<Answer> => {
+const show = async (context: Context, config: ValidatorConfig): Promise<CommandResult<'gate'>> => {
   const found = await arbiterOf(context, config);
   const nodes = await Promise.all(
     config.nodes.map(async ({ id, name }) => ({
@@ -146,7 +146,7 @@ const add = async (
   context: Context,
   config: ValidatorConfig,
   name: string | undefined,
-): Promise<Answer> => {
+): Promise<CommandResult<'gate'>> => {
   const node = nodeOf(config, name);
   const { phase } = await arbiterOf(context, config);
   if (phase === 'closed') {
@@ -199,7 +199,7 @@ const remove = async (
   context: Context,
   config: ValidatorConfig,
   name: string | undefined,
-): Promise<Answer> => {
+): Promise<CommandResult<'gate'>> => {
   const node = nodeOf(config, name);
   const before = await context.members.read(config.id, node.id);
   if (!mayAsk(before)) {
@@ -239,7 +239,7 @@ const close = async (
   context: Context,
   config: ValidatorConfig,
   { yes }: GateOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'gate'>> => {
   const { phase } = await arbiterOf(context, config);
   // Closing a copy stops no member of the previous table, and its watermark is not the last duty.
   if (phase === 'open') await requireAdoptedTable(context, config);
@@ -271,7 +271,7 @@ export const gate = async (
   context: Context,
   of: { verb: string; validator: string; node: string | undefined },
   options: GateOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'gate'>> => {
   const verb = gateVerbs.find((one) => one === of.verb);
   if (verb === undefined) {
     throw new BatonError(

@@ -9,7 +9,7 @@ import {
 import { utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { wordsFor } from '../stated.ts';
 
 /**
@@ -159,7 +159,7 @@ export const lift = async (
   context: Context,
   name: string,
   words: string | undefined,
-): Promise<Answer> => {
+): Promise<CommandResult<'breaker'>> => {
   const reason = await wordsFor(context, words, {
     option: '--reason',
     question: 'What did you find?',

@@ -9,7 +9,7 @@ import { attemptLines } from '../../core/view/attempt.ts';
 import { endingIn } from '../../core/view/standing.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 export interface HistoryOptions {
   /** How many, as it was typed. */
@@ -89,7 +89,7 @@ export const history = async (
   context: Context,
   name: string,
   options: HistoryOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'history'>> => {
   const { config } = await configOf(context, parseValidator(name));
   const wanted = parseWith(last, options.last, {
     what: '--last',
@@ -101,13 +101,21 @@ export const history = async (
     .slice(0, wanted);
   const moves = await mapConcurrently(noted, most, (one) => lookUp(context, one));
   const tried = (await context.records.journal.readAttempts(config.id)).slice(0, wanted);
-  const ends = await mapConcurrently(tried, most, (one) => endOf(context, one));
+  const attempts = await mapConcurrently(tried, most, async (attempt) => ({
+    execution: attempt.execution,
+    startedMs: attempt.startedMs,
+    askedBy: attempt.askedBy,
+    answeredBy: attempt.end?.answeredBy ?? [],
+    end: await endOf(context, attempt),
+    sentence: attempt.end?.what ?? null,
+    downMs: attempt.end?.downMs ?? null,
+  }));
 
   const ofAttempts = tried.map((one, index) => {
     const move = moves.find(
       ({ execution, status }) => execution === one.execution && status !== null,
     );
-    const [head = `${utcOf(one.startedMs)}  ${one.execution}: ${ends[index]}`] = move
+    const [head = `${utcOf(one.startedMs)}  ${one.execution}: ${attempts[index]?.end}`] = move
       ? linesOf(move)
       : [];
     return {
@@ -119,15 +127,6 @@ export const history = async (
     .filter((one) => !tried.some(({ execution }) => execution === one.execution))
     .map((one) => ({ atMs: one.settledMs, lines: linesOf(one) }));
   const shown = [...ofAttempts, ...ofMoves].sort((a, b) => b.atMs - a.atMs).slice(0, wanted);
-  const attempts = tried.map(({ execution, startedMs, askedBy, end }, index) => ({
-    execution,
-    startedMs,
-    askedBy,
-    answeredBy: end?.answeredBy ?? [],
-    end: ends[index],
-    sentence: end?.what ?? null,
-    downMs: end?.downMs ?? null,
-  }));
   return {
     lines:
       shown.length === 0

@@ -19,16 +19,16 @@ import {
 } from '../init/next-steps.ts';
 import { askNode, askValidator } from '../init/questions.ts';
 import { ask, askYes, type Terminal, withWayBack } from '../init/terminal.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { valueOf } from '../plan/text.ts';
 
 export interface InitOptions {
   /** Where validators.yaml is, or is to be. */
   readonly out: string;
   /** Add to the file instead of making it. */
-  readonly add: boolean;
-  readonly force: boolean;
-  readonly yes: boolean;
+  readonly add?: boolean;
+  readonly force?: boolean;
+  readonly yes?: boolean;
   /** Where it is known, the guards' files name it. */
   readonly stack?: GuardStack | undefined;
   /** A JSON file with the answers: nothing is asked. */
@@ -125,8 +125,11 @@ const writeGuardFiles = async (
   return kept;
 };
 
-const initWith = async (options: InitOptions, terminal: () => Terminal): Promise<Answer> => {
-  const { out, add, force } = options;
+const initWith = async (
+  options: InitOptions,
+  terminal: () => Terminal,
+): Promise<CommandResult<'init'>> => {
+  const { out, add, force = false } = options;
   const before = add ? await textOf(out) : undefined;
   if (add && before === undefined) {
     throw new BatonError('InputInvalid', `${out} does not exist, so nothing can be added to it`, {
@@ -177,7 +180,7 @@ const initWith = async (options: InitOptions, terminal: () => Terminal): Promise
  * Writes validators.yaml from answers, and tells what else is needed for exactly them. Needs no
  * AWS.
  */
-export const init = async (options: InitOptions): Promise<Answer> => {
+export const init = async (options: InitOptions): Promise<CommandResult<'init'>> => {
   let opened: Terminal | undefined;
   try {
     return await initWith(options, () => (opened ??= options.terminal()));

@@ -1,13 +1,13 @@
 import { secretsAlias } from '../../adapters/aws/secrets.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 /** Moves every open secret of the stack under the key that only its functions may use. */
 export const lockSecrets = async (
   context: Context,
-  { yes }: { readonly yes: boolean },
-): Promise<Answer> => {
+  { yes }: { readonly yes?: boolean },
+): Promise<CommandResult<'lock-secrets'>> => {
   const { secrets, output } = context;
   const key = secretsAlias(context.look.stack);
   const { open, stranded } = await secrets.look();

@@ -10,12 +10,12 @@ import {
   parseWords,
   type Context,
 } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { endedAs, follow } from './failover.ts';
 
 export interface LowerFloorOptions {
   readonly reason: string;
-  readonly yes: boolean;
+  readonly yes?: boolean;
   readonly wait: boolean;
 }
 
@@ -27,7 +27,7 @@ export const lowerFloor = async (
   context: Context,
   name: string,
   options: LowerFloorOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'failover'>> => {
   const { config } = await configOf(context, parseValidator(name));
   needRelease(config);
   const reason = parseWords(options.reason, '--reason');

@@ -25,7 +25,8 @@ import { guardJob, type Installed, offer, requireAgent, runJob } from '../nodes/
 import { addToRole, hasOwnRole, policyArnsOf, roleOf } from '../nodes/node-role.ts';
 import { deploySite, machineRole, siteLine, sitesOf } from '../nodes/sites.ts';
 import { failed, poll, step } from '../nodes/step.ts';
-import type { Answer } from '../output.ts';
+import type { JsonOutput } from '../json/index.ts';
+import type { CommandResult } from '../output.ts';
 
 export interface AddOptions extends AdminOptions, NodeChoice {
   /** The validator may be stopped on a node where it signs. */
@@ -195,7 +196,7 @@ export const addNodes = async (
   context: Context,
   names: readonly string[],
   options: AddOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'node'>> => {
   const { file } = options;
   const entries = (await chooseNodes(names, options)).map((entry) => ({
     ...entry,
@@ -218,11 +219,10 @@ export const addNodes = async (
         'The guard accepts only the key that its own file names. Correct that file, unless this node still holds the key from before a key change.',
     );
   }
-  await requireYes(context, options.yes === true, 'Go on?');
+  await requireYes(context, options.yes, 'Go on?');
 
   for (const site of sites) await deploySite(admin, site);
-  const nodes: { validator: string; name: string; id: string | null; register: string | null }[] =
-    [];
+  const nodes: JsonOutput<'node'>['nodes'][number][] = [];
   for (const entry of entries) {
     const { config, node } = entry;
     const site = admin.at(node);

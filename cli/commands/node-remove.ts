@@ -21,7 +21,7 @@ import { requireAgent, runJob } from '../nodes/installer.ts';
 import { hasOwnRole, removeFromRole } from '../nodes/node-role.ts';
 import { deploySite, machineRole, sitesOf } from '../nodes/sites.ts';
 import { step } from '../nodes/step.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { changeOf } from '../plan/changes.ts';
 import { writeOver } from '../plan/write.ts';
 
@@ -157,7 +157,7 @@ export const removeNodes = async (
   context: Context,
   names: readonly string[],
   options: RemoveOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'node'>> => {
   const entries = await chooseNodes(names, options);
   for (const entry of entries) await requireStandby(context, entry);
   const admin = await adminOf(context, options);
@@ -168,7 +168,7 @@ export const removeNodes = async (
   );
   await requireYes(
     context,
-    options.yes === true,
+    options.yes,
     `Stop and mask the validator on ${entries.map(labelOf).join(', ')}, and take guard, role and tag away?`,
   );
   // A node that was added by hand has no document to uninstall with yet.

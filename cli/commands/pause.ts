@@ -1,7 +1,7 @@
 import { parseLength, type Pause } from '../../core/failover/pause.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 export interface PauseOptions {
   readonly reason: string;
@@ -21,7 +21,7 @@ export const pause = async (
   context: Context,
   name: string,
   options: PauseOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'pause'>> => {
   const { config } = await configOf(context, parseValidator(name));
   const reason = parseWords(options.reason, '--reason');
   const lengthMs = options.for === undefined ? undefined : parseLength(options.for, '--for');
@@ -43,7 +43,7 @@ export const pause = async (
   };
 };
 
-export const resume = async (context: Context, name: string): Promise<Answer> => {
+export const resume = async (context: Context, name: string): Promise<CommandResult<'resume'>> => {
   const { config } = await configOf(context, parseValidator(name));
   await context.records.resume(config.id);
   return {

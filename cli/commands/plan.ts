@@ -1,6 +1,6 @@
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import {
   changeLines,
   changesOf,
@@ -13,7 +13,7 @@ import { floorToAsk, withFloor } from '../plan/floors.ts';
 
 export interface PlanOptions {
   /** A code of its own when something would change. */
-  readonly detailedExitcode: boolean;
+  readonly detailedExitcode?: boolean;
 }
 
 const toJson = ({ config, kind, fields, timing }: Change) => ({
@@ -35,7 +35,7 @@ export const plan = async (
   context: Context,
   file: string,
   options: PlanOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'plan'>> => {
   const { changes: found, kept, id } = await changesOf(context, file);
   const changes: Change[] = [];
   for (const change of found) changes.push(withFloor(change, await floorToAsk(context, change)));

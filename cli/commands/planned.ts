@@ -13,7 +13,7 @@ import { utcOf } from '../../core/safety/time.ts';
 import { configOf, nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { instantOf, type MoveWindow } from '../move-window.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 /** Moves that wait for their time: asked for now, assessed and approved when it has come. */
 
@@ -71,7 +71,7 @@ export const planMove = async (
   context: Context,
   config: ValidatorConfig,
   move: PlannedMove & MoveWindow,
-): Promise<Answer> => {
+): Promise<CommandResult<'failover'>> => {
   const before = await context.records.readPlanned(config.id);
   const standing = toCome(before, context.clock.epochMs());
   if (standing || !(await context.records.writePlanned(config.id, move, before?.execution))) {
@@ -130,7 +130,7 @@ const hasBegun = async (context: Context, execution: ExecutionName): Promise<boo
  * Calls off a planned move that still waits. Stops no execution: the one that waits finds out when
  * its time comes, and ends.
  */
-export const cancel = async (context: Context, name: string): Promise<Answer> => {
+export const cancel = async (context: Context, name: string): Promise<CommandResult<'cancel'>> => {
   const execution = parseWith(executionName, name, {
     what: 'EXECUTION',
     code: 'InputInvalid',

@@ -1,7 +1,7 @@
 import { BatonError } from '../../core/errors.ts';
 import { isQuarantined } from '../../core/failover/quarantine.ts';
 import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 /**
  * A person says that a fenced node is well again. It becomes a candidate; what masks it on the
@@ -12,7 +12,7 @@ export const readmit = async (
   name: string,
   nodeName: string,
   options: { readonly reason: string },
-): Promise<Answer> => {
+): Promise<CommandResult<'readmit'>> => {
   const { config } = await configOf(context, parseValidator(name));
   const node = config.nodes.find((one) => one.name === nodeName || one.id === nodeName);
   if (!node) {

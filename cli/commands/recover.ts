@@ -1,12 +1,12 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
+import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
 import { nodeLabel, parseValidator, parseWords, type Context } from '../context.ts';
 import type { Prospect } from '../doctor/proof-outlook.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { JsonOutput } from '../json/index.ts';
+import type { CommandResult } from '../output.ts';
 import {
   handOf,
   mayStart,
@@ -28,27 +28,20 @@ import { endedAs, failover, follow } from './failover.ts';
 export interface RecoverOptions extends PlaceOptions {
   readonly reason: string;
   /** Until the new machine is ready, for ten minutes, and then to the end of the failover. */
-  readonly wait: boolean;
+  readonly wait?: boolean;
 }
 
 const lookEveryMs = durationMs(6_000);
 /** Each look takes about four seconds by itself. */
 const maxLooks = 60;
 
-interface RecoveryProgress {
-  readonly at: 'add' | 'apply' | 'start' | 'running' | 'ended' | 'done';
-  readonly wrote?: boolean;
-  readonly applied?: boolean;
-  readonly evidence?: readonly Prospect[];
-  readonly floor?: Watermark | null;
-  readonly execution?: ExecutionName;
-  readonly status?: string;
-  readonly error?: string | null;
-  readonly cause?: string | null;
-  readonly next?: string | null;
-}
+type RecoveryProgress = Pick<JsonOutput<'recover'>, 'at'> & Partial<JsonOutput<'recover'>>;
 
-const jsonOf = (validator: ValidatorId, to: string, told: RecoveryProgress): Answer['json'] => ({
+const jsonOf = (
+  validator: ValidatorId,
+  to: string,
+  told: RecoveryProgress,
+): JsonOutput<'recover'> => ({
   validator,
   to,
   wrote: false,
@@ -119,7 +112,7 @@ const handOver = (
   to: string,
   told: RecoveryProgress & { readonly next: string },
   lines: readonly string[],
-): Answer => ({
+): CommandResult<'recover'> => ({
   lines: [...lines, `  next: ${told.next}`],
   json: jsonOf(validator, to, told),
   exitCode: exitCodes.handedOver,
@@ -130,23 +123,19 @@ const move = async (
   context: Context,
   of: { config: ValidatorConfig; node: NodeConfig; options: RecoverOptions },
   known: RecoveryProgress,
-): Promise<Answer> => {
+): Promise<CommandResult<'recover'>> => {
   const { config, node, options } = of;
-  if (known.execution === undefined) {
+  if (!known.execution) {
     const { lines, json, exitCode } = await failover(context, config.id, {
       kind: 'failover',
       to: node.id,
       reason: options.reason,
-      wait: options.wait,
+      wait: options.wait === true,
     });
-    const { execution, status, ...ends } = json as unknown as Required<
-      Pick<RecoveryProgress, 'execution' | 'status'>
-    > &
-      Pick<RecoveryProgress, 'error' | 'cause'>;
     const at = options.wait ? 'ended' : 'running';
     return {
       lines,
-      json: jsonOf(config.id, node.name, { ...known, at, execution, status, ...ends }),
+      json: jsonOf(config.id, node.name, { ...known, at, ...json }),
       ...(exitCode === undefined ? {} : { exitCode }),
     };
   }
@@ -179,7 +168,7 @@ export const recover = async (
   context: Context,
   name: string,
   options: RecoverOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'recover'>> => {
   const validator = parseValidator(name);
   parseWords(options.reason, '--reason');
   const caller = await context.whoAmI();
@@ -211,7 +200,11 @@ export const recover = async (
       `${node.name} is configured. The role ${hand} cannot start a failover; a requester must continue.`,
     ]);
   }
-  const { looked, next } = await untilClear(context, config, { node, caller, wait: options.wait });
+  const { looked, next } = await untilClear(context, config, {
+    node,
+    caller,
+    wait: options.wait === true,
+  });
   const known = { wrote, applied, evidence: looked.seen.prospects, floor: looked.floor };
   if (next.step === 'refuse') throw new BatonError(next.code, next.sentence, { fix: next.fix });
   if (next.step === 'done') {

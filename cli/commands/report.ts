@@ -9,7 +9,7 @@ import { dayMs, utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { configOf, parseValidator, type Context } from '../context.ts';
 import { overdueDays } from '../doctor/judge-validator.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import {
   figuresOf,
   sparkline,
@@ -131,7 +131,7 @@ const toldOf = async (
   const { config } = await configOf(context, validator);
   const history = await context.records.readHistory(validator);
   const { nowMs, lengthMs } = period;
-  const known = new Set(runs.map(({ execution }) => execution));
+  const known = new Set<string>(runs.map(({ execution }) => execution));
   const forgotten = history.filter(
     ({ execution, atMs }) => atMs >= nowMs - lengthMs && !known.has(execution),
   ).length;
@@ -169,7 +169,7 @@ export const report = async (
   context: Context,
   name: string | undefined,
   options: ReportOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'report'>> => {
   const wanted = parseWith(days, options.days, {
     what: '--days',
     code: 'InputInvalid',

@@ -5,7 +5,7 @@ import { isPlaceholder, shortestStatement } from '../../core/approvals/statement
 import { readLast } from '../arbiter-lanes.ts';
 import { configOf, type Context, parseValidator, parseWords, requireYes } from '../context.ts';
 import { endLease } from '../end-lease.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 const requireAtRest = async (context: Context, config: ValidatorConfig): Promise<void> => {
   const { id } = config;
@@ -23,7 +23,7 @@ const requireAtRest = async (context: Context, config: ValidatorConfig): Promise
 };
 
 export interface RetireOptions {
-  readonly yes: boolean;
+  readonly yes?: boolean;
   /** Also fence the holder and end the lease. */
   readonly stop?: boolean;
   /** With `stop`: what a second operator did to a machine that gives no proof. */
@@ -66,7 +66,7 @@ export const retire = async (
   context: Context,
   name: string,
   options: RetireOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'retire'>> => {
   const validator = parseValidator(name);
   const statement = parseStatement(options);
   const confirm = (): Promise<void> =>

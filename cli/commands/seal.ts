@@ -5,7 +5,7 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { isSameMark } from '../../core/safety/watermark.ts';
 import { parseValidator, type Context } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { farFloor, requireAccepted } from '../plan/floors.ts';
 import type { KeyIdentity } from '../seal/compare-key.ts';
 import { readKeyFile, readKeystores, type KeyToSeal } from '../seal/read-key.ts';
@@ -31,12 +31,12 @@ export interface SealOptions {
   /** Public keys of age, between commas, for the copy that people keep. */
   readonly recovery?: string | undefined;
   readonly recoveryOut?: string | undefined;
-  readonly replace: boolean;
+  readonly replace?: boolean;
   /**
    * The password of EIP-2335 keystores, or a folder of passwords: the key file is then a keystore,
    * or a folder of them.
    */
-  readonly passwords?: string;
+  readonly passwordFile?: string;
   /**
    * Sign state of the signer that had the key until now: its last duty becomes part of the floor.
    */
@@ -144,7 +144,7 @@ export const seal = async (
   name: string,
   file: string,
   options: SealOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'seal'>> => {
   const validator = parseValidator(name);
   if (options.recoveryOut !== undefined && options.recovery === undefined) {
     throw new BatonError('InputInvalid', '--recovery-out needs --recovery', {
@@ -162,9 +162,9 @@ export const seal = async (
       fix: `To replace it: baton seal ${validator} --key-file ${file} --replace`,
     });
   }
-  const key = await (options.passwords === undefined
+  const key = await (options.passwordFile === undefined
     ? readKeyFile(file, { chain: target.config?.chain, raw: options.raw === true, warn })
-    : readKeystores(file, options.passwords, (line) => context.output.progress(line)));
+    : readKeystores(file, options.passwordFile, (line) => context.output.progress(line)));
 
   let record: Vault;
   let isStaged: boolean;

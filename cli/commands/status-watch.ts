@@ -2,7 +2,7 @@ import { BatonError } from '../../core/errors.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { status } from './status.ts';
 
 const everyMs = durationMs(2_000);
@@ -17,7 +17,7 @@ const lookOnce = async (
   context: Context,
   name: string | undefined,
   all: boolean,
-): Promise<Answer> => {
+): Promise<CommandResult<'status' | 'error'>> => {
   try {
     return await status(context, name, all);
   } catch (error) {
@@ -38,7 +38,7 @@ export const watchStatus = async (
   context: Context,
   name: string | undefined,
   all = false,
-): Promise<Answer> => {
+): Promise<CommandResult<'status'>> => {
   const { clock, output } = context;
   const interrupted = context.interrupted();
   for (let looks = 1; ; looks += 1) {

@@ -4,6 +4,7 @@ import { BatchReads } from '../../adapters/aws/batch.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { Records } from '../../adapters/aws/records.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
 import { toCome } from '../../core/failover/planned-move.ts';
 import { sayFences } from '../../core/fleet/fence-test.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -14,10 +15,13 @@ import { statusOf } from '../../core/view/status.ts';
 import { readSnapshots } from '../../functions/queries/snapshot.ts';
 import { configOf, type Context, parseValidator } from '../context.ts';
 import { exitCodeOf } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { JsonOutput } from '../json/index.ts';
+import type { CommandResult } from '../output.ts';
 import { frozenLines } from './breaker.ts';
 import { heldLines } from './held-back.ts';
 import { type StatusEntry, statusLines } from './status-text.ts';
+
+type ValidatorJson = Extract<JsonOutput<'status'>, { validators: unknown }>['validators'][number];
 
 const readMs = durationMs(60_000);
 const atOnce = 500;
@@ -50,7 +54,10 @@ const entryOf = async (
   return { seen, view: statusOf(seen), planned: toCome(planned, clock.epochMs()), fences };
 };
 
-const jsonOf = ({ seen, view, planned, fences }: StatusEntry): Record<string, unknown> => {
+const jsonOf = (
+  { seen, view, planned, fences }: StatusEntry,
+  config: ValidatorConfig,
+): ValidatorJson => {
   const { validator, lease, open } = seen;
   const { health, level, signer, execution } = view;
   return {
@@ -74,7 +81,7 @@ const jsonOf = ({ seen, view, planned, fences }: StatusEntry): Record<string, un
       : null,
     paused: seen.pause ?? null,
     planned: planned ?? null,
-    mode: seen.config?.policy.mode,
+    mode: config.policy.mode,
     fences,
     nodes: view.nodes.map(({ name, id, quarantined, guard }) => ({
       name,
@@ -100,7 +107,7 @@ export const status = async (
   given: Context,
   name: string | undefined,
   all = false,
-): Promise<Answer> => {
+): Promise<CommandResult<'status' | 'error'>> => {
   const validators =
     name === undefined
       ? await given.records.readFleet()
@@ -131,7 +138,10 @@ export const status = async (
   // People see all that could be read. A program gets the error, and no half answer.
   const [error] = read.flatMap(({ trouble }) => trouble.error ?? []);
   if (!error) {
-    return { lines, json: { frozen: frozen?.sentence ?? null, validators: entries.map(jsonOf) } };
+    const configured = entries.flatMap((entry) =>
+      entry.seen.config ? [jsonOf(entry, entry.seen.config)] : [],
+    );
+    return { lines, json: { frozen: frozen?.sentence ?? null, validators: configured } };
   }
   return {
     lines: [...lines, `${error.code}: ${error.message}`, `  next: ${error.fix}`],

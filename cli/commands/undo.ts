@@ -13,7 +13,7 @@ import {
 import { raiseFloorTo } from '../admission/floor.ts';
 import { isSigningHere } from '../admission/own-signer.ts';
 import { configOf, type Context, parseValidator, requireYes } from '../context.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { changeLines, changeOf } from '../plan/changes.ts';
 import { farState } from '../plan/floors.ts';
 import { readFloor, writeChange } from '../plan/write.ts';
@@ -27,7 +27,11 @@ const requireNearState = async (
   if (far) throw new BatonError('InputInvalid', far.sentence, { fix: far.fix });
 };
 
-const bringBack = async (context: Context, retired: Retirement, yes: boolean): Promise<Answer> => {
+const bringBack = async (
+  context: Context,
+  retired: Retirement,
+  yes: boolean,
+): Promise<CommandResult<'undo'>> => {
   const { config, carriedTo } = retired;
   const { id } = config;
   if (carriedTo !== undefined) {
@@ -83,8 +87,8 @@ const bringBack = async (context: Context, retired: Retirement, yes: boolean): P
 export const undo = async (
   context: Context,
   name: string,
-  { yes }: { readonly yes: boolean },
-): Promise<Answer> => {
+  { yes = false }: { readonly yes?: boolean },
+): Promise<CommandResult<'undo'>> => {
   const validator = parseValidator(name);
   const { past } = context.records;
   const retired = await past.retirement(validator);

@@ -13,7 +13,7 @@ import {
 } from '../nodes/admin.ts';
 import { deploySite, siteLine, sitesOf } from '../nodes/sites.ts';
 import { failed, poll, step } from '../nodes/step.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { actionsOf } from '../upgrade/actions.ts';
 import { type ClientOptions, wantedClient } from '../upgrade/client.ts';
 import { roll, type Rolled, type RollOptions } from '../upgrade/roll.ts';
@@ -89,7 +89,7 @@ export const upgrade = async (
   context: Context,
   names: readonly string[],
   options: UpgradeOptions,
-): Promise<Answer> => {
+): Promise<CommandResult<'upgrade'>> => {
   const { canary = false, skipStack = false, yes = false } = options;
   const client = wantedClient(options);
   const waitMs = parseLength(options.wait, '--wait');

@@ -6,7 +6,7 @@ import { decodeText, encodingOf } from '../../adapters/os/text-file.ts';
 import { claimsOf, type Claim } from '../bundle/claims.ts';
 import { checkBundle, longestBundle } from '../bundle/format.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 
 const hash = z.string().regex(/^[a-f0-9]{64}$/, 'expected the 64 digits that baton bundle printed');
 
@@ -58,7 +58,10 @@ const meaning = (expected: boolean | null): string[] => [
  * Whether a bundle is whole and agrees with itself. Asks nobody: it needs the file alone.
  * @throws BatonError InputInvalid.
  */
-export const verifyBundle = (file: string, options: { readonly expect?: string }): Answer => {
+export const verifyBundle = (
+  file: string,
+  options: { readonly expect?: string },
+): CommandResult<'verify-bundle'> => {
   const expected =
     options.expect === undefined
       ? null

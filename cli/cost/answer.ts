@@ -1,5 +1,5 @@
 import { registry } from '../../chains/registry.ts';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { readText, valueOf } from '../plan/text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
@@ -18,7 +18,10 @@ const told = (lines: readonly Line[]) => lines.map(({ what, usd }) => ({ what, u
  * @param blockMs the time between two blocks or slots, where custody gate asks the arbiter; as on
  * each main chain when undefined.
  */
-export const costOf = async (configs: readonly ValidatorConfig[], blockMs: number | undefined) => {
+export const costOf = async (
+  configs: readonly ValidatorConfig[],
+  blockMs: number | undefined,
+): Promise<CommandResult<'cost'>> => {
   const prices = readPrices();
   const resolved = resolvedStack();
   const minute = await countMinute(configs);
@@ -65,7 +68,10 @@ export const costOf = async (configs: readonly ValidatorConfig[], blockMs: numbe
   };
 };
 
-export const costOfFile = async (file: string, blockMs: number | undefined): Promise<Answer> => {
+export const costOfFile = async (
+  file: string,
+  blockMs: number | undefined,
+): Promise<CommandResult<'cost'>> => {
   const { validators } = parseDraftFile(valueOf(await readText(file), file), registry);
   return costOf(validators, blockMs);
 };

@@ -1,5 +1,4 @@
-import type { Command } from 'commander';
-import { option, type RunHere } from '../program/action.ts';
+import type { Program, RunHere } from '../program/action.ts';
 import { BatonError } from '../../core/errors.ts';
 
 const longestBlockMs = 600_000;
@@ -22,18 +21,18 @@ const blockMsOf = (text: string | undefined): number | undefined => {
 };
 
 /** `baton cost`: counted on this machine; asks AWS for nothing. */
-export const registerCost = (program: Command, runHere: RunHere): void => {
-  const costing = program
+export const registerCost = (program: Program, runHere: RunHere): void => {
+  program
     .command('cost <file>')
     .description('estimate the monthly cost of a file’s validators and their stack, offline')
     .option(
       '--block-seconds <n>',
       'with custody gate: seconds per block or slot (default: as on mainnet)',
+    )
+    .action(
+      runHere(async (_output, file, { blockSeconds }) => {
+        const { costOfFile } = await import('./answer.ts');
+        return costOfFile(file, blockMsOf(blockSeconds));
+      }),
     );
-  costing.action(
-    runHere(async (_output, file = '') => {
-      const { costOfFile } = await import('./answer.ts');
-      return costOfFile(file, blockMsOf(option(costing, 'blockSeconds')));
-    }),
-  );
 };

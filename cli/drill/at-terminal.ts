@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { drillReal } from '../commands/drill-real.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Answer, Output } from '../output.ts';
+import type { CommandResult, Output } from '../output.ts';
 import { openPrompt } from '../terminal.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -88,19 +88,18 @@ const linesOf = (result: DrillResult): string[] => [
 ];
 
 /** `--real`: a validator of the stack, there and back. @throws BatonError InputInvalid. */
-const drillReally = async (context: () => Promise<Context>, flags: Flags): Promise<Answer> => {
-  const { validator, to, window } = flags;
+const drillReally = async (
+  context: () => Promise<Context>,
+  flags: Flags,
+): Promise<CommandResult<'drill'>> => {
+  const { validator } = flags;
   if (validator === undefined) {
     throw new BatonError('InputInvalid', '--real moves a validator, and none is named', {
       field: '--validator',
       fix: 'Give its name: --validator NAME',
     });
   }
-  return drillReal(await context(), validator, {
-    yes: flags.yes === true,
-    ...(to === undefined ? {} : { to }),
-    ...(window === undefined ? {} : { window }),
-  });
+  return drillReal(await context(), validator, flags);
 };
 
 /** @throws BatonError InputInvalid: who gives one of these means a real validator. */
@@ -120,7 +119,11 @@ const exitCodeOfDrill = (result: DrillResult): number => {
   return result.ok ? exitCodes.done : exitCodes.notReached;
 };
 
-const drillHere = async (flags: Flags, json: boolean, output: Output): Promise<Answer> => {
+const drillHere = async (
+  flags: Flags,
+  json: boolean,
+  output: Output,
+): Promise<CommandResult<'drill'>> => {
   let close: () => Promise<void> = async () => undefined;
   const stop = (): void => {
     void close().finally(() => process.exit(exitCodes.unexpected));
@@ -157,13 +160,13 @@ const drillHere = async (flags: Flags, json: boolean, output: Output): Promise<A
       close = end;
     },
   );
-  return { lines: linesOf(result), json: { ...result }, exitCode: exitCodeOfDrill(result) };
+  return { lines: linesOf(result), json: result, exitCode: exitCodeOfDrill(result) };
 };
 
 export const drill = async (
   flags: Flags,
   of: { json: boolean; output: Output; context: () => Promise<Context> },
-): Promise<Answer> => {
+): Promise<CommandResult<'drill'>> => {
   if (flags.real) return drillReally(of.context, flags);
   onlyWithReal(flags);
   return drillHere(flags, of.json, of.output);

@@ -1,8 +1,7 @@
-import { Option, type Command } from 'commander';
+import { Option } from 'commander';
 import type { Context } from '../context.ts';
 import type { Output } from '../output.ts';
-import type { RunHere } from '../program/action.ts';
-import type { Flags } from './at-terminal.ts';
+import type { Program, RunHere } from '../program/action.ts';
 import { scenarioNames, scenarios } from './scenarios.ts';
 
 /**
@@ -10,11 +9,11 @@ import { scenarioNames, scenarios } from './scenarios.ts';
  * of the stack.
  */
 export const registerDrill = (
-  program: Command,
+  program: Program,
   runHere: RunHere,
   connect: (output: Output) => Promise<Context>,
 ): void => {
-  const drilling = program
+  program
     .command('drill')
     .description(
       'run a complete failover on this machine without AWS, or move a real validator with --real',
@@ -55,15 +54,11 @@ export const registerDrill = (
     .option('--validator <validator>', 'with --real: the validator to move')
     .option('--to <node>', 'with --real: the standby (default: any that is ready)')
     .option('--window <times>', 'with --real: run only within HH:MM-HH:MM (UTC)')
-    .option('--yes', 'do not ask for confirmation');
-  drilling.action(
-    runHere(async (output) => {
-      const { drill } = await import('./at-terminal.ts');
-      return drill(drilling.opts<Flags>(), {
-        json: program.opts<{ json: boolean }>().json,
-        output,
-        context: () => connect(output),
-      });
-    }),
-  );
+    .option('--yes', 'do not ask for confirmation')
+    .action(
+      runHere(async (output, flags) => {
+        const { drill } = await import('./at-terminal.ts');
+        return drill(flags, { json: program.opts().json, output, context: () => connect(output) });
+      }),
+    );
 };

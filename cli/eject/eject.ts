@@ -1,6 +1,6 @@
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isPackage, root, version } from '../../adapters/os/installation.ts';
 
@@ -16,8 +16,8 @@ const builtStack = async (): Promise<string> => {
 /** @throws BatonError InputInvalid when the folder holds something else, or cannot be written. */
 export const eject = async (
   folder: string,
-  { force }: { readonly force: boolean },
-): Promise<Answer> => {
+  { force }: { readonly force?: boolean },
+): Promise<CommandResult<'eject'>> => {
   const refused = (why: string, fix: string): BatonError =>
     new BatonError('InputInvalid', `${folder} ${why}`, { field: 'FOLDER', fix });
   const isOurs = existsSync(join(folder, 'guard', 'VERSION'));

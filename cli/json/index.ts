@@ -98,10 +98,10 @@ const moved = z.object({
   validator,
   execution: executionName,
   status: text,
-  error: text.nullable().optional(),
-  cause: text.nullable().optional(),
+  error: text.nullable().exactOptional(),
+  cause: text.nullable().exactOptional(),
   /** The execution had asked people for the same move already. */
-  joined: z.boolean().optional(),
+  joined: z.boolean().exactOptional(),
   /** With --at or --window. */
   planned: z.object({ to: nodeId, notBeforeMs: ms, notAfterMs: ms }).optional(),
 });
@@ -465,3 +465,16 @@ export const cliJson = {
   completion: z.object({ shell: z.enum(['bash', 'zsh', 'fish']), script: text }),
   drill: z.union([drill, drillReal]),
 } as const;
+
+/** A command's name, or `error`. */
+export type OutputName = keyof typeof cliJson;
+
+type Primitive = string | number | boolean | null | undefined;
+type DeepReadonly<T> = unknown extends T
+  ? T
+  : T extends Primitive
+    ? T
+    : { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
+
+/** The object that a command prints with `--json`. */
+export type JsonOutput<Name extends OutputName> = DeepReadonly<z.output<(typeof cliJson)[Name]>>;

@@ -37,4 +37,6 @@ export const recoverJson = z.object({
   error: text.nullable(),
   cause: text.nullable(),
   next: text.nullable(),
+  /** The request joined an execution that was already waiting for approval. */
+  joined: z.boolean().exactOptional(),
 });

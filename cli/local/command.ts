@@ -1,14 +1,9 @@
-import { Argument, Option, type Command } from 'commander';
-import type { RunHere } from '../program/action.ts';
-import { askLocal, faults, verbs, type LocalRequest } from './control.ts';
+import { Argument, Option } from 'commander';
+import type { Program, RunHere } from '../program/action.ts';
+import { askLocal, faults, verbs } from './control.ts';
 
-type LocalFlags = Pick<LocalRequest, 'how' | 'validator'> & {
-  readonly chain: 'ticker' | 'cometbft';
-  readonly file?: string;
-};
-
-export const registerLocal = (program: Command, runHere: RunHere): void => {
-  const local = program
+export const registerLocal = (program: Program, runHere: RunHere): void => {
+  program
     .command('local')
     .description(
       'run a simulated cloud and fleet until Ctrl-C; `env` points another terminal at it',
@@ -35,14 +30,13 @@ export const registerLocal = (program: Command, runHere: RunHere): void => {
     .option(
       '--validator <validator>',
       'with break and mend: the node’s validator, if its name is ambiguous',
+    )
+    .action(
+      runHere(async (output, verb, node, flags) => {
+        if (verb !== 'up')
+          return askLocal({ verb, node, how: flags.how, validator: flags.validator });
+        const { stayUp } = await import('./stay-up.ts');
+        return stayUp(flags, output);
+      }),
     );
-  local.action(
-    runHere(async (output, what, node) => {
-      const flags = local.opts<LocalFlags>();
-      const verb = verbs.find((one) => one === what);
-      if (verb) return askLocal({ verb, node, how: flags.how, validator: flags.validator });
-      const { stayUp } = await import('./stay-up.ts');
-      return stayUp(flags, output);
-    }),
-  );
 };

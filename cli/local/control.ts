@@ -4,7 +4,7 @@ import { createConnection, createServer, type Socket } from 'node:net';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { Answer } from '../output.ts';
+import type { CommandResult } from '../output.ts';
 import { BatonError } from '../../core/errors.ts';
 
 /**
@@ -22,7 +22,7 @@ export interface LocalRequest {
   readonly validator?: string | undefined;
 }
 
-type LocalReply = { answer: Answer } | { error: ReturnType<BatonError['toJSON']> };
+type LocalReply = { answer: CommandResult<'local'> } | { error: ReturnType<BatonError['toJSON']> };
 
 const folder = (): string =>
   resolve(process.env['BATON_LOCAL_DIR'] ?? join(homedir(), '.cache', 'baton', 'local'));
@@ -39,7 +39,7 @@ const connected = async (): Promise<Socket | null> => {
 };
 
 /** Waits while the cloud is still starting. @throws BatonError InputInvalid when none runs. */
-export const askLocal = async (request: LocalRequest): Promise<Answer> => {
+export const askLocal = async (request: LocalRequest): Promise<CommandResult<'local'>> => {
   const socket = await connected();
   const said = socket ? await text(socket.end(JSON.stringify(request))).catch(() => '') : '';
   if (said === '') {
@@ -57,7 +57,7 @@ export const askLocal = async (request: LocalRequest): Promise<Answer> => {
  * @throws BatonError InputInvalid when one runs already.
  */
 export const serveLocal = async (
-  handle: (request: LocalRequest) => Promise<Answer>,
+  handle: (request: LocalRequest) => Promise<CommandResult<'local'>>,
 ): Promise<() => Promise<void>> => {
   const other = await connected();
   if (other) {

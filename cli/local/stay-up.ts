@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Answer, Output } from '../output.ts';
+import type { CommandResult, Output } from '../output.ts';
 import { BatonError } from '../../core/errors.ts';
 import { personOf } from '../../core/safety/approval.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
@@ -28,10 +28,13 @@ const cleared = [
   'BATON_APPROVALS_URL',
 ];
 
-const saying = (sentence: string): Answer => ({ lines: [sentence], json: { sentence } });
+const saying = (sentence: string): CommandResult<'local'> => ({
+  lines: [sentence],
+  json: { sentence },
+});
 
 /** Each person is a profile, as on AWS. */
-const environmentOf = ({ cloud, dir }: RunningFleet): Answer => {
+const environmentOf = ({ cloud, dir }: RunningFleet): CommandResult<'local'> => {
   const profiles = Object.values(people).map((arn) => {
     const { accessKeyId, secretAccessKey } = cloud.credentials(arn);
     return `[${personOf(arn)}]\naws_access_key_id = ${accessKeyId}\naws_secret_access_key = ${secretAccessKey}\n`;
@@ -62,7 +65,7 @@ const statusOf = async ({
   slack,
   dir,
   validators: running,
-}: RunningFleet): Promise<Answer> => {
+}: RunningFleet): Promise<CommandResult<'local'>> => {
   const validators = await Promise.all(
     running.map(async ({ wanted, chain, nodes }) => {
       const head = await chain.head();
@@ -116,7 +119,10 @@ const nodeOf = (
   return found;
 };
 
-const answerTo = async (fleet: RunningFleet, request: LocalRequest): Promise<Answer> => {
+const answerTo = async (
+  fleet: RunningFleet,
+  request: LocalRequest,
+): Promise<CommandResult<'local'>> => {
   if (request.verb === 'env') return environmentOf(fleet);
   if (request.verb === 'status') return statusOf(fleet);
   const node = nodeOf(fleet, request);
@@ -136,7 +142,7 @@ const welcome = (holder: string | undefined): string[] => [
 export const stayUp = async (
   options: Parameters<typeof wantedFleet>[0],
   output: Output,
-): Promise<Answer> => {
+): Promise<CommandResult<'local'>> => {
   const progress = (line: string): void => output.progress(line);
   const wanted = await wantedFleet(options, progress);
   const ready = Promise.withResolvers<RunningFleet>();

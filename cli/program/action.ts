@@ -1,26 +1,26 @@
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
-import type { Answer, Output } from '../output.ts';
+import type { GlobalOptions } from '../global-options.ts';
+import type { CommandResult, Output } from '../output.ts';
 
 /**
- * What files that register commands share. Each action imports its command when it runs, so
- * `--help` loads none.
+ * Types shared by the files that register commands. Each action imports its command when it runs,
+ * so `--help` loads none of them.
  */
 
-/** Makes an action of a command that needs no AWS. */
-export type RunHere = (
-  action: (output: Output, ...args: string[]) => Promise<Answer>,
-) => (...args: unknown[]) => Promise<void>;
+/** The root command, `baton`. */
+export type Program = Command<[], Pick<GlobalOptions, keyof GlobalOptions>>;
 
-/** Makes an action of a command: its context, its arguments, and what becomes of its answer. */
-export type Run = (
-  action: (context: Context, ...args: string[]) => Promise<Answer>,
-) => (...args: unknown[]) => Promise<void>;
+/**
+ * Wraps a command as a Commander action that prints its result or error. The command receives
+ * `First`, followed by the arguments and options that Commander parsed.
+ */
+type ActionWrapper<First> = <Args extends unknown[]>(
+  action: (first: First, ...args: Args) => Promise<CommandResult>,
+) => (...args: Args) => Promise<void>;
 
-const text = (value: unknown): string | undefined =>
-  typeof value === 'string' ? value : undefined;
+/** For commands that do not need AWS. */
+export type RunHere = ActionWrapper<Output>;
 
-export const option = (command: Command, name: string): string | undefined =>
-  text(command.opts<Record<string, unknown>>()[name]);
-export const flag = (command: Command, name: string): boolean =>
-  command.opts<Record<string, unknown>>()[name] === true;
+/** For commands that need a connection to the stack. */
+export type Run = ActionWrapper<Context>;

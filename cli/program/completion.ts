@@ -1,6 +1,7 @@
-import { Argument, type Command, type Option } from 'commander';
+import { Argument, type CommandUnknownOpts, type Option } from 'commander';
 import type { GlobalOptions } from '../global-options.ts';
-import type { RunHere } from './action.ts';
+import type { CommandResult } from '../output.ts';
+import type { Program, RunHere } from './action.ts';
 
 /**
  * Completion. The script of each shell hands the typed words back to
@@ -10,7 +11,9 @@ import type { RunHere } from './action.ts';
 /** Tells the shell to complete a path by itself. */
 const files = ':files';
 
-const scripts: Readonly<Record<string, string>> = {
+const shells = ['bash', 'zsh', 'fish'] as const;
+
+const scripts: Readonly<Record<(typeof shells)[number], string>> = {
   bash: `# bash completion of baton: eval "$(baton completion bash)"
 _baton() {
   local IFS=$'\\n'
@@ -62,13 +65,13 @@ export type NamesOf = (
 ) => Promise<readonly string[]>;
 
 const candidates = async (
-  program: Command,
+  program: Program,
   words: readonly string[],
   namesOf: NamesOf,
 ): Promise<readonly string[]> => {
   const operands: string[] = [];
   const given: Record<string, string> = {};
-  const command = (): Command | undefined =>
+  const command = (): CommandUnknownOpts | undefined =>
     program.commands.find((one) => one.name() === operands[0]);
   let pending: Option | undefined;
   for (const word of words.slice(0, -1)) {
@@ -107,7 +110,7 @@ const candidates = async (
 
 /** What may stand in the place of the last of these words. */
 export const completionsOf = async (
-  program: Command,
+  program: Program,
   words: readonly string[],
   namesOf: NamesOf,
 ): Promise<string[]> => {
@@ -115,21 +118,20 @@ export const completionsOf = async (
   return [...new Set(all)].filter((one) => one === files || one.startsWith(words.at(-1) ?? ''));
 };
 
-export const registerCompletion = (program: Command, runHere: RunHere): void => {
-  const completing = program
+export const registerCompletion = (program: Program, runHere: RunHere): void => {
+  program
     .command('completion')
     .description('print a completion script for bash, zsh or fish')
-    .addArgument(new Argument('<shell>', 'which shell').choices(Object.keys(scripts)))
-    .argument('[words...]', 'the words to complete (used by the script)');
-  completing.action(
-    runHere(async (_output, shell = '') => {
-      const words = completing.args.slice(1);
-      const script = scripts[shell] ?? '';
-      const namesOf: NamesOf = async (...asked) =>
-        (await import('../known-names.ts')).knownNames(...asked);
-      const lines =
-        words.length === 0 ? [script.trimEnd()] : await completionsOf(program, words, namesOf);
-      return { lines, json: { shell, script } };
-    }),
-  );
+    .addArgument(new Argument('<shell>', 'which shell').choices(shells))
+    .argument('[words...]', 'the words to complete (used by the script)')
+    .action(
+      runHere(async (_output, shell, words) => {
+        const script = scripts[shell];
+        const namesOf: NamesOf = async (...query) =>
+          (await import('../known-names.ts')).knownNames(...query);
+        const lines =
+          words.length === 0 ? [script.trimEnd()] : await completionsOf(program, words, namesOf);
+        return { lines, json: { shell, script } } satisfies CommandResult<'completion'>;
+      }),
+    );
 };

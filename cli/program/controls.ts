@@ -1,37 +1,35 @@
-import type { Command } from 'commander';
-import { flag, option, type Run } from './action.ts';
+import type { AnswerOptions } from '../commands/approve.ts';
+import type { Context } from '../context.ts';
+import type { CommandResult } from '../output.ts';
+import type { Program, Run } from './action.ts';
 
 /** Commands by which people answer, and hold failovers back. */
 
-const registerPauses = (program: Command, run: Run): void => {
-  const pausing = program
+const registerPauses = (program: Program, run: Run): void => {
+  program
     .command('pause <validator>')
     .description('suspend failovers of a validator')
     .option('--reason <text>', 'the reason to record', 'paused by hand')
-    .option('--for <length>', 'how long, such as 15m or 2h, at most 30d (default: until resume)');
-  pausing.action(
-    run(async (context, name) => {
-      const { pause } = await import('../commands/pause.ts');
-      const length = option(pausing, 'for');
-      return pause(context, name ?? '', {
-        reason: option(pausing, 'reason') ?? '',
-        ...(length === undefined ? {} : { for: length }),
-      });
-    }),
-  );
+    .option('--for <length>', 'how long, such as 15m or 2h, at most 30d (default: until resume)')
+    .action(
+      run(async (context, validator, options) => {
+        const { pause } = await import('../commands/pause.ts');
+        return pause(context, validator, options);
+      }),
+    );
   program
     .command('resume <validator>')
     .description('end a pause')
     .action(
       run(async (context, name) => {
         const { resume } = await import('../commands/pause.ts');
-        return resume(context, name ?? '');
+        return resume(context, name);
       }),
     );
 };
 
-const registerBreaker = (program: Command, run: Run): void => {
-  const showing = program
+const registerBreaker = (program: Program, run: Run): void => {
+  program
     .command('breaker')
     .description(
       'show what blocks failovers: a fleet freeze, a manual stop or a chain’s hourly limit',
@@ -42,98 +40,81 @@ const registerBreaker = (program: Command, run: Run): void => {
       'close the breaker; give the number of the newest suspicion or stop, after investigating all of them',
     )
     .option('--lift <validator>', 'lift the hourly limit of this validator’s chain for one hour')
-    .option('--reason <text>', 'the reason to record; required with --clear and --lift');
-  showing.action(
-    run(async (context) => {
-      const { breaker } = await import('../commands/breaker.ts');
-      const number = option(showing, 'clear');
-      const validator = option(showing, 'lift');
-      const reason = option(showing, 'reason');
-      return breaker(context, {
-        trip: flag(showing, 'trip'),
-        ...(number === undefined ? {} : { clear: number }),
-        ...(validator === undefined ? {} : { lift: validator }),
-        ...(reason === undefined ? {} : { reason }),
-      });
-    }),
-  );
+    .option('--reason <text>', 'the reason to record; required with --clear and --lift')
+    .action(
+      run(async (context, options) => {
+        const { breaker } = await import('../commands/breaker.ts');
+        return breaker(context, options);
+      }),
+    );
 };
 
-const registerGate = (program: Command, run: Run): void => {
-  const gating = program
+const registerGate = (program: Program, run: Run): void => {
+  program
     .command('gate <what> <validator> [node]')
     .description(
       'manage an active-active validator: `show`, `add` or `remove` members, or `close` the arbiter, which ends all signing permanently',
     )
-    .option('--yes', 'do not ask for confirmation');
-  gating.action(
-    run(async (context, verb, validator, node) => {
-      const { gate } = await import('../commands/gate.ts');
-      return gate(
-        context,
-        { verb: verb ?? '', validator: validator ?? '', node },
-        { yes: flag(gating, 'yes') },
-      );
-    }),
-  );
-};
-
-const registerAnswers = (program: Command, run: Run): void => {
-  const kinds = [
-    {
-      name: 'approve',
-      answer: 'approve',
-      purpose: 'approval',
-      about: 'approve the pending plan',
-    },
-    {
-      name: 'deny',
-      answer: 'deny',
-      purpose: 'approval',
-      about: 'deny the pending plan or attestation',
-    },
-    {
-      name: 'attest',
-      answer: 'approve',
-      purpose: 'attestation',
-      about: 'state what you did to stop the old node from signing',
-    },
-  ] as const;
-  for (const kind of kinds) {
-    const command = program
-      .command(`${kind.name} <validator>`)
-      .description(kind.about)
-      .option('--plan <hash>', 'the plan hash from the request, at least 8 digits');
-    if (kind.name === 'attest') {
-      command.option(
-        '--statement <text>',
-        'your statement, which must name the node (default: ask at the terminal)',
-      );
-    }
-    if (kind.name === 'deny') {
-      command.option('--attestation', 'deny the attestation instead of the plan');
-    }
-    command.action(
-      run(async (context, name) => {
-        const { answer } = await import('../commands/approve.ts');
-        const plan = option(command, 'plan');
-        const statement = option(command, 'statement');
-        const purpose =
-          command.opts<Record<string, unknown>>()['attestation'] === true
-            ? 'attestation'
-            : kind.purpose;
-        return answer(context, name ?? '', {
-          answer: kind.answer,
-          purpose,
-          ...(plan === undefined ? {} : { plan }),
-          ...(statement === undefined ? {} : { statement }),
-        });
+    .option('--yes', 'do not ask for confirmation')
+    .action(
+      run(async (context, verb, validator, node, options) => {
+        const { gate } = await import('../commands/gate.ts');
+        return gate(context, { verb, validator, node }, options);
       }),
     );
-  }
 };
 
-export const registerControls = (program: Command, run: Run): void => {
+const planOption = ['--plan <hash>', 'the plan hash from the request, at least 8 digits'] as const;
+
+const decide = async (
+  context: Context,
+  validator: string,
+  options: AnswerOptions,
+): Promise<CommandResult> => {
+  const { answer } = await import('../commands/approve.ts');
+  return answer(context, validator, options);
+};
+
+const registerAnswers = (program: Program, run: Run): void => {
+  program
+    .command('approve <validator>')
+    .description('approve the pending plan')
+    .option(...planOption)
+    .action(
+      run((context, validator, options) =>
+        decide(context, validator, { ...options, answer: 'approve', purpose: 'approval' }),
+      ),
+    );
+  program
+    .command('deny <validator>')
+    .description('deny the pending plan or attestation')
+    .option(...planOption)
+    .option('--attestation', 'deny the attestation instead of the plan')
+    .action(
+      run((context, validator, { attestation, ...options }) =>
+        decide(context, validator, {
+          ...options,
+          answer: 'deny',
+          purpose: attestation ? 'attestation' : 'approval',
+        }),
+      ),
+    );
+  program
+    .command('attest <validator>')
+    .description('state what you did to stop the old node from signing')
+    .option(...planOption)
+    .option(
+      '--statement <text>',
+      'your statement, which must name the node (default: ask at the terminal)',
+    )
+    .action(
+      run((context, validator, options) =>
+        decide(context, validator, { ...options, answer: 'approve', purpose: 'attestation' }),
+      ),
+    );
+};
+
+export const registerControls = (program: Program, run: Run): void => {
   registerAnswers(program, run);
   registerPauses(program, run);
   registerBreaker(program, run);

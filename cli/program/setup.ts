@@ -1,25 +1,24 @@
-import type { Command } from 'commander';
 import type { GlobalOptions } from '../global-options.ts';
 import type { GuardStack } from '../init/next-steps.ts';
-import { flag, option, type Run, type RunHere } from './action.ts';
+import type { Program, Run, RunHere } from './action.ts';
 
 /** Commands that bring a validator in, or change it. */
 
-const registerPlan = (program: Command, run: Run): void => {
-  const planning = program
+const registerPlan = (program: Program, run: Run): void => {
+  program
     .command('plan <file>')
     .description('show what apply would change, and the consequences')
-    .option('--detailed-exitcode', 'exit with 9 if anything would change');
-  planning.action(
-    run(async (context, file) => {
-      const { plan } = await import('../commands/plan.ts');
-      return plan(context, file ?? '', { detailedExitcode: flag(planning, 'detailedExitcode') });
-    }),
-  );
+    .option('--detailed-exitcode', 'exit with 9 if anything would change')
+    .action(
+      run(async (context, file, options) => {
+        const { plan } = await import('../commands/plan.ts');
+        return plan(context, file, options);
+      }),
+    );
 };
 
-const registerApply = (program: Command, run: Run): void => {
-  const applying = program
+const registerApply = (program: Program, run: Run): void => {
+  program
     .command('apply <file>')
     .description('validate validators.yaml, show what would change, then write it')
     .option('--plan <id>', 'apply only if the plan still has this id, at least 8 digits')
@@ -35,27 +34,17 @@ const registerApply = (program: Command, run: Run): void => {
     .option(
       '--reclaim <validators>',
       'enrol keys that were exported under these ids and are fenced in the other stack, comma-separated',
+    )
+    .action(
+      run(async (context, file, options) => {
+        const { apply } = await import('../commands/apply.ts');
+        return apply(context, file, options);
+      }),
     );
-  applying.action(
-    run(async (context, file) => {
-      const { apply } = await import('../commands/apply.ts');
-      const attest = option(applying, 'attest');
-      const planned = option(applying, 'plan');
-      const acceptFloor = option(applying, 'acceptFloor');
-      const reclaim = option(applying, 'reclaim');
-      return apply(context, file ?? '', {
-        yes: flag(applying, 'yes'),
-        ...(attest === undefined ? {} : { attest }),
-        ...(planned === undefined ? {} : { plan: planned }),
-        ...(acceptFloor === undefined ? {} : { acceptFloor }),
-        ...(reclaim === undefined ? {} : { reclaim }),
-      });
-    }),
-  );
 };
 
-const registerAdopt = (program: Command, run: Run): void => {
-  const adopting = program
+const registerAdopt = (program: Program, run: Run): void => {
+  program
     .command('adopt-table <file>')
     .description('show which nodes use a restored lease table, and allow key releases from it')
     .option(
@@ -63,23 +52,17 @@ const registerAdopt = (program: Command, run: Run): void => {
       'leave out a machine that can never sign again; you must type its id',
     )
     .option('--statement <text>', 'what happened to that machine')
-    .option('--yes', 'do not ask for confirmation');
-  adopting.action(
-    run(async (context, file) => {
-      const { adoptTable } = await import('../commands/adopt-table.ts');
-      const without = option(adopting, 'without');
-      const statement = option(adopting, 'statement');
-      return adoptTable(context, file ?? '', {
-        yes: flag(adopting, 'yes'),
-        ...(without === undefined ? {} : { without }),
-        ...(statement === undefined ? {} : { statement }),
-      });
-    }),
-  );
+    .option('--yes', 'do not ask for confirmation')
+    .action(
+      run(async (context, file, options) => {
+        const { adoptTable } = await import('../commands/adopt-table.ts');
+        return adoptTable(context, file, options);
+      }),
+    );
 };
 
-const registerSeal = (program: Command, run: Run): void => {
-  const sealing = program
+const registerSeal = (program: Program, run: Run): void => {
+  program
     .command('seal <validator>')
     .description('encrypt a validator’s key and store it')
     .requiredOption(
@@ -111,29 +94,17 @@ const registerSeal = (program: Command, run: Run): void => {
     .option(
       '--replace',
       'replace the sealed key; one that still needs checks is staged until apply',
+    )
+    .action(
+      run(async (context, validator, { keyFile, ...options }) => {
+        const { seal } = await import('../commands/seal.ts');
+        return seal(context, validator, keyFile, options);
+      }),
     );
-  sealing.action(
-    run(async (context, name) => {
-      const { seal } = await import('../commands/seal.ts');
-      const state = option(sealing, 'state');
-      const passwords = option(sealing, 'passwordFile');
-      const acceptFloor = option(sealing, 'acceptFloor');
-      return seal(context, name ?? '', option(sealing, 'keyFile') ?? '', {
-        replace: flag(sealing, 'replace'),
-        raw: flag(sealing, 'raw'),
-        file: option(sealing, 'file'),
-        recovery: option(sealing, 'recovery'),
-        recoveryOut: option(sealing, 'recoveryOut'),
-        ...(state === undefined ? {} : { state }),
-        ...(passwords === undefined ? {} : { passwords }),
-        ...(acceptFloor === undefined ? {} : { acceptFloor }),
-      });
-    }),
-  );
 };
 
-const registerExport = (program: Command, run: Run): void => {
-  const exporting = program
+const registerExport = (program: Program, run: Run): void => {
+  program
     .command('export-state <validator>')
     .description(
       'print a state file for another signer, covering all that may have been signed; stop the holder first',
@@ -141,31 +112,31 @@ const registerExport = (program: Command, run: Run): void => {
     .requiredOption(
       '--format <name>',
       'cometbft, tmkms, horcrux or eip3076, depending on the chain',
+    )
+    .action(
+      run(async (context, validator, options) => {
+        const { exportStateOf } = await import('../commands/export-state.ts');
+        return exportStateOf(context, validator, options);
+      }),
     );
-  exporting.action(
-    run(async (context, name) => {
-      const { exportStateOf } = await import('../commands/export-state.ts');
-      return exportStateOf(context, name ?? '', { format: option(exporting, 'format') ?? '' });
-    }),
-  );
 };
 
-const registerLockSecrets = (program: Command, run: Run): void => {
-  const locking = program
+const registerLockSecrets = (program: Program, run: Run): void => {
+  program
     .command('lock-secrets')
     .description(
       're-encrypt the Slack, relay and power secrets so that only the functions can read them (administrators only)',
     )
-    .option('--yes', 'do not ask for confirmation');
-  locking.action(
-    run(async (context) => {
-      const { lockSecrets } = await import('../commands/lock-secrets.ts');
-      return lockSecrets(context, { yes: flag(locking, 'yes') });
-    }),
-  );
+    .option('--yes', 'do not ask for confirmation')
+    .action(
+      run(async (context, options) => {
+        const { lockSecrets } = await import('../commands/lock-secrets.ts');
+        return lockSecrets(context, options);
+      }),
+    );
 };
 
-export const registerSetup = (program: Command, run: Run): void => {
+export const registerSetup = (program: Program, run: Run): void => {
   registerPlan(program, run);
   registerApply(program, run);
   registerAdopt(program, run);
@@ -187,8 +158,8 @@ const stackOf = async (options: GlobalOptions): Promise<GuardStack | undefined> 
 };
 
 /** `baton init`: needs no AWS, unless `--stack` asks it to fill in the guards' files. */
-export const registerInit = (program: Command, runHere: RunHere): void => {
-  const asking = program
+export const registerInit = (program: Program, runHere: RunHere): void => {
+  program
     .command('init')
     .description(
       'create validators.yaml and the guards’ files interactively; --stack fills in the table and the KMS key',
@@ -197,26 +168,13 @@ export const registerInit = (program: Command, runHere: RunHere): void => {
     .option('--add', 'add a validator or node to an existing file, keeping its comments')
     .option('--answers <file>', 'read the answers from JSON: {"validator": {…}} or {"node": {…}}')
     .option('--force', 'overwrite an existing file')
-    .option('--yes', 'do not ask for confirmation');
-  asking.action(
-    runHere(async () => {
-      const { init } = await import('../commands/init.ts');
-      const { terminalHere } = await import('../init/terminal.ts');
-      const answers = option(asking, 'answers');
-      const flags = {
-        add: flag(asking, 'add'),
-        force: flag(asking, 'force'),
-        yes: flag(asking, 'yes'),
-      };
-      const out = option(asking, 'out') ?? 'validators.yaml';
-      const stack = await stackOf(program.opts<GlobalOptions>());
-      return init({
-        out,
-        ...flags,
-        stack,
-        terminal: terminalHere,
-        ...(answers === undefined ? {} : { answers }),
-      });
-    }),
-  );
+    .option('--yes', 'do not ask for confirmation')
+    .action(
+      runHere(async (_output, options) => {
+        const { init } = await import('../commands/init.ts');
+        const { terminalHere } = await import('../init/terminal.ts');
+        const stack = await stackOf(program.opts());
+        return init({ ...options, stack, terminal: terminalHere });
+      }),
+    );
 };

@@ -1,25 +1,25 @@
-import { Argument, type Command, Option } from 'commander';
-import { flag, type Run } from './action.ts';
+import { Argument, Option } from 'commander';
+import type { Program, Run } from './action.ts';
 
 /** Commands by which nodes and validators join, are upgraded, and leave. */
 
 const yes = ['--yes', 'do not ask for confirmation'] as const;
 
-const asAdministrator = (command: Command): Command =>
-  command
-    .option('--from <folder>', 'the output of baton eject (default: . or baton-stack)')
-    .option(
-      '--profiles <names>',
-      'administrator profiles for the nodes’ other accounts, comma-separated',
-    )
-    .option(
-      '--boundaries <arns>',
-      'permissions boundaries for new roles in those accounts, comma-separated',
-    )
-    .option(...yes);
+/** Options of the commands that change the stack and the nodes' roles. */
+const adminOptions = {
+  from: ['--from <folder>', 'the output of baton eject (default: . or baton-stack)'],
+  profiles: [
+    '--profiles <names>',
+    'administrator profiles for the nodes’ other accounts, comma-separated',
+  ],
+  boundaries: [
+    '--boundaries <arns>',
+    'permissions boundaries for new roles in those accounts, comma-separated',
+  ],
+} as const;
 
-const registerNode = (program: Command, run: Run): void => {
-  const command = program
+const registerNode = (program: Program, run: Run): void => {
+  program
     .command('node')
     .description('`add` or `remove` the role, tag and guard of each node (administrators only)')
     .addArgument(new Argument('<what>').choices(['add', 'remove']))
@@ -28,20 +28,24 @@ const registerNode = (program: Command, run: Run): void => {
     .option('--validator <id>', 'only nodes of this validator')
     .option('--file <file>', 'the file that lists the nodes', 'validators.yaml')
     .option('--stop', 'with add: install even if that interrupts signing')
-    .option('--gone', 'with remove: run nothing on the machine, because it is lost');
-  asAdministrator(command).action(
-    run(async (context, what) => {
-      const act =
-        what === 'add'
-          ? (await import('../commands/node-add.ts')).addNodes
-          : (await import('../commands/node-remove.ts')).removeNodes;
-      return act(context, command.args.slice(1), command.opts());
-    }),
-  );
+    .option('--gone', 'with remove: run nothing on the machine, because it is lost')
+    .option(...adminOptions.from)
+    .option(...adminOptions.profiles)
+    .option(...adminOptions.boundaries)
+    .option(...yes)
+    .action(
+      run(async (context, verb, names, options) => {
+        const act =
+          verb === 'add'
+            ? (await import('../commands/node-add.ts')).addNodes
+            : (await import('../commands/node-remove.ts')).removeNodes;
+        return act(context, names, options);
+      }),
+    );
 };
 
-const registerUpgrade = (program: Command, run: Run): void => {
-  const command = program
+const registerUpgrade = (program: Program, run: Run): void => {
+  program
     .command('upgrade [validators...]')
     .description(
       'deploy the stack, then upgrade the validators one at a time while they sign (administrators only)',
@@ -64,29 +68,34 @@ const registerUpgrade = (program: Command, run: Run): void => {
     .option('--client-package <package>', 'install the client as NAME=VERSION with apt or dnf')
     .option('--allow-older', 'move onto an older client, where the chain allows it')
     .option('--stop', 'upgrade a validator without a standby, which interrupts its signing')
-    .option('--wait <time>', 'how long a node may take to be ready again', '30m');
-  asAdministrator(command).action(
-    run(async (context) =>
-      (await import('../commands/upgrade.ts')).upgrade(context, command.args, command.opts()),
-    ),
-  );
+    .option('--wait <time>', 'how long a node may take to be ready again', '30m')
+    .option(...adminOptions.from)
+    .option(...adminOptions.profiles)
+    .option(...adminOptions.boundaries)
+    .option(...yes)
+    .action(
+      run(async (context, validators, options) =>
+        (await import('../commands/upgrade.ts')).upgrade(context, validators, options),
+      ),
+    );
 };
 
-export const registerUpkeep = (program: Command, run: Run): void => {
+export const registerUpkeep = (program: Program, run: Run): void => {
   registerNode(program, run);
   registerUpgrade(program, run);
 
-  const undoing = program
+  program
     .command('undo <validator>')
     .description('revert the last apply, or restore a retired validator')
-    .option(...yes);
-  undoing.action(
-    run(async (context, name = '') =>
-      (await import('../commands/undo.ts')).undo(context, name, { yes: flag(undoing, 'yes') }),
-    ),
-  );
+    .option(...yes)
+    .action(
+      run(async (context, validator, options) => {
+        const { undo } = await import('../commands/undo.ts');
+        return undo(context, validator, options);
+      }),
+    );
 
-  const retiring = program
+  program
     .command('retire <validator>')
     .description('stop watching and moving a validator; its lease and its sealed key stay')
     .option('--stop', 'also fence its holder and end its lease, which frees the key for another id')
@@ -94,38 +103,34 @@ export const registerUpkeep = (program: Command, run: Run): void => {
       '--attest <statement>',
       'with --stop, as a second person: state why a lost machine cannot sign',
     )
-    .option(...yes);
-  retiring.action(
-    run(async (context, name = '') =>
-      (await import('../commands/retire.ts')).retire(context, name, {
-        ...retiring.opts(),
-        yes: flag(retiring, 'yes'),
+    .option(...yes)
+    .action(
+      run(async (context, validator, options) => {
+        const { retire } = await import('../commands/retire.ts');
+        return retire(context, validator, options);
       }),
-    ),
-  );
+    );
 
-  const exporting = program
+  program
     .command('export-key <validator>')
     .description(
       'fence a retired validator, and write its key sealed for another stack of this Region',
     )
     .requiredOption('--to <arn>', 'CustodyKeyArn of that stack')
     .option('--out <file>', 'the output file (default: VALIDATOR.sealed.json)')
-    .option(...yes);
-  exporting.action(
-    run(async (context, name = '') =>
-      (await import('../commands/carry-key.ts')).exportKey(context, name, {
-        ...exporting.opts<{ to: string }>(),
-        yes: flag(exporting, 'yes'),
+    .option(...yes)
+    .action(
+      run(async (context, validator, options) => {
+        const { exportKey } = await import('../commands/carry-key.ts');
+        return exportKey(context, validator, options);
       }),
-    ),
-  );
+    );
 
   program
     .command('import-key <file>')
     .description('store a key that export-key has sealed for this stack')
     .action(
-      run(async (context, file = '') =>
+      run(async (context, file) =>
         (await import('../commands/carry-key.ts')).importKey(context, file),
       ),
     );

@@ -23,8 +23,8 @@ export interface PlaceOptions {
   readonly file: string;
   readonly id?: string;
   readonly principal?: string;
-  readonly power: boolean;
-  readonly yes: boolean;
+  readonly power?: boolean;
+  readonly yes?: boolean;
 }
 
 export type Placed =

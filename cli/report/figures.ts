@@ -1,7 +1,9 @@
+import type { ExecutionName } from '../../core/safety/ids.ts';
+
 /** Time to recover in figures. Pure: `baton report` reads, this counts. */
 
 export interface FailoverRun {
-  readonly execution: string;
+  readonly execution: ExecutionName;
   /** `failover`: a verdict or an alarm asked for it. */
   readonly kind: 'failover' | 'by-hand' | 'drill';
   readonly startedMs: number;

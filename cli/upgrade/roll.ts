@@ -1,7 +1,7 @@
 import { chainOf } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { NodeId } from '../../core/safety/ids.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { again } from '../nodes/step.ts';
 import { isOlder } from '../nodes/versions.ts';
 
@@ -31,7 +31,7 @@ export interface RollOptions {
 }
 
 export interface Rolled {
-  readonly validator: string;
+  readonly validator: ValidatorId;
   readonly upgraded: readonly string[];
   readonly movedTo: string | null;
 }

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import type { CommandUnknownOpts } from 'commander';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -60,7 +60,7 @@ describe.each(releases)('%s', (release) => {
     const then = sample<Cli>(release, 'cli.json');
     const program = programFor();
 
-    const taken = (command: Command | undefined, options: readonly Option[]): void => {
+    const taken = (command: CommandUnknownOpts | undefined, options: readonly Option[]): void => {
       for (const { flags, choices } of options) {
         const now = command?.options.find((one) => typed(one.flags) === typed(flags));
         expect(now, flags).toBeDefined();
@@ -156,9 +156,7 @@ describe.each(releases)('%s', (release) => {
         expected: true,
         execution: expect.stringMatching(/^drill\.t1\./) as string,
       });
-      expect(
-        (json['claims'] as { state: string }[]).filter(({ state }) => state !== 'holds'),
-      ).toEqual([]);
+      expect(json.claims.filter(({ state }) => state !== 'holds')).toEqual([]);
     } finally {
       rmSync(dir, { recursive: true, force: true });
     }

@@ -1,6 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { programFor } from '../../../cli/baton.ts';
 import { alarmsOf, home } from './stack.ts';
@@ -21,8 +20,7 @@ const program = programFor();
 const known = new Map<string, readonly string[]>([
   ['alert-test', ['--ack']],
   ...program.commands.map(
-    (command: Command) =>
-      [command.name(), command.options.flatMap(({ long }) => long ?? [])] as const,
+    (command) => [command.name(), command.options.flatMap(({ long }) => long ?? [])] as const,
   ),
 ]);
 

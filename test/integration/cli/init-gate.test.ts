@@ -61,7 +61,7 @@ describe('init at a terminal, with custody gate', () => {
         'baton doctor hub-1 --vault',
       ],
     });
-    for (const { guard } of json['nodes'] as { guard: unknown }[]) {
+    for (const { guard } of json.nodes) {
       expect(guardConfigOf(JSON.stringify(guard), 'g').custody).toBe('gate');
     }
     expect(lines.join('\n')).toContain(

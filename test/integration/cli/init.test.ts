@@ -87,7 +87,7 @@ describe('init at a terminal', () => {
     expect(lines).toContain(
       `    aws iam tag-role --role-name baton-node-amber --tags Key=baton-node,Value=${amber} Key=baton-validator,Value=hub-1`,
     );
-    for (const { guard } of json['nodes'] as { guard: unknown }[]) {
+    for (const { guard } of json.nodes) {
       expect(guardConfigOf(JSON.stringify(guard), 'g')).toMatchObject({
         validator: 'hub-1',
         unit: 'gaiad.service',

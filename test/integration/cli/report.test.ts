@@ -8,6 +8,7 @@ import {
   type FailoverRun,
 } from '../../../cli/report/figures.ts';
 import { timingsOf } from '../../../cli/report/timings.ts';
+import { executionName } from '../../../core/safety/ids.ts';
 import {
   baton,
   enrolled,
@@ -27,7 +28,7 @@ useCli();
 const dayMs = 86_400_000;
 const nowMs = new VirtualClock().epochMs();
 const one = (of: Partial<FailoverRun> = {}): FailoverRun => ({
-  execution: 'hub-1.t1.ab',
+  execution: executionName.parse('hub-1.t1.ab'),
   kind: 'failover',
   startedMs: 1,
   end: 'SUCCEEDED',

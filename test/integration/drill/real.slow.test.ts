@@ -133,17 +133,7 @@ test('there and back, with its times; each way leaves a bundle that is sound and
   const done = await drillReal(requester, validator, { yes: true });
   stop.abort();
   await approving;
-  const told = done.json as {
-    ok: boolean;
-    holder: string;
-    legs: {
-      execution: string;
-      status: string;
-      fencedMs: number;
-      releasedMs: number;
-      signedMs: number;
-    }[];
-  };
+  const told = done.json;
   expect(done.lines.join('\n')).toContain('Who may sign now: amber, in term 3.');
   expect(told).toMatchObject({
     ok: true,
@@ -152,8 +142,8 @@ test('there and back, with its times; each way leaves a bundle that is sound and
   });
   for (const { fencedMs, releasedMs, signedMs } of told.legs) {
     expect(fencedMs).toBeGreaterThan(0);
-    expect(releasedMs).toBeGreaterThan(fencedMs);
-    expect(signedMs).toBeGreaterThan(releasedMs);
+    expect(releasedMs).toBeGreaterThan(fencedMs ?? NaN);
+    expect(signedMs).toBeGreaterThan(releasedMs ?? NaN);
   }
   const findings = await world.chain.findings({
     from,
@@ -175,13 +165,9 @@ test('there and back, with its times; each way leaves a bundle that is sound and
     expect(statSync(file).mode & 0o777).toBe(0o600);
     const text = readFileSync(file, 'utf8');
     expect(secrets.filter((one) => text.includes(one))).toEqual([]);
-    const checked = verifyBundle(file, { expect: String(made.json['last']) });
+    const checked = verifyBundle(file, { expect: made.json.last });
     expect(checked.json).toMatchObject({ ok: true, expected: true, execution });
-    expect(
-      (checked.json['claims'] as { claim: string; state: string }[]).map(
-        ({ claim, state }) => `${claim} ${state}`,
-      ),
-    ).toEqual([
+    expect(checked.json.claims.map(({ claim, state }) => `${claim} ${state}`)).toEqual([
       'records holds',
       'plan holds',
       'configuration holds',

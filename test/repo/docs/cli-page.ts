@@ -1,4 +1,4 @@
-import type { Command, Option } from 'commander';
+import type { CommandUnknownOpts, Option } from 'commander';
 import { exitCodeOf } from '../../../cli/exit-codes.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import type { ErrorCode } from '../../../core/errors.ts';
@@ -21,17 +21,17 @@ const itemOf = ({ flags, description, mandatory, defaultValue, argChoices }: Opt
 
 const isYes = ({ long }: Option): boolean => long === '--yes';
 
-const optionsOf = (command: Command): string[] => {
+const optionsOf = (command: CommandUnknownOpts): string[] => {
   const items = command.options.filter((one) => !one.hidden && !isYes(one)).map(itemOf);
   return items.length === 0 ? [] : ['', ...items];
 };
 
-const examplesOf = (command: Command): string[] => {
+const examplesOf = (command: CommandUnknownOpts): string[] => {
   const lines = examples[command.name()] ?? [];
   return lines.length === 0 ? [] : ['', '```sh', ...lines, '```'];
 };
 
-const sectionOf = (command: Command): string => {
+const sectionOf = (command: CommandUnknownOpts): string => {
   const usage = command.usage().replace('[options]', '').trim();
   const heading = `baton ${command.name()} ${usage}`.trim();
   const yes = command.options.some(isYes) ? ' Accepts `--yes`.' : '';
@@ -66,7 +66,11 @@ const byExitCode = (failures: readonly Failure[]): string[] =>
     ]);
 
 /** @param help what `baton --help` prints. */
-export const cliPage = (program: Command, help: string, failures: readonly Failure[]): string =>
+export const cliPage = (
+  program: CommandUnknownOpts,
+  help: string,
+  failures: readonly Failure[],
+): string =>
   [
     '# The command line',
     '',

@@ -12,7 +12,7 @@ import { retire } from '../../../../cli/commands/retire.ts';
 import { seal } from '../../../../cli/commands/seal.ts';
 import { undo } from '../../../../cli/commands/undo.ts';
 import type { Context } from '../../../../cli/context.ts';
-import type { Answer } from '../../../../cli/output.ts';
+import type { CommandResult } from '../../../../cli/output.ts';
 import type { ValidatorId } from '../../../../core/safety/ids.ts';
 import type { Prng } from '../prng.ts';
 import { firstKey, keys, type Key } from './keys.ts';
@@ -53,7 +53,7 @@ export interface Invocation {
   readonly variant?: string;
   /** Defaults to the usual custodian. */
   readonly by?: string;
-  readonly run: (context: Context) => Promise<Answer>;
+  readonly run: (context: Context) => Promise<CommandResult>;
 }
 
 export interface Command {
