@@ -6,67 +6,72 @@ import { replaceDurably } from '../adapters/os/durable.ts';
 import type { Disk } from './watermark-file.ts';
 
 /**
- * How many writes the arbiter has shown, by lane, for the next life of this signer: one that shows
- * fewer came back from an earlier time. A table that is put back is minutes old, so this is written
- * once a minute at most.
+ * Persists the highest arbiter version (write count) seen in each lane, across restarts of the
+ * signer. A lower version later means that the table was restored from a backup. A backup is
+ * minutes old, so the file is written at most once a minute.
  */
 
-const everyMs = durationMs(60_000);
-const counts = z.record(z.string().max(120), z.number().int().min(1));
+const saveIntervalMs = durationMs(60_000);
+const countsSchema = z.record(z.string().max(120), z.number().int().min(1));
 
-const fileIn = (stateDir: string): string => join(stateDir, 'arbiter.json');
+const versionsPath = (stateDir: string): string => join(stateDir, 'arbiter.json');
 
-/** The counts of one table mean nothing in another. Call it before the signer's first claim. */
-export const forgetArbiter = (stateDir: string, disk: Pick<Disk, 'rmSync'>): void => {
-  disk.rmSync(fileIn(stateDir), { force: true });
+/** Versions from one table mean nothing in another. Call this before the signer's first claim. */
+export const clearArbiterVersions = (stateDir: string, disk: Pick<Disk, 'rmSync'>): void => {
+  disk.rmSync(versionsPath(stateDir), { force: true });
 };
 
-export class ArbiterMemory {
+export class ArbiterVersions {
   readonly #file: string;
   readonly #clock: Pick<Clock, 'steadyMs'>;
   #loaded: Map<string, number> | undefined;
-  #nextMs: SteadyMs = steadyMs(0);
+  #nextSaveMs: SteadyMs = steadyMs(0);
 
-  constructor(of: { readonly stateDir: string; readonly clock: Pick<Clock, 'steadyMs'> }) {
-    this.#file = fileIn(of.stateDir);
-    this.#clock = of.clock;
+  constructor(options: { readonly stateDir: string; readonly clock: Pick<Clock, 'steadyMs'> }) {
+    this.#file = versionsPath(options.stateDir);
+    this.#clock = options.clock;
   }
 
-  /** Loaded at first use, so that `forgetArbiter` still takes effect after the driver is built. */
-  get #seen(): Map<string, number> {
+  /**
+   * Loaded on first use, so that `clearArbiterVersions` still takes effect after the driver is
+   * built.
+   */
+  get #versions(): Map<string, number> {
     this.#loaded ??= this.#load();
     return this.#loaded;
   }
 
   #load(): Map<string, number> {
     try {
-      return new Map(Object.entries(counts.parse(JSON.parse(readFileSync(this.#file, 'utf8')))));
+      return new Map(
+        Object.entries(countsSchema.parse(JSON.parse(readFileSync(this.#file, 'utf8')))),
+      );
     } catch {
-      // What is not known bars nothing; the arbiter itself still decides each duty.
+      // A missing or unreadable file blocks nothing: the arbiter still decides each duty.
       return new Map();
     }
   }
 
-  /** Whether it shows no fewer writes than before; then it is remembered. */
-  goesOn(lane: string, version: number): boolean {
-    const before = this.seen(lane);
-    if (version < before) return false;
-    if (version > before) {
-      this.#seen.set(lane, version);
+  /** Records `version` and returns true, unless it is lower than one seen before. */
+  advance(lane: string, version: number): boolean {
+    const previous = this.highestSeen(lane);
+    if (version < previous) return false;
+    if (version > previous) {
+      this.#versions.set(lane, version);
       this.#save();
     }
     return true;
   }
 
-  seen(lane: string): number {
-    return this.#seen.get(lane) ?? 0;
+  highestSeen(lane: string): number {
+    return this.#versions.get(lane) ?? 0;
   }
 
   #save(): void {
     const nowMs = this.#clock.steadyMs();
-    if (nowMs < this.#nextMs) return;
-    this.#nextMs = addMs(nowMs, everyMs);
-    const text = JSON.stringify(Object.fromEntries(this.#seen));
+    if (nowMs < this.#nextSaveMs) return;
+    this.#nextSaveMs = addMs(nowMs, saveIntervalMs);
+    const text = JSON.stringify(Object.fromEntries(this.#versions));
     try {
       replaceDurably({
         file: this.#file,
@@ -75,7 +80,7 @@ export class ArbiterMemory {
         what: 'what the arbiter has shown',
       });
     } catch {
-      // A disk that takes nothing stops the signer by its own record.
+      // A failing disk also fails the watermark write, which stops the signer.
     }
   }
 }

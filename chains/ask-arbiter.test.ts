@@ -9,7 +9,7 @@ import {
 } from '../core/safety/arbiter.ts';
 import { amber, attempt, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
-import { ArbiterAsk } from './ask-arbiter.ts';
+import { ArbiterClient } from './ask-arbiter.ts';
 
 const opened: Arbiter = {
   validator: v,
@@ -40,49 +40,49 @@ const world = (fates: ('silent' | 'lost')[] = []) => {
     if (outcome.outcome === 'won') at.item = outcome.item;
     return fate === 'lost' ? silent : outcome;
   };
-  return { at, arbiter: new ArbiterAsk({ ask, clock: new VirtualClock() }) };
+  return { at, arbiter: new ArbiterClient({ claim: ask, clock: new VirtualClock() }) };
 };
 
 test('it is asked twice at most, and a lost reply is found again', async () => {
   const once = world(['lost']);
-  expect(await once.arbiter.ask(claim(11))).toMatchObject({
+  expect(await once.arbiter.claim(claim(11))).toMatchObject({
     outcome: 'repeat',
     claimed: { signature: 'QQ==' },
   });
   expect([once.at.asked, once.at.item.version]).toEqual([2, 2]);
   const never = world(['silent', 'silent', 'silent']);
-  expect(await never.arbiter.ask(claim(11))).toEqual(silent);
+  expect(await never.arbiter.claim(claim(11))).toEqual(silent);
   expect(never.at.asked).toBe(2);
 });
 
 test('an arbiter that came back from an earlier time lets nothing leave', async () => {
   const { at, arbiter } = world();
-  await arbiter.ask(claim(11));
+  await arbiter.claim(claim(11));
   const early = at.item;
-  await arbiter.ask(claim(12));
-  await arbiter.ask(claim(13));
+  await arbiter.claim(claim(12));
+  await arbiter.claim(claim(13));
   expect(at.item.version).toBe(4);
   at.item = early;
   // Above what it knows, and below what was signed: it would win.
-  expect(await arbiter.ask(claim(12))).toMatchObject({
+  expect(await arbiter.claim(claim(12))).toMatchObject({
     outcome: 'unknown',
     cause: { name: 'ArbiterWentBack', message: 'it shows 3 writes after 4' },
   });
-  expect(await arbiter.ask(claim(5))).toMatchObject({
+  expect(await arbiter.claim(claim(5))).toMatchObject({
     outcome: 'unknown',
     cause: { name: 'ArbiterWentBack' },
   });
   // Once it has as many writes again it is no longer told apart; by then a claim is as new as what
   // was lost.
-  expect(await arbiter.ask(claim(20))).toMatchObject({ outcome: 'won', item: { version: 4 } });
+  expect(await arbiter.claim(claim(20))).toMatchObject({ outcome: 'won', item: { version: 4 } });
 });
 
 test('each lane counts for itself', async () => {
   const { at, arbiter } = world();
-  await arbiter.ask(claim(11, 'avote'));
-  await arbiter.ask(claim(12, 'avote'));
+  await arbiter.claim(claim(11, 'avote'));
+  await arbiter.claim(claim(12, 'avote'));
   at.item = opened;
-  expect(await arbiter.ask(claim(11, 'bvote'))).toMatchObject({
+  expect(await arbiter.claim(claim(11, 'bvote'))).toMatchObject({
     outcome: 'won',
     item: { version: 2 },
   });

@@ -7,112 +7,109 @@ import {
   type Unknown,
 } from '../core/safety/arbiter.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
-import type { ArbiterMemory } from './arbiter-memory.ts';
+import type { ArbiterVersions } from './arbiter-memory.ts';
 
 /**
- * One try, and how many: together well below what a node waits for its signer (CometBFT 5 s, a vote
- * on Ethereum 4 s of a slot).
+ * Timeout of one claim attempt. All attempts together stay well below the time that a node waits
+ * for its signer (5 s on CometBFT, 4 s of a slot for an Ethereum vote).
  */
 export const claimTimeoutMs = durationMs(400);
-export const claimTries = 2;
+export const maxClaimAttempts = 2;
 
 /**
- * How long the signer that was first the last time is left alone, and how many looks are made at
- * what it has claimed.
+ * How long a follower waits before each read, to give the signer that won last time a head start.
  */
-export const lookAfterMs = durationMs(30);
-export const mostLooks = 2;
-const lookTimeoutMs = durationMs(200);
+export const followDelayMs = durationMs(30);
+export const maxFollowReads = 2;
+const readTimeoutMs = durationMs(200);
 
-/**
- * One consistent read of the arbiter's item, which the signal ends. Rejects when there is no
- * answer.
- */
-export type LookOnce = (
-  place: Pick<DutyClaim, 'validator' | 'lane'>,
+/** One consistent read of the arbiter's item. Rejects on failure or abort. */
+export type ReadArbiter = (
+  key: Pick<DutyClaim, 'validator' | 'lane'>,
   signal: AbortSignal,
 ) => Promise<Arbiter | undefined>;
 
-/** One request to the arbiter, which the signal ends. Never rejects. */
-export type AskOnce = (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | Unknown>;
+/** One claim request to the arbiter. Never rejects, even on abort. */
+export type ClaimDuty = (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | Unknown>;
 
 /**
- * The arbiter shows fewer writes than before: its table came back from an earlier time, and no
- * longer knows what was signed since.
+ * The arbiter's version went down: its table was restored from a backup, and has lost the record of
+ * what was signed since.
  */
 export class ArbiterWentBack extends Error {
   override readonly name = 'ArbiterWentBack';
 }
 
-const versionOf = (outcome: ClaimOutcome | Unknown): number | undefined => {
+const getVersion = (outcome: ClaimOutcome | Unknown): number | undefined => {
   if (outcome.outcome === 'won') return outcome.item.version;
   return outcome.outcome === 'refused' ? outcome.found?.version : undefined;
 };
 
-const ofThisLife = (): Pick<ArbiterMemory, 'goesOn' | 'seen'> => {
-  const counts = new Map<string, number>();
-  const seen = (lane: string): number => counts.get(lane) ?? 0;
+const createInMemoryVersions = (): Pick<ArbiterVersions, 'advance' | 'highestSeen'> => {
+  const versions = new Map<string, number>();
+  const highestSeen = (lane: string): number => versions.get(lane) ?? 0;
   return {
-    seen,
-    goesOn: (lane, version) => {
-      if (version < seen(lane)) return false;
-      counts.set(lane, version);
+    highestSeen,
+    advance: (lane, version) => {
+      if (version < highestSeen(lane)) return false;
+      versions.set(lane, version);
       return true;
     },
   };
 };
 
 /**
- * A signer's way to the arbiter. Where several signers race for each message all but one write in
- * vain, and a write costs five reads. So who was not first the last time *follows*: it leaves the
- * others a moment, and looks whether the message was claimed. Who then finds nothing claims, and
- * who wins does not follow. Nobody is appointed: whoever dies is followed no more.
+ * A signer's client for the arbiter. When several signers race for each message, all but one write
+ * in vain, and a write costs as much as five reads. So a signer that lost the last race *follows*:
+ * it waits briefly, then reads whether the message is already claimed. If it is not, the follower
+ * claims it, and stops following if it wins. There is no elected leader, so a dead signer is simply
+ * no longer followed.
  */
-export class ArbiterAsk {
-  readonly #ask: AskOnce;
-  readonly #look: LookOnce | undefined;
+export class ArbiterClient {
+  readonly #claim: ClaimDuty;
+  readonly #read: ReadArbiter | undefined;
   readonly #clock: Pick<Clock, 'timeout' | 'sleep'>;
-  /** Lanes in which another signer was first the last time. */
-  readonly #follows = new Set<string>();
-  /** The most writes that an answer has shown, by lane. */
-  readonly #seen: Pick<ArbiterMemory, 'goesOn' | 'seen'>;
+  /** Lanes in which this signer did not win the last claim. */
+  readonly #followedLanes = new Set<string>();
+  /** The highest arbiter version seen in each lane. */
+  readonly #versions: Pick<ArbiterVersions, 'advance' | 'highestSeen'>;
 
   /**
-   * @param of.look without it every message is claimed.
-   * @param of.memory what is known of the arbiter from earlier lives, and for later ones.
+   * @param options.look without it, every message is claimed.
+   * @param options.memory arbiter versions that persist across restarts.
    */
-  constructor(of: {
-    readonly ask: AskOnce;
-    readonly look?: LookOnce | undefined;
+  constructor(options: {
+    readonly claim: ClaimDuty;
+    readonly look?: ReadArbiter | undefined;
     readonly clock: Pick<Clock, 'timeout' | 'sleep'>;
-    readonly memory?: Pick<ArbiterMemory, 'goesOn' | 'seen'> | undefined;
+    readonly memory?: Pick<ArbiterVersions, 'advance' | 'highestSeen'> | undefined;
   }) {
-    this.#seen = of.memory ?? ofThisLife();
-    this.#ask = of.ask;
-    this.#look = of.look;
-    this.#clock = of.clock;
+    this.#versions = options.memory ?? createInMemoryVersions();
+    this.#claim = options.claim;
+    this.#read = options.look;
+    this.#clock = options.clock;
   }
 
   /**
-   * What the arbiter holds of this message, when another signer was first the last time. Null: it
-   * is to be claimed. Never rejects.
+   * In a followed lane, reads the arbiter's outcome for this message. Returns null if the message
+   * must be claimed. Never rejects.
    */
-  async lookFirst(sought: SignatureQuery): Promise<ClaimOutcome | null> {
-    if (!this.#look || !this.#follows.has(sought.lane ?? '')) return null;
-    for (let looks = 0; looks < mostLooks; looks += 1) {
-      const seen = await this.#lookOnce(sought, this.#look);
-      if (seen !== null) return seen;
+  async findExistingClaim(message: SignatureQuery): Promise<ClaimOutcome | null> {
+    if (!this.#read || !this.#followedLanes.has(message.lane ?? '')) return null;
+    for (let reads = 0; reads < maxFollowReads; reads += 1) {
+      const outcome = await this.#readOnce(message, this.#read);
+      if (outcome !== null) return outcome;
     }
     return null;
   }
 
-  async #lookOnce(sought: SignatureQuery, look: LookOnce): Promise<ClaimOutcome | null> {
+  async #readOnce(message: SignatureQuery, read: ReadArbiter): Promise<ClaimOutcome | null> {
     try {
-      await this.#clock.sleep(lookAfterMs);
-      const found = await look(sought, this.#clock.timeout(lookTimeoutMs));
-      // One that went back is the claim's to tell.
-      return found !== undefined && this.#seen.goesOn(sought.lane ?? '', found.version)
-        ? precheckClaim(found, sought)
+      await this.#clock.sleep(followDelayMs);
+      const item = await read(message, this.#clock.timeout(readTimeoutMs));
+      // If the version went down, fall through to the claim, which reports it.
+      return item !== undefined && this.#versions.advance(message.lane ?? '', item.version)
+        ? precheckClaim(item, message)
         : null;
     } catch {
       return null;
@@ -120,26 +117,32 @@ export class ArbiterAsk {
   }
 
   /**
-   * Asks, and once more when there is no answer: the same claim, so that one that won and lost its
-   * reply is found again. Never rejects.
+   * Claims the duty, and retries if the outcome is unknown. The retry repeats the same claim, so it
+   * finds a claim that won but lost its response. Never rejects.
    */
-  async ask(claim: DutyClaim): Promise<ClaimOutcome | Unknown> {
+  async claim(claim: DutyClaim): Promise<ClaimOutcome | Unknown> {
     let outcome: ClaimOutcome | Unknown = { outcome: 'unknown', cause: new Error('not asked') };
-    for (let tries = 0; tries < claimTries && outcome.outcome === 'unknown'; tries += 1) {
-      outcome = await this.#ask(claim, this.#clock.timeout(claimTimeoutMs));
+    for (
+      let attempts = 0;
+      attempts < maxClaimAttempts && outcome.outcome === 'unknown';
+      attempts += 1
+    ) {
+      outcome = await this.#claim(claim, this.#clock.timeout(claimTimeoutMs));
     }
     const lane = claim.lane ?? '';
-    if (outcome.outcome === 'won') this.#follows.delete(lane);
-    else this.#follows.add(lane);
-    return this.#forward(lane, outcome);
+    if (outcome.outcome === 'won') this.#followedLanes.delete(lane);
+    else this.#followedLanes.add(lane);
+    return this.#checkVersion(lane, outcome);
   }
 
-  #forward(lane: string, outcome: ClaimOutcome | Unknown): ClaimOutcome | Unknown {
-    const version = versionOf(outcome);
-    if (version === undefined || this.#seen.goesOn(lane, version)) return outcome;
+  #checkVersion(lane: string, outcome: ClaimOutcome | Unknown): ClaimOutcome | Unknown {
+    const version = getVersion(outcome);
+    if (version === undefined || this.#versions.advance(lane, version)) return outcome;
     return {
       outcome: 'unknown',
-      cause: new ArbiterWentBack(`it shows ${version} writes after ${this.#seen.seen(lane)}`),
+      cause: new ArbiterWentBack(
+        `it shows ${version} writes after ${this.#versions.highestSeen(lane)}`,
+      ),
     };
   }
 }

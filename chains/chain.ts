@@ -8,76 +8,81 @@ import type { Driver, DriverOptions } from './driver.ts';
 import type { MemberDriver, MemberDriverOptions } from './member-driver.ts';
 import type { ChainProbe } from './probe.ts';
 
-/** Orders of duties that the arbiter decides each for itself. */
+/** Independent sequences of duties. The arbiter decides each lane separately. */
 export interface Lanes {
-  /** Each with what of the whole mark stands there. */
-  readonly all: readonly { readonly lane: Lane; readonly part: (whole: Watermark) => Watermark }[];
-  /** The mark that covers what all of them say. */
-  readonly whole: (parts: readonly Watermark[]) => Watermark;
+  /** Each lane, with a function that extracts its part of the combined watermark. */
+  readonly all: readonly {
+    readonly lane: Lane;
+    readonly part: (watermark: Watermark) => Watermark;
+  }[];
+  /** The watermark that covers all parts. */
+  readonly combine: (parts: readonly Watermark[]) => Watermark;
 }
 
 /**
- * The one shape of every chain. `chains/NAME/index.ts` exports one, and `chains/registry.ts` names
+ * The interface of every chain. `chains/NAME/index.ts` exports one, and `chains/registry.ts` lists
  * it.
  */
 export interface Chain extends ChainRules {
   /** `chain` in the guard's configuration file. */
   readonly node: z.ZodObject<{ readonly kind: z.ZodLiteral<string> }>;
   readonly probe: ChainProbe;
-  /** Loaded by the guard alone: functions and command line carry no signer. */
+  /** Loaded lazily and only by the guard, so that the functions and the CLI contain no signer. */
   readonly driver: () => Promise<(options: DriverOptions) => Driver>;
-  /** Custody `gate`: the signer that asks the arbiter. There where the rules say `arbiter`. */
+  /**
+   * The active-active signer (custody `gate`), which claims each duty from the arbiter. Present if
+   * the rules have `arbiter`.
+   */
   readonly memberDriver?: () => Promise<(options: MemberDriverOptions) => MemberDriver>;
-  /** Loaded by the guard alone: what `baton doctor` is told of the node's client. */
+  /** Loaded only by the guard. Reports the node's client version and settings to `baton doctor`. */
   readonly clientCheck?: () => Promise<ClientCheck>;
-  /** Custody `gate`: what the arbiter keeps apart, where it is more than one order of duties. */
+  /** Active-active only: the arbiter's lanes, if duties form more than one sequence. */
   readonly lanes?: (chain: ChainConfig) => Lanes;
   /**
-   * The public key that the sealed key must have, as `baton seal` tells it; null where that cannot
-   * be told. Of either file's `chain`.
+   * The public key that the sealed key must have, in the format of `baton seal`; null if the
+   * configuration does not determine it. Accepts `chain` from either configuration file.
    */
-  readonly publicKeyOf: (chain: ChainConfig) => string | null;
-  /** What `baton init` fills in; capitals stand for what it cannot know. */
+  readonly getPublicKey: (chain: ChainConfig) => string | null;
+  /** What `baton init` writes. Upper-case words are placeholders for values that it cannot know. */
   readonly setup: {
     readonly node: (
       chain: ChainConfig,
-      asked: { readonly socket?: string | undefined },
+      options: { readonly socket?: string | undefined },
     ) => Record<string, unknown>;
-    /** What follows `--key-file`. */
+    /** The arguments that follow `--key-file`. */
     readonly seal: string;
   };
-  /** Commands that the guard runs, each as its owner, by their field. */
-  readonly commandsOf?: (node: ChainConfig) => Readonly<Record<string, readonly string[] | null>>;
+  /** The commands that the guard runs, each as its owner, keyed by configuration field. */
+  readonly getCommands?: (node: ChainConfig) => Readonly<Record<string, readonly string[] | null>>;
   /**
-   * What the installer says about a configuration that works and should be better; empty for
-   * nothing.
+   * The installer's warning about a configuration that works but should be improved; empty if there
+   * is none.
    */
-  readonly warningOf?: (node: ChainConfig) => string;
-  /** Why an upgrade never moves onto an older client on this chain. */
+  readonly getWarning?: (node: ChainConfig) => string;
+  /** Why an upgrade never moves to an older client on this chain. */
   readonly noOlderClient?: string;
-  /** Where the node and the signer meet; for chains whose node listens on a socket. */
-  readonly socketOf?: (node: ChainConfig) => string;
-  /** The sign states that other signers of this chain keep. */
+  /** The socket between node and signer, on chains whose node listens on one. */
+  readonly getSocketPath?: (node: ChainConfig) => string;
+  /** Import and export of the sign states of this chain's other signers. */
   readonly states?: {
-    /** True when a JSON value looks like one of them. */
-    readonly reads: (value: unknown) => boolean;
-    /** As a watermark, rounded up. @throws BatonError InputInvalid. */
+    /** True if a JSON value looks like such a sign state. */
+    readonly matches: (value: unknown) => boolean;
+    /** Converts it to a watermark, rounding up. @throws BatonError InputInvalid. */
     readonly from: (text: string) => Watermark;
-    /** A watermark as the content of their files, by the name of the format. */
-    readonly to: Readonly<Record<string, (mark: Watermark, chain: ChainConfig) => unknown>>;
+    /** Converters from a watermark to a sign state file, keyed by format name. */
+    readonly to: Readonly<Record<string, (watermark: Watermark, chain: ChainConfig) => unknown>>;
   };
-  /** The node runs on active and standby alike; else the guard starts it for the holder alone. */
+  /**
+   * The node runs on the holder and on standbys. Otherwise the guard starts it only on the holder.
+   */
   readonly standbyRuns?: true;
   /**
-   * The validator signs for each block, and not between two: a planned move begins best right after
-   * one.
+   * The validator signs once per block and not in between, so a planned move best begins right
+   * after a block.
    */
   readonly signsEachBlock?: true;
-  /**
-   * Folders of the node, beside the guard's own, in which the driver writes for the user of the
-   * node.
-   */
-  readonly writesIn?: (node: ChainConfig) => readonly string[];
-  /** True when the text of a key file is surely the key of another validator. */
-  readonly isAnothersKey?: (text: string, node: ChainConfig) => boolean;
+  /** Folders outside the guard's own in which the driver writes files for the node's user. */
+  readonly getWritablePaths?: (node: ChainConfig) => readonly string[];
+  /** True if a key file certainly holds another validator's key. */
+  readonly isForeignKey?: (text: string, node: ChainConfig) => boolean;
 }

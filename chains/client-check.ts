@@ -3,31 +3,31 @@ import type { ClientSeen } from '../core/guard/client.ts';
 
 /** How systemd runs the validator's client. */
 export interface Launch {
-  /** The words of `ExecStart`, then those of each process that runs in the unit. */
-  readonly words: readonly string[];
+  /** The arguments of `ExecStart`, then those of each process in the unit. */
+  readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   /** The text of a file; null when the guard cannot read it. */
   readonly read: (file: string) => string | null;
 }
 
 export interface ClientCheck {
-  /** Asks the client on this node. @throws when it does not tell. */
+  /** Queries the client on this node. @throws if it does not report its version. */
   release(node: ChainConfig, signal: AbortSignal): Promise<NonNullable<ClientSeen['release']>>;
   setting?(launch: Launch): NonNullable<ClientSeen['setting']>;
 }
 
-/** The last value of `--flag VALUE` or `--flag=VALUE`. It is empty for a flag that stands alone. */
-export const flagOf = ({ words }: Launch, flag: string): string | undefined => {
-  const at = words.findLastIndex((word) => word === flag || word.startsWith(`${flag}=`));
-  const word = words[at];
-  if (word === undefined) return undefined;
-  if (word !== flag) return word.slice(flag.length + 1);
-  const next = words[at + 1] ?? '';
+/** The last value of `--flag VALUE` or `--flag=VALUE`. Empty for a flag without a value. */
+export const findFlag = ({ args: words }: Launch, flag: string): string | undefined => {
+  const index = words.findLastIndex((arg) => arg === flag || arg.startsWith(`${flag}=`));
+  const arg = words[index];
+  if (arg === undefined) return undefined;
+  if (arg !== flag) return arg.slice(flag.length + 1);
+  const next = words[index + 1] ?? '';
   return next.startsWith('-') ? '' : next;
 };
 
-/** The value of `key` in a flat file of TOML, YAML or JSON. Lines that are comments do not count. */
-export const valueIn = (text: string, key: string): string | undefined =>
+/** The value of `key` in a flat TOML, YAML or JSON file. Comment lines are ignored. */
+export const findConfigValue = (text: string, key: string): string | undefined =>
   new RegExp(String.raw`^[^#\n]*?(?<![\w-])${key}"?[ \t]*[=:][ \t]*["']?(\w+)`, 'm').exec(
     text,
   )?.[1];

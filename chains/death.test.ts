@@ -21,7 +21,7 @@ test.each<[string, (string | null)[], boolean[]]>([
   const found = [];
   for (const look of looks) {
     told = look ?? '';
-    found.push(await death.look(look !== null));
+    found.push(await death.check(look !== null));
   }
   expect(found).toEqual(expected);
 });

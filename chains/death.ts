@@ -1,30 +1,31 @@
 import type { Systemctl } from '../adapters/os/commands.ts';
 
 /**
- * Whether a unit that is away stays away: systemd has given it up, or it has died again after a
- * restart. A unit that a person stopped, and one that is starting, are not dead.
+ * Detects a unit that is down permanently: systemd has given up on it, or it has crashed again
+ * after a restart. A unit that an operator stopped, or that is starting, does not count.
  */
 export class Death {
-  readonly #ask: () => Promise<ReadonlyMap<string, string>>;
-  /** systemd's count of restarts when the unit was first missed. */
+  readonly #readProperties: () => Promise<ReadonlyMap<string, string>>;
+  /** systemd's restart count when the unit first became unreachable. */
   #restarts: number | null = null;
   #isDead = false;
 
   constructor(systemctl: Pick<Systemctl, 'properties'>, unit: string) {
-    this.#ask = () => systemctl.properties(unit, ['ActiveState', 'SubState', 'NRestarts']);
+    this.#readProperties = () =>
+      systemctl.properties(unit, ['ActiveState', 'SubState', 'NRestarts']);
   }
 
-  async look(isAway: boolean): Promise<boolean> {
-    if (!isAway) {
+  async check(isUnreachable: boolean): Promise<boolean> {
+    if (!isUnreachable) {
       this.#restarts = null;
       this.#isDead = false;
     } else if (!this.#isDead) {
-      const told = await this.#ask();
-      const restarts = Number.parseInt(told.get('NRestarts') ?? '', 10);
+      const properties = await this.#readProperties();
+      const restarts = Number.parseInt(properties.get('NRestarts') ?? '', 10);
       if (!Number.isNaN(restarts)) this.#restarts ??= restarts;
-      const waits = told.get('SubState')?.startsWith('auto-restart') === true;
-      const deaths = restarts - (this.#restarts ?? restarts) + (waits ? 1 : 0);
-      this.#isDead = told.get('ActiveState') === 'failed' || deaths >= 2;
+      const isRestartPending = properties.get('SubState')?.startsWith('auto-restart') === true;
+      const deaths = restarts - (this.#restarts ?? restarts) + (isRestartPending ? 1 : 0);
+      this.#isDead = properties.get('ActiveState') === 'failed' || deaths >= 2;
     }
     return this.#isDead;
   }

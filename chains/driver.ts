@@ -9,37 +9,34 @@ import type { StateFile } from './watermark-file.ts';
 export interface Health {
   readonly synced: boolean;
   readonly height: number | null;
-  /** A stable code and a sentence, or null. */
+  /** A stable code followed by a message, or null. */
   readonly distress: string | null;
-  /** It holds the term but has stopped signing by itself: it must be closed and opened anew. */
+  /** The node holds the term but has stopped signing. It must be demoted and activated again. */
   readonly stalled?: boolean;
-  /** What `declare` says has changed: report now. */
+  /** The result of `declare` has changed, so the guard should report now. */
   readonly wantsReport?: boolean;
-  /** The node's own view of the chain lacks the validator's newest duties. */
+  /** The validator's latest duties are missing from this node's own view of the chain. */
   readonly doubts?: boolean;
 }
 
 export interface Activation {
   readonly key: Buffer;
   readonly floor: Watermark;
-  /** For drivers that keep a record of their own. */
+  /** For drivers that keep their own record of the term. */
   readonly term?: Term;
   /**
-   * A guard that has ended declared this term before, so this node may have signed in it, and a
-   * power cut may have taken the daemon's own record of that: it signs only above all that it can
-   * have signed.
+   * An earlier guard process declared this term, so this node may already have signed in it, and a
+   * power cut may have erased the daemon's record of that. The driver must start above anything
+   * that it could have signed.
    */
   readonly again?: boolean;
-  /**
-   * What the holder before has handed over. Trusted for nothing but what the driver itself can
-   * check.
-   */
+  /** Data from the previous holder. Untrusted: the driver uses only what it can verify. */
   readonly handover?: Buffer | null;
 }
 
 /**
- * What the next holder needs to sign at once, with the term in which this node signed: it is worth
- * nothing for another one.
+ * What the next holder needs to sign immediately. It is valid only for the term in which this node
+ * signed.
  */
 export interface Handover {
   readonly term: Term;
@@ -47,59 +44,63 @@ export interface Handover {
   readonly bytes: Buffer;
 }
 
-/** A promise of the driver, for one report. It binds the driver before that report is sent. */
+/**
+ * A commitment that the driver makes in one report. It binds the driver even before the report is
+ * sent.
+ */
 export interface Declaration {
   readonly word: { readonly ceiling?: Ceiling };
-  /** The table has acknowledged that report, so no earlier one can stand there any more. */
+  /**
+   * Called when the table has acknowledged the report, so that no earlier report can still be
+   * stored there.
+   */
   readonly acknowledged: () => void;
 }
 
-/** How the guard opens and closes one kind of validator. */
+/** How the guard starts and stops signing for one kind of validator. */
 export interface Driver {
-  /** Runs until the signal: what must be there on active and standby alike. */
+  /** Runs what both holder and standby need, until the signal aborts. */
   run(signal: AbortSignal): Promise<void>;
   /**
-   * Told after each read: the lease's version if it names this node as the next holder, else null.
-   * It gives no right to sign.
+   * Called after each lease read, with the lease's version if it names this node as the next
+   * holder, or else null. It grants no right to sign.
    */
   expectKey?(version: number | null): void;
-  /** Makes the floor durable, before the term is declared. */
+  /** Persists the starting watermark before the term is declared. */
   prepare(floor: Watermark, term?: Term): void;
-  /** Lets it sign. @throws when it cannot; then nothing signs. */
-  activate(of: Activation, signal: AbortSignal): Promise<void>;
-  /**
-   * At once and without waiting: from here on no signature leaves, as far as this process decides.
-   */
+  /** Enables signing. @throws on failure, in which case nothing signs. */
+  activate(activation: Activation, signal: AbortSignal): Promise<void>;
+  /** Takes effect synchronously: from now on, this process releases no signature. */
   closeGate(): void;
   /**
-   * Resolves only when it is verified that nothing can sign and the key is gone.
-   * @throws when that cannot be shown.
+   * Resolves only after verifying that nothing can sign and that the key is gone.
+   * @throws if that cannot be verified.
    */
   demote(signal: AbortSignal): Promise<void>;
   /**
-   * The last duty that may have been signed; null when it is not known exactly. Asked after
+   * The last duty that may have been signed, or null if it is not known exactly. Called after
    * `demote`.
    */
   watermark(): Promise<Watermark | null>;
-  /** True when a duty was signed before and the record of it is gone. */
+  /** True if a duty was signed earlier and its record is lost. */
   lostWatermark(): boolean;
-  /** Asked after `demote`; null when it is not whole and final. */
+  /** Called after `demote`. Returns null unless the data is complete and final. */
   handover?(): Promise<Handover | null>;
-  /** Asked for every report, in the order in which they are written. */
+  /** Called for every report, in the order in which reports are written. */
   declare?(releasedTerm: Term | undefined): Declaration;
-  health(active: boolean, signal: AbortSignal): Promise<Health>;
+  health(isHolder: boolean, signal: AbortSignal): Promise<Health>;
   /**
-   * Planned work, asked for on the node: the validator restarts when the chain has nothing due of
-   * it.
-   * @returns what will happen.
-   * @throws Error when not.
+   * Schedules a restart of the validator for a time without duties. Requested on the node, for
+   * maintenance.
+   * @returns a description of what will happen.
+   * @throws Error if it cannot be scheduled.
    */
   restartQuietly?(signal: AbortSignal): Promise<string>;
-  /** Takes that back. */
+  /** Cancels the scheduled restart. */
   cancelRestart?(): Promise<string>;
 }
 
-/** What of the guard's configuration a driver needs; `Node` is its chain's own part. */
+/** The part of the guard's configuration that a driver needs. `Node` is the chain-specific part. */
 export interface DriverConfig<Node extends ChainConfig = ChainConfig> {
   readonly chain: Node;
   /** The validator's own systemd unit. */
@@ -112,23 +113,25 @@ export interface DriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly config: DriverConfig<Node>;
   readonly state: StateFile;
   readonly clock: Clock;
-  /** The user that the validator's unit runs as. Without it, that is the guard's own user. */
+  /** The uid that the validator's unit runs as. Defaults to the guard's own user. */
   readonly unitUid?: (() => Promise<number | null>) | undefined;
   /**
-   * The user of the unit's container on the host: undefined if the unit has no container, and null
-   * if its user cannot be found.
+   * The host uid of the unit's container: undefined if the unit has no container, and null if the
+   * uid cannot be found.
    */
   readonly containerUid?: (() => Promise<number | null | undefined>) | undefined;
   readonly systemctl: Systemctl;
-  /** False when the unit is down, but something that it launched may still run. */
+  /** False if the unit is down but something that it launched may still be running. */
   readonly isStopConfirmed?: (() => boolean) | undefined;
   /** Runs the configured commands, each as its owner. Without it, they run as the guard. */
   readonly run?: typeof runCommand | undefined;
-  /** The hold rule, asked before each signature and again before it leaves. */
+  /**
+   * Whether this node may sign now. Checked before each signature, and again before it is released.
+   */
   readonly maySign: () => boolean;
 }
 
-/** Resolves with the signal: for drivers that have nothing to do on a standby. */
+/** Resolves when the signal aborts. For drivers that have nothing to run on a standby. */
 export const untilAborted = (signal: AbortSignal): Promise<void> =>
   new Promise((resolve) => {
     if (signal.aborted) resolve();

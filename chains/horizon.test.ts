@@ -12,20 +12,20 @@ const horizonAt = (head: number | null, more: Partial<HorizonOptions> = {}) => {
   const horizon = new Horizon({
     clock,
     slack: 5,
-    fastestMs: 100,
+    minBlockMs: 100,
     passesWithoutBlocks: false,
-    look,
+    readHead: look,
     signed: () => 0,
     ...more,
   });
   const signs = (...heights: number[]) =>
-    Promise.all(heights.map(async (at) => (await horizon.refusal(at)) === null));
+    Promise.all(heights.map(async (at) => (await horizon.check(at)) === null));
   return { node, look, horizon, signs };
 };
 
 test('a duty near the head costs no question; a node that has caught up is asked once', async () => {
   const { horizon, look, signs } = horizonAt(900);
-  horizon.saw(100);
+  horizon.recordHead(100);
   expect([await signs(105), look.mock.calls.length]).toEqual([[true], 0]);
   expect([await signs(905, 906), look.mock.calls.length]).toEqual([[true, false], 1]);
 });
@@ -44,9 +44,9 @@ test.each([true, false])(
   'while the head stands, slots pass and heights do not (%s)',
   async (passesWithoutBlocks) => {
     const { node, horizon, signs } = horizonAt(100, { passesWithoutBlocks });
-    horizon.saw(100);
+    horizon.recordHead(100);
     node.nowMs = 10_000;
-    horizon.saw(100);
+    horizon.recordHead(100);
     expect(await signs(200)).toEqual([passesWithoutBlocks]);
   },
 );

@@ -1,24 +1,24 @@
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 /**
- * How far ahead a signer signs. A watermark never falls, so one duty from the far future would bar
- * every honest one. While the node gives no answer the clock moves the horizon, and signing goes
- * on.
+ * Limits how far ahead of the head a signer signs. A watermark never falls, so one duty from the
+ * far future would block every honest one. While the node is unresponsive, the horizon advances
+ * with the clock, so signing continues.
  */
 
-const lookMs = durationMs(1_000);
+const readTimeoutMs = durationMs(1_000);
 
 export interface HorizonOptions {
   readonly clock: Pick<Clock, 'steadyMs' | 'timeout'>;
-  /** Heights or slots that a duty may lie above the head. */
+  /** How many heights or slots a duty may be above the head. */
   readonly slack: number;
-  /** No network of this kind makes a block faster. */
-  readonly fastestMs: number;
-  /** Slots pass while the head stands; heights do not. */
+  /** The shortest block time of any network of this kind. */
+  readonly minBlockMs: number;
+  /** True for slots, which advance even without blocks; false for heights. */
   readonly passesWithoutBlocks: boolean;
-  /** Asks the node for its head. */
-  readonly look: (signal: AbortSignal) => Promise<number>;
-  /** The signer's own watermark, which counts until the node has answered once. */
+  /** Queries the node for its head. */
+  readonly readHead: (signal: AbortSignal) => Promise<number>;
+  /** The signer's own watermark, used until the node has responded once. */
   readonly signed: () => number;
 }
 
@@ -26,43 +26,44 @@ export class Horizon {
   readonly #options: HorizonOptions;
   #head: number | null = null;
   #sinceMs: SteadyMs;
-  #looking: Promise<void> | null = null;
+  #pendingRead: Promise<void> | null = null;
 
   constructor(options: HorizonOptions) {
     this.#options = options;
     this.#sinceMs = options.clock.steadyMs();
   }
 
-  saw(head: number | null): void {
+  recordHead(head: number | null): void {
     if (head === null) return;
     const { clock, passesWithoutBlocks } = this.#options;
-    // A beacon node that syncs anew shows an old head, while the client works with another one.
+    // A resyncing beacon node reports an old head, while the client may be using another node.
     if (passesWithoutBlocks && this.#head !== null && head <= this.#head) return;
     this.#head = head;
     this.#sinceMs = clock.steadyMs();
   }
 
   /**
-   * Why this height or slot is not signed, or null. The node is asked only when it seems too far.
+   * Returns the reason to refuse this height or slot, or null. Queries the node only if it seems
+   * too far ahead.
    */
-  async refusal(at: number): Promise<string | null> {
-    if (this.#head !== null && at <= this.#limit()) return null;
-    this.#looking ??= this.#look().finally(() => (this.#looking = null));
-    await this.#looking;
-    // Taken once: each signature would otherwise move the horizon.
+  async check(position: number): Promise<string | null> {
+    if (this.#head !== null && position <= this.#limit()) return null;
+    this.#pendingRead ??= this.#refreshHead().finally(() => (this.#pendingRead = null));
+    await this.#pendingRead;
+    // Read only once, or else each signature would move the horizon.
     this.#head ??= this.#options.signed() || null;
-    return at <= this.#limit()
+    return position <= this.#limit()
       ? null
-      : `${at} lies too far ahead: this node is at ${this.#head ?? 'no known height'}`;
+      : `${position} lies too far ahead: this node is at ${this.#head ?? 'no known height'}`;
   }
 
   #limit(): number {
-    const { clock, slack, fastestMs } = this.#options;
+    const { clock, slack, minBlockMs: fastestMs } = this.#options;
     return (this.#head ?? 0) + slack + elapsedMs(this.#sinceMs, clock.steadyMs()) / fastestMs;
   }
 
-  async #look(): Promise<void> {
-    const { clock, look } = this.#options;
-    this.saw(await look(clock.timeout(lookMs)).catch(() => null));
+  async #refreshHead(): Promise<void> {
+    const { clock, readHead: look } = this.#options;
+    this.recordHead(await look(clock.timeout(readTimeoutMs)).catch(() => null));
   }
 }

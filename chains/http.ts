@@ -4,25 +4,25 @@ import { textOf } from '../adapters/os/reply.ts';
 import { Turns } from '../adapters/os/turns.ts';
 
 /**
- * Asking a chain's endpoint: bounded in time, size and number, no redirects. What comes back is
- * never trusted: callers parse it.
+ * HTTP requests to a chain's endpoint: limited in time, size and concurrency, and without
+ * redirects. Responses are untrusted, so callers must parse them.
  */
 
 const requestMs = durationMs(2_000);
 const maxBodyBytes = 2_000_000;
 /**
- * Requests under way, each with a connection: to one endpoint, and to all. Lambda gives a function
+ * Limits concurrent requests, per endpoint and in total. Each uses a connection, and Lambda allows
  * 1,024 file descriptors.
  */
-const turns = new Turns({ each: 8, all: 256 });
+const limiter = new Turns({ each: 8, all: 256 });
 
 export interface HttpLimits {
   readonly requestMs: DurationMs;
   readonly maxBytes: number;
 }
 
-/** A path of a base URL, which may have a path itself. */
-export const pathOf = (base: string, path: string): URL =>
+/** Appends a path to a base URL, which may have a path of its own. */
+export const joinUrl = (base: string, path: string): URL =>
   new URL(path.replace(/^\//, ''), base.endsWith('/') ? base : `${base}/`);
 
 const reasons: readonly (readonly [RegExp, string])[] = [
@@ -33,8 +33,8 @@ const reasons: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * `fetch` says "fetch failed" for every cause. Only the cause's code is shown, because a URL may
- * hold a token.
+ * `fetch` reports "fetch failed" for every cause. Only the cause's code is added, because a URL may
+ * contain a token.
  */
 const withReason = (error: unknown): unknown => {
   const code: unknown = (error as { cause?: { code?: unknown } } | undefined)?.cause?.code;
@@ -44,25 +44,25 @@ const withReason = (error: unknown): unknown => {
 };
 
 /**
- * One request: GET, or POST of `body` as JSON. Its time begins with its turn.
- * @throws Error when there is no whole answer.
+ * Sends a GET, or a POST with `body` as JSON. The timeout starts when the request leaves the queue.
+ * @throws Error if no complete response arrives.
  */
 export const request = async (
   url: URL,
-  of: { readonly body?: unknown; readonly limits?: HttpLimits },
+  options: { readonly body?: unknown; readonly limits?: HttpLimits },
   signal: AbortSignal,
 ): Promise<{ status: number; text: string }> => {
-  const limits = of.limits ?? { requestMs, maxBytes: maxBodyBytes };
-  const done = await turns.take(url.origin);
+  const limits = options.limits ?? { requestMs, maxBytes: maxBodyBytes };
+  const release = await limiter.take(url.origin);
   try {
     const response = await fetch(url, {
       signal: AbortSignal.any([signal, systemClock.timeout(limits.requestMs)]),
       redirect: 'error',
       headers: {
         accept: 'application/json',
-        ...(of.body === undefined ? {} : { 'content-type': 'application/json' }),
+        ...(options.body === undefined ? {} : { 'content-type': 'application/json' }),
       },
-      ...(of.body === undefined ? {} : { method: 'POST', body: JSON.stringify(of.body) }),
+      ...(options.body === undefined ? {} : { method: 'POST', body: JSON.stringify(options.body) }),
     });
     if (response.ok) {
       return { status: response.status, text: await textOf(response, limits.maxBytes) };
@@ -72,12 +72,12 @@ export const request = async (
   } catch (error) {
     throw withReason(error);
   } finally {
-    done();
+    release();
   }
 };
 
-/** The JSON of an answer. @throws Error when it is no success. */
-export const jsonOf = ({
+/** @throws Error unless the status is 2xx. */
+export const parseJsonResponse = ({
   status,
   text,
 }: {
@@ -88,6 +88,6 @@ export const jsonOf = ({
   return JSON.parse(text) as unknown;
 };
 
-/** The JSON at `path` of a base URL. @throws Error on trouble of any kind. */
+/** Fetches the JSON at `path` under a base URL. @throws Error on any failure. */
 export const getJson = async (base: string, path: string, signal: AbortSignal): Promise<unknown> =>
-  jsonOf(await request(pathOf(base, path), {}, signal));
+  parseJsonResponse(await request(joinUrl(base, path), {}, signal));

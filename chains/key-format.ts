@@ -3,34 +3,34 @@ import { BatonError } from '../core/errors.ts';
 
 /** How `baton seal` reads the key file of one chain. Only the command line loads these readers. */
 
-export interface OpenedKey {
-  /** As the guard reads it. The caller wipes it. */
+export interface ParsedKey {
+  /** In the form that the guard reads. The caller wipes it. */
   readonly plaintext: Buffer;
   /** Derived from the secret, never just copied from the file. */
   readonly publicKey: string;
-  /** Ethereum: the keys of the set that `publicKey` names. */
+  /** Ethereum: the members of the key set that `publicKey` identifies. */
   readonly publicKeys?: readonly string[];
   /** Solana: the public key that signs votes. */
   readonly voter?: string;
 }
 
 export interface KeyFormat {
-  /** The file that it reads, for people. */
-  readonly about: string;
+  /** Describes the accepted file, for messages. */
+  readonly description: string;
   /**
-   * Null when the text is not of this format.
-   * @throws BatonError KeyInvalid when it is, but contradicts itself. No message holds the secret.
+   * Returns null if the text is not in this format.
+   * @throws BatonError KeyInvalid if it is, but is inconsistent. No message contains the secret.
    */
-  readonly read: (text: string) => OpenedKey | null | Promise<OpenedKey | null>;
+  readonly read: (text: string) => ParsedKey | null | Promise<ParsedKey | null>;
   /**
-   * A key without a frame. It could be of any chain, so it is read only for a configured validator.
+   * Reads a raw key. It could belong to any chain, so this is used only for a configured validator.
    */
-  readonly readBare?: (bytes: Buffer) => OpenedKey | null;
+  readonly readBare?: (bytes: Buffer) => ParsedKey | null;
   /**
-   * What the validator's key should be, when `publicKey` is another; else null.
-   * @throws BatonError ProbeFailed when only the chain can tell, and gives no answer.
+   * Returns the validator's expected key if `publicKey` differs from it, or else null.
+   * @throws BatonError ProbeFailed if only the chain knows the key and does not respond.
    */
-  readonly mismatch: (
+  readonly findMismatch: (
     publicKey: string,
     config: ValidatorConfig,
     signal: AbortSignal,
@@ -43,38 +43,40 @@ export interface KeyFormat {
   ) => Promise<void>;
 }
 
-const keepCopies =
+const keepCopiesAdvice =
   'Nothing was sealed; keep every copy of the key. Give the file as the chain’s own program wrote it.';
 
 /** The file is intact, but Baton does not sign with such a key. A daemon of kind systemd may. */
 export class UnsupportedKey extends BatonError {
   constructor(message: string, field = '--key-file') {
-    super('KeyInvalid', message, { field, fix: keepCopies });
+    super('KeyInvalid', message, { field, fix: keepCopiesAdvice });
   }
 }
 
 export const invalidKey = (message: string, field = '--key-file'): BatonError =>
-  new BatonError('KeyInvalid', message, { field, fix: keepCopies });
+  new BatonError('KeyInvalid', message, { field, fix: keepCopiesAdvice });
 
-/** For chains whose public key stands in validators.yaml. */
-export const configured =
-  (expectedOf: (config: ValidatorConfig) => string): KeyFormat['mismatch'] =>
+/** For chains whose public key is in validators.yaml. */
+export const matchConfiguredKey =
+  (getExpected: (config: ValidatorConfig) => string): KeyFormat['findMismatch'] =>
   async (publicKey, config) => {
-    const expected = expectedOf(config);
+    const expected = getExpected(config);
     return expected === publicKey ? null : expected;
   };
 
 /**
- * For chains that name the key themselves: what the vantages answer.
- * @throws BatonError ProbeFailed when none does.
+ * For chains that publish the expected key: collects the vantages' responses.
+ * @throws BatonError ProbeFailed if none responds.
  */
-export const askVantages = async <T>(
+export const queryVantages = async <T>(
   { id, vantages }: ValidatorConfig,
-  ask: (url: string) => Promise<T>,
+  query: (url: string) => Promise<T>,
 ): Promise<T[]> => {
-  const asked = await Promise.allSettled(vantages.map(({ url }) => ask(url)));
-  const answers = asked.filter((one) => one.status === 'fulfilled').map(({ value }) => value);
-  if (answers.length > 0) return answers;
+  const results = await Promise.allSettled(vantages.map(({ url }) => query(url)));
+  const responses = results
+    .filter((result) => result.status === 'fulfilled')
+    .map(({ value }) => value);
+  if (responses.length > 0) return responses;
   throw new BatonError('ProbeFailed', `no vantage tells which key the chain expects of ${id}`, {
     field: 'vantages',
     fix: 'Run it again from a machine that reaches the vantages.',

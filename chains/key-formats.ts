@@ -6,7 +6,10 @@ import { nearKey } from './near/key-format.ts';
 import { polkadotKey } from './polkadot/key-format.ts';
 import { solanaKey } from './solana/key-format.ts';
 
-/** By the kind of chain. Apart from the registry, so that no function and no guard carries them. */
+/**
+ * Keyed by chain kind. Separate from the registry, so that the functions and the guard do not
+ * bundle them.
+ */
 export const keyFormats: Readonly<Record<string, KeyFormat>> = {
   cometbft: cometbftKey,
   ethereum: ethereumKey,
@@ -16,8 +19,8 @@ export const keyFormats: Readonly<Record<string, KeyFormat>> = {
 };
 
 /**
- * Undefined where Baton never reads the key: any daemon, and nodes that each keep keys of their
- * own.
+ * Undefined where Baton never parses the key: for kind systemd, and when each node has its own
+ * keys.
  */
-export const keyFormatOf = (chain: ChainConfig): KeyFormat | undefined =>
+export const findKeyFormat = (chain: ChainConfig): KeyFormat | undefined =>
   chain['mode'] === 'distinct-keys' ? undefined : keyFormats[chain.kind];

@@ -2,40 +2,38 @@ import type { ChainConfig } from '../core/config/config.ts';
 import type { ClaimOutcome, DutyClaim, Unknown } from '../core/safety/arbiter.ts';
 import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
-import type { LookOnce } from './ask-arbiter.ts';
+import type { ReadArbiter } from './ask-arbiter.ts';
 import type { Health, DriverOptions } from './driver.ts';
 import type { StateFile } from './watermark-file.ts';
 
 /**
- * A key that never leaves where it lies. What `sign` resolves with is a signature of the message by
- * it, and verified; else it rejects.
+ * A key that never leaves its key service. `sign` resolves with a verified signature of the
+ * message, or rejects.
  */
-export interface DistantKey {
+export interface RemoteKey {
   sign(message: Uint8Array, signal: AbortSignal): Promise<Buffer>;
 }
 
-/** What a member signs with: the key itself, or the way to where it lies. */
-export type MemberKey = Buffer | DistantKey;
+/** What a member signs with: the key itself, or a handle to a remote key. */
+export type MemberKey = Buffer | RemoteKey;
 
 /**
- * How the guard of custody `gate` lets one kind of validator sign: every signature asks the
- * arbiter, so there is no floor and no deadline.
+ * How the active-active guard (custody `gate`) drives one kind of validator. The arbiter decides
+ * every signature, so there is no starting watermark and no deadline.
  */
 export interface MemberDriver {
-  /** Runs until the signal: what must be there on members and others alike. */
+  /** Runs what both members and non-members need, until the signal aborts. */
   run(signal: AbortSignal): Promise<void>;
-  /** Lets it sign. The caller wipes the key. @throws when it cannot; then nothing signs. */
+  /** Enables signing. The caller wipes the key. @throws on failure, in which case nothing signs. */
   activate(key: MemberKey, signal: AbortSignal): Promise<void>;
-  /**
-   * At once and without waiting: from here on no signature leaves, as far as this process decides.
-   */
+  /** Takes effect synchronously: from now on, this process releases no signature. */
   closeGate(): void;
   /**
-   * Resolves only when it is verified that nothing can sign and the key is gone.
-   * @throws when that cannot be shown.
+   * Resolves only after verifying that nothing can sign and that the key is gone.
+   * @throws if that cannot be verified.
    */
   demote(signal: AbortSignal): Promise<void>;
-  health(active: boolean, signal: AbortSignal): Promise<Health>;
+  health(isMember: boolean, signal: AbortSignal): Promise<Health>;
 }
 
 export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
@@ -49,12 +47,15 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
   readonly clock: Clock;
   readonly unitUid?: DriverOptions['unitUid'];
   readonly containerUid?: DriverOptions['containerUid'];
-  /** This node is a member: asked before each claim and again before a signature leaves. */
+  /**
+   * Whether this node is a member. Checked before each claim, and again before a signature is
+   * released.
+   */
   readonly maySign: () => boolean;
-  /** One request to the arbiter, which the signal ends. Never rejects. */
+  /** One claim request to the arbiter. Never rejects, even on abort. */
   readonly claim: (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | Unknown>;
-  /** A consistent read of the arbiter's item; without it every message is claimed. */
-  readonly look?: LookOnce;
-  /** Starts the node anew when it runs. Without it nobody does. */
+  /** A consistent read of the arbiter's item. Without it, every message is claimed. */
+  readonly look?: ReadArbiter;
+  /** Restarts the node if it is running. Without this option, it is never restarted. */
   readonly restart?: () => Promise<unknown>;
 }

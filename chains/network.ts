@@ -1,15 +1,15 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../core/config/config.ts';
-import { replyOf } from './cometbft/reply.ts';
+import { rpcReply } from './cometbft/reply.ts';
 import { beacon } from './ethereum/beacon.ts';
 import { getJson } from './http.ts';
 import { statusAt } from './near/node-rpc.ts';
 import { hashAt } from './polkadot/node-rpc.ts';
-import { atOf } from './round-cache.ts';
+import { createEndpoint } from './round-cache.ts';
 import { callRpc } from './rpc.ts';
 import { genesisAt } from './solana/node-rpc.ts';
 
-/** Whether an endpoint serves the network that a configuration names. */
+/** Checks that an endpoint serves the network named in a configuration. */
 
 interface NetworkId {
   /** The field of `chain` that names the network. */
@@ -17,7 +17,7 @@ interface NetworkId {
   readonly read: (url: string, signal: AbortSignal) => Promise<string>;
 }
 
-const cometbftStatus = replyOf({ node_info: z.object({ network: z.string() }) });
+const cometbftStatus = rpcReply({ node_info: z.object({ network: z.string() }) });
 
 const networkIds: Readonly<Record<string, NetworkId>> = {
   cometbft: {
@@ -27,7 +27,7 @@ const networkIds: Readonly<Record<string, NetworkId>> = {
   },
   ethereum: {
     field: 'genesisValidatorsRoot',
-    read: (url, signal) => beacon.genesisRoot(atOf(url, signal)),
+    read: (url, signal) => beacon.genesisRoot(createEndpoint(url, signal)),
   },
   near: {
     field: 'chainId',

@@ -11,13 +11,13 @@ import { runCommand } from '../adapters/os/commands.ts';
 import type { Activation, DriverOptions } from './driver.ts';
 
 /**
- * What a driver is made from: the node's systemd, its programs and its folders. Adapters in the
- * guard, stand-ins in tests.
+ * Building blocks for drivers: the node's systemd, programs and folders. The guard passes real
+ * adapters, and tests pass fakes.
  */
 
 /**
- * A unit with all that it launches. `isDown` is true only when systemd says that the unit is down,
- * and neither a process nor a container of it is known to run (guard/validator-unit.ts).
+ * A unit and everything that it launches. `isDown` is true only if systemd reports the unit down
+ * and none of its processes or containers is known to run (guard/validator-unit.ts).
  */
 export interface Units {
   start(unit: string): Promise<boolean>;
@@ -28,15 +28,15 @@ export interface Units {
 }
 
 /**
- * Runs a program without a shell, bounded in time and output. Never rejects. `input` is its
- * standard input: keys go there, not into files.
+ * Runs a program without a shell, with limits on time and output. Never rejects. `input` is its
+ * standard input: keys are passed there, not in files.
  */
 export type RunProgram = (
   argv: readonly string[],
   options: { timeoutMs: number; input?: Buffer },
 ) => Promise<{ readonly exitCode: number; readonly stdout: string }>;
 
-export interface NodeParts {
+export interface NodeDeps {
   readonly unit: string;
   readonly stopMs: DurationMs;
   readonly paths: { readonly keyDir: string; readonly stateDir: string };
@@ -44,45 +44,45 @@ export interface NodeParts {
   readonly units: Units;
   readonly run: RunProgram;
   /**
-   * Takes the stored watermark away: it would be taken for the exact one while the daemon signs by
-   * itself.
+   * Deletes the stored watermark, which would be mistaken for exact while the daemon signs on its
+   * own.
    */
-  readonly forget: () => void;
+  readonly clearWatermark: () => void;
 }
 
-export const partsOf = ({
+export const buildNodeDeps = ({
   config,
   state,
   clock,
   systemctl,
   run = runCommand,
-}: Omit<DriverOptions, 'maySign'>): NodeParts => ({
+}: Omit<DriverOptions, 'maySign'>): NodeDeps => ({
   unit: config.unit,
   stopMs: config.timing.stopMs,
   paths: config.paths,
   clock,
   units: systemctl,
   run,
-  forget: () => {
+  clearWatermark: () => {
     state.remove();
   },
 });
 
-/** The user that the unit runs as; null when systemd or the machine does not tell. */
-export const userOf = async ({
+/** The user that the unit runs as; null if it cannot be determined. */
+export const findUnitUser = async ({
   unit,
   units,
   run,
   stopMs,
-}: Pick<NodeParts, 'unit' | 'units' | 'run' | 'stopMs'>): Promise<{
+}: Pick<NodeDeps, 'unit' | 'units' | 'run' | 'stopMs'>): Promise<{
   uid: number;
   gid: number;
 } | null> => {
   const name = await units.property(unit, 'User');
-  const asked = name === '' ? 'root' : name;
+  const user = name === '' ? 'root' : name;
   const [uid, gid] = await Promise.all(
-    ['-u', '-g'].map(async (what) =>
-      (await run(['id', what, asked], { timeoutMs: stopMs })).stdout.trim(),
+    ['-u', '-g'].map(async (flag) =>
+      (await run(['id', flag, user], { timeoutMs: stopMs })).stdout.trim(),
     ),
   );
   return /^\d+$/.test(uid ?? '') && /^\d+$/.test(gid ?? '')
@@ -90,8 +90,8 @@ export const userOf = async ({
     : null;
 };
 
-/** The node's user may read what lies there, and nobody else but root. */
-export const giveTo = (
+/** Makes the node's user the owner, so that only that user and root can read the files. */
+export const chownToUser = (
   user: { uid: number; gid: number } | null,
   ...paths: readonly string[]
 ): void => {
@@ -100,19 +100,19 @@ export const giveTo = (
 };
 
 const pollMs = durationMs(50);
-/** As long as the guard waits for a stop that overruns its time. */
-const overrun = 4;
+/** Matches how long the guard waits for a stop that overruns `stopMs`. */
+const stopOverrunFactor = 4;
 
 /**
- * Stops the unit, kills what is left after half of the time.
- * @throws when systemd does not say that it is down.
+ * Stops the unit, and kills what remains after half of `stopMs`.
+ * @throws if systemd does not report it down.
  */
 export const bringDown = async ({
   unit,
   units,
   stopMs,
   clock,
-}: Pick<NodeParts, 'unit' | 'stopMs' | 'clock'> & {
+}: Pick<NodeDeps, 'unit' | 'stopMs' | 'clock'> & {
   readonly units: Pick<Units, 'stop' | 'kill' | 'isDown'>;
 }): Promise<void> => {
   const startedMs = clock.steadyMs();
@@ -120,37 +120,39 @@ export const bringDown = async ({
   await Promise.race([units.stop(unit), clock.sleep(durationMs(stopMs / 2))]);
   if (!(await units.isDown(unit))) {
     await units.kill(unit);
-    // What is killed may be started again by its unit; only a stop keeps it down.
+    // systemd may restart a killed unit. Only a stop keeps it down.
     await Promise.race([units.stop(unit), clock.sleep(durationMs(stopMs / 2))]);
   }
-  while (!(await units.isDown(unit)) && elapsedMs(startedMs, clock.steadyMs()) < stopMs * overrun) {
+  while (
+    !(await units.isDown(unit)) &&
+    elapsedMs(startedMs, clock.steadyMs()) < stopMs * stopOverrunFactor
+  ) {
     if (elapsedMs(startedMs, clock.steadyMs()) > stopMs) await units.kill(unit);
     await clock.sleep(pollMs);
   }
   if (!(await units.isDown(unit))) throw new Error(`${unit} does not stop`);
 };
 
-const upMs = durationMs(1_000);
+const keepUpIntervalMs = durationMs(1_000);
 
 /**
- * Where a node stands that runs on active and standby alike, and that the guard alone starts. One
- * thing is done after the other: a start that is under way must not come after a demotion that has
- * seen the unit down.
+ * The lifecycle of a node that runs on both holder and standby, and that only the guard starts.
+ * Actions are serialized, so that a pending start cannot follow a demotion that saw the unit down.
  */
-export class Standing {
-  #turns: Promise<unknown> = Promise.resolve();
+export class NodeLifecycle {
+  #queue: Promise<unknown> = Promise.resolve();
   #closing = false;
   #demoted = false;
   #opened = false;
-  #asked = false;
+  #activationRequested = false;
 
-  /** An activation begins. */
+  /** Marks the start of an activation. */
   begin(): void {
     this.#closing = this.#demoted = this.#opened = false;
-    this.#asked = true;
+    this.#activationRequested = true;
   }
 
-  /** It has succeeded. */
+  /** Marks the activation as successful. */
   open(): void {
     this.#opened = true;
   }
@@ -159,99 +161,101 @@ export class Standing {
     this.#closing = true;
   }
 
-  /** An activation that is under way must not go on. */
+  /** True if an activation in progress must abort. */
   get isClosing(): boolean {
     return this.#closing;
   }
 
-  /** The last demotion has succeeded, and nothing was begun since. */
+  /** The last demotion succeeded, and no activation has begun since. */
   get isDemoted(): boolean {
     return this.#demoted;
   }
 
-  /** From the first step of an activation until the next demotion. */
-  get isAsked(): boolean {
-    return this.#asked;
+  /** True from the start of an activation until the next demotion. */
+  get isActivationRequested(): boolean {
+    return this.#activationRequested;
   }
 
-  /** Demoted only when `act` has succeeded. */
-  async demote(act: () => Promise<void>): Promise<void> {
+  /** The node counts as demoted only if `action` succeeds. */
+  async demote(action: () => Promise<void>): Promise<void> {
     this.#closing = true;
-    this.#asked = this.#demoted = this.#opened = false;
-    await this.#take(act);
+    this.#activationRequested = this.#demoted = this.#opened = false;
+    await this.#enqueue(action);
     this.#demoted = true;
   }
 
   /**
-   * Keeps the unit up until the signal, but while it is opened or closed, and where `may` says that
-   * it must stay down. A unit that is masked does not start.
+   * Keeps the unit running until the signal aborts, except during an activation or demotion, or
+   * while `mayStart` returns false. A masked unit does not start.
    */
   async keepUp(
-    of: Pick<NodeParts, 'unit' | 'units' | 'clock'> & {
-      readonly may: () => boolean;
+    options: Pick<NodeDeps, 'unit' | 'units' | 'clock'> & {
+      readonly mayStart: () => boolean;
       readonly start?: () => Promise<boolean>;
     },
     signal: AbortSignal,
   ): Promise<void> {
-    const { unit, units, clock } = of;
-    const may = (): boolean => (this.#demoted || (this.#opened && !this.#closing)) && of.may();
+    const { unit, units, clock } = options;
+    const mayStart = (): boolean =>
+      (this.#demoted || (this.#opened && !this.#closing)) && options.mayStart();
     while (!signal.aborted) {
-      if (may()) {
-        await this.#take(async () => {
-          if (may() && (await units.isDown(unit)) && may()) {
-            await (of.start?.() ?? units.start(unit));
+      if (mayStart()) {
+        await this.#enqueue(async () => {
+          if (mayStart() && (await units.isDown(unit)) && mayStart()) {
+            await (options.start?.() ?? units.start(unit));
           }
         });
       }
-      await clock.sleep(upMs, signal).catch(() => undefined);
+      await clock.sleep(keepUpIntervalMs, signal).catch(() => undefined);
     }
   }
 
-  #take<T>(act: () => Promise<T>): Promise<T> {
-    const mine = this.#turns.then(act);
-    this.#turns = mine.catch(() => undefined);
-    return mine;
+  #enqueue<T>(action: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(action);
+    this.#queue = result.catch(() => undefined);
+    return result;
   }
 }
 
 /**
- * Where a daemon that signs by itself may begin in a term which an earlier guard of this node has
- * opened. It may have signed up to the head, and a power cut may have taken its own record of that,
- * so it begins above the head and a margin. That is found once, or each new try would move it.
+ * The starting watermark for a daemon that signs on its own, in a term that an earlier guard on
+ * this node already activated. The daemon may have signed up to the head, and a power cut may have
+ * erased its record, so it starts above the head plus a margin. That value is computed once, or
+ * else each retry would move it.
  */
-export class EarlierLife {
+export class RestartWatermark {
   readonly #margin: number;
-  #found: { readonly term: number | undefined; readonly slot: number } | null = null;
+  #cached: { readonly term: number | undefined; readonly slot: number } | null = null;
 
-  /** @param margin how far the daemon may have been ahead of the head that its node shows now. */
+  /** @param margin how far the daemon may have been ahead of the head that its node reports now. */
   constructor(margin: number) {
     this.#margin = margin;
   }
 
   /**
-   * The height or slot that has to be passed.
-   * @param head of the chain, asked for only when it counts.
+   * The height or slot that the chain must pass.
+   * @param readHead called only if the head is needed.
    */
-  async floorOf(
+  async resolve(
     { floor, again, term }: Pick<Activation, 'floor' | 'again' | 'term'>,
-    head: () => Promise<number>,
+    readHead: () => Promise<number>,
   ): Promise<number> {
     if (floor.kind !== 'slot') throw new Error(`the floor is no height but ${floor.kind}`);
     if (again !== true) return floor.slot;
-    if (this.#found === null || this.#found.term !== term) {
-      this.#found = { term, slot: (await head()) + this.#margin };
+    if (this.#cached === null || this.#cached.term !== term) {
+      this.#cached = { term, slot: (await readHead()) + this.#margin };
     }
-    return Math.max(floor.slot, this.#found.slot);
+    return Math.max(floor.slot, this.#cached.slot);
   }
 }
 
-const longestRestMs = 30_000;
+const maxWaitMs = 30_000;
 
 /**
- * A daemon that nobody can ask stays down for some time from the start of its guard: what it signed
- * before that is then too old to bind it.
+ * Keeps a daemon whose last duty is unknown down for a while after its guard starts. By then,
+ * anything that it signed earlier is too old to conflict.
  */
-export class Rest {
+export class StartupDelay {
   readonly #clock: Clock;
   readonly #endMs: SteadyMs;
 
@@ -261,12 +265,13 @@ export class Rest {
   }
 
   /**
-   * @throws Error when it takes longer than an action may: the next read of the lease tries again.
+   * @throws Error if the delay outlasts the time allowed for an action. The next lease read
+   * retries.
    */
-  async end(isClosing: () => boolean, signal: AbortSignal): Promise<void> {
+  async wait(isClosing: () => boolean, signal: AbortSignal): Promise<void> {
     const clock = this.#clock;
     const leftMs = (): number => this.#endMs - clock.steadyMs();
-    const ended = await within({ clock, longestMs: longestRestMs, signal }, async () => {
+    const ended = await pollUntil({ clock, timeoutMs: maxWaitMs, signal }, async () => {
       if (isClosing()) throw new Error('closed before it was started');
       return leftMs() <= 0;
     });
@@ -278,16 +283,16 @@ export class Rest {
   }
 }
 
-/** Asks again until `is` says yes. False when the time is over or the signal has come. */
-export const within = async (
-  of: { clock: Clock; longestMs: number; signal: AbortSignal; everyMs?: DurationMs },
-  is: () => Promise<boolean>,
+/** Polls until `condition` is true. Returns false on timeout or abort. */
+export const pollUntil = async (
+  options: { clock: Clock; timeoutMs: number; signal: AbortSignal; intervalMs?: DurationMs },
+  condition: () => Promise<boolean>,
 ): Promise<boolean> => {
-  const startedMs = of.clock.steadyMs();
-  while (!of.signal.aborted) {
-    if (await is()) return true;
-    if (elapsedMs(startedMs, of.clock.steadyMs()) >= of.longestMs) return false;
-    await of.clock.sleep(of.everyMs ?? pollMs, of.signal).catch(() => undefined);
+  const startedMs = options.clock.steadyMs();
+  while (!options.signal.aborted) {
+    if (await condition()) return true;
+    if (elapsedMs(startedMs, options.clock.steadyMs()) >= options.timeoutMs) return false;
+    await options.clock.sleep(options.intervalMs ?? pollMs, options.signal).catch(() => undefined);
   }
   return false;
 };

@@ -5,21 +5,21 @@ import { term, type Term } from '../core/safety/ids.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 
 /**
- * For daemons that keep a record of their own of what they signed: of which term it is, and whether
- * it is whole. On the disk before the first duty.
+ * For daemons that keep their own signing history: which term that history belongs to, and whether
+ * it is complete. Written to disk before the first duty.
  */
 
-const ownRecord = z.strictObject({
-  /** The term in which this node was opened last, or was about to be. */
+const termRecord = z.strictObject({
+  /** The term in which this node was last activated, or was about to be. */
   term,
-  /** From the first duty of the term on, the daemon's record holds every duty. */
+  /** True if the daemon's history holds every duty of the term. */
   exact: z.boolean(),
 });
-export type OwnRecord = z.infer<typeof ownRecord>;
+export type TermRecord = z.infer<typeof termRecord>;
 
-const name = 'own-term.json';
+const fileName = 'own-term.json';
 
-export class RecordFile {
+export class TermRecordFile {
   readonly #folder: string;
 
   constructor(stateDir: string) {
@@ -27,30 +27,31 @@ export class RecordFile {
     mkdirSync(stateDir, { recursive: true, mode: 0o700 });
   }
 
-  /** Null when there is none that can be read. */
-  load(): OwnRecord | null {
+  /** Returns null if the file is missing or unreadable. */
+  load(): TermRecord | null {
     try {
-      return ownRecord.parse(JSON.parse(readFileSync(join(this.#folder, name), 'utf8')));
+      return termRecord.parse(JSON.parse(readFileSync(join(this.#folder, fileName), 'utf8')));
     } catch {
       return null;
     }
   }
 
-  /** Durable when it returns. @throws when the disk did not take it: then nothing may be signed. */
-  save(of: { term: Term; exact: boolean }): void {
-    const text = `${JSON.stringify({ term: of.term, exact: of.exact })}\n`;
+  /** Durable on return. @throws if the write fails, in which case nothing may be signed. */
+  save(record: { term: Term; exact: boolean }): void {
+    const text = `${JSON.stringify({ term: record.term, exact: record.exact })}\n`;
     replaceDurably({
-      file: join(this.#folder, name),
-      temporary: join(this.#folder, `.${name}.tmp`),
+      file: join(this.#folder, fileName),
+      temporary: join(this.#folder, `.${fileName}.tmp`),
       text,
       what: 'the record of the term',
     });
   }
 }
 
-/** A disk that came back from an earlier time holds no record of what was signed since. */
-export const forgetRecord = (stateDir: string): void => {
-  rmSync(join(stateDir, name), { force: true });
-  // Not taken away: without one the disk would pass for a new one, on which nothing was signed.
+/** For a disk that was restored from a snapshot, which lacks what was signed since. */
+export const invalidateTermRecord = (stateDir: string): void => {
+  rmSync(join(stateDir, fileName), { force: true });
+  // Blanked, not deleted: without the file, the disk would look like a new one on which nothing was
+  // signed.
   writeFileSync(join(stateDir, 'own-vote.json'), '\n', { mode: 0o600 });
 };

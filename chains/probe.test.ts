@@ -4,15 +4,15 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { configOf } from '../test/support/core.ts';
-import { addressOf } from './cometbft/probe.ts';
+import { toAddress } from './cometbft/probe.ts';
 import { chains } from './index.ts';
-import type { Before, ProbeReading } from './probe.ts';
+import type { PreviousProbe, ProbeReading } from './probe.ts';
 import { atPointer } from './systemd/probe.ts';
 
 /** Probes against a real HTTP server that can tell the truth, nothing, or nonsense. */
 
 const publicKey = 'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=';
-const me = addressOf(publicKey);
+const me = toAddress(publicKey);
 const signal = new AbortController().signal;
 const world = {
   head: 10,
@@ -108,14 +108,17 @@ beforeEach(() => {
 });
 const look = (
   of: ValidatorConfig,
-  before: Before | null = null,
+  before: PreviousProbe | null = null,
   vantage = 'east',
-): Promise<ProbeReading> => chains.look(of, vantage, before, signal);
-const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+): Promise<ProbeReading> => chains.probe(of, vantage, before, signal);
+const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: seen.memory,
+  agoMs,
+});
 
 test('the address is CometBFT’s', () => {
   expect(me).toMatch(/^[0-9A-F]{40}$/);
-  expect(addressOf(Buffer.alloc(32).toString('base64'))).toBe(
+  expect(toAddress(Buffer.alloc(32).toString('base64'))).toBe(
     '66687AADF862BD776C8FC18B8E9F8E2008971485',
   );
 });
@@ -275,37 +278,37 @@ describe('cometbft', () => {
     expect((await look(config, null, 'nowhere')).result.observation).toBe('unobservable');
   });
   test('signed above: one vantage is enough for yes, more than half must have seen everything for no', async () => {
-    expect(await chains.signedAbove(config, 8, signal)).toBe(true);
-    expect(await chains.signedAbove(config, 9, signal)).toBe(false);
+    expect(await chains.hasSignedAbove(config, 8, signal)).toBe(true);
+    expect(await chains.hasSignedAbove(config, 9, signal)).toBe(false);
     expect(
-      await chains.signedAbove({ ...config, vantages: config.vantages.slice(1) }, 9, signal),
+      await chains.hasSignedAbove({ ...config, vantages: config.vantages.slice(1) }, 9, signal),
     ).toBe(null);
     // The last five commits are looked at: 6 to 10.
     world.signed = new Set();
-    expect(await chains.signedAbove(config, 5, signal)).toBe(false);
-    expect(await chains.signedAbove(config, 4, signal)).toBe(null);
+    expect(await chains.hasSignedAbove(config, 5, signal)).toBe(false);
+    expect(await chains.hasSignedAbove(config, 4, signal)).toBe(null);
   });
   test('landed counts only signatures above the baseline, the head’s own too', async () => {
-    expect(await chains.landed(config, 'east', 9, signal)).toEqual({
+    expect(await chains.findSignature(config, 'east', 9, signal)).toEqual({
       signed: false,
       head: 10,
       whole: true,
     });
     world.signed = new Set([10]);
-    expect(await chains.landed(config, 'east', 9, signal)).toEqual({
+    expect(await chains.findSignature(config, 'east', 9, signal)).toEqual({
       signed: true,
       head: 10,
       whole: true,
     });
-    expect(await chains.landed(config, 'gone', 9, signal)).toEqual({
+    expect(await chains.findSignature(config, 'gone', 9, signal)).toEqual({
       signed: false,
       head: null,
       whole: false,
     });
   });
   test('the head needs more than half of the vantages', async () => {
-    expect(await chains.headOf(config, signal)).toBe(10);
-    expect(await chains.headOf({ ...config, vantages: config.vantages.slice(1) }, signal)).toBe(
+    expect(await chains.getHead(config, signal)).toBe(10);
+    expect(await chains.getHead({ ...config, vantages: config.vantages.slice(1) }, signal)).toBe(
       null,
     );
   });
@@ -345,16 +348,16 @@ describe('systemd', () => {
     expect((await look(daemon())).result.observation).toBe('unobservable');
   });
   test('signed above is a duty above', async () => {
-    expect(await chains.signedAbove(daemon(), 9, signal)).toBe(true);
-    expect(await chains.signedAbove(daemon(), 10, signal)).toBe(false);
+    expect(await chains.hasSignedAbove(daemon(), 9, signal)).toBe(true);
+    expect(await chains.hasSignedAbove(daemon(), 10, signal)).toBe(false);
   });
   test('landed is a duty above the baseline', async () => {
-    expect(await chains.landed(daemon(), 'east', 9, signal)).toEqual({
+    expect(await chains.findSignature(daemon(), 'east', 9, signal)).toEqual({
       signed: true,
       head: 10,
       whole: true,
     });
-    expect(await chains.landed(daemon(), 'east', 10, signal)).toEqual({
+    expect(await chains.findSignature(daemon(), 'east', 10, signal)).toEqual({
       signed: false,
       head: 10,
       whole: true,

@@ -2,26 +2,26 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import type { DurationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
 import type { Observation } from '../core/watch/verdict.ts';
-import type { At } from './round-cache.ts';
+import type { Endpoint } from './round-cache.ts';
 
 /**
- * The one shape of every chain's probe, seen from one vantage. Nothing here ever throws for trouble
- * with the network.
+ * The interface of every chain's probe, which observes from one vantage. No method throws on a
+ * network error.
  */
 
-/** What a vantage remembers of its look before. Plain JSON. */
+/** What a vantage remembers from its previous probe. Plain JSON. */
 export interface ProbeMemory {
   readonly head: number | null;
   readonly lastSigned: number | null;
-  /** How long the head has stood still, by the clock of whoever looks, in milliseconds. */
+  /** How long the head has been unchanged, in milliseconds on the prober's clock. */
   readonly stillMs: number;
   readonly observation: Observation;
-  /** Counters of the chain that only their change tells something of. */
+  /** Chain counters that are meaningful only as differences between probes. */
   readonly counts?: Readonly<Record<string, number>>;
 }
 
-/** The look before, and how long ago it was on the looker's own steady clock. */
-export interface Before {
+/** The previous probe, and its age on the prober's monotonic clock. */
+export interface PreviousProbe {
   readonly memory: ProbeMemory;
   readonly agoMs: number;
 }
@@ -31,9 +31,9 @@ export interface ProbeResult {
   readonly head: number | null;
   readonly lastSigned: number | null;
   readonly sentence: string;
-  /** Of a chain that stands still: whose duty it waits for. Absent where that cannot be told. */
+  /** For a halted chain: whose duty it is waiting for. Absent if unknown. */
   readonly waitsFor?: 'validator' | 'others';
-  /** What the chain itself says of a double signature of this validator. */
+  /** The chain's own evidence of a double signature by this validator. */
   readonly slashed?: string;
 }
 
@@ -42,30 +42,42 @@ export interface ProbeReading {
   readonly memory: ProbeMemory;
 }
 
-export interface Landed {
+export interface SignatureSearch {
   readonly signed: boolean;
   readonly head: number | null;
-  /** Everything above was looked at, up to the head. */
+  /** True if every block from `above` to the head was inspected. */
   readonly whole: boolean;
 }
 
 export interface ChainProbe {
-  /** @param before what the look before remembered, with the time since it, or null. */
-  look(config: ValidatorConfig, at: At, before: Before | null): Promise<ProbeReading>;
-  /** Has the validator's signature landed above this height, and where is the head? */
-  landed(config: ValidatorConfig, url: string, above: number, signal: AbortSignal): Promise<Landed>;
-  head(config: ValidatorConfig, url: string, signal: AbortSignal): Promise<number | null>;
+  /** @param previous the previous probe's memory and age, or null. */
+  observe(
+    config: ValidatorConfig,
+    endpoint: Endpoint,
+    previous: PreviousProbe | null,
+  ): Promise<ProbeReading>;
+  /** Searches for a signature of the validator above this height, and returns the head. */
+  findSignature(
+    config: ValidatorConfig,
+    url: string,
+    above: number,
+    signal: AbortSignal,
+  ): Promise<SignatureSearch>;
+  getHead(config: ValidatorConfig, url: string, signal: AbortSignal): Promise<number | null>;
   /**
-   * The duty of this validator that the round in progress lacks and waits for; null for none, and
-   * where this vantage cannot tell.
+   * This validator's duty that the current consensus round is waiting for. Null if there is none,
+   * or if this vantage does not know.
    */
-  awaited?(config: ValidatorConfig, url: string, signal: AbortSignal): Promise<Watermark | null>;
+  findAwaitedDuty?(
+    config: ValidatorConfig,
+    url: string,
+    signal: AbortSignal,
+  ): Promise<Watermark | null>;
   /**
-   * Where the chain tells ahead when nothing is due of the validator: in how many milliseconds a
-   * planned move begins best, of those that lie within `withinMs`; 0 for now, null when this
-   * vantage does not tell.
+   * For chains that publish their schedule: milliseconds until the best start of a planned move
+   * within `withinMs`. 0 means now, and null that this vantage does not know.
    */
-  quietIn?(
+  getQuietDelay?(
     config: ValidatorConfig,
     url: string,
     withinMs: DurationMs,
@@ -73,49 +85,49 @@ export interface ChainProbe {
   ): Promise<number | null>;
 }
 
-export const unobservable = (why: string, before: Before | null): ProbeReading => ({
-  result: { observation: 'unobservable', head: null, lastSigned: null, sentence: why },
+export const unobservable = (message: string, previous: PreviousProbe | null): ProbeReading => ({
+  result: { observation: 'unobservable', head: null, lastSigned: null, sentence: message },
   memory: {
-    head: before?.memory.head ?? null,
-    lastSigned: before?.memory.lastSigned ?? null,
+    head: previous?.memory.head ?? null,
+    lastSigned: previous?.memory.lastSigned ?? null,
     stillMs: 0,
     observation: 'unobservable',
   },
 });
 
 /**
- * The head did not move: nothing new can be told, until it has stood still long enough to be a
- * halt.
+ * The reading when the head has not advanced. There is no new information until it has been
+ * unchanged long enough to count as a halt.
  */
-export const stillHead = (
-  { memory, agoMs }: Before,
+export const unchangedHead = (
+  { memory, agoMs }: PreviousProbe,
   head: number,
   haltAfterMs: number,
 ): ProbeReading => {
   const stillMs = memory.stillMs + agoMs;
   const halted = stillMs >= haltAfterMs;
   const beforeHalt = memory.observation === 'signing' ? 'signing' : 'unobservable';
-  // Between two blocks a validator that signed the last one is still signing; one that did not is
-  // not counted twice.
+  // Between two blocks, a validator that signed the last one is still signing. One that missed it
+  // is not counted as failing twice.
   const observation: Observation = halted ? 'halted' : beforeHalt;
-  const sentence = halted
+  const message = halted
     ? `The head stands at ${head} since ${Math.round(stillMs / 1_000)} s.`
     : `No new block since ${head}.`;
   return {
-    result: { observation, head, lastSigned: memory.lastSigned, sentence },
+    result: { observation, head, lastSigned: memory.lastSigned, sentence: message },
     memory: { ...memory, head, stillMs, observation },
   };
 };
 
-export const moved = (
+export const advancedHead = (
   head: number,
   lastSigned: number | null,
   signed: boolean,
-  sentence: string,
+  message: string,
 ): ProbeReading => {
   const observation: Observation = signed ? 'signing' : 'failing';
   return {
-    result: { observation, head, lastSigned, sentence },
+    result: { observation, head, lastSigned, sentence: message },
     memory: { head, lastSigned, stillMs: 0, observation },
   };
 };

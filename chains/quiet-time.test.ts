@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { bestWindow, windowsBetween } from './quiet-time.ts';
+import { findBestWindow, findGaps } from './quiet-time.ts';
 
 const of = { head: 100, within: 1_000, enough: 300 };
 
@@ -60,7 +60,7 @@ describe('the best window', () => {
     ['may begin with the last slot that is near', [[1_100, 1_200]], { start: 1_100, end: 1_200 }],
   ])('%s', (_, windows, best) => {
     expect(
-      bestWindow(
+      findBestWindow(
         windows.map(([start, end]) => ({ start, end })),
         of,
       ),
@@ -79,12 +79,12 @@ describe('the best window', () => {
           at = window.end + busy;
           return window;
         });
-        const chosen = bestWindow(windows, of);
+        const chosen = findBestWindow(windows, of);
         if (chosen === null || chosen.start === of.head || chosen.end <= chosen.start + late) {
           return;
         }
         const head = chosen.start + late;
-        const then = bestWindow(windows, { ...of, head, within: of.within - (head - of.head) });
+        const then = findBestWindow(windows, { ...of, head, within: of.within - (head - of.head) });
         expect(then?.start).toBe(head);
       }),
     );
@@ -112,8 +112,8 @@ describe('what lies between leader slots', () => {
       ],
     ],
   ])('%j', (due, windows) => {
-    expect(
-      windowsBetween(due, { head: 100, end: 200 }).map(({ start, end }) => [start, end]),
-    ).toEqual(windows);
+    expect(findGaps(due, { head: 100, end: 200 }).map(({ start, end }) => [start, end])).toEqual(
+      windows,
+    );
   });
 });

@@ -1,22 +1,22 @@
 /**
- * When a validator has nothing due: for planned work alone. Nothing rests on it but how much is
- * missed, so what cannot be told is no reason to wait.
+ * Finds times when a validator has no duties, for planned work. This affects only how many duties
+ * are missed, never safety, so missing information is no reason to wait.
  */
 
-/** Numbers of slots or blocks from `start` to before `end`. */
+/** A range of slots or blocks, from `start` up to but excluding `end`. */
 export interface QuietWindow {
   readonly start: number;
   readonly end: number;
 }
 
-/** A window that was chosen stays the best one while it is reached a little late. */
-const late = 25;
+/** Keeps a chosen window the best one when it is reached slightly late. */
+const openWindowBonus = 25;
 
 /**
- * The longest window that is open or begins within so many slots, of two the earlier; one of
- * `enough` is as good as any longer. Null when there is none. An open one begins at the head.
+ * The longest window that is open or begins within `within` slots, or null. Ties go to the earlier
+ * one, and length beyond `enough` does not count. An open window starts at the head.
  */
-export const bestWindow = (
+export const findBestWindow = (
   windows: readonly QuietWindow[],
   {
     head,
@@ -24,31 +24,31 @@ export const bestWindow = (
     enough,
   }: { readonly head: number; readonly within: number; readonly enough: number },
 ): QuietWindow | null => {
-  const near = windows
+  const candidates = windows
     .filter(({ start, end }) => end > head && end > start && start <= head + within)
     .map(({ start, end }) => ({ start: Math.max(start, head), end }))
-    .sort((one, other) => one.start - other.start);
-  const worth = ({ start, end }: QuietWindow): number =>
-    Math.min(enough, end - start + (start === head ? late : 0));
-  return near.reduce<QuietWindow | null>(
-    (best, one) => (best === null || worth(one) > worth(best) ? one : best),
+    .sort((a, b) => a.start - b.start);
+  const score = ({ start, end }: QuietWindow): number =>
+    Math.min(enough, end - start + (start === head ? openWindowBonus : 0));
+  return candidates.reduce<QuietWindow | null>(
+    (best, window) => (best === null || score(window) > score(best) ? window : best),
     null,
   );
 };
 
-/** What lies between these slots, from `head` to before `end`. */
-export const windowsBetween = (
-  due: readonly number[],
+/** The gaps between these slots, from `head` up to but excluding `end`. */
+export const findGaps = (
+  dutySlots: readonly number[],
   { head, end }: { readonly head: number; readonly end: number },
 ): QuietWindow[] => {
-  const ahead = [
-    ...due.filter((slot) => slot >= head && slot < end).sort((one, other) => one - other),
+  const upcoming = [
+    ...dutySlots.filter((slot) => slot >= head && slot < end).sort((a, b) => a - b),
     end,
   ];
-  return ahead
+  return upcoming
     .map((slot, index) => ({
-      start: index === 0 ? head : (ahead[index - 1] ?? head) + 1,
+      start: index === 0 ? head : (upcoming[index - 1] ?? head) + 1,
       end: slot,
     }))
-    .filter((one) => one.end > one.start);
+    .filter((window) => window.end > window.start);
 };

@@ -3,7 +3,7 @@ import { validatorConfig } from '../core/config/config.ts';
 import { chainSchemaOf } from '../core/config/validators-file.ts';
 import { yaml } from '../test/support/core.ts';
 import { holdsRows, long } from '../test/support/schema.ts';
-import { chainOf, registry } from './registry.ts';
+import { getChain, registry } from './registry.ts';
 
 const base = (): Record<string, unknown> => {
   const [one] = (yaml() as { validators: Record<string, unknown>[] }).validators;
@@ -21,7 +21,7 @@ test('each chain stands under its own kind, and its schemas accept no other', ()
 });
 
 test('a chain that this version does not know is told', () => {
-  expect(() => chainOf({ id: 'hub-1', chain: { kind: 'dogecoin' } })).toThrow(
+  expect(() => getChain({ id: 'hub-1', chain: { kind: 'dogecoin' } })).toThrow(
     expect.objectContaining({
       code: 'ChainUnknown',
       message: expect.stringContaining(
@@ -29,7 +29,7 @@ test('a chain that this version does not know is told', () => {
       ) as string,
     }),
   );
-  expect(() => chainOf({ id: 'hub-1', chain: { kind: 'toString' } })).toThrow(
+  expect(() => getChain({ id: 'hub-1', chain: { kind: 'toString' } })).toThrow(
     expect.objectContaining({ code: 'ChainUnknown' }),
   );
 });

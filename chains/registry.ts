@@ -10,7 +10,7 @@ import { polkadot } from './polkadot/index.ts';
 import { solana } from './solana/index.ts';
 import { systemd } from './systemd/index.ts';
 
-/** Every chain that Baton knows, by its kind: one line for each. */
+/** Every chain that Baton supports, keyed by kind. */
 export const registry: Readonly<Record<string, Chain>> = {
   cometbft,
   ethereum,
@@ -20,13 +20,13 @@ export const registry: Readonly<Record<string, Chain>> = {
   systemd,
 };
 
-/** The schema of validators.yaml over all chains. */
+/** The schema of validators.yaml, for all chains. */
 export const validatorsFile = validatorsFileOf(chainSchemaOf(registry));
 
 /** @throws BatonError ChainUnknown. */
-export const chainOf = (config: { readonly id: string; readonly chain: ChainConfig }): Chain =>
+export const getChain = (config: { readonly id: string; readonly chain: ChainConfig }): Chain =>
   rulesOf(config, registry);
 
-/** How the duties of this validator are numbered. @throws BatonError ChainUnknown. */
-export const dutyKindOf = (config: ValidatorConfig): DutyNumbering =>
-  chainOf(config).duty(config.chain);
+/** @throws BatonError ChainUnknown. */
+export const getDutyNumbering = (config: ValidatorConfig): DutyNumbering =>
+  getChain(config).duty(config.chain);

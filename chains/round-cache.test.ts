@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
 import { configOf } from '../test/support/core.ts';
-import { addressOf } from './cometbft/probe.ts';
+import { toAddress } from './cometbft/probe.ts';
 import { chains, RoundCache } from './index.ts';
 
 /**
@@ -11,7 +11,7 @@ import { chains, RoundCache } from './index.ts';
  */
 
 const keys = [1, 2, 3].map((fill) => Buffer.alloc(32, fill).toString('base64'));
-const signers = keys.slice(0, 2).map(addressOf);
+const signers = keys.slice(0, 2).map(toAddress);
 const signal = new AbortController().signal;
 let asked: string[] = [];
 let broken = false;
@@ -28,7 +28,7 @@ const reply = (path: string): unknown => {
     };
   }
   if (path.startsWith('/validators')) {
-    return { result: { validators: keys.map((key) => ({ address: addressOf(key) })), total: '3' } };
+    return { result: { validators: keys.map((key) => ({ address: toAddress(key) })), total: '3' } };
   }
   const commit = {
     signatures: signers.map((address) => ({ block_id_flag: 2, validator_address: address })),
@@ -62,7 +62,7 @@ const of = (key: string | undefined, chainId = 'hub') =>
   });
 const lookAt = async (round: RoundCache | undefined, vantage: string): Promise<string[]> => {
   const looks = await Promise.all(
-    keys.map((key) => chains.look(of(key), vantage, null, signal, round)),
+    keys.map((key) => chains.probe(of(key), vantage, null, signal, round)),
   );
   return looks.map(({ result }) => result.observation);
 };
@@ -108,7 +108,7 @@ test('a validator of another chain takes no answer of this one for its own', asy
   const round = new RoundCache();
   expect(await lookAt(round, 'east')).toEqual(['signing', 'signing', 'failing']);
   expect(
-    (await chains.look(of(keys[0], 'other'), 'east', null, signal, round)).result,
+    (await chains.probe(of(keys[0], 'other'), 'east', null, signal, round)).result,
   ).toMatchObject({
     observation: 'unobservable',
     sentence: 'Error: it is on chain hub',
@@ -134,7 +134,7 @@ test('an endpoint that hangs takes no turn from another', async () => {
     one['vantages'] = [{ name: 'east', url }];
   });
   const over = new AbortController();
-  const waiting = Array.from({ length: 300 }, () => chains.look(stuck, 'east', null, over.signal));
+  const waiting = Array.from({ length: 300 }, () => chains.probe(stuck, 'east', null, over.signal));
   expect(await lookAt(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
   // Eight of the three hundred were sent; the others wait for them.
   expect(open.length).toBeLessThanOrEqual(8);

@@ -1,48 +1,51 @@
-import type { Ask } from './rpc.ts';
+import type { RpcCall } from './rpc.ts';
 
 /**
- * What one place of watching has answered in one round of looks. Validators of the same chain ask
- * the same there: it is asked once, and all of them are given what came, be it an answer or
- * trouble.
+ * The responses of one vantage in one probe round. Validators of the same chain send the same
+ * requests, so each is sent once and all share its result or error.
  */
 export interface VantageCache {
-  once<T>(question: string, ask: () => Promise<T>): Promise<T>;
+  once<T>(key: string, load: () => Promise<T>): Promise<T>;
 }
 
-/** Whoever looks alone asks everything anew. */
-export const alone: VantageCache = { once: (_question, ask) => ask() };
+/** For a probe outside a round: every request is sent. */
+export const noCache: VantageCache = { once: (_key, load) => load() };
 
-/** An endpoint, and what it has answered already. */
-export interface At {
+/** A vantage's URL, with its cached responses. */
+export interface Endpoint {
   readonly url: string;
   readonly signal: AbortSignal;
-  readonly answers: VantageCache;
+  readonly cache: VantageCache;
 }
 
-/** For one who looks alone. */
-export const atOf = (url: string, signal: AbortSignal): At => ({ url, signal, answers: alone });
+/** An endpoint without a cache. */
+export const createEndpoint = (url: string, signal: AbortSignal): Endpoint => ({
+  url,
+  signal,
+  cache: noCache,
+});
 
-class Shared implements VantageCache {
-  readonly #asked = new Map<string, Promise<unknown>>();
+class SharedCache implements VantageCache {
+  readonly #requests = new Map<string, Promise<unknown>>();
 
-  once<T>(question: string, ask: () => Promise<T>): Promise<T> {
-    const known = this.#asked.get(question) as Promise<T> | undefined;
-    if (known) return known;
-    const asked = ask();
-    this.#asked.set(question, asked);
-    return asked;
+  once<T>(key: string, load: () => Promise<T>): Promise<T> {
+    const cached = this.#requests.get(key) as Promise<T> | undefined;
+    if (cached) return cached;
+    const pending = load();
+    this.#requests.set(key, pending);
+    return pending;
   }
 }
 
 /**
- * One round of looks. What was answered in one vantage is never used for another: two that agree
- * must have seen it themselves.
+ * The caches of one probe round. Vantages never share responses, so two that agree have each
+ * observed the chain themselves.
  */
 export class RoundCache {
-  readonly #places = new Map<string, Shared>();
+  readonly #caches = new Map<string, SharedCache>();
 
-  /** @param of.kind of the chain: each kind parses its answers in its own way. */
-  at({
+  /** @param kind the chain kind, because each kind parses responses differently. */
+  forVantage({
     kind,
     vantage,
     url,
@@ -52,14 +55,14 @@ export class RoundCache {
     readonly url: string;
   }): VantageCache {
     const key = JSON.stringify([kind, vantage, url]);
-    const known = this.#places.get(key) ?? new Shared();
-    this.#places.set(key, known);
-    return known;
+    const cached = this.#caches.get(key) ?? new SharedCache();
+    this.#caches.set(key, cached);
+    return cached;
   }
 }
 
-/** Asks by JSON-RPC what nobody has asked there in this round. */
-export const onceOf =
-  (answers: VantageCache, call: Ask): Ask =>
-  (url, of, signal) =>
-    answers.once(JSON.stringify(of), () => call(url, of, signal));
+/** Wraps a JSON-RPC call so that identical requests in this round are sent once. */
+export const withCache =
+  (cache: VantageCache, call: RpcCall): RpcCall =>
+  (url, request, signal) =>
+    cache.once(JSON.stringify(request), () => call(url, request, signal));

@@ -1,15 +1,15 @@
 import * as z from 'zod';
-import { jsonOf, request } from './http.ts';
+import { parseJsonResponse, request } from './http.ts';
 
-/** JSON-RPC 2.0 over HTTP. What comes back is never trusted: callers parse it. */
+/** JSON-RPC 2.0 over HTTP. Responses are untrusted, so callers must parse them. */
 
-/** One question per connection: an answer to another one is none. */
+/** One request per connection, so the id is constant. A response with another id is rejected. */
 const id = 'baton';
 
-const refusal = z.looseObject({ code: z.number().int(), message: z.string() });
+const rpcError = z.looseObject({ code: z.number().int(), message: z.string() });
 const envelope = z.looseObject({ jsonrpc: z.literal('2.0'), id: z.literal(id) });
 
-/** The endpoint understood the question and refused it. */
+/** The endpoint returned a JSON-RPC error. */
 export class RpcRefused extends Error {
   override readonly name = 'RpcRefused';
   readonly code: number;
@@ -20,21 +20,21 @@ export class RpcRefused extends Error {
   }
 }
 
-export type Ask = (
+export type RpcCall = (
   url: string,
-  of: { method: string; params?: unknown },
+  request: { method: string; params?: unknown },
   signal: AbortSignal,
 ) => Promise<unknown>;
 
 /**
- * The `result` of a call.
- * @throws RpcRefused when the endpoint answers with an error, Error on trouble of any other kind.
+ * Returns the `result` of a call.
+ * @throws RpcRefused if the endpoint returns an error, and Error on any other failure.
  */
-export const callRpc: Ask = async (url, { method, params }, signal) => {
+export const callRpc: RpcCall = async (url, { method, params }, signal) => {
   const body = { jsonrpc: '2.0', id, method, ...(params === undefined ? {} : { params }) };
-  const reply = envelope.parse(jsonOf(await request(new URL(url), { body }, signal)));
+  const reply = envelope.parse(parseJsonResponse(await request(new URL(url), { body }, signal)));
   if (reply['error'] !== undefined) {
-    const { code, message } = refusal.parse(reply['error']);
+    const { code, message } = rpcError.parse(reply['error']);
     throw new RpcRefused(code, message);
   }
   if (!Object.hasOwn(reply, 'result')) throw new Error(`${method} was answered without a result`);

@@ -1,14 +1,14 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { chainOf, registry } from './registry.ts';
+import { getChain, registry } from './registry.ts';
 
 /**
- * Sign states of other signers, in and out. A state is told by its form: at `baton seal` no chain
- * is configured yet.
+ * Imports and exports the sign states of other signers. A format is recognized by its shape,
+ * because no chain is configured yet when `baton seal` runs.
  */
 
-const valueOf = (text: string): unknown => {
+const tryParseJson = (text: string): unknown => {
   try {
     return JSON.parse(text) as unknown;
   } catch {
@@ -16,16 +16,16 @@ const valueOf = (text: string): unknown => {
   }
 };
 
-const known = Object.values(registry).flatMap(({ states }) => states ?? []);
+const stateFormats = Object.values(registry).flatMap(({ states }) => states ?? []);
 
 /**
- * What a signer's own state says may have been signed, rounded up.
+ * The watermark that covers another signer's state, rounded up.
  * @throws BatonError InputInvalid.
  */
 export const importState = (text: string): Watermark => {
-  const value = valueOf(text);
-  const found = known.find(({ reads }) => reads(value));
-  if (found) return found.from(text);
+  const value = tryParseJson(text);
+  const format = stateFormats.find(({ matches: reads }) => reads(value));
+  if (format) return format.from(text);
   throw new BatonError(
     'InputInvalid',
     value === undefined
@@ -39,18 +39,18 @@ export const importState = (text: string): Watermark => {
 };
 
 /**
- * Writes a validator's watermark as the file of another signer.
- * @throws BatonError InputInvalid when its chain has no such format.
+ * Returns a function that formats a watermark as another signer's state file.
+ * @throws BatonError InputInvalid if the chain has no such format.
  */
-export const stateWriterOf = (
+export const getStateWriter = (
   config: ValidatorConfig,
   format: string,
-): ((mark: Watermark) => string) => {
-  const to = chainOf(config).states?.to ?? {};
-  const make = Object.hasOwn(to, format) ? to[format] : undefined;
-  if (make) return (mark) => JSON.stringify(make(mark, config.chain), null, 2);
+): ((watermark: Watermark) => string) => {
+  const converters = getChain(config).states?.to ?? {};
+  const convert = Object.hasOwn(converters, format) ? converters[format] : undefined;
+  if (convert) return (watermark) => JSON.stringify(convert(watermark, config.chain), null, 2);
   const expected =
-    Object.keys(to).join(', ') || `nothing: no format is known for ${config.chain.kind}`;
+    Object.keys(converters).join(', ') || `nothing: no format is known for ${config.chain.kind}`;
   throw new BatonError(
     'InputInvalid',
     `--format is "${format.slice(0, 40)}": expected ${expected}`,

@@ -7,7 +7,7 @@ import { closeServer, listen } from '../local/loopback.ts';
 import { lookForSigns } from '../functions/queries/still-signing.ts';
 import { configOf } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
-import { addressOf } from './cometbft/probe.ts';
+import { toAddress } from './cometbft/probe.ts';
 import { chains } from './index.ts';
 
 /**
@@ -15,7 +15,7 @@ import { chains } from './index.ts';
  * each block, and one that shows progress alone.
  */
 
-const me = addressOf('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
+const me = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const world = { head: 10, until: 9, progress: 10 };
 const replies: Readonly<Record<string, (height: number) => unknown>> = {
   '/status': () => ({

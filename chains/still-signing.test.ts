@@ -7,7 +7,7 @@ import { configOf } from '../test/support/core.ts';
 import { chainRoot, publicKeys } from '../test/support/ethereum.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { chains } from './index.ts';
-import { silenceOf } from './still-signing.ts';
+import { getRequiredSilence } from './still-signing.ts';
 
 /**
  * Whether one key signs that votes once an epoch, in slot 3 of 8: blocks that are only the newest
@@ -80,8 +80,8 @@ describe('a vote an epoch', () => {
 
 describe('how long a silence tells that it has stopped', () => {
   test('three blocks where each is signed; else the time after which the watch calls it failing', () => {
-    expect(silenceOf(configOf())).toEqual({ blocks: 3, ms: 0 });
-    expect(silenceOf(config)).toEqual({ blocks: 1, ms: 0 });
+    expect(getRequiredSilence(configOf())).toEqual({ blocks: 3, ms: 0 });
+    expect(getRequiredSilence(config)).toEqual({ blocks: 1, ms: 0 });
     const paths = {
       progressPath: '/own',
       progressPointer: '/duty',
@@ -89,7 +89,7 @@ describe('how long a silence tells that it has stopped', () => {
       headPointer: '/height',
     };
     expect(
-      silenceOf(configOf((one) => void (one['chain'] = { kind: 'systemd', ...paths }))),
+      getRequiredSilence(configOf((one) => void (one['chain'] = { kind: 'systemd', ...paths }))),
     ).toEqual({ blocks: 1, ms: 15_000 });
   });
 });

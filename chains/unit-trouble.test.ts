@@ -24,7 +24,7 @@ test.each<[string, (number | string)[], (string | null)[]]>([
   for (const look of looks) {
     told = typeof look === 'string' ? look : `ActiveState=active\nNRestarts=${look}`;
     nowMs += 5_000;
-    found.push(await trouble.look());
+    found.push(await trouble.check());
   }
   expect(found).toEqual(expected.map((why) => why && `ValidatorDown: a.service ${why}.`));
 });

@@ -86,7 +86,7 @@ describe('the watermark', () => {
     const file = new StateFile(fileOf());
     file.save(mark);
     rmSync(dir, { recursive: true });
-    expect([file.load(), file.known()]).toEqual([null, null]);
+    expect([file.load(), file.loadPossiblyStale()]).toEqual([null, null]);
   });
   test('reads for an earlier guard as it did', () => {
     signed(5);
@@ -144,7 +144,7 @@ describe('a copy that is put back', () => {
     const file = new StateFile(fileOf());
     expect(file.load()).toBe(null);
     // In a new term it begins above the floor, from what is known.
-    expect(heightIn(file.known())).toBe(5);
+    expect(heightIn(file.loadPossiblyStale())).toBe(5);
     file.save(stateOf(9));
     expect(new StateFile(fileOf()).load()).toEqual(stateOf(9));
   });
@@ -152,7 +152,7 @@ describe('a copy that is put back', () => {
     signed(5);
     for (const tag of tags()) rmSync(join(dir, tag), { recursive: true });
     expect(new StateFile(fileOf()).load()).toBe(null);
-    expect(heightIn(new StateFile(fileOf()).known())).toBe(5);
+    expect(heightIn(new StateFile(fileOf()).loadPossiblyStale())).toBe(5);
   });
   test('with the same mark and other content is not given again', () => {
     signed(5);
@@ -207,7 +207,7 @@ describe('a tag', () => {
     signed(5);
     new StateFile(fileOf()).remove();
     expect([existsSync(fileOf()), ...tags()]).toEqual([false]);
-    expect(new StateFile(fileOf()).known()).toBe(null);
+    expect(new StateFile(fileOf()).loadPossiblyStale()).toBe(null);
   });
   test.each<Watermark>([
     { kind: 'slot', slot: 7 },
@@ -216,7 +216,7 @@ describe('a tag', () => {
     const file = new StateFile(fileOf());
     file.save({ watermark, detail: null });
     rmSync(fileOf());
-    expect(new StateFile(fileOf()).known()).toEqual({ watermark, detail: null });
+    expect(new StateFile(fileOf()).loadPossiblyStale()).toEqual({ watermark, detail: null });
   });
 });
 
@@ -265,7 +265,7 @@ describe('the power goes', () => {
           }
           disk.crash();
           const found = new StateFile(file, disk.asDisk());
-          expect(heightIn(found.known()) ?? 0).toBeGreaterThanOrEqual(last ?? 0);
+          expect(heightIn(found.loadPossiblyStale()) ?? 0).toBeGreaterThanOrEqual(last ?? 0);
           if (last !== null) expect(heightIn(found.load()) ?? 0).toBeGreaterThanOrEqual(last);
         }
       }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { stateOf } from './watermark-file.ts';
+import { parseSignState } from './watermark-file.ts';
 
 const detail = { content: 'a'.repeat(64), signature: 'AA==', seconds: '-62135596800', nanos: 5 };
 const textOf = (change: Record<string, unknown>): string =>
@@ -12,7 +12,7 @@ describe('a stored answer', () => {
     { seconds: '-9223372036854775808' },
     { nanos: 2_147_483_647 },
   ])('%j can be given again', (change) => {
-    expect(stateOf(textOf(change), 'x').detail).toEqual({ ...detail, ...change });
+    expect(parseSignState(textOf(change), 'x').detail).toEqual({ ...detail, ...change });
   });
   test.each([
     { seconds: '9223372036854775808' },
@@ -20,7 +20,7 @@ describe('a stored answer', () => {
     { nanos: 2_147_483_648 },
     { nanos: -2_147_483_649 },
   ])('%j fits no frame: the file is refused, not found out at the next vote', (change) => {
-    expect(() => stateOf(textOf(change), 'x')).toThrow(
+    expect(() => parseSignState(textOf(change), 'x')).toThrow(
       expect.objectContaining({ code: 'GuardRefused' }),
     );
   });

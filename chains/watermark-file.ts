@@ -10,14 +10,15 @@ import {
   type DurableDisk,
 } from '../adapters/os/durable.ts';
 import { Tag, tagDisk, type TagDisk } from '../adapters/os/tag.ts';
-import { highestOf, readTag, tagOf } from './mark-tag.ts';
+import { highestTagged, parseTag, formatTag } from './mark-tag.ts';
 
 /**
- * The durable watermark. Line 1 is the watermark alone, so that the fence document can read it with
- * a shell; line 2 is what is needed to give the same signature again; line 3 says that a tag stands
- * beside the file, which earlier guards neither write nor read. File and tag are on the disk before
- * `save` returns. The higher of both counts: a file that was put back from a copy is behind its
- * tag.
+ * The durable watermark. Line 1 holds only the watermark, so that the fence document can read it
+ * from a shell. Line 2 holds what is needed to repeat the last signature. Line 3 marks the file as
+ * having a tag beside it; older guards neither write nor read it.
+ *
+ * File and tag are both on disk before `save` returns. The higher of the two counts, because a file
+ * restored from a copy is behind its tag.
  */
 
 const detail = z
@@ -35,11 +36,11 @@ const detail = z
 
 export interface SignState {
   readonly watermark: Watermark;
-  /** Null when the watermark came from elsewhere: nothing to repeat. */
+  /** Null if the watermark came from elsewhere, so there is no signature to repeat. */
   readonly detail: z.infer<typeof detail>;
 }
 
-/** The calls to the disk, so that their order can be tested. */
+/** The file system calls, injected so that tests can check their order. */
 export interface Disk extends DurableDisk, TagDisk {
   readonly readFileSync: (file: string, encoding: 'utf8') => string;
   readonly rmSync: typeof rmSync;
@@ -54,14 +55,14 @@ export const realDisk: Disk = {
   mkdirSync,
 };
 
-const broken = (file: string, cause: unknown): BatonError =>
+const unreadableError = (file: string, cause: unknown): BatonError =>
   new BatonError('GuardRefused', `the watermark in ${file} cannot be read`, {
     cause,
     fix: 'Do not put a copy there: it lacks the last signatures, and this node would sign twice. Switch over to another node, then remove the file.',
   });
 
-/** What the text of a state file says. @throws BatonError GuardRefused. */
-export const stateOf = (text: string, file: string): SignState => {
+/** @throws BatonError GuardRefused. */
+export const parseSignState = (text: string, file: string): SignState => {
   try {
     const [first = '', second = ''] = text.split('\n');
     return {
@@ -69,25 +70,35 @@ export const stateOf = (text: string, file: string): SignState => {
       detail: detail.parse(JSON.parse(second)),
     };
   } catch (cause) {
-    throw broken(file, cause);
+    throw unreadableError(file, cause);
   }
 };
 
-/** With its parts in the order that the fence document looks for. */
-const inOrder = (mark: Watermark): Watermark => {
-  if (mark.kind === 'consensus') {
-    return { kind: mark.kind, height: mark.height, round: mark.round, step: mark.step };
+/** Orders the fields as the fence document expects them. */
+const withCanonicalKeyOrder = (position: Watermark): Watermark => {
+  if (position.kind === 'consensus') {
+    return {
+      kind: position.kind,
+      height: position.height,
+      round: position.round,
+      step: position.step,
+    };
   }
-  if (mark.kind === 'slot') return { kind: mark.kind, slot: mark.slot };
-  return { kind: mark.kind, slot: mark.slot, source: mark.source, target: mark.target };
+  if (position.kind === 'slot') return { kind: position.kind, slot: position.slot };
+  return {
+    kind: position.kind,
+    slot: position.slot,
+    source: position.source,
+    target: position.target,
+  };
 };
 
-const tagged = 'tagged';
+const taggedMarker = 'tagged';
 
-/** What the disk tells, and whether that is what was signed last. */
+/** The state on disk, and whether it is certainly the last one signed. */
 interface StateOnDisk {
   readonly state: SignState;
-  readonly isLast: boolean;
+  readonly isCurrent: boolean;
 }
 
 export class StateFile {
@@ -103,39 +114,42 @@ export class StateFile {
   }
 
   /**
-   * The last duty; null when there is no record, or when what is there may be older than the last
-   * one.
-   * @throws BatonError GuardRefused when there is one that cannot be read: then nothing may be
+   * The last duty. Null if there is no record, or if the record may be stale.
+   * @throws BatonError GuardRefused if the record is unreadable, in which case nothing may be
    * signed.
    */
   load(): SignState | null {
-    const found = this.#find();
-    return found?.isLast === true ? found.state : null;
+    const onDisk = this.#inspect();
+    return onDisk?.isCurrent === true ? onDisk.state : null;
   }
 
   /**
-   * What the disk holds, which may be older than the last duty. Safe only together with a floor.
-   * @throws as `load`.
+   * The state on disk, which may be older than the last duty. Safe only together with a starting
+   * watermark.
+   * @throws like `load`.
    */
-  known(): SignState | null {
-    return this.#find()?.state ?? null;
+  loadPossiblyStale(): SignState | null {
+    return this.#inspect()?.state ?? null;
   }
 
-  #find(): StateOnDisk | null {
+  #inspect(): StateOnDisk | null {
     const text = this.#read();
-    const { words, own } = this.#tag.read();
-    const state = text === null ? null : stateOf(text, this.#file);
+    const { words: labels, own } = this.#tag.read();
+    const state = text === null ? null : parseSignState(text, this.#file);
     try {
-      const mark = maxWatermark(state?.watermark ?? null, highestOf(words));
-      if (mark === null) return null;
-      const isOfEarlierGuard = words.length === 0 && text?.split('\n')[2] !== tagged;
-      const isLast = state !== null && (own !== null || isOfEarlierGuard);
+      const highestKnown = maxWatermark(state?.watermark ?? null, highestTagged(labels));
+      if (highestKnown === null) return null;
+      const isFromOlderGuard = labels.length === 0 && text?.split('\n')[2] !== taggedMarker;
+      const isCurrent = state !== null && (own !== null || isFromOlderGuard);
       return {
-        state: state !== null && isWhole(state, words) ? state : { watermark: mark, detail: null },
-        isLast,
+        state:
+          state !== null && agreesWithTags(state, labels)
+            ? state
+            : { watermark: highestKnown, detail: null },
+        isCurrent,
       };
     } catch (cause) {
-      throw broken(this.#file, cause);
+      throw unreadableError(this.#file, cause);
     }
   }
 
@@ -144,20 +158,20 @@ export class StateFile {
       return this.#disk.readFileSync(this.#file, 'utf8');
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return null;
-      throw broken(this.#file, cause);
+      throw unreadableError(this.#file, cause);
     }
   }
 
-  /** Durable when it returns. @throws when the disk did not take it: then nothing may be signed. */
+  /** Durable on return. @throws if the write fails, in which case nothing may be signed. */
   save(state: SignState): void {
-    const { watermark: mark, detail } = state;
+    const { watermark: position, detail } = state;
     const temporary = join(dirname(this.#file), `.${String(process.pid)}.tmp`);
-    const text = `${JSON.stringify(inOrder(mark))}\n${JSON.stringify(detail)}\n${tagged}\n`;
-    const tag = { of: this.#tag, word: tagOf(mark, detail?.content ?? null) };
+    const text = `${JSON.stringify(withCanonicalKeyOrder(position))}\n${JSON.stringify(detail)}\n${taggedMarker}\n`;
+    const tag = { of: this.#tag, word: formatTag(position, detail?.content ?? null) };
     replaceDurably({ file: this.#file, temporary, text, what: 'the watermark', tag }, this.#disk);
   }
 
-  /** Takes the record away for good: what it says would no longer be true. */
+  /** Deletes the record durably, for when it would no longer be accurate. */
   remove(): void {
     this.#disk.rmSync(this.#file, { force: true });
     this.#tag.remove();
@@ -166,12 +180,17 @@ export class StateFile {
 }
 
 /**
- * True when no tag is newer than the file, and its stored signature is the one that the tag names.
+ * True if no tag is newer than the file, and the stored signature is the one that the tag names.
  */
-const isWhole = ({ watermark: mark, detail }: SignState, words: readonly string[]): boolean =>
-  words.every((word) => {
-    const told = readTag(word);
-    if (told === null) return true;
-    if (!covers(mark, told.watermark)) return false;
-    return !covers(told.watermark, mark) || word === tagOf(mark, detail?.content ?? null);
+const agreesWithTags = (
+  { watermark: position, detail }: SignState,
+  labels: readonly string[],
+): boolean =>
+  labels.every((label) => {
+    const parsed = parseTag(label);
+    if (parsed === null) return true;
+    if (!covers(position, parsed.watermark)) return false;
+    return (
+      !covers(parsed.watermark, position) || label === formatTag(position, detail?.content ?? null)
+    );
   });

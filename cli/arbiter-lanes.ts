@@ -1,5 +1,5 @@
 import type { Lanes } from '../chains/chain.ts';
-import { chainOf } from '../chains/registry.ts';
+import { getChain } from '../chains/registry.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import type { Arbiter, Lane } from '../core/safety/arbiter.ts';
@@ -18,7 +18,7 @@ const maxConcurrency = 20;
 type LanePart = { readonly lane?: Lane; readonly part: (watermark: Watermark) => Watermark };
 
 const findLanes = ({ id, chain }: ValidatorConfig): Lanes | undefined =>
-  chainOf({ id, chain }).lanes?.(chain);
+  getChain({ id, chain }).lanes?.(chain);
 
 const listLanes = (config: ValidatorConfig): readonly LanePart[] =>
   findLanes(config)?.all ?? [{ part: (watermark) => watermark }];
@@ -55,7 +55,8 @@ export const combineLanes = (
   if (first === undefined || items.length < lanes.length) return undefined;
   return {
     phase: items.some(({ phase }) => phase === 'open') ? 'open' : 'closed',
-    watermark: findLanes(config)?.whole(items.map(({ watermark }) => watermark)) ?? first.watermark,
+    watermark:
+      findLanes(config)?.combine(items.map(({ watermark }) => watermark)) ?? first.watermark,
     claimed: items.length === 1 ? first.claimed : null,
     writes: items.reduce((sum, { version }) => sum + version, 0),
   };

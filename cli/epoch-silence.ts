@@ -24,7 +24,7 @@ const readVantages = (
 ): Promise<VantageResult[]> =>
   Promise.all(
     config.vantages.map(async ({ name: vantage, url }) => {
-      const answers = cache.at({ kind: config.chain.kind, vantage, url });
+      const answers = cache.forVantage({ kind: config.chain.kind, vantage, url });
       const at = { url, answers, signal: clock.timeout(readMs) };
       const result = await readEpochSilence(config, at, (read, blocks) => {
         if (read % blocksPerProgressLine !== 0 && read !== blocks) return;

@@ -1,4 +1,4 @@
-import { chainOf } from '../chains/registry.ts';
+import { getChain } from '../chains/registry.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Context } from './context.ts';
@@ -12,7 +12,7 @@ const readMs = durationMs(10_000);
  * it gets.
  */
 export const getExpectedPublicKey = (config: ValidatorConfig): string =>
-  String(chainOf(config).publicKeyOf(config.chain));
+  String(getChain(config).getPublicKey(config.chain));
 
 /**
  * Does nothing for a sealed key.

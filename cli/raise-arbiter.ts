@@ -1,4 +1,4 @@
-import { dutyKindOf } from '../chains/registry.ts';
+import { getDutyNumbering } from '../chains/registry.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { planRaise, type Lane } from '../core/safety/arbiter.ts';
@@ -46,9 +46,9 @@ export const raiseArbiter = async (
 ): Promise<Watermark> => {
   const { watermarkMargin: margin, maxLag } = config.policy;
   const floor = findLastPossibleDuty({
-    duty: dutyKindOf(config),
+    duty: getDutyNumbering(config),
     evidence: {},
-    head: await context.chains.headOf(config, context.clock.timeout(headMs)),
+    head: await context.chains.getHead(config, context.clock.timeout(headMs)),
     margin,
     nodes: { heights: reports.map((report) => report?.height), maxLag },
   });

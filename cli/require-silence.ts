@@ -54,11 +54,11 @@ const checkDutyPeriod = async (
   const period = dutyPeriods[config.chain.kind];
   // On a halted chain the period would never pass.
   if (period === undefined || probed.state === 'signs' || probed.state === 'still') return probed;
-  const head = await chains.headOf(config, clock.timeout(requestMs));
+  const head = await chains.getHead(config, clock.timeout(requestMs));
   const signed =
     head === null
       ? null
-      : await chains.signedAbove(config, Math.max(0, head - period), clock.timeout(requestMs));
+      : await chains.hasSignedAbove(config, Math.max(0, head - period), clock.timeout(requestMs));
   if (signed === true) {
     return { state: 'signs', sentence: `The chain shows a vote in its last ${period} slots.` };
   }

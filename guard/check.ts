@@ -4,7 +4,7 @@ import { guardDynamo } from '../adapters/aws/clients.ts';
 import { LeaseStore } from '../adapters/aws/lease.ts';
 import { bringDown } from '../chains/node.ts';
 import { registry } from '../chains/registry.ts';
-import { stateOf } from '../chains/watermark-file.ts';
+import { parseSignState } from '../chains/watermark-file.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { systemClock } from '../adapters/os/clock.ts';
@@ -27,7 +27,7 @@ const isAnothersKey = (file: string, chain: ChainConfig): boolean => {
   try {
     return (
       lstatSync(file).size <= maxKeyFileBytes &&
-      registry[chain.kind]?.isAnothersKey?.(decodeText(readFileSync(file)), chain) === true
+      registry[chain.kind]?.isForeignKey?.(decodeText(readFileSync(file)), chain) === true
     );
   } catch {
     return false;
@@ -52,7 +52,7 @@ export const checkKeyFile = ({ chain }: GuardConfig, file: string): void => {
 
 const checkWatermark = (config: GuardConfig): void => {
   const file = join(config.paths.stateDir, 'watermark.json');
-  if (existsSync(file)) stateOf(readFileSync(file, 'utf8'), file);
+  if (existsSync(file)) parseSignState(readFileSync(file, 'utf8'), file);
 };
 
 /**
@@ -70,10 +70,10 @@ export const checkedConfig = async (
   for (const one of keyFiles) checkKeyFile(config, one);
   const { validator, node, unit, chain, paths, timing, onControlPlaneLoss, build } = config;
   const known = registry[chain.kind];
-  const socket = known?.socketOf?.(chain) ?? '';
+  const socket = known?.getSocketPath?.(chain) ?? '';
   const standby = known?.standbyRuns === true ? 'yes' : 'no';
-  const writes = (known?.writesIn?.(chain) ?? []).join(' ');
-  const warning = known?.warningOf?.(chain);
+  const writes = (known?.getWritablePaths?.(chain) ?? []).join(' ');
+  const warning = known?.getWarning?.(chain);
   const facts = {
     validator,
     node,

@@ -31,7 +31,7 @@ export const launchOf = async (
   const lines = [started, ...(await systemctl.commandLines(unit))];
   const variables = (told.get('Environment') ?? '').matchAll(/(\w+)=([^\s"]*)/g);
   return {
-    words: lines.flatMap((line) => line.match(/[^\s"']+/g) ?? []),
+    args: lines.flatMap((line) => line.match(/[^\s"']+/g) ?? []),
     environment: Object.fromEntries(
       [...variables].map(([, name = '', value = '']) => [name, value]),
     ),

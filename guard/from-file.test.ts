@@ -17,7 +17,7 @@ test.each(guardFiles)('%s, custody %s', async (...one) => {
   expect(read).toBe(custody);
   const known = registry[chain.kind];
   expect(() => [
-    known?.publicKeyOf(chain),
+    known?.getPublicKey(chain),
     known?.arbiter?.(chain),
     known?.guardSigns(chain),
     known?.duty(chain),

@@ -10,8 +10,8 @@ import { createRecords } from '../adapters/aws/records.ts';
 import { TableCheck } from '../adapters/aws/table.ts';
 import type { Driver, DriverOptions } from '../chains/driver.ts';
 import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
-import { forgetRecord } from '../chains/own-record.ts';
-import { chainOf } from '../chains/registry.ts';
+import { invalidateTermRecord } from '../chains/own-record.ts';
+import { getChain } from '../chains/registry.ts';
 import { StateFile } from '../chains/watermark-file.ts';
 import { timingArithmetic } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
@@ -142,7 +142,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
     memory: new WriterFile({ stateDir: config.paths.stateDir, place: placeOf() }),
     forget: () => {
       state.remove();
-      forgetRecord(config.paths.stateDir);
+      invalidateTermRecord(config.paths.stateDir);
     },
     read: (signal) => records.readReport(config.validator, config.node, signal),
     write: (report, over, signal) => records.writeReport(report, over, signal),
@@ -163,7 +163,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
   });
   const withClientWatch = (guard: Runs): Runs => ({
     run: async (signal) => {
-      const check = await chainOf({ id: config.validator, chain: config.chain }).clientCheck?.();
+      const check = await getChain({ id: config.validator, chain: config.chain }).clientCheck?.();
       const watch = {
         chain: config.chain,
         clock: systemClock,
@@ -301,7 +301,7 @@ const memberGuardOf = (
 
 /** For planned work beside the guard that runs: it activates and demotes nothing. */
 const driverFor = async (config: GuardConfig): Promise<Driver> => {
-  const driverOf = await chainOf({ id: config.validator, chain: config.chain }).driver();
+  const driverOf = await getChain({ id: config.validator, chain: config.chain }).driver();
   const state = new StateFile(join(config.paths.stateDir, 'watermark.json'));
   return driverOf({
     config,
@@ -318,10 +318,10 @@ const guardFor = async (
   notify: ServiceNotify,
   startAnew: () => void,
 ): Promise<Runs> => {
-  const chain = chainOf({ id: config.validator, chain: config.chain });
+  const chain = getChain({ id: config.validator, chain: config.chain });
   if (config.custody === 'gate' && chain.memberDriver) {
     const driverOf = await chain.memberDriver();
-    const publicKey = chain.publicKeyOf(config.chain);
+    const publicKey = chain.getPublicKey(config.chain);
     return memberGuardOf(config, notify, { driverOf, publicKey, startAnew });
   }
   const createDriver = await chain.driver();

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { forgetArbiter } from '../chains/arbiter-memory.ts';
+import { clearArbiterVersions } from '../chains/arbiter-memory.ts';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import { BatonError } from '../core/errors.ts';
 import { mayAsk, type Member } from '../core/guard/member.ts';
@@ -158,7 +158,7 @@ export class MemberTable {
     const text = `${JSON.stringify(place)}\n`;
     try {
       // Adoption raises a restored arbiter, but its write count stays behind the previous table's.
-      if (hasMoved || (table.restored && this.#isFirstRecord)) forgetArbiter(stateDir, disk);
+      if (hasMoved || (table.restored && this.#isFirstRecord)) clearArbiterVersions(stateDir, disk);
       replaceDurably({ file, temporary: `${file}.tmp`, text, what: 'the table' }, disk);
     } catch (cause) {
       throw new BatonError('GuardRefused', `this node signs nothing: ${file} cannot be written.`, {

@@ -178,7 +178,7 @@ const programFaults: Check = ({ config, machine, as }) =>
 
 /** Whoever may make the node's socket may ask for signatures. */
 const socketFaults: Check = ({ config: { chain }, machine }) => {
-  const socket = registry[chain.kind]?.socketOf?.(chain);
+  const socket = registry[chain.kind]?.getSocketPath?.(chain);
   if (socket === undefined) return [];
   const path = existingPart(machine, dirname(socket));
   const mode = machine.file(path)?.mode ?? 0;

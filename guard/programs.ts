@@ -82,7 +82,7 @@ const listEntries = (machine: Machine, file: string): PathEntry[] => {
 };
 
 const listCommands = ({ chain }: ChainSettings, machine: Machine): ConfiguredCommand[] =>
-  Object.entries(registry[chain.kind]?.commandsOf?.(chain) ?? {}).flatMap(([field, argv]) => {
+  Object.entries(registry[chain.kind]?.getCommands?.(chain) ?? {}).flatMap(([field, argv]) => {
     if (argv === null) return [];
     const files = filesOf(machine, argv);
     const entries = files.flatMap((file) => listEntries(machine, file));

@@ -1,7 +1,7 @@
 import { cpSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { nodeOf } from '../chains/cometbft/config.ts';
+import { parseNode } from '../chains/cometbft/config.ts';
 import { CometbftDriver } from '../chains/cometbft/driver.ts';
 import { Signer, type SignOutcome } from '../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../chains/watermark-file.ts';
@@ -94,7 +94,7 @@ const live = async (
     openKey: async () => Buffer.from(seed),
     driver: (maySign) =>
       new CometbftDriver({
-        config: { ...config, chain: nodeOf(config.chain) },
+        config: { ...config, chain: parseNode(config.chain) },
         state,
         clock,
         maySign,
@@ -105,7 +105,7 @@ const live = async (
             run: () => clock.sleep(durationMs(10_000_000), of.signal).catch(() => undefined),
           };
         },
-        ask: async () => ({
+        fetchJson: async () => ({
           result: { sync_info: { latest_block_height: '5', catching_up: false } },
         }),
       }),

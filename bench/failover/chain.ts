@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { addressOf } from '../../chains/cometbft/probe.ts';
+import { toAddress } from '../../chains/cometbft/probe.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { listen } from '../../local/loopback.ts';
 import { chainId } from './guard-socket.ts';
@@ -44,7 +44,7 @@ export const startChain = async (of: {
   readonly record: LineRecord;
   readonly publicKey: string;
 }): Promise<string[]> => {
-  const address = addressOf(of.publicKey);
+  const address = toAddress(of.publicKey);
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
     of.record.read();
     const head = Math.floor((of.clock.epochMs() - finalAfterMs) / tickMs);

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
 import { limits } from '../../adapters/aws/clients.ts';
-import type { AskOnce, LookOnce } from '../../chains/ask-arbiter.ts';
+import type { ClaimDuty, ReadArbiter } from '../../chains/ask-arbiter.ts';
 import { applyClaim, applyOpen, type Arbiter, type Opening } from '../../core/safety/arbiter.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { localCredentials } from '../../local/dynamo.ts';
@@ -15,8 +15,8 @@ import type { Counted, Ready } from './table.ts';
 
 export interface BenchArbiter {
   open(opening: Opening): Promise<void>;
-  readonly claim: AskOnce;
-  readonly look: LookOnce;
+  readonly claim: ClaimDuty;
+  readonly look: ReadArbiter;
   /** What it was asked since this was asked before. */
   counted(): Promise<Counted>;
   close(): Promise<void>;

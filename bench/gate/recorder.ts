@@ -1,6 +1,6 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
-import { markOf } from '../../chains/cometbft/privval/duty.ts';
+import { toWatermark } from '../../chains/cometbft/privval/duty.ts';
 import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
 import { readRequest } from '../../chains/cometbft/privval/read.ts';
 import type { Clock, SteadyMs } from '../../core/safety/time.ts';
@@ -94,7 +94,7 @@ export class Recorder {
         const request = readRequest(frame);
         if (request.kind === 'sign') {
           asked.push({
-            duty: dutyOf(markOf(request.duty)),
+            duty: dutyOf(toWatermark(request.duty)),
             height: Number(request.duty.height),
             atMs: this.#clock.steadyMs(),
           });

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import type { AskOnce, LookOnce } from '../../chains/ask-arbiter.ts';
+import type { ClaimDuty, ReadArbiter } from '../../chains/ask-arbiter.ts';
 import { MemberSigner } from '../../chains/cometbft/privval/member-signer.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
@@ -37,7 +37,7 @@ export interface Wanted {
   readonly keys: number;
   readonly folder: string;
   /** Null in custody `release`. */
-  readonly claim: AskOnce | null;
+  readonly claim: ClaimDuty | null;
 }
 
 const attempt = attemptId.parse('open');
@@ -75,9 +75,9 @@ export const memberSigner = (of: {
   index: number;
   node: NodeId;
   folder: string;
-  claim: AskOnce;
+  claim: ClaimDuty;
   /** Without it every duty is claimed. */
-  look?: LookOnce | undefined;
+  look?: ReadArbiter | undefined;
 }): MemberSigner => {
   const seed = cometbftSeed(of.index);
   const signer = new MemberSigner({

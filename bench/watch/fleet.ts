@@ -1,4 +1,4 @@
-import { addressOf } from '../../chains/cometbft/probe.ts';
+import { toAddress } from '../../chains/cometbft/probe.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 
@@ -15,7 +15,7 @@ const publicKeyOf = (index: number): string => {
   return key.toString('base64');
 };
 export const addressesOf = (from: number, to: number): string[] =>
-  Array.from({ length: to - from }, (_, index) => addressOf(publicKeyOf(from + index)));
+  Array.from({ length: to - from }, (_, index) => toAddress(publicKeyOf(from + index)));
 
 /** @param urls of the chain's vantages, in their order. */
 export const configAt = (

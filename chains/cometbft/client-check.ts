@@ -1,29 +1,29 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import { flagOf, valueIn, type ClientCheck, type Launch } from '../client-check.ts';
+import { findFlag, findConfigValue, type ClientCheck, type Launch } from '../client-check.ts';
 import { getJson } from '../http.ts';
-import { nodeOf } from './config.ts';
-import { replyOf } from './reply.ts';
+import { parseNode } from './config.ts';
+import { rpcReply } from './reply.ts';
 
-const status = replyOf({ node_info: z.object({ version: z.string() }) });
+const status = rpcReply({ node_info: z.object({ version: z.string() }) });
 const key = 'double_sign_check_height';
 const fix = `Set ${key} = 0 in config.toml, then restart the node.`;
 
-/** Cosmovisor names the home in `DAEMON_HOME`. */
-const homeOf = (launch: Launch): string | undefined => {
+/** Cosmovisor sets the home directory in `DAEMON_HOME`. */
+const findHome = (launch: Launch): string | undefined => {
   const { DAEMON_HOME, CMTHOME, TMHOME } = launch.environment;
-  return flagOf(launch, '--home') ?? DAEMON_HOME ?? CMTHOME ?? TMHOME;
+  return findFlag(launch, '--home') ?? DAEMON_HOME ?? CMTHOME ?? TMHOME;
 };
 
 export const clientCheck: ClientCheck = {
   release: async (node, signal) => ({
     name: 'CometBFT',
-    version: status.parse(await getJson(nodeOf(node).rpc, '/status', signal)).node_info.version,
+    version: status.parse(await getJson(parseNode(node).rpc, '/status', signal)).node_info.version,
   }),
   setting: (launch) => {
-    let height = flagOf(launch, `--consensus.${key}`);
+    let height = findFlag(launch, `--consensus.${key}`);
     if (height === undefined) {
-      const home = homeOf(launch);
+      const home = findHome(launch);
       if (home === undefined) {
         return { state: 'unknown', sentence: `The unit names no --home to read ${key} in.`, fix };
       }
@@ -32,10 +32,10 @@ export const clientCheck: ClientCheck = {
       if (text === null) {
         return { state: 'unknown', sentence: `The guard cannot read ${key} in ${file}.`, fix };
       }
-      height = valueIn(text, key) ?? '0';
+      height = findConfigValue(text, key) ?? '0';
     }
     if (Number(height) === 0) return { state: 'off', sentence: `${key} is 0.`, fix };
-    const sentence = `${key} is ${height}: as a standby, the node finds the holder's signatures and exits.`;
-    return { state: 'on', sentence, fix };
+    const message = `${key} is ${height}: as a standby, the node finds the holder's signatures and exits.`;
+    return { state: 'on', sentence: message, fix };
   },
 };

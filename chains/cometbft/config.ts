@@ -9,8 +9,8 @@ export const publicKey = z
   .length(44)
   .describe('Public key of the validator, base64 (cometbft show-validator)');
 
-/** What `show-validator` prints, of the Cosmos SDK and of CometBFT. */
-const shown = z.union([
+/** The output of `show-validator`, from the Cosmos SDK or CometBFT. */
+const showValidatorOutput = z.union([
   z
     .object({ '@type': z.literal('/cosmos.crypto.ed25519.PubKey'), key: z.string() })
     .transform(({ key }) => key),
@@ -19,9 +19,11 @@ const shown = z.union([
     .transform(({ value }) => value),
 ]);
 
-/** The key inside that output, in quotes or not. Anything else stays as it is. */
-export const pastedKey = (value: unknown): unknown =>
-  (typeof value === 'string' ? jsonBy(shown, value) : shown.safeParse(value).data) ?? value;
+/** Extracts the key from that output, quoted or not. Any other value is returned unchanged. */
+export const normalizePastedKey = (value: unknown): unknown =>
+  (typeof value === 'string'
+    ? jsonBy(showValidatorOutput, value)
+    : showValidatorOutput.safeParse(value).data) ?? value;
 
 /** `chain` in validators.yaml. */
 export const config = z.strictObject({ kind: z.literal('cometbft'), chainId, publicKey });
@@ -39,5 +41,5 @@ export const node = z.strictObject({
 });
 export type CometbftNode = z.infer<typeof node>;
 
-export const configOf = (chain: ChainConfig): CometbftConfig => config.parse(chain);
-export const nodeOf = (chain: ChainConfig): CometbftNode => node.parse(chain);
+export const parseConfig = (chain: ChainConfig): CometbftConfig => config.parse(chain);
+export const parseNode = (chain: ChainConfig): CometbftNode => node.parse(chain);

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { steadyMs } from '../../core/safety/time.ts';
-import { Doubt } from './doubt.ts';
+import { MissDetector } from './doubt.ts';
 
 /** `s`: signed, `-`: missed, `e`: the node gives an error, `h`: signed an hour later. */
 const doubts = async (commits: string, step = 1): Promise<string> => {
   let nowMs = 0;
-  const doubt = new Doubt({
+  const doubt = new MissDetector({
     clock: { steadyMs: () => steadyMs(nowMs) },
     rpc: '',
     address: 'A',
-    ask: async (_, path) => {
+    fetchJson: async (_, path) => {
       const height = Number(path.split('=')[1]);
       const mark = commits[height - 1];
       if (mark === 'e') throw new Error('HTTP 500');
@@ -20,7 +20,7 @@ const doubts = async (commits: string, step = 1): Promise<string> => {
   let told = '';
   for (let final = 1; final <= commits.length; final += step) {
     if (commits[final - 1] === 'h') nowMs += 3_600_001;
-    told += (await doubt.look(final + 1, new AbortController().signal)) ? '!' : '.';
+    told += (await doubt.check(final + 1, new AbortController().signal)) ? '!' : '.';
   }
   return told;
 };

@@ -1,66 +1,70 @@
 import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import type { getJson } from '../http.ts';
-import { commitIn } from './commit.ts';
+import { parseCommit } from './commit.ts';
 
 /**
- * A node sees missed commits before any vantage is asked. Its doubt wakes the watch, and decides
- * nothing. A doubt that passes raises the bar, so a validator that often misses wakes nobody.
+ * Detects missed commits on the node itself, before any vantage is probed. This only wakes the
+ * Watch function, and decides nothing. Each false alarm raises the threshold, so a validator that
+ * misses often does not keep waking it.
  */
 
-const fewestMisses = 3;
-const mostMisses = 20;
-const forgottenMs = 3_600_000;
+const minMisses = 3;
+const maxMisses = 20;
+const thresholdResetMs = 3_600_000;
 
-interface DoubtOptions {
+interface MissDetectorOptions {
   readonly clock: Pick<Clock, 'steadyMs'>;
   readonly rpc: string;
-  readonly ask: typeof getJson;
-  /** Of the validator, in upper-case hex. */
+  readonly fetchJson: typeof getJson;
+  /** The validator's address, in upper-case hex. */
   readonly address: string;
 }
 
-export class Doubt {
-  readonly #of: DoubtOptions;
-  #looked = 0;
-  /** Null until a signature is seen: a validator outside the set owes none. */
-  #signed: number | null = null;
-  #misses = fewestMisses;
-  #sinceMs: SteadyMs | null = null;
-  #doubts = false;
+export class MissDetector {
+  readonly #options: MissDetectorOptions;
+  #checkedHeight = 0;
+  /** Null until a signature is seen, because a validator outside the set owes none. */
+  #lastSigned: number | null = null;
+  #missThreshold = minMisses;
+  #raisedAtMs: SteadyMs | null = null;
+  #isMissing = false;
 
-  constructor(of: DoubtOptions) {
-    this.#of = of;
+  constructor(options: MissDetectorOptions) {
+    this.#options = options;
   }
 
-  async #newestSigned(final: number, signal: AbortSignal): Promise<number | null> {
-    const { ask, rpc, address } = this.#of;
-    const lowest = Math.max(this.#looked, final - this.#misses) + 1;
+  async #findLastSigned(final: number, signal: AbortSignal): Promise<number | null> {
+    const { fetchJson, rpc, address } = this.#options;
+    const lowest = Math.max(this.#checkedHeight, final - this.#missThreshold) + 1;
     for (let height = final; height >= lowest; height -= 1) {
-      const { signers } = commitIn(await ask(rpc, `/commit?height=${height}`, signal), height);
+      const { signers } = parseCommit(
+        await fetchJson(rpc, `/commit?height=${height}`, signal),
+        height,
+      );
       if (signers.has(address)) return height;
     }
-    return this.#signed;
+    return this.#lastSigned;
   }
 
-  /** Whether the newest final commits lack the validator's signature. */
-  async look(head: number, signal: AbortSignal): Promise<boolean> {
+  /** Whether the latest final commits lack the validator's signature. */
+  async check(head: number, signal: AbortSignal): Promise<boolean> {
     const final = head - 1;
-    if (final <= this.#looked) return this.#doubts;
+    if (final <= this.#checkedHeight) return this.#isMissing;
     try {
-      this.#signed = await this.#newestSigned(final, signal);
+      this.#lastSigned = await this.#findLastSigned(final, signal);
     } catch {
-      return this.#doubts;
+      return this.#isMissing;
     }
-    this.#looked = final;
-    const nowMs = this.#of.clock.steadyMs();
-    const doubts = this.#signed !== null && final - this.#signed >= this.#misses;
-    if (this.#doubts && !doubts) {
-      this.#misses = Math.min(mostMisses, this.#misses + 2);
-      this.#sinceMs = nowMs;
-    } else if (this.#sinceMs !== null && elapsedMs(this.#sinceMs, nowMs) > forgottenMs) {
-      this.#misses = fewestMisses;
+    this.#checkedHeight = final;
+    const nowMs = this.#options.clock.steadyMs();
+    const isMissing = this.#lastSigned !== null && final - this.#lastSigned >= this.#missThreshold;
+    if (this.#isMissing && !isMissing) {
+      this.#missThreshold = Math.min(maxMisses, this.#missThreshold + 2);
+      this.#raisedAtMs = nowMs;
+    } else if (this.#raisedAtMs !== null && elapsedMs(this.#raisedAtMs, nowMs) > thresholdResetMs) {
+      this.#missThreshold = minMisses;
     }
-    this.#doubts = doubts;
-    return doubts;
+    this.#isMissing = isMissing;
+    return isMissing;
   }
 }

@@ -4,45 +4,42 @@ import { deadForGood } from '../../core/watch/holder-word.ts';
 import { Death } from '../death.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
-import { RecordFile } from '../own-record.ts';
+import { TermRecordFile } from '../own-record.ts';
 import type { StateFile } from '../watermark-file.ts';
-import { nodeOf, type CometbftNode } from './config.ts';
-import { Doubt } from './doubt.ts';
+import { parseNode, type CometbftNode } from './config.ts';
+import { MissDetector } from './doubt.ts';
 import { requireOwnSeed } from './key-file.ts';
 import { KeyWait } from './key-wait.ts';
-import { lastVoteOf, takeOver } from './last-vote.ts';
+import { encodeLastVote, adoptLastVote } from './last-vote.ts';
 import { NodeHealth } from './node-health.ts';
-import { orderIn, OwnVote } from './own-vote.ts';
+import { parseLoweringOrder, OwnVote } from './own-vote.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { Signer } from './privval/signer.ts';
-import { addressOf } from './probe.ts';
-import { Reminder } from './reminder.ts';
+import { toAddress } from './probe.ts';
+import { VoteReplay } from './reminder.ts';
 
 /**
- * CometBFT: the guard is the signer. The node runs on active and standby alike; only the gate
- * moves.
+ * CometBFT: the guard is the signer. The node runs on both holder and standby, and only the gate
+ * opens or closes.
  */
 
 export interface CometbftOptions extends Pick<
   DriverOptions<CometbftNode>,
   'config' | 'state' | 'clock' | 'maySign'
 > {
-  /**
-   * The way to the node's privval socket and to its RPC; others than the real ones are for
-   * simulations.
-   */
+  /** Connects to the node's privval socket. Simulations replace this and `fetchJson`. */
   readonly dial?: (options: ConnectionOptions) => Pick<Connection, 'connected' | 'run'>;
-  readonly ask?: typeof getJson;
-  /** Starts the node anew when it runs. Without it nobody does. */
+  readonly fetchJson?: typeof getJson;
+  /** Restarts the node if it is running. Without this option, it is never restarted. */
   readonly restart?: () => Promise<unknown>;
-  /** Without it the guard is never sure that its node is dead. */
-  readonly death?: Pick<Death, 'look'>;
+  /** Without it, the guard never concludes that its node is dead. */
+  readonly death?: Pick<Death, 'check'>;
   /**
-   * Keeps the term over a restart of the guard: without it the last vote is not handed over then.
+   * Persists the term. Without it, the last vote is not handed over after a restart of the guard.
    */
-  readonly record?: Pick<RecordFile, 'load' | 'save'>;
-  /** What this node itself has signed. Without it no floor ever falls here. */
-  readonly ownVote?: Pick<OwnVote, 'before' | 'lower'>;
+  readonly record?: Pick<TermRecordFile, 'load' | 'save'>;
+  /** This node's own last vote. Without it, the watermark is never lowered. */
+  readonly ownVote?: Pick<OwnVote, 'saveBeforeRaise' | 'lower'>;
 }
 
 export class CometbftDriver implements Driver {
@@ -50,11 +47,11 @@ export class CometbftDriver implements Driver {
   readonly #options: CometbftOptions;
   readonly #state: StateFile;
   readonly #node: NodeHealth;
-  readonly #reminder: Reminder;
-  readonly #doubt: Doubt;
+  readonly #voteReplay: VoteReplay;
+  readonly #missDetector: MissDetector;
   readonly #keyWait: KeyWait;
-  #gate = false;
-  /** In which this node was opened last; null when nobody knows. */
+  #isGateOpen = false;
+  /** The term in which this node was last activated; null if unknown. */
   #term: Term | null;
   #connection: Pick<Connection, 'connected' | 'run'> | null = null;
 
@@ -62,17 +59,17 @@ export class CometbftDriver implements Driver {
     this.#options = options;
     this.#term = options.record?.load()?.term ?? null;
     this.#state = options.state;
-    const { clock, config, ask = getJson, restart = async () => false } = options;
+    const { clock, config, fetchJson = getJson, restart = async () => false } = options;
     const { rpc, publicKey } = config.chain;
-    this.#node = new NodeHealth({ clock, rpc, ask, signed: () => this.#signer.watermark() });
-    const address = addressOf(publicKey);
-    this.#reminder = new Reminder({ clock, rpc, ask, restart, address });
-    this.#doubt = new Doubt({ clock, rpc, ask, address });
+    this.#node = new NodeHealth({ clock, rpc, fetchJson, signed: () => this.#signer.watermark() });
+    const address = toAddress(publicKey);
+    this.#voteReplay = new VoteReplay({ clock, rpc, fetchJson, restart, address });
+    this.#missDetector = new MissDetector({ clock, rpc, fetchJson, address });
     this.#keyWait = new KeyWait(clock);
     this.#signer = new Signer({
       chainId: options.config.chain.chainId,
       state: options.state,
-      isOpen: () => this.#gate && options.maySign(),
+      isOpen: () => this.#isGateOpen && options.maySign(),
     });
   }
 
@@ -84,8 +81,8 @@ export class CometbftDriver implements Driver {
       signer: this.#signer,
       horizon: this.#node.horizon,
       beforeDuty: async (height) => {
-        this.#keyWait.saw(height);
-        if (!this.#gate) await this.#keyWait.wait(signal);
+        this.#keyWait.recordRequest(height);
+        if (!this.#isGateOpen) await this.#keyWait.wait(signal);
       },
       clock,
       signal,
@@ -98,31 +95,31 @@ export class CometbftDriver implements Driver {
   }
 
   prepare(floor: Watermark): void {
-    this.#options.ownVote?.before(floor);
+    this.#options.ownVote?.saveBeforeRaise(floor);
     this.#signer.raise(floor);
   }
 
   async activate({ key, floor, handover, term }: Activation): Promise<void> {
     requireOwnSeed(key, this.#options.config.chain.publicKey);
-    const order = handover ? orderIn(handover, term) : null;
+    const order = handover ? parseLoweringOrder(handover, term) : null;
     if (order !== null && isSameMark(order.lowerFloor.to, floor)) {
       this.#options.ownVote?.lower(order);
-    } else if (handover) takeOver(this.#state, { floor, handover });
+    } else if (handover) adoptLastVote(this.#state, { floor, handover });
     this.#term = term ?? null;
     if (term !== undefined) this.#options.record?.save({ term, exact: true });
     this.#signer.load(key, floor);
-    this.#gate = true;
+    this.#isGateOpen = true;
     this.#keyWait.end();
   }
 
   closeGate(): void {
-    this.#gate = false;
+    this.#isGateOpen = false;
   }
 
-  // Signing is synchronous: when this runs, no signature is under way, and without a key none can
-  // begin.
+  // Signing is synchronous, so no signature is in progress here, and none can begin without the
+  // key.
   async demote(): Promise<void> {
-    this.#gate = false;
+    this.#isGateOpen = false;
     this.#signer.unload();
   }
 
@@ -131,7 +128,7 @@ export class CometbftDriver implements Driver {
   }
 
   async handover(): Promise<Handover | null> {
-    const bytes = lastVoteOf(this.#state.load());
+    const bytes = encodeLastVote(this.#state.load());
     return bytes === null || this.#term === null ? null : { term: this.#term, bytes };
   }
 
@@ -139,20 +136,23 @@ export class CometbftDriver implements Driver {
     return this.#state.load() === null;
   }
 
-  async #nodeHealth(active: boolean, signal: AbortSignal): Promise<Health> {
+  async #nodeHealth(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const connected = this.#connection?.connected === true;
-    const health = await this.#node.look(connected, signal);
-    const isAway = active && !connected && health.height === null;
-    if (await this.#options.death?.look(isAway)) return { ...health, distress: deadForGood };
-    const doubts =
-      health.synced && health.height !== null && (await this.#doubt.look(health.height, signal));
-    return doubts ? { ...health, doubts } : health;
+    const health = await this.#node.check(connected, signal);
+    const isUnreachable = isHolder && !connected && health.height === null;
+    if (await this.#options.death?.check(isUnreachable))
+      return { ...health, distress: deadForGood };
+    const isMissing =
+      health.synced &&
+      health.height !== null &&
+      (await this.#missDetector.check(health.height, signal));
+    return isMissing ? { ...health, doubts: isMissing } : health;
   }
 
-  async health(active: boolean, signal: AbortSignal): Promise<Health> {
-    const health = await this.#nodeHealth(active, signal);
-    this.#reminder.saw(health.height);
-    if (!active || !this.#gate) return health;
+  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
+    const health = await this.#nodeHealth(isHolder, signal);
+    this.#voteReplay.recordHeight(health.height);
+    if (!isHolder || !this.#isGateOpen) return health;
     if (!this.#signer.loaded) {
       return {
         ...health,
@@ -162,21 +162,21 @@ export class CometbftDriver implements Driver {
     }
     return {
       ...health,
-      distress: health.distress ?? (await this.#reminder.look(this.#signer.watermark(), signal)),
+      distress: health.distress ?? (await this.#voteReplay.check(this.#signer.watermark(), signal)),
     };
   }
 }
 
-/** As the guard of a node has it. */
-export const driverOf = (options: DriverOptions): CometbftDriver => {
+/** Builds the driver with the guard's real dependencies. */
+export const createDriver = (options: DriverOptions): CometbftDriver => {
   const { config, systemctl, state } = options;
   const { stateDir } = config.paths;
   return new CometbftDriver({
     ...options,
-    config: { ...config, chain: nodeOf(config.chain) },
+    config: { ...config, chain: parseNode(config.chain) },
     restart: () => systemctl.restart(config.unit),
     death: new Death(systemctl, config.unit),
-    record: new RecordFile(stateDir),
+    record: new TermRecordFile(stateDir),
     ownVote: new OwnVote({ stateDir, state }),
   });
 };

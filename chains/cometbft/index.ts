@@ -1,6 +1,6 @@
 import type { Chain } from '../chain.ts';
-import { configOf, node, nodeOf, publicKey } from './config.ts';
-import { isAnothersKey } from './key-file.ts';
+import { parseConfig, node, parseNode, publicKey } from './config.ts';
+import { isForeignKey } from './key-file.ts';
 import { cometbftProbe } from './probe.ts';
 import { rules } from './rules.ts';
 import { fromSignState, signStateFormats } from './sign-state.ts';
@@ -9,20 +9,20 @@ export const cometbft: Chain = {
   ...rules,
   node,
   probe: cometbftProbe,
-  driver: async () => (await import('./driver.ts')).driverOf,
+  driver: async () => (await import('./driver.ts')).createDriver,
   memberDriver: async () => {
     const { CometbftMemberDriver } = await import('./member-driver.ts');
     return (options) =>
       new CometbftMemberDriver({
         ...options,
-        config: { ...options.config, chain: nodeOf(options.config.chain) },
+        config: { ...options.config, chain: parseNode(options.config.chain) },
       });
   },
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
-  publicKeyOf: (chain) => publicKey.parse(chain['publicKey']),
+  getPublicKey: (chain) => publicKey.parse(chain['publicKey']),
   setup: {
     node: (chain, { socket }) => {
-      const { kind, chainId, publicKey } = configOf(chain);
+      const { kind, chainId, publicKey } = parseConfig(chain);
       return {
         kind,
         chainId,
@@ -35,11 +35,11 @@ export const cometbft: Chain = {
   },
   standbyRuns: true,
   signsEachBlock: true,
-  socketOf: (chain) => nodeOf(chain).socket.replace(/^unix:\/\//, ''),
+  getSocketPath: (chain) => parseNode(chain).socket.replace(/^unix:\/\//, ''),
   states: {
-    reads: (value) => typeof value === 'object' && value !== null && 'height' in value,
+    matches: (value) => typeof value === 'object' && value !== null && 'height' in value,
     from: fromSignState,
     to: signStateFormats,
   },
-  isAnothersKey,
+  isForeignKey,
 };

@@ -1,23 +1,23 @@
 import type { ChainConfig } from '../../core/config/config.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
-import { nodeOf } from './config.ts';
+import { parseNode } from './config.ts';
 
 /**
- * CometBFT makes a key of its own wherever it finds none, also with a remote signer: such a file
- * signs for nobody's validator.
+ * CometBFT generates a key file whenever it finds none, even with a remote signer. Such a key
+ * belongs to no validator.
  */
-export const isAnothersKey = (text: string, node: ChainConfig): boolean => {
+export const isForeignKey = (text: string, node: ChainConfig): boolean => {
   try {
     const { priv_key: key } = JSON.parse(text) as {
       priv_key?: { type?: unknown; value?: unknown };
     };
     if (key?.type !== 'tendermint/PrivKeyEd25519' || typeof key.value !== 'string') return false;
     const bytes = Buffer.from(key.value, 'base64');
-    // Derived, not read: what the file says of its public key could be another's.
+    // Derive the public key, because the one stated in the file could be wrong.
     return (
       bytes.length === 64 &&
       rawPublicKeyOf(privateKeyOf(bytes.subarray(0, 32))).toString('base64') !==
-        nodeOf(node).publicKey
+        parseNode(node).publicKey
     );
   } catch {
     return false;
@@ -26,7 +26,7 @@ export const isAnothersKey = (text: string, node: ChainConfig): boolean => {
 
 /**
  * An earlier release sealed any 32 bytes. The signer refuses other lengths.
- * @throws Error KeyInvalid when the seed is another validator's.
+ * @throws Error KeyInvalid if the seed belongs to another validator.
  */
 export const requireOwnSeed = (seed: Buffer, publicKey: string): void => {
   if (seed.length !== 32) return;

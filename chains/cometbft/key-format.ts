@@ -3,21 +3,21 @@ import { jsonBy } from '../../core/parse.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import {
-  configured,
+  matchConfiguredKey,
   invalidKey,
   UnsupportedKey,
   type KeyFormat,
-  type OpenedKey,
+  type ParsedKey,
 } from '../key-format.ts';
-import { configOf } from './config.ts';
+import { parseConfig } from './config.ts';
 
 const keyFile = z.object({
   priv_key: z.object({ type: z.string(), value: z.unknown().optional() }),
 });
 const field = 'priv_key.value';
 
-/** @param bytes the seed, or the seed and then its public key. */
-const opened = (bytes: Buffer): OpenedKey => {
+/** @param bytes the seed, optionally followed by its public key. */
+const parseKeyBytes = (bytes: Buffer): ParsedKey => {
   const seed = bytes.subarray(0, 32);
   const publicKey = rawPublicKeyOf(privateKeyOf(seed));
   if (bytes.length > 32 && !publicKey.equals(bytes.subarray(32))) {
@@ -28,8 +28,8 @@ const opened = (bytes: Buffer): OpenedKey => {
 
 /** The guard signs with the 32-byte seed. */
 export const cometbftKey = {
-  about: 'priv_validator_key.json, or the base64 key of tmkms',
-  read: (text): OpenedKey | null => {
+  description: 'priv_validator_key.json, or the base64 key of tmkms',
+  read: (text): ParsedKey | null => {
     const key = jsonBy(keyFile, text)?.priv_key;
     if (!key) return null;
     if (key.type !== 'tendermint/PrivKeyEd25519') {
@@ -40,19 +40,19 @@ export const cometbftKey = {
     }
     const value = z.base64().safeParse(key.value);
     if (!value.success) throw invalidKey(`${field} is not base64`, field);
-    const both = Buffer.from(value.data, 'base64');
-    if (both.length !== 64) {
-      throw invalidKey(`${field} has ${both.length} bytes, expected 64`, field);
+    const keyPair = Buffer.from(value.data, 'base64');
+    if (keyPair.length !== 64) {
+      throw invalidKey(`${field} has ${keyPair.length} bytes, expected 64`, field);
     }
-    return opened(both);
+    return parseKeyBytes(keyPair);
   },
-  readBare: (bytes): OpenedKey | null => {
-    if (bytes.length === 32) return opened(Buffer.from(bytes));
+  readBare: (bytes): ParsedKey | null => {
+    if (bytes.length === 32) return parseKeyBytes(Buffer.from(bytes));
     const decoded = Buffer.from(
       z.base64().safeParse(decodeText(bytes).trim()).data ?? '',
       'base64',
     );
-    return [32, 64].includes(decoded.length) ? opened(decoded) : null;
+    return [32, 64].includes(decoded.length) ? parseKeyBytes(decoded) : null;
   },
-  mismatch: configured(({ chain }) => configOf(chain).publicKey),
+  findMismatch: matchConfiguredKey(({ chain }) => parseConfig(chain).publicKey),
 } satisfies KeyFormat;

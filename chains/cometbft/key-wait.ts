@@ -1,61 +1,63 @@
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 
 /**
- * Holds a vote back until the key arrives. A node asks once for each vote, so a refusal loses the
- * block, while a late precommit still reaches the commit. It decides nothing: the signer judges the
- * vote afterwards, as if the node had asked then.
+ * Delays a vote until the key arrives. A node requests each vote only once, so a refusal loses the
+ * block, while a late precommit still reaches the commit. This decides nothing: the signer checks
+ * the vote afterwards, as if it had just been requested.
  */
 
-/** A node hangs up on a signer that takes 5 s. */
-const longestMs = 3_000;
-const blocksKept = 5;
+/** A node disconnects from a signer that takes 5 s. */
+const maxWaitMs = 3_000;
+const blockSamples = 5;
 
 export class KeyWait {
   readonly #clock: Pick<Clock, 'steadyMs' | 'sleep'>;
-  #asked: { readonly height: number; readonly atMs: SteadyMs } | null = null;
-  /** The time from each of the last heights to the next. */
+  #lastRequest: { readonly height: number; readonly atMs: SteadyMs } | null = null;
+  /** The durations of the last few heights. */
   #blocksMs: number[] = [];
   #version: number | null = null;
-  #waitedAt: number | null = null;
+  #waitedVersion: number | null = null;
   #ended = new AbortController();
 
   constructor(clock: Pick<Clock, 'steadyMs' | 'sleep'>) {
     this.#clock = clock;
   }
 
-  /** @param version of the lease, if it names this node as the next holder. */
+  /** @param version the lease's version, if it names this node as the next holder. */
   expect(version: number | null): void {
     this.#version = version;
     if (version === null) this.end();
   }
 
-  /** Lets a waiting vote go on. */
+  /** Releases a waiting vote. */
   end(): void {
     this.#ended.abort();
     this.#ended = new AbortController();
   }
 
-  /** Notes that the node asks for a vote or a proposal. */
-  saw(height: number): void {
-    if (height === this.#asked?.height) return;
+  /** Records that the node requested a vote or a proposal. */
+  recordRequest(height: number): void {
+    if (height === this.#lastRequest?.height) return;
     const atMs = this.#clock.steadyMs();
-    if (this.#asked) {
-      this.#blocksMs = [...this.#blocksMs, elapsedMs(this.#asked.atMs, atMs)].slice(-blocksKept);
+    if (this.#lastRequest) {
+      this.#blocksMs = [...this.#blocksMs, elapsedMs(this.#lastRequest.atMs, atMs)].slice(
+        -blockSamples,
+      );
     }
-    this.#asked = { height, atMs };
+    this.#lastRequest = { height, atMs };
   }
 
   /**
-   * The node stands still while it waits. So it waits once for each version of the lease, and for
-   * one block at most: a later vote reaches no commit.
+   * The node is blocked while it waits. So it waits only once for each lease version, and for at
+   * most one block, because a later vote would miss the commit.
    */
   async wait(signal: AbortSignal): Promise<void> {
-    if (this.#version === null || this.#version === this.#waitedAt) return;
-    const sorted = this.#blocksMs.toSorted((one, other) => one - other);
+    if (this.#version === null || this.#version === this.#waitedVersion) return;
+    const sorted = this.#blocksMs.toSorted((a, b) => a - b);
     const blockMs = sorted[Math.floor(sorted.length / 2)];
     if (blockMs === undefined) return;
-    this.#waitedAt = this.#version;
-    const waitMs = durationMs(Math.min(Math.ceil(blockMs), longestMs));
+    this.#waitedVersion = this.#version;
+    const waitMs = durationMs(Math.min(Math.ceil(blockMs), maxWaitMs));
     await this.#clock
       .sleep(waitMs, AbortSignal.any([signal, this.#ended.signal]))
       .catch(() => undefined);

@@ -4,7 +4,7 @@ import type { Term } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { block, dir, driverConfig, seed, useFolder, vote } from '../../test/support/privval.ts';
-import { RecordFile } from '../own-record.ts';
+import { TermRecordFile } from '../own-record.ts';
 import { StateFile } from '../watermark-file.ts';
 import { CometbftDriver } from './driver.ts';
 import type { Vote } from './privval/read.ts';
@@ -26,7 +26,7 @@ const nodeOf = (name: string) => {
     state,
     clock: systemClock,
     maySign: () => true,
-    record: new RecordFile(join(dir, name)),
+    record: new TermRecordFile(join(dir, name)),
     dial: ({ signer }) => {
       sign = (duty) => signer.sign(duty, 'c') as SignOutcome;
       return { connected: true, run: async () => undefined };

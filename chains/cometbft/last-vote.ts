@@ -1,37 +1,36 @@
 import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
-import { stateOf, type SignState, type StateFile } from '../watermark-file.ts';
+import { parseSignState, type SignState, type StateFile } from '../watermark-file.ts';
 
 /**
- * The last vote of the holder before, for the next one. It may never have left its machine, and be
- * what the chain waits for: then the next holder may give it again, in the very same words and with
- * the very same signature, and nothing else for that height, round and step.
+ * Hands the previous holder's last vote to the next one. The vote may never have left its machine,
+ * and the chain may be waiting for it. The next holder may then repeat it with identical content
+ * and signature, and sign nothing else for that height, round and step.
  */
 
-/** Null when this node knows of a last duty no signature. */
-export const lastVoteOf = (state: SignState | null): Buffer | null =>
+/** Returns null if this node has no signature for its last duty. */
+export const encodeLastVote = (state: SignState | null): Buffer | null =>
   state?.detail
     ? Buffer.from(`${JSON.stringify(state.watermark)}\n${JSON.stringify(state.detail)}\n`)
     : null;
 
-const read = (bytes: Buffer): SignState | null => {
+const parseHandover = (bytes: Buffer): SignState | null => {
   try {
-    return stateOf(bytes.toString('utf8'), 'the handover');
+    return parseSignState(bytes.toString('utf8'), 'the handover');
   } catch {
     return null;
   }
 };
 
 /**
- * Keeps the vote where it is exactly the floor of the term, and where this disk knows of nothing at
- * or above it but that floor. Where this node has signed the same duty in other words, neither is
- * given again.
- * @throws when the disk does not take it: then nothing may be signed.
+ * Stores the vote if it is exactly the term's starting watermark, and this disk has no other
+ * watermark. If this node signed the same duty with different content, neither vote is repeated.
+ * @throws if the write fails, in which case nothing may be signed.
  */
-export const takeOver = (
+export const adoptLastVote = (
   state: Pick<StateFile, 'load' | 'save'>,
   { floor, handover }: { floor: Watermark; handover: Buffer },
 ): void => {
-  const last = read(handover);
+  const last = parseHandover(handover);
   const own = state.load();
   if (!last?.detail || !isSameMark(last.watermark, floor)) return;
   if (own !== null && !isSameMark(own.watermark, floor)) return;

@@ -39,7 +39,7 @@ const driverOf = (claim: () => Promise<Unknown>, node: Partial<CometbftMemberOpt
       dialled.push(options);
       return { connected: true, run: async () => undefined };
     },
-    ask: async () => status,
+    fetchJson: async () => status,
     ...node,
   });
   return { driver, dialled, state };
@@ -109,7 +109,7 @@ test('a vote that the arbiter did not decide is asked for again, when the chain 
   const starts: number[] = [];
   const { driver } = driverOf(silent, {
     clock,
-    ask: async (_, path) =>
+    fetchJson: async (_, path) =>
       path === '/status'
         ? status
         : consensusState({ height: 8, step: 4, prevotes: voterAddresses }),

@@ -1,4 +1,4 @@
-import { ArbiterMemory } from '../arbiter-memory.ts';
+import { ArbiterVersions } from '../arbiter-memory.ts';
 import type { Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
@@ -7,26 +7,26 @@ import { requireOwnSeed } from './key-file.ts';
 import { NodeHealth } from './node-health.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { MemberSigner } from './privval/member-signer.ts';
-import { addressOf } from './probe.ts';
-import { Reminder } from './reminder.ts';
+import { toAddress } from './probe.ts';
+import { VoteReplay } from './reminder.ts';
 
-/** CometBFT, active-active: the node runs, and its signer asks the arbiter for each signature. */
+/**
+ * CometBFT, active-active: the node always runs, and its signer claims each duty from the arbiter.
+ */
 
 export interface CometbftMemberOptions extends MemberDriverOptions<CometbftNode> {
-  /**
-   * The way to the node's privval socket and to its RPC; others than the real ones are for tests.
-   */
+  /** Connects to the node's privval socket. Tests replace this and `fetchJson`. */
   readonly dial?: (options: ConnectionOptions) => Pick<Connection, 'connected' | 'run'>;
-  readonly ask?: typeof getJson;
+  readonly fetchJson?: typeof getJson;
 }
 
 export class CometbftMemberDriver implements MemberDriver {
   readonly #options: CometbftMemberOptions;
   readonly #signer: MemberSigner;
   readonly #node: NodeHealth;
-  readonly #reminder: Reminder;
+  readonly #voteReplay: VoteReplay;
   readonly #publicKey: Buffer;
-  #gate = false;
+  #isGateOpen = false;
   #connection: Pick<Connection, 'connected' | 'run'> | null = null;
 
   constructor(options: CometbftMemberOptions) {
@@ -36,8 +36,8 @@ export class CometbftMemberDriver implements MemberDriver {
       clock,
       maySign,
       claim,
-      look,
-      ask = getJson,
+      look: readArbiter,
+      fetchJson = getJson,
       restart = async () => false,
     } = options;
     const { validator, node, chain } = config;
@@ -46,15 +46,15 @@ export class CometbftMemberDriver implements MemberDriver {
     this.#node = new NodeHealth({
       clock,
       rpc: chain.rpc,
-      ask,
+      fetchJson,
       signed: () => this.#signer.watermark(),
     });
-    this.#reminder = new Reminder({
+    this.#voteReplay = new VoteReplay({
       clock,
       rpc: chain.rpc,
-      ask,
+      fetchJson,
       restart,
-      address: addressOf(chain.publicKey),
+      address: toAddress(chain.publicKey),
     });
     this.#signer = new MemberSigner({
       chainId: chain.chainId,
@@ -62,11 +62,11 @@ export class CometbftMemberDriver implements MemberDriver {
       node,
       publicKey: this.#publicKey,
       state,
-      isOpen: () => this.#gate && maySign(),
+      isOpen: () => this.#isGateOpen && maySign(),
       claim,
-      look,
+      look: readArbiter,
       clock,
-      memory: new ArbiterMemory({ stateDir: config.paths.stateDir, clock }),
+      memory: new ArbiterVersions({ stateDir: config.paths.stateDir, clock }),
     });
   }
 
@@ -84,28 +84,28 @@ export class CometbftMemberDriver implements MemberDriver {
   }
 
   async activate(key: MemberKey): Promise<void> {
-    // A key in KMS is compared when it is opened.
+    // A KMS key is checked when it is opened.
     if (Buffer.isBuffer(key)) requireOwnSeed(key, this.#options.config.chain.publicKey);
     this.#signer.load(key);
-    this.#gate = true;
+    this.#isGateOpen = true;
   }
 
   closeGate(): void {
-    this.#gate = false;
+    this.#isGateOpen = false;
   }
 
-  // A claim that is under way publishes nothing without its key; once it has ended, nothing is
-  // left.
+  // A claim in progress releases nothing without the key. Once it has finished, no reference to the
+  // key remains.
   async demote(): Promise<void> {
-    this.#gate = false;
+    this.#isGateOpen = false;
     this.#signer.unload();
     await this.#signer.idle();
   }
 
-  async health(active: boolean, signal: AbortSignal): Promise<Health> {
-    const health = await this.#node.look(this.#connection?.connected === true, signal);
-    this.#reminder.saw(health.height);
-    if (!active || !this.#gate) return health;
+  async health(isMember: boolean, signal: AbortSignal): Promise<Health> {
+    const health = await this.#node.check(this.#connection?.connected === true, signal);
+    this.#voteReplay.recordHeight(health.height);
+    if (!isMember || !this.#isGateOpen) return health;
     if (!this.#signer.loaded) {
       return {
         ...health,
@@ -113,9 +113,9 @@ export class CometbftMemberDriver implements MemberDriver {
         distress: 'SignerStopped: the watermark could not be written, so nothing more is signed.',
       };
     }
-    // What the arbiter did not answer was refused, and the node does not ask for it again. Here is
-    // no floor that could forbid it.
-    await this.#reminder.look(null, signal);
-    return { ...health, distress: health.distress ?? this.#signer.trouble };
+    // A duty is refused when the arbiter does not respond, and the node never requests it again, so
+    // replay it. No starting watermark can forbid that here.
+    await this.#voteReplay.check(null, signal);
+    return { ...health, distress: health.distress ?? this.#signer.fault };
   }
 }

@@ -4,64 +4,70 @@ import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
 import type { Health } from '../driver.ts';
 import { Horizon } from '../horizon.ts';
 import type { getJson } from '../http.ts';
-import { replyOf, syncInfo } from './reply.ts';
+import { rpcReply, syncInfo } from './reply.ts';
 
-/** What the CometBFT node on this machine says of itself, and for how long it has been away. */
+/** The local CometBFT node's status, and how long it has been disconnected from the signer. */
 
-const status = replyOf({ sync_info: syncInfo });
+const status = rpcReply({ sync_info: syncInfo });
 
-/** How long the node may be away from the signer until the guard asks for help. */
-const awayMs = 3_000;
+/** How long the node may be disconnected before the guard reports `distress`. */
+const maxDisconnectedMs = 3_000;
 
-/** A node without a block shows 0, and its chain may begin at any height. */
-const headAt = (height: number): number => (height === 0 ? Infinity : height);
+/** A node without blocks reports 0, and its chain may begin at any height. */
+const toHorizonHead = (height: number): number => (height === 0 ? Infinity : height);
 
-interface NodeOptions {
+interface NodeHealthOptions {
   readonly clock: Clock;
   readonly rpc: string;
-  readonly ask: typeof getJson;
+  readonly fetchJson: typeof getJson;
   readonly signed: () => Watermark | null;
 }
 
 export class NodeHealth {
   readonly horizon: Horizon;
-  readonly #of: NodeOptions;
+  readonly #options: NodeHealthOptions;
   #lastSeenMs: SteadyMs;
 
-  constructor(of: NodeOptions) {
-    this.#of = of;
-    this.#lastSeenMs = of.clock.steadyMs();
+  constructor(options: NodeHealthOptions) {
+    this.#options = options;
+    this.#lastSeenMs = options.clock.steadyMs();
     this.horizon = new Horizon({
-      clock: of.clock,
+      clock: options.clock,
       slack: 5,
-      fastestMs: 100,
+      minBlockMs: 100,
       passesWithoutBlocks: false,
-      look: async (signal) =>
-        headAt(status.parse(await of.ask(of.rpc, '/status', signal)).sync_info.latest_block_height),
+      readHead: async (signal) =>
+        toHorizonHead(
+          status.parse(await options.fetchJson(options.rpc, '/status', signal)).sync_info
+            .latest_block_height,
+        ),
       signed: () => {
-        const mark = of.signed();
-        return mark === null ? 0 : heightOf(mark);
+        const watermark = options.signed();
+        return watermark === null ? 0 : heightOf(watermark);
       },
     });
   }
 
-  /** @param connected whether the node listens to its signer now. */
-  async look(connected: boolean, signal: AbortSignal): Promise<Health> {
-    const { clock, rpc, ask } = this.#of;
+  /** @param connected whether the node is connected to its signer now. */
+  async check(connected: boolean, signal: AbortSignal): Promise<Health> {
+    const { clock, rpc, fetchJson } = this.#options;
     const now = clock.steadyMs();
     if (connected) this.#lastSeenMs = now;
-    const away = elapsedMs(this.#lastSeenMs, now);
+    const disconnectedMs = elapsedMs(this.#lastSeenMs, now);
     try {
-      const { sync_info: sync } = status.parse(await ask(rpc, '/status', signal));
-      this.horizon.saw(headAt(sync.latest_block_height));
+      const { sync_info: sync } = status.parse(await fetchJson(rpc, '/status', signal));
+      this.horizon.recordHead(toHorizonHead(sync.latest_block_height));
       const distress =
-        away > awayMs
-          ? `SignerNotDialled: the node has not listened for ${Math.round(away / 1_000)} s.`
+        disconnectedMs > maxDisconnectedMs
+          ? `SignerNotDialled: the node has not listened for ${Math.round(disconnectedMs / 1_000)} s.`
           : null;
       return { synced: !sync.catching_up, height: sync.latest_block_height, distress };
     } catch (error) {
-      // A node that dials the signer signs, whatever its RPC says: distress would count it as down.
-      if (away > awayMs && (error instanceof z.ZodError || error instanceof SyntaxError)) {
+      // A connected node signs even if its RPC fails, and `distress` would count it as down.
+      if (
+        disconnectedMs > maxDisconnectedMs &&
+        (error instanceof z.ZodError || error instanceof SyntaxError)
+      ) {
         return {
           synced: false,
           height: null,
@@ -73,8 +79,8 @@ export class NodeHealth {
         synced: false,
         height: null,
         distress:
-          away > awayMs
-            ? `ValidatorDown: no answer from the node for ${Math.round(away / 1_000)} s.`
+          disconnectedMs > maxDisconnectedMs
+            ? `ValidatorDown: no answer from the node for ${Math.round(disconnectedMs / 1_000)} s.`
             : null,
       };
     }

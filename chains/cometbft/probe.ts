@@ -1,231 +1,254 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { jsonOf, pathOf, request } from '../http.ts';
+import { parseJsonResponse, joinUrl, request } from '../http.ts';
 import {
-  moved,
-  stillHead,
+  advancedHead,
+  unchangedHead,
   unobservable,
-  type Before,
+  type PreviousProbe,
   type ChainProbe,
   type ProbeReading,
 } from '../probe.ts';
-import { atOf, type At } from '../round-cache.ts';
-import { commitIn, type Commit } from './commit.ts';
-import { configOf } from './config.ts';
-import { digits, replyOf, syncInfo } from './reply.ts';
-import { lacksVoteOf, waitingIn } from './round.ts';
+import { createEndpoint, type Endpoint } from '../round-cache.ts';
+import { parseCommit, type Commit } from './commit.ts';
+import { parseConfig } from './config.ts';
+import { digits, rpcReply, syncInfo } from './reply.ts';
+import { lacksVoteFrom, parseAwaitedRound } from './round.ts';
 
 /**
- * CometBFT from outside: does the head move, and do the validator's own signatures land in the
- * commits?
+ * Probes CometBFT: does the head advance, and do the validator's signatures appear in the commits?
  */
 
-const status = replyOf({ sync_info: syncInfo, node_info: z.object({ network: z.string() }) });
+const status = rpcReply({ sync_info: syncInfo, node_info: z.object({ network: z.string() }) });
 const address = z.string().max(100);
 const culprits = z.array(z.looseObject({ address })).max(10_000).nullish();
-const evidenceOf = z.looseObject({
+const evidenceItem = z.looseObject({
   value: z.looseObject({
     vote_a: z.looseObject({ validator_address: address }).optional(),
     byzantine_validators: culprits,
-    /** Its name before 1.0. */
+    /** The field's name before 1.0. */
     ByzantineValidators: culprits,
   }),
 });
-const block = replyOf({
-  block: z.object({ evidence: z.object({ evidence: z.array(evidenceOf).max(1_000).nullish() }) }),
+const block = rpcReply({
+  block: z.object({ evidence: z.object({ evidence: z.array(evidenceItem).max(1_000).nullish() }) }),
 });
-const validators = replyOf({
+const validators = rpcReply({
   validators: z.array(z.object({ address: z.string() })).max(100),
   total: digits,
 });
 
-/** Most commits looked at in one look. */
+/** Maximum number of commits read in one probe. */
 const maxCommits = 5;
 const maxValidatorPages = 10;
 
 /** Upper-case hex of the first 20 bytes of the key's SHA-256. */
-export const addressOf = (publicKey: string): string =>
+export const toAddress = (publicKey: string): string =>
   createHash('sha256')
     .update(Buffer.from(publicKey, 'base64'))
     .digest('hex')
     .slice(0, 40)
     .toUpperCase();
 
-const chainOf = (config: ValidatorConfig): { chainId: string; address: string } => {
-  const { chainId, publicKey } = configOf(config.chain);
-  return { chainId, address: addressOf(publicKey) };
+const getIdentity = (config: ValidatorConfig): { chainId: string; address: string } => {
+  const { chainId, publicKey } = parseConfig(config.chain);
+  return { chainId, address: toAddress(publicKey) };
 };
 
-/** Behind a balancer, the next question may reach a node that lacks the height, and says 500. */
-const mostTries = 5;
+/** Behind a load balancer, a request may reach a node that lacks the height and returns 500. */
+const maxAttempts = 5;
 
-const fromAnyNode = async ({ url, signal }: At, path: string): Promise<unknown> => {
-  for (let tries = 1; ; tries += 1) {
-    const reply = await request(pathOf(url, path), {}, signal);
-    if (reply.status !== 500 || !path.includes('height=') || tries === mostTries) {
-      return jsonOf(reply);
+const fetchWithRetry = async ({ url, signal }: Endpoint, path: string): Promise<unknown> => {
+  for (let attempt = 1; ; attempt += 1) {
+    const reply = await request(joinUrl(url, path), {}, signal);
+    if (reply.status !== 500 || !path.includes('height=') || attempt === maxAttempts) {
+      return parseJsonResponse(reply);
     }
   }
 };
 
 /**
- * Parsed, and asked once of each place in a round: all validators of a chain look at the same
+ * Fetches and parses once per vantage and round, because all validators of a chain read the same
  * blocks.
  */
-const told = <T>(at: At, path: string, read: (value: unknown) => T): Promise<T> =>
-  at.answers.once(path, async () => read(await fromAnyNode(at, path)));
+const fetchCached = <T>(
+  endpoint: Endpoint,
+  path: string,
+  read: (value: unknown) => T,
+): Promise<T> => endpoint.cache.once(path, async () => read(await fetchWithRetry(endpoint, path)));
 
-const readHead = async (config: ValidatorConfig, at: At): Promise<number> => {
-  const { sync_info: sync, node_info: node } = await told(at, '/status', (value) =>
+const readHead = async (config: ValidatorConfig, endpoint: Endpoint): Promise<number> => {
+  const { sync_info: sync, node_info: node } = await fetchCached(endpoint, '/status', (value) =>
     status.parse(value),
   );
-  if (node.network !== chainOf(config).chainId) throw new Error(`it is on chain ${node.network}`);
+  if (node.network !== getIdentity(config).chainId)
+    throw new Error(`it is on chain ${node.network}`);
   if (sync.catching_up) throw new Error('it is catching up');
   return sync.latest_block_height;
 };
 
-const commitAt = (at: At, height: number): Promise<Commit> =>
-  told(at, `/commit?height=${height}`, (value) => commitIn(value, height));
+const readCommit = (endpoint: Endpoint, height: number): Promise<Commit> =>
+  fetchCached(endpoint, `/commit?height=${height}`, (value) => parseCommit(value, height));
 
-/** Whom the block's evidence names. */
-const namedIn = (value: unknown): ReadonlySet<string> => {
+/** The validators that the block's evidence names. */
+const parseOffenders = (value: unknown): ReadonlySet<string> => {
   const { evidence } = block.parse(value).block.evidence;
-  const named = (evidence ?? []).flatMap(
+  const offenders = (evidence ?? []).flatMap(
     ({ value: { vote_a: vote, byzantine_validators: byzantine, ByzantineValidators } }) => [
       ...(vote === undefined ? [] : [vote.validator_address]),
-      ...(byzantine ?? ByzantineValidators ?? []).map((one) => one.address),
+      ...(byzantine ?? ByzantineValidators ?? []).map((validator) => validator.address),
     ],
   );
-  return new Set(named);
+  return new Set(offenders);
 };
 
 /**
- * What the block says of a double signature of this validator. Evidence that cannot be read may be
- * of it.
+ * Describes the block's evidence of a double signature by this validator. Unreadable evidence is
+ * assumed to be against it.
  */
-const slashedAt = async (at: At, height: number, own: string): Promise<string | undefined> => {
+const findSlashing = async (
+  endpoint: Endpoint,
+  height: number,
+  ownAddress: string,
+): Promise<string | undefined> => {
   try {
-    const named = await told(at, `/block?height=${height}`, namedIn);
-    return named.has(own) ? `Block ${height} holds evidence that ${own} signed twice.` : undefined;
+    const offenders = await fetchCached(endpoint, `/block?height=${height}`, parseOffenders);
+    return offenders.has(ownAddress)
+      ? `Block ${height} holds evidence that ${ownAddress} signed twice.`
+      : undefined;
   } catch {
     return `Block ${height} holds evidence of a double signature, and whose could not be read.`;
   }
 };
 
-const commitsOf = async (
-  at: At,
-  { from, final, address: own }: { from: number; final: number; address: string },
+const scanCommits = async (
+  endpoint: Endpoint,
+  { from, final, address: ownAddress }: { from: number; final: number; address: string },
 ): Promise<{ lastSigned: number | null; slashed: string | undefined }> => {
   let lastSigned: number | null = null;
   let slashed: string | undefined;
   for (let height = from; height <= final; height += 1) {
-    const { signers, evidence } = await commitAt(at, height);
-    if (evidence) slashed ??= await slashedAt(at, height, own);
-    if (signers.has(own)) lastSigned = height;
+    const { signers, evidence } = await readCommit(endpoint, height);
+    if (evidence) slashed ??= await findSlashing(endpoint, height, ownAddress);
+    if (signers.has(ownAddress)) lastSigned = height;
   }
   return { lastSigned, slashed };
 };
 
-const inValidatorSet = async (at: At, height: number, address: string): Promise<boolean> => {
-  for (let page = 1, seen = 0; page <= maxValidatorPages; page += 1) {
-    const { addresses, count, total } = await told(
-      at,
+const isInValidatorSet = async (
+  endpoint: Endpoint,
+  height: number,
+  address: string,
+): Promise<boolean> => {
+  for (let page = 1, listed = 0; page <= maxValidatorPages; page += 1) {
+    const { addresses, count, total } = await fetchCached(
+      endpoint,
       `/validators?height=${height}&page=${page}&per_page=100`,
       (value) => {
         const result = validators.parse(value);
         return {
-          addresses: new Set(result.validators.map((one) => one.address)),
+          addresses: new Set(result.validators.map((validator) => validator.address)),
           count: result.validators.length,
           total: result.total,
         };
       },
     );
     if (addresses.has(address)) return true;
-    seen += count;
-    if (seen >= total || count === 0) return false;
+    listed += count;
+    if (listed >= total || count === 0) return false;
   }
   return false;
 };
 
-/** A round whose votes are under way ends sooner, also where a vantage is slow. */
+/** A healthy round ends sooner than this, even as seen from a slow vantage. */
 const stuckMs = 5_000;
 
 /**
- * The head stands. A round that has the votes of others and waits for this validator's shows that
- * it does not sign; one that has its vote waits for others. Where neither can be told, the chain
- * stands still, and that is all.
+ * The head is not advancing. If the round has other votes and lacks this validator's, the validator
+ * is failing. If the round has its vote, it is waiting for others. Otherwise only the stall is
+ * reported.
  */
-const standing = async (
+const observeStalledHead = async (
   config: ValidatorConfig,
-  at: At,
-  before: Before,
+  endpoint: Endpoint,
+  previous: PreviousProbe,
   head: number,
 ): Promise<ProbeReading> => {
-  const still = stillHead(before, head, config.policy.haltAfterMs);
-  const { stillMs } = still.memory;
-  if (stillMs < Math.min(stuckMs, config.policy.haltAfterMs)) return still;
-  const waiting = await told(at, '/consensus_state', waitingIn).catch(() => null);
-  if (waiting?.duty.height !== head + 1) return still;
+  const unchanged = unchangedHead(previous, head, config.policy.haltAfterMs);
+  const { stillMs } = unchanged.memory;
+  if (stillMs < Math.min(stuckMs, config.policy.haltAfterMs)) return unchanged;
+  const round = await fetchCached(endpoint, '/consensus_state', parseAwaitedRound).catch(
+    () => null,
+  );
+  if (round?.duty.height !== head + 1) return unchanged;
   const since = `The head stands at ${head} since ${Math.round(stillMs / 1_000)} s`;
-  if (!lacksVoteOf(waiting, chainOf(config).address)) {
-    const sentence = `${since}; the round in progress has this validator's vote and waits for others.`;
-    return { ...still, result: { ...still.result, waitsFor: 'others', sentence } };
+  if (!lacksVoteFrom(round, getIdentity(config).address)) {
+    const message = `${since}; the round in progress has this validator's vote and waits for others.`;
+    return { ...unchanged, result: { ...unchanged.result, waitsFor: 'others', sentence: message } };
   }
   if (
-    !waiting.othersVote ||
-    !(await inValidatorSet(at, head, chainOf(config).address).catch(() => false))
+    !round.othersVote ||
+    !(await isInValidatorSet(endpoint, head, getIdentity(config).address).catch(() => false))
   ) {
-    return still;
+    return unchanged;
   }
-  const sentence = `${since}: the round in progress waits for this validator's vote.`;
+  const message = `${since}: the round in progress waits for this validator's vote.`;
   const observation = 'failing';
   return {
-    result: { ...still.result, observation, waitsFor: 'validator', sentence },
-    memory: { ...still.memory, observation },
+    result: { ...unchanged.result, observation, waitsFor: 'validator', sentence: message },
+    memory: { ...unchanged.memory, observation },
   };
 };
 
 export const cometbftProbe: ChainProbe = {
-  look: async (config, at, before) => {
+  observe: async (config, endpoint, previous) => {
     try {
-      const { address } = chainOf(config);
-      const head = await readHead(config, at);
-      // The commit of the head itself is only what this node has seen; the one below is final.
+      const { address } = getIdentity(config);
+      const head = await readHead(config, endpoint);
+      // The head's own commit holds only what this node has seen. The one below it is final.
       const final = head - 1;
-      const known = before?.memory.head ?? null;
-      if (before !== null && known !== null && head <= known) {
-        return await standing(config, at, before, known);
+      const previousHead = previous?.memory.head ?? null;
+      if (previous !== null && previousHead !== null && head <= previousHead) {
+        return await observeStalledHead(config, endpoint, previous, previousHead);
       }
-      const from = Math.max(1, final - maxCommits + 1, known === null ? final - 1 : known);
-      const seen = await commitsOf(at, { from, final, address });
-      const lastSigned = seen.lastSigned ?? before?.memory.lastSigned ?? null;
-      const told = (found: ProbeReading): ProbeReading =>
-        seen.slashed === undefined
-          ? found
-          : { ...found, result: { ...found.result, slashed: seen.slashed } };
-      if (seen.lastSigned !== null) {
-        return told(moved(head, lastSigned, true, `Signed ${seen.lastSigned}, head ${head}.`));
+      const from = Math.max(
+        1,
+        final - maxCommits + 1,
+        previousHead === null ? final - 1 : previousHead,
+      );
+      const scan = await scanCommits(endpoint, { from, final, address });
+      const lastSigned = scan.lastSigned ?? previous?.memory.lastSigned ?? null;
+      const withSlashing = (reading: ProbeReading): ProbeReading =>
+        scan.slashed === undefined
+          ? reading
+          : { ...reading, result: { ...reading.result, slashed: scan.slashed } };
+      if (scan.lastSigned !== null) {
+        return withSlashing(
+          advancedHead(head, lastSigned, true, `Signed ${scan.lastSigned}, head ${head}.`),
+        );
       }
-      if (from > final) return unobservable('The chain has just begun.', before);
-      if (!(await inValidatorSet(at, final, address))) {
-        return told(unobservable(`${address} is not in the validator set.`, before));
+      if (from > final) return unobservable('The chain has just begun.', previous);
+      if (!(await isInValidatorSet(endpoint, final, address))) {
+        return withSlashing(unobservable(`${address} is not in the validator set.`, previous));
       }
-      return told(moved(head, lastSigned, false, `No signature in commits ${from} to ${final}.`));
+      return withSlashing(
+        advancedHead(head, lastSigned, false, `No signature in commits ${from} to ${final}.`),
+      );
     } catch (error) {
       return unobservable(
         `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-        before,
+        previous,
       );
     }
   },
-  landed: async (config, url, above, signal) => {
+  findSignature: async (config, url, above, signal) => {
     try {
-      const at = atOf(url, signal);
-      const head = await readHead(config, at);
-      const { address } = chainOf(config);
+      const endpoint = createEndpoint(url, signal);
+      const head = await readHead(config, endpoint);
+      const { address } = getIdentity(config);
       for (let height = Math.max(above + 1, head - maxCommits + 1); height <= head; height += 1) {
-        if ((await commitAt(at, height)).signers.has(address)) {
+        if ((await readCommit(endpoint, height)).signers.has(address)) {
           return { signed: true, head, whole: true };
         }
       }
@@ -234,23 +257,23 @@ export const cometbftProbe: ChainProbe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  awaited: async (config, url, signal) => {
+  findAwaitedDuty: async (config, url, signal) => {
     try {
-      const at = atOf(url, signal);
-      const [head, waiting] = await Promise.all([
-        readHead(config, at),
-        told(at, '/consensus_state', waitingIn),
+      const endpoint = createEndpoint(url, signal);
+      const [head, round] = await Promise.all([
+        readHead(config, endpoint),
+        fetchCached(endpoint, '/consensus_state', parseAwaitedRound),
       ]);
-      const lacks =
-        waiting !== null && waiting.othersVote && lacksVoteOf(waiting, chainOf(config).address);
-      const owes =
-        lacks &&
-        waiting.duty.height === head + 1 &&
-        (await inValidatorSet(at, head, chainOf(config).address));
-      return owes ? waiting.duty : null;
+      const lacksVote =
+        round !== null && round.othersVote && lacksVoteFrom(round, getIdentity(config).address);
+      const owesVote =
+        lacksVote &&
+        round.duty.height === head + 1 &&
+        (await isInValidatorSet(endpoint, head, getIdentity(config).address));
+      return owesVote ? round.duty : null;
     } catch {
       return null;
     }
   },
-  head: (config, url, signal) => readHead(config, atOf(url, signal)).catch(() => null),
+  getHead: (config, url, signal) => readHead(config, createEndpoint(url, signal)).catch(() => null),
 };

@@ -8,7 +8,7 @@ import {
 } from '../../test/support/cometbft-round.ts';
 import { statusOf } from '../../test/support/cometbft-rpc.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import { Reminder } from './reminder.ts';
+import { VoteReplay } from './reminder.ts';
 
 const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
 const never = new AbortController().signal;
@@ -34,11 +34,11 @@ const watched = async (of: {
 }) => {
   const clock = new VirtualClock();
   const starts: number[] = [];
-  const reminder = new Reminder({
+  const reminder = new VoteReplay({
     clock,
     rpc: 'http://127.0.0.1:26657',
     address: own,
-    ask: async (_, path) => {
+    fetchJson: async (_, path) => {
       if (path === '/status') {
         const result = statusOf({ head: 15, power: of.power ?? '10' });
         return of.bare ? result : { result };
@@ -52,8 +52,8 @@ const watched = async (of: {
   let said: string | null = null;
   const run = async (): Promise<void> => {
     while (clock.steadyMs() < (of.forMs ?? 30_000)) {
-      reminder.saw(of.head?.(clock.steadyMs()) ?? 15);
-      said = await reminder.look(of.last ?? at(15, 0, 3), never);
+      reminder.recordHeight(of.head?.(clock.steadyMs()) ?? 15);
+      said = await reminder.check(of.last ?? at(15, 0, 3), never);
       await clock.sleep(durationMs(500));
     }
   };

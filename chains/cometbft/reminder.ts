@@ -3,102 +3,105 @@ import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/saf
 import { covers, dutyOf, encodeWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { floorHolds } from '../../core/watch/standstill.ts';
 import type { getJson } from '../http.ts';
-import { replyOf } from './reply.ts';
-import { lacksVoteOf, waitingIn, type AwaitedRound } from './round.ts';
+import { rpcReply } from './reply.ts';
+import { lacksVoteFrom, parseAwaitedRound, type AwaitedRound } from './round.ts';
 
 /**
- * Makes the node of a new holder ask again. A node asks its signer once for each vote. What it
- * asked for as a standby was refused, and a round that needs this vote never ends. A node that
- * starts anew replays the round, and asks for each of its votes again.
+ * Makes a new holder's node request its votes again. A node requests each vote only once. Its
+ * requests as a standby were refused, so a round that needs this vote never ends. A restarted node
+ * replays the round and repeats its requests.
  */
 
-/** `/status` of a node: the power of the key that its signer has told it. */
-const ownPower = replyOf({
+/** From a node's `/status`: the voting power of its signer's key. */
+const votingPower = rpcReply({
   validator_info: z.object({ voting_power: z.string().regex(/^\d{1,19}$/) }),
 });
 
 /**
- * How long the head stands until the round in progress is looked at, and how long a vote is then
- * missing until the node is started anew.
+ * The round is inspected after the head has stalled for `stalledMs`. The node is restarted once the
+ * vote has been missing for `missingMs`.
  */
-const standsMs = durationMs(5_000);
+const stalledMs = durationMs(5_000);
 const missingMs = durationMs(1_000);
-/** A start that brought nothing is tried again, so long after the node has come back. */
-const againMs = durationMs(120_000);
+/** A restart that did not help is retried this long after the node is back. */
+const retryMs = durationMs(120_000);
 
-export interface ReminderOptions {
+export interface VoteReplayOptions {
   readonly clock: Clock;
-  /** The node's own RPC, and the way to it. */
+  /** The URL of the node's own RPC. */
   readonly rpc: string;
-  readonly ask: typeof getJson;
-  /** Of the validator, in upper-case hex. */
+  readonly fetchJson: typeof getJson;
+  /** The validator's address, in upper-case hex. */
   readonly address: string;
-  /** Starts the node anew when it runs. */
+  /** Restarts the node if it is running. */
   readonly restart: () => Promise<unknown>;
 }
 
-export class Reminder {
-  readonly #of: ReminderOptions;
+export class VoteReplay {
+  readonly #options: VoteReplayOptions;
   #head: { readonly height: number; readonly sinceMs: SteadyMs } | null = null;
   #missing: { readonly duty: string; readonly sinceMs: SteadyMs } | null = null;
-  /** The vote for which the node was started anew. */
-  #restarted: string | null = null;
+  /** The vote for which the node was last restarted. */
+  #restartedFor: string | null = null;
 
-  constructor(of: ReminderOptions) {
-    this.#of = of;
+  constructor(options: VoteReplayOptions) {
+    this.#options = options;
   }
 
-  /** Where the node stands, on active and standby alike. */
-  saw(height: number | null): void {
+  /** Records the node's height, on both holder and standby. */
+  recordHeight(height: number | null): void {
     if (height === null || height === this.#head?.height) return;
-    this.#head = { height, sinceMs: this.#of.clock.steadyMs() };
+    this.#head = { height, sinceMs: this.#options.clock.steadyMs() };
     this.#missing = null;
   }
 
-  async #missingVote(height: number, signal: AbortSignal): Promise<AwaitedRound | null> {
-    const { ask, rpc, address } = this.#of;
-    const waiting = await ask(rpc, '/consensus_state', signal).then(waitingIn, () => null);
-    return waiting?.duty.height === height + 1 && lacksVoteOf(waiting, address) ? waiting : null;
+  async #findMissingVote(height: number, signal: AbortSignal): Promise<AwaitedRound | null> {
+    const { fetchJson, rpc, address } = this.#options;
+    const round = await fetchJson(rpc, '/consensus_state', signal).then(
+      parseAwaitedRound,
+      () => null,
+    );
+    return round?.duty.height === height + 1 && lacksVoteFrom(round, address) ? round : null;
   }
 
-  /** A validator that is jailed, or not bonded, owes no vote. */
+  /** A jailed or unbonded validator owes no vote. */
   async #isInSet(signal: AbortSignal): Promise<boolean> {
-    const { ask, rpc } = this.#of;
-    const told = ownPower.safeParse(await ask(rpc, '/status', signal).catch(() => null));
-    return !told.success || Number(told.data.validator_info.voting_power) > 0;
+    const { fetchJson, rpc } = this.#options;
+    const status = votingPower.safeParse(await fetchJson(rpc, '/status', signal).catch(() => null));
+    return !status.success || Number(status.data.validator_info.voting_power) > 0;
   }
 
   /**
-   * Asked while the gate is open.
-   * @param last what this node may have signed last: it signs nothing below it.
-   * @returns why the chain waits in vain for this validator, or null.
+   * Call while the gate is open.
+   * @param last this node's watermark, below which it signs nothing.
+   * @returns why this validator cannot give the vote that the chain needs, or null.
    */
-  async look(last: Watermark | null, signal: AbortSignal): Promise<string | null> {
-    const { clock, restart } = this.#of;
+  async check(last: Watermark | null, signal: AbortSignal): Promise<string | null> {
+    const { clock, restart } = this.#options;
     const head = this.#head;
-    if (head === null || elapsedMs(head.sinceMs, clock.steadyMs()) < standsMs) return null;
-    const waiting = await this.#missingVote(head.height, signal);
+    if (head === null || elapsedMs(head.sinceMs, clock.steadyMs()) < stalledMs) return null;
+    const round = await this.#findMissingVote(head.height, signal);
     const nowMs = clock.steadyMs();
-    const duty = waiting && encodeWatermark(waiting.duty);
-    if (waiting === null || duty === null) {
+    const duty = round && encodeWatermark(round.duty);
+    if (round === null || duty === null) {
       this.#missing = null;
       return null;
     }
     if (this.#missing?.duty !== duty) this.#missing = { duty, sinceMs: nowMs };
-    const forMs = elapsedMs(this.#missing.sinceMs, nowMs);
-    if (forMs < missingMs || !(await this.#isInSet(signal))) return null;
-    const again = this.#restarted === duty;
-    const refused = last !== null && covers(last, waiting.duty);
-    // The last duty itself may be asked for again in the very same words: then its signature is
-    // given again.
-    if (refused && (again || encodeWatermark(last) !== duty)) {
+    const missingForMs = elapsedMs(this.#missing.sinceMs, nowMs);
+    if (missingForMs < missingMs || !(await this.#isInSet(signal))) return null;
+    const wasRestarted = this.#restartedFor === duty;
+    const refused = last !== null && covers(last, round.duty);
+    // The last duty itself is worth one restart: if it is requested with identical content, its
+    // signature is repeated.
+    if (refused && (wasRestarted || encodeWatermark(last) !== duty)) {
       return [
-        `${floorHolds}: the chain waits for this validator's vote of ${dutyOf(waiting.duty)},`,
+        `${floorHolds}: the chain waits for this validator's vote of ${dutyOf(round.duty)},`,
         `and this node signs nothing up to ${dutyOf(last)}. Next: baton status VALIDATOR`,
       ].join(' ');
     }
-    if (!again || forMs >= againMs) {
-      this.#restarted = duty;
+    if (!wasRestarted || missingForMs >= retryMs) {
+      this.#restartedFor = duty;
       this.#missing = null;
       void restart();
     }

@@ -1,15 +1,15 @@
 import * as z from 'zod';
 import { isRecord } from '../../core/config/chain-rules.ts';
 
-/** What a node's RPC answers, in every version. */
+/** Schemas for the RPC responses of every CometBFT version. */
 
 export const digits = z
   .string()
   .regex(/^\d{1,15}$/)
   .transform(Number);
 
-/** Forks of Tendermint 0.35, such as Sei, answer a GET without the envelope of JSON-RPC. */
-export const replyOf = <Shape extends z.ZodRawShape>(shape: Shape) =>
+/** Forks of Tendermint 0.35, such as Sei, respond to a GET without the JSON-RPC envelope. */
+export const rpcReply = <Shape extends z.ZodRawShape>(shape: Shape) =>
   z.preprocess(
     (value) => (isRecord(value) && 'result' in value ? value['result'] : value),
     z.object(shape),

@@ -1,26 +1,28 @@
 import { describe, expect, test } from 'vitest';
 import { consensusState, voterAddresses } from '../../test/support/cometbft-round.ts';
-import { lacksVoteOf, waitingIn } from './round.ts';
+import { lacksVoteFrom, parseAwaitedRound } from './round.ts';
 
 const [east, west] = voterAddresses;
 const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
 
 describe('the round in progress', () => {
   test('waits for prevotes: it tells which duty, and whose votes it has', () => {
-    const waiting = waitingIn(consensusState({ height: 16, step: 4, prevotes: [east, west] }));
+    const waiting = parseAwaitedRound(
+      consensusState({ height: 16, step: 4, prevotes: [east, west] }),
+    );
     if (!waiting) throw new Error('it waits');
     expect(waiting).toMatchObject({
       duty: { kind: 'consensus', height: 16, round: 0, step: 2 },
       othersVote: true,
     });
-    expect([own, east, west].map((address) => lacksVoteOf(waiting, address))).toEqual([
+    expect([own, east, west].map((address) => lacksVoteFrom(waiting, address))).toEqual([
       true,
       false,
       false,
     ]);
   });
   test('waits for precommits once two thirds have voted before', () => {
-    const waiting = waitingIn(
+    const waiting = parseAwaitedRound(
       consensusState({
         height: 16,
         round: 2,
@@ -32,7 +34,7 @@ describe('the round in progress', () => {
     if (!waiting) throw new Error('it waits');
     // A quarter of the power may be the node's own side of a cut.
     expect(waiting).toMatchObject({ duty: { height: 16, round: 2, step: 3 }, othersVote: false });
-    expect([own, east].map((address) => lacksVoteOf(waiting, address))).toEqual([true, false]);
+    expect([own, east].map((address) => lacksVoteFrom(waiting, address))).toEqual([true, false]);
   });
   test.each([
     ['a proposal is waited for', consensusState({ height: 16, step: 3, prevotes: [] })],
@@ -50,12 +52,12 @@ describe('the round in progress', () => {
       }),
     ],
   ])('waits for no vote while %s', (_, state) => {
-    expect(waitingIn(state)).toBe(null);
+    expect(parseAwaitedRound(state)).toBe(null);
   });
   test.each([
     [{}],
     [{ result: { round_state: { 'height/round/step': 'x', height_vote_set: [] } } }],
   ])('%j is refused', (value) => {
-    expect(() => waitingIn(value)).toThrow();
+    expect(() => parseAwaitedRound(value)).toThrow();
   });
 });

@@ -1,12 +1,12 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
-import { config, configOf, pastedKey } from './config.ts';
+import { config, parseConfig, normalizePastedKey } from './config.ts';
 
 export const rules: ChainRules = {
   kind: 'cometbft',
   config,
-  pasted: { publicKey: pastedKey },
+  pasted: { publicKey: normalizePastedKey },
   keysOf: (chain) => {
-    const { chainId, publicKey } = configOf(chain);
+    const { chainId, publicKey } = parseConfig(chain);
     return [`${chainId} ${publicKey}`];
   },
   duty: () => ({ kind: 'consensus' }),

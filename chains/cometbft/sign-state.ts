@@ -3,24 +3,28 @@ import { BatonError } from '../../core/errors.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 
 /**
- * The sign state that other signers keep, as a watermark. Where two readings are possible the
- * higher one is taken: CometBFT and horcrux count propose 1, prevote 2, precommit 3; tmkms counts
- * the same steps 0, 1, 2; horcrux and tmkms write numbers as text.
+ * Converts between watermarks and the sign states of other signers. An ambiguous state is read as
+ * the higher watermark. CometBFT and horcrux number the steps propose 1, prevote 2, precommit 3,
+ * and tmkms numbers them 0, 1, 2. horcrux and tmkms write numbers as strings.
  */
 
-const whole = z.union([
+const integer = z.union([
   z.number().int().min(0),
   z
     .string()
     .regex(/^\d{1,15}$/)
     .transform(Number),
 ]);
-const signState = z.looseObject({ height: whole, round: whole.optional(), step: whole.optional() });
+const signState = z.looseObject({
+  height: integer,
+  round: integer.optional(),
+  step: integer.optional(),
+});
 
 const lastStep = 3;
-const largestRound = 2_147_483_647;
+const maxRound = 2_147_483_647;
 
-/** @throws BatonError InputInvalid when the text is no sign state. */
+/** @throws BatonError InputInvalid if the text is not a sign state. */
 export const fromSignState = (text: string): Watermark => {
   let value: unknown;
   try {
@@ -32,67 +36,67 @@ export const fromSignState = (text: string): Watermark => {
       fix: 'Give priv_validator_state.json, or the state file of tmkms or horcrux.',
     });
   }
-  const found = signState.safeParse(value);
-  if (!found.success) {
+  const parsed = signState.safeParse(value);
+  if (!parsed.success) {
     throw new BatonError(
       'InputInvalid',
-      `the sign state has no valid ${found.error.issues[0]?.path.join('.') || 'height'}`,
+      `the sign state has no valid ${parsed.error.issues[0]?.path.join('.') || 'height'}`,
       {
         field: '--state',
         fix: 'Give priv_validator_state.json, or the state file of tmkms or horcrux.',
       },
     );
   }
-  const { height, round, step } = found.data;
-  // tmkms is told by its block_id; a step of its counting is one lower than CometBFT's.
+  const { height, round, step } = parsed.data;
+  // `block_id` identifies tmkms, whose steps are one lower than CometBFT's.
   const shift = typeof value === 'object' && value !== null && 'block_id' in value ? 1 : 0;
   return {
     kind: 'consensus',
     height,
-    round: Math.min(round ?? largestRound, largestRound),
+    round: Math.min(round ?? maxRound, maxRound),
     step: Math.min((step ?? lastStep) + shift, lastStep),
   };
 };
 
-const need = (mark: Watermark): Extract<Watermark, { kind: 'consensus' }> => {
-  if (mark.kind !== 'consensus') {
-    throw new RangeError(`a ${mark.kind} watermark is no sign state of CometBFT`);
+const requireConsensus = (watermark: Watermark): Extract<Watermark, { kind: 'consensus' }> => {
+  if (watermark.kind !== 'consensus') {
+    throw new RangeError(`a ${watermark.kind} watermark is no sign state of CometBFT`);
   }
-  return mark;
+  return watermark;
 };
 
 /**
- * tmkms takes a vote for nil at the height, round and step of its state for a repeat, and signs it.
- * So its state is the first step above the mark, at which nothing was signed yet. It counts the
+ * tmkms treats a nil vote at its state's height, round and step as a repeat, and signs it. So its
+ * state must be the first step above the watermark, where nothing has been signed yet. It numbers
  * steps from 0.
  */
-const aboveForTmkms = ({
+const nextTmkmsStep = ({
   height,
   round,
   step,
-}: ReturnType<typeof need>): { round: number; step: number; height: number } => {
+}: ReturnType<typeof requireConsensus>): { round: number; step: number; height: number } => {
   if (step < lastStep) return { height, round, step };
-  // The last round of a height never comes.
-  return round < largestRound
+  // A height never reaches the maximum round.
+  return round < maxRound
     ? { height, round: round + 1, step: 0 }
     : { height, round, step: lastStep - 1 };
 };
 
 /**
- * A watermark as the file that another signer keeps. None of them holds a signature or its bytes,
- * so that nothing can be given again: each signs only above it, by its own rules.
+ * Formats a watermark as another signer's state file. None includes a signature or sign bytes, so
+ * nothing can be repeated: each signer signs only above it, by its own rules.
  */
-export const signStateFormats: Readonly<Record<string, (mark: Watermark) => unknown>> = {
-  cometbft: (mark) => {
-    const { height, round, step } = need(mark);
+export const signStateFormats: Readonly<Record<string, (watermark: Watermark) => unknown>> = {
+  cometbft: (watermark) => {
+    const { height, round, step } = requireConsensus(watermark);
     return { height: String(height), round, step };
   },
-  horcrux: (mark) => {
-    const { height, round, step } = need(mark);
+  horcrux: (watermark) => {
+    const { height, round, step } = requireConsensus(watermark);
     return { height: String(height), round: String(round), step };
   },
-  tmkms: (mark) => {
-    const { height, round, step } = aboveForTmkms(need(mark));
+  tmkms: (watermark) => {
+    const { height, round, step } = nextTmkmsStep(requireConsensus(watermark));
     return { height: String(height), round: String(round), step, block_id: null };
   },
 };

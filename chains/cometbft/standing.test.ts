@@ -11,11 +11,11 @@ import {
 import { configOf } from '../../test/support/core.ts';
 import { chains } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
-import { addressOf } from './probe.ts';
+import { toAddress } from './probe.ts';
 
 /** A head that stands still, from a vantage that shows the round in progress. */
 
-const own = addressOf('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
+const own = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const never = new AbortController().signal;
 let server: Server;
 let config: ValidatorConfig;
@@ -66,7 +66,7 @@ beforeEach(() => {
 const afterStanding = async (stillMs: number, round: RoundShown | null): Promise<ProbeResult> => {
   shown = round;
   const memory = { head: 15, lastSigned: 15, stillMs: 0, observation: 'signing' } as const;
-  return (await chains.look(config, 'east', { memory, agoMs: stillMs }, never)).result;
+  return (await chains.probe(config, 'east', { memory, agoMs: stillMs }, never)).result;
 };
 const waits = { height: 16, step: 4, prevotes: voterAddresses };
 
@@ -97,20 +97,20 @@ describe('a head that stands still', () => {
   test('while the validator is jailed or not bonded: nothing is awaited of it', async () => {
     inSet = false;
     expect((await afterStanding(30_000, waits)).observation).toBe('halted');
-    expect(await chains.awaited(config, never)).toBe(null);
+    expect(await chains.findAwaitedDuty(config, never)).toBe(null);
   });
   test('tells the duty that the round waits for', async () => {
     shown = waits;
-    expect(await chains.awaited(config, never)).toEqual({
+    expect(await chains.findAwaitedDuty(config, never)).toEqual({
       kind: 'consensus',
       height: 16,
       round: 0,
       step: 2,
     });
     shown = { ...waits, height: 15 };
-    expect(await chains.awaited(config, never)).toBe(null);
+    expect(await chains.findAwaitedDuty(config, never)).toBe(null);
     shown = null;
-    expect(await chains.awaited(config, never)).toBe(null);
+    expect(await chains.findAwaitedDuty(config, never)).toBe(null);
   });
   test.each<[string, RoundShown | null]>([
     [

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
-import { getJson, jsonOf, pathOf, request } from '../http.ts';
-import type { At } from '../round-cache.ts';
+import { getJson, parseJsonResponse, joinUrl, request } from '../http.ts';
+import type { Endpoint } from '../round-cache.ts';
 
 /**
  * A beacon node's API (ethereum/beacon-APIs), as much of it as is asked. What comes back is parsed
@@ -96,7 +96,7 @@ const limits = { requestMs: durationMs(4_000), maxBytes: 8_000_000 };
 
 /** Parsed, and asked once of each place in a round. */
 const told = <S extends z.ZodType>(
-  { url, signal, answers }: At,
+  { url, signal, cache: answers }: Endpoint,
   path: string,
   schema: S,
 ): Promise<z.output<S>> =>
@@ -104,54 +104,54 @@ const told = <S extends z.ZodType>(
 
 /** What is of these keys alone. */
 const ask = (
-  { url, signal }: At,
+  { url, signal }: Endpoint,
   path: string,
   body?: unknown,
 ): Promise<{ status: number; text: string }> =>
-  request(pathOf(url, path), { limits, ...(body === undefined ? {} : { body }) }, signal);
+  request(joinUrl(url, path), { limits, ...(body === undefined ? {} : { body }) }, signal);
 
 export const beacon = {
   /** @throws Error on trouble of any kind, like all of these. */
-  sync: async (at: At): Promise<Sync> => {
+  sync: async (at: Endpoint): Promise<Sync> => {
     const { data } = await told(at, '/eth/v1/node/syncing', syncing);
     const synced = !data.is_syncing && data.is_optimistic !== true && data.el_offline !== true;
     return { headSlot: data.head_slot, nowSlot: data.head_slot + data.sync_distance, synced };
   },
   /** True only when it says that it is well; 206 is a node that syncs. */
-  healthy: async (at: At): Promise<boolean> =>
-    (await at.answers.once('health', () => ask(at, '/eth/v1/node/health'))).status === 200,
-  genesisRoot: async (at: At): Promise<string> =>
+  healthy: async (at: Endpoint): Promise<boolean> =>
+    (await at.cache.once('health', () => ask(at, '/eth/v1/node/health'))).status === 200,
+  genesisRoot: async (at: Endpoint): Promise<string> =>
     (await told(at, '/eth/v1/beacon/genesis', genesis)).data.genesis_validators_root.toLowerCase(),
-  genesisForkVersion: async ({ url, signal }: At): Promise<string> =>
+  genesisForkVersion: async ({ url, signal }: Endpoint): Promise<string> =>
     forkVersion.parse(await getJson(url, '/eth/v1/beacon/genesis', signal)).data
       .genesis_fork_version,
-  capellaForkVersion: async ({ url, signal }: At): Promise<string> =>
+  capellaForkVersion: async ({ url, signal }: Endpoint): Promise<string> =>
     spec.parse(await getJson(url, '/eth/v1/config/spec', signal)).data.CAPELLA_FORK_VERSION,
-  finalizedEpoch: async (at: At): Promise<number> =>
+  finalizedEpoch: async (at: Endpoint): Promise<number> =>
     (await told(at, '/eth/v1/beacon/states/head/finality_checkpoints', checkpoints)).data.finalized
       .epoch,
-  validators: async ({ url, signal }: At, keys: readonly string[]): Promise<Validator[]> => {
+  validators: async ({ url, signal }: Endpoint, keys: readonly string[]): Promise<Validator[]> => {
     const path = `/eth/v1/beacon/states/head/validators?${keys.map((key) => `id=${key}`).join('&')}`;
     const { data } = validators.parse(await getJson(url, path, signal));
     return data.filter(({ validator }) => keys.includes(validator.pubkey.toLowerCase()));
   },
   duties: async (
-    at: At,
+    at: Endpoint,
     of: { epoch: number; indices: readonly number[] },
   ): Promise<AttesterDuty[]> => {
     const found = duties.parse(
-      jsonOf(
+      parseJsonResponse(
         await ask(at, `/eth/v1/validator/duties/attester/${of.epoch}`, of.indices.map(String)),
       ),
     );
     return found.data.filter((one) => of.indices.includes(one.validator_index));
   },
   /** The block of a slot; null when it is empty. */
-  block: (at: At, slot: number): Promise<BeaconBlock | null> =>
-    at.answers.once(`block ${slot}`, async () => {
+  block: (at: Endpoint, slot: number): Promise<BeaconBlock | null> =>
+    at.cache.once(`block ${slot}`, async () => {
       const reply = await ask(at, `/eth/v2/beacon/blocks/${slot}`);
       if (reply.status === 404) return null;
-      const { message } = block.parse(jsonOf(reply)).data;
+      const { message } = block.parse(parseJsonResponse(reply)).data;
       if (message.slot !== slot) throw new Error(`asked for block ${slot}, got ${message.slot}`);
       return message;
     }),
@@ -160,7 +160,7 @@ export const beacon = {
    * head's.
    */
   committeeSizes: async (
-    at: At,
+    at: Endpoint,
     slot: number,
     epoch: number,
   ): Promise<ReadonlyMap<number, number>> => {
@@ -178,13 +178,13 @@ export const beacon = {
    * when it does not tell.
    */
   live: async (
-    at: At,
+    at: Endpoint,
     of: { epoch: number; indices: readonly number[] },
   ): Promise<boolean | null> => {
     try {
       const reply = await ask(at, `/eth/v1/validator/liveness/${of.epoch}`, of.indices.map(String));
       return liveness
-        .parse(jsonOf(reply))
+        .parse(parseJsonResponse(reply))
         .data.some((one) => one.is_live && of.indices.includes(one.index));
     } catch {
       return null;

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { flagOf, valueIn, type ClientCheck, type Launch } from '../client-check.ts';
+import { findFlag, findConfigValue, type ClientCheck, type Launch } from '../client-check.ts';
 import { getJson } from '../http.ts';
 import { nodeOf } from './config.ts';
 
@@ -32,16 +32,18 @@ export const clientCheck: ClientCheck = {
   },
   setting: (launch) => {
     const fix = 'Turn doppelganger detection off, then restart the client.';
-    const file = fileFlags.map((flag) => flagOf(launch, flag)).find((one) => one !== undefined);
+    const file = fileFlags.map((flag) => findFlag(launch, flag)).find((one) => one !== undefined);
     const text = file === undefined ? '' : launch.read(file);
     const valueOf = (option: string): string | undefined =>
-      flagOf(launch, `--${option}`) ?? variableOf(launch, option) ?? valueIn(text ?? '', option);
+      findFlag(launch, `--${option}`) ??
+      variableOf(launch, option) ??
+      findConfigValue(text ?? '', option);
     const on = Object.values(options).find((option) => !isOff(valueOf(option) ?? 'off'));
     if (on !== undefined) return { state: 'on', sentence: `${on} is on: ${why}.`, fix };
     if (text === null) {
       return { state: 'unknown', sentence: `The guard cannot read ${file ?? ''}.`, fix };
     }
-    const isNimbus = launch.words.some((word) =>
+    const isNimbus = launch.args.some((word) =>
       /(nimbus_validator_client|nimbus_beacon_node)$/.test(word),
     );
     if (isNimbus && valueOf(options.Nimbus) === undefined) {
@@ -52,7 +54,7 @@ export const clientCheck: ClientCheck = {
       };
     }
     // A client needs options to reach the guard. Without any, the unit starts it in a hidden way.
-    if (!launch.words.some((word) => word.startsWith('--'))) {
+    if (!launch.args.some((word) => word.startsWith('--'))) {
       return { state: 'unknown', sentence: "The unit does not show the client's options.", fix };
     }
     return { state: 'off', sentence: 'No option turns doppelganger detection on.', fix };

@@ -11,7 +11,7 @@ import {
   type DriverOptions,
   type Health,
 } from '../driver.ts';
-import { bringDown, within } from '../node.ts';
+import { bringDown, pollUntil } from '../node.ts';
 import { UnitTrouble } from '../unit-trouble.ts';
 import type { EthereumNode } from './config.ts';
 import { join } from './eip3076.ts';
@@ -295,8 +295,8 @@ export class KeymanagerDriver implements Driver {
       // Put there by somebody else: nobody may sign here.
       if (has.length > 0 && !this.#isOpen()) {
         await systemctl.kill(config.unit);
-        const isDown = await within(
-          { clock: this.#options.clock, longestMs: longestKillMs, signal },
+        const isDown = await pollUntil(
+          { clock: this.#options.clock, timeoutMs: longestKillMs, signal },
           () => systemctl.isDown(config.unit),
         );
         const end = isDown
@@ -316,7 +316,7 @@ export class KeymanagerDriver implements Driver {
         distress: `ClientWiped: it gave no clear answer, so it was stopped and its keystores wiped: ${this.#wiped}`,
       };
     }
-    const down = active ? await this.#trouble.look() : null;
+    const down = active ? await this.#trouble.check() : null;
     if (down !== null) return { synced, height, distress: down };
     if (active && answers && this.#unset !== null) {
       const next = 'Mend the client or chain.keymanager.proposers, then restart the guard.';

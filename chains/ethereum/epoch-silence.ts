@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import type { At } from '../round-cache.ts';
+import type { Endpoint } from '../round-cache.ts';
 import { beacon, type AttesterDuty, type Validator } from './beacon.ts';
 import { configOf } from './config.ts';
 import { epochOf } from './mark.ts';
@@ -25,7 +25,10 @@ export interface EpochSilence {
 
 type OnProgress = (blocksRead: number, blocks: number) => void;
 
-const readValidators = async (at: At, publicKeys: readonly string[]): Promise<Validator[]> => {
+const readValidators = async (
+  at: Endpoint,
+  publicKeys: readonly string[],
+): Promise<Validator[]> => {
   const validators: Validator[] = [];
   for (let start = 0; start < publicKeys.length; start += keysPerRequest) {
     validators.push(
@@ -46,7 +49,7 @@ interface DutyWindow {
 }
 
 const readWindow = async (
-  at: At,
+  at: Endpoint,
   range: Pick<DutyWindow, 'head' | 'slotsPerEpoch' | 'indices'>,
 ): Promise<DutyWindow> => {
   const { head, slotsPerEpoch, indices } = range;
@@ -67,7 +70,7 @@ const readWindow = async (
 };
 
 /** The node also sees votes that reached no block. */
-const findLiveEpoch = async (at: At, window: DutyWindow): Promise<number | undefined> => {
+const findLiveEpoch = async (at: Endpoint, window: DutyWindow): Promise<number | undefined> => {
   const { duties, slotsPerEpoch } = window;
   const epochs = new Set(duties.map(({ slot }) => epochOf(slot, slotsPerEpoch)));
   for (const epoch of epochs) {
@@ -87,7 +90,7 @@ interface BlockScan {
 
 /** Newest first. It continues after an error, because any signature settles the question. */
 const scanBlocks = async (
-  at: At,
+  at: Endpoint,
   window: DutyWindow,
   onProgress: OnProgress,
 ): Promise<BlockScan> => {
@@ -115,7 +118,7 @@ const scanBlocks = async (
 
 const evaluate = async (
   config: ValidatorConfig,
-  at: At,
+  at: Endpoint,
   onProgress: OnProgress,
 ): Promise<EpochSilence> => {
   const { publicKeys, slotsPerEpoch } = configOf(config.chain);
@@ -158,7 +161,7 @@ const evaluate = async (
 /** Never throws: a failed request makes the result `pending`. */
 export const readEpochSilence = async (
   config: ValidatorConfig,
-  at: At,
+  at: Endpoint,
   onProgress: OnProgress,
 ): Promise<EpochSilence> => {
   try {

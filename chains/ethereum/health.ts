@@ -1,4 +1,4 @@
-import { atOf } from '../round-cache.ts';
+import { createEndpoint } from '../round-cache.ts';
 import { beacon } from './beacon.ts';
 
 export interface BeaconHealth {
@@ -10,7 +10,7 @@ export interface BeaconHealth {
 /** How the node's own beacon node is. No answer is told, never thrown. */
 export const beaconHealth = async (url: string, signal: AbortSignal): Promise<BeaconHealth> => {
   try {
-    const at = atOf(url, signal);
+    const at = createEndpoint(url, signal);
     const { headSlot, synced } = await beacon.sync(at);
     return { synced: synced && (await beacon.healthy(at)), height: headSlot, answers: true };
   } catch {

@@ -50,14 +50,14 @@ export const ethereum: Chain = {
       });
   },
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
-  warningOf: (chain) => {
+  getWarning: (chain) => {
     const { mode, feeRecipients, keymanager } = nodeOf(chain);
     if (mode === 'keymanager') return keymanager?.proposers === undefined ? noProposers : '';
     if (feeRecipients?.length) return '';
     return `chain.feeRecipients lists no address, so the signer signs ${feeRecipients ? 'no' : 'any'} registration at relays. List yours.`;
   },
   lanes: (chain) => lanesOf(configOf(chain).publicKeys),
-  publicKeyOf: (chain) => keySetOf(configOf(chain).publicKeys),
+  getPublicKey: (chain) => keySetOf(configOf(chain).publicKeys),
   setup: {
     node: (chain) => {
       const { kind, mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch } = configOf(chain);
@@ -85,7 +85,7 @@ export const ethereum: Chain = {
     seal: 'validator_keys --password-file password.txt --state slashing_protection.json',
   },
   states: {
-    reads: isInterchange,
+    matches: isInterchange,
     from: markOfInterchange,
     to: {
       eip3076: (mark, chain) => {

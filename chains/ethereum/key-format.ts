@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { jsonBy } from '../../core/parse.ts';
-import { configured, UnsupportedKey, type KeyFormat } from '../key-format.ts';
+import { matchConfiguredKey, UnsupportedKey, type KeyFormat } from '../key-format.ts';
 import { configOf } from './config.ts';
 import { keySetOf } from './key-set.ts';
 import { loadBls, secretsOf } from './signer/bls.ts';
@@ -10,7 +10,7 @@ import { loadBls, secretsOf } from './signer/bls.ts';
 const keystore = z.object({ crypto: z.object({}), version: z.literal(4) });
 
 export const ethereumKey: KeyFormat = {
-  about: 'keystores with --password-file, or one secret key of 64 hex digits a line',
+  description: 'keystores with --password-file, or one secret key of 64 hex digits a line',
   read: async (text) => {
     if (jsonBy(keystore, text)) {
       throw new BatonError('KeyInvalid', 'this is a keystore, which needs its password', {
@@ -37,5 +37,5 @@ export const ethereumKey: KeyFormat = {
       throw new UnsupportedKey('a line is no secret key of BLS12-381');
     }
   },
-  mismatch: configured(({ chain }) => keySetOf(configOf(chain).publicKeys)),
+  findMismatch: matchConfiguredKey(({ chain }) => keySetOf(configOf(chain).publicKeys)),
 };

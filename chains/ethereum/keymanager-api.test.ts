@@ -56,8 +56,8 @@ describe("the guard's file", () => {
     node.safeParse(fileOf(keymanager, more)).error?.issues.map(({ path }) => path.join('.'));
 
   test('gets a warning without proposers', () => {
-    expect(ethereum.warningOf?.(fileOf({}))).toContain('chain.keymanager.proposers');
-    expect(ethereum.warningOf?.(fileOf({ proposers: {} }))).toBe('');
+    expect(ethereum.getWarning?.(fileOf({}))).toContain('chain.keymanager.proposers');
+    expect(ethereum.getWarning?.(fileOf({ proposers: {} }))).toBe('');
   });
   test('takes https with a caFile, on loopback only', () => {
     expect(wrongIn({ caFile: '/ca.pem' })).toBeUndefined();

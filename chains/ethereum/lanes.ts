@@ -21,7 +21,7 @@ export const lanesOf = (publicKeys: readonly string[]): Lanes => ({
     { lane: blockLane(key), part: blockPart },
     { lane: voteLane(key), part: votePart },
   ]),
-  whole: (parts) => {
+  combine: (parts) => {
     let whole: Watermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
     for (const part of parts) {
       whole =

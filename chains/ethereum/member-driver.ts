@@ -1,7 +1,7 @@
 import { BatonError } from '../../core/errors.ts';
 import { buildClaim } from '../../core/safety/arbiter.ts';
-import { ArbiterMemory } from '../arbiter-memory.ts';
-import { ArbiterAsk } from '../ask-arbiter.ts';
+import { ArbiterVersions } from '../arbiter-memory.ts';
+import { ArbiterClient } from '../ask-arbiter.ts';
 import type { Health } from '../driver.ts';
 import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import type { EthereumNode } from './config.ts';
@@ -22,16 +22,16 @@ const refused = (status: 412 | 500, reason: string): BlsOutcome => ({ ok: false,
 export class EthereumMemberDriver implements MemberDriver {
   readonly #options: MemberDriverOptions<EthereumNode>;
   readonly #host: SignerHost;
-  readonly #arbiter: ArbiterAsk;
+  readonly #arbiter: ArbiterClient;
   #gate = false;
   #trouble: string | null = null;
 
   constructor(options: MemberDriverOptions<EthereumNode>) {
     this.#options = options;
     const { chain, paths } = options.config;
-    const memory = new ArbiterMemory({ stateDir: paths.stateDir, clock: options.clock });
-    this.#arbiter = new ArbiterAsk({
-      ask: options.claim,
+    const memory = new ArbiterVersions({ stateDir: paths.stateDir, clock: options.clock });
+    this.#arbiter = new ArbiterClient({
+      claim: options.claim,
       look: options.look,
       clock: options.clock,
       memory,
@@ -69,7 +69,8 @@ export class EthereumMemberDriver implements MemberDriver {
       duty: partOf[kind](mark),
       claimed: { content: signingRoot.slice(2), signature: base64Of(made.signature), time: null },
     });
-    const outcome = (await this.#arbiter.lookFirst(claim)) ?? (await this.#arbiter.ask(claim));
+    const outcome =
+      (await this.#arbiter.findExistingClaim(claim)) ?? (await this.#arbiter.claim(claim));
     this.#trouble = null;
     if (outcome.outcome === 'unknown') {
       const why = (outcome.cause as Error).name;

@@ -1,6 +1,12 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { moved, stillHead, unobservable, type Before, type ProbeReading } from '../probe.ts';
-import type { At } from '../round-cache.ts';
+import {
+  advancedHead,
+  unchangedHead,
+  unobservable,
+  type PreviousProbe,
+  type ProbeReading,
+} from '../probe.ts';
+import type { Endpoint } from '../round-cache.ts';
 import { beacon } from './beacon.ts';
 import { configOf } from './config.ts';
 import { epochOf } from './mark.ts';
@@ -17,15 +23,15 @@ const readAfter = 4;
 
 const lookAt = async (
   config: ValidatorConfig,
-  at: At,
-  before: Before | null,
+  at: Endpoint,
+  before: PreviousProbe | null,
 ): Promise<ProbeReading> => {
   const chain = configOf(config.chain);
   const { slotsPerEpoch } = chain;
   const { headSlot: head } = await readSync(config, at);
   const known = before?.memory.head ?? null;
   if (before !== null && known !== null && head <= known) {
-    return stillHead(before, known, config.policy.haltAfterMs);
+    return unchangedHead(before, known, config.policy.haltAfterMs);
   }
   const indices = (await beacon.validators(at, sampleOf(chain)))
     .filter(isActive)
@@ -47,7 +53,7 @@ const lookAt = async (
       block !== null &&
       (await lastIn(at, { block, duties: owed, indices: [], slotsPerEpoch })) !== null
     ) {
-      return moved(head, due, true, `Voted for slot ${due}, head ${head}.`);
+      return advancedHead(head, due, true, `Voted for slot ${due}, head ${head}.`);
     }
   }
   const seen = await beacon.live(at, {
@@ -55,14 +61,14 @@ const lookAt = async (
     indices: owed.map((one) => one.validator_index),
   });
   if (seen === true) {
-    return moved(
+    return advancedHead(
       head,
       due,
       true,
       `Its vote for slot ${due} did not land, but the node has seen the key at work in that epoch.`,
     );
   }
-  return moved(
+  return advancedHead(
     head,
     before?.memory.lastSigned ?? null,
     false,
@@ -72,8 +78,8 @@ const lookAt = async (
 
 export const newestVote = async (
   config: ValidatorConfig,
-  at: At,
-  before: Before | null,
+  at: Endpoint,
+  before: PreviousProbe | null,
 ): Promise<ProbeReading> => {
   try {
     return await lookAt(config, at, before);

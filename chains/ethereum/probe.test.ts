@@ -6,7 +6,7 @@ import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
 import { configOf } from '../../test/support/core.ts';
 import { chainRoot, publicKeys } from '../../test/support/ethereum.ts';
 import { chains } from '../index.ts';
-import type { Before, ProbeReading } from '../probe.ts';
+import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import recorded from './fixtures/prysm.json' with { type: 'json' };
 
 /**
@@ -43,9 +43,12 @@ beforeEach(() => {
     keys: new Map(publicKeys.map((key, at) => [at === 0 ? 3 : 6, key])),
   });
 });
-const look = (before: Before | null = null): Promise<ProbeReading> =>
-  chains.look(config, 'east', before, signal);
-const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+const look = (before: PreviousProbe | null = null): Promise<ProbeReading> =>
+  chains.probe(config, 'east', before, signal);
+const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: seen.memory,
+  agoMs,
+});
 /** Looks at each of these heads, one after the other. */
 const looks = async (...heads: number[]): Promise<ProbeReading> => {
   let seen: ProbeReading | null = null;
@@ -186,7 +189,7 @@ describe('what cannot be read is unobservable', () => {
     expect(result.sentence).toContain(sentence);
   });
   test('a node that is gone', async () => {
-    expect((await chains.look(config, 'gone', null, signal)).result.observation).toBe(
+    expect((await chains.probe(config, 'gone', null, signal)).result.observation).toBe(
       'unobservable',
     );
   });
@@ -213,7 +216,7 @@ test('a slashed key is told, whatever else is seen', async () => {
 });
 
 describe('what landed above a slot', () => {
-  const landed = (above: number) => chains.landed(config, 'east', above, signal);
+  const landed = (above: number) => chains.findSignature(config, 'east', above, signal);
   test('a vote for a later slot, seen in a block', async () => {
     world.voted.add(38);
     expect(await landed(37)).toEqual({ signed: true, head: 40, whole: true });
@@ -241,11 +244,11 @@ describe('what landed above a slot', () => {
 describe('the head', () => {
   test('is the slot of now, with or without a block', async () => {
     world.behind = 3;
-    expect(await chains.headOf(config, signal)).toBe(43);
+    expect(await chains.getHead(config, signal)).toBe(43);
   });
   test('of a node that syncs is none', async () => {
     world.syncing = true;
-    expect(await chains.headOf(config, signal)).toBe(null);
+    expect(await chains.getHead(config, signal)).toBe(null);
   });
 });
 
@@ -285,19 +288,19 @@ describe('replies that Prysm gave', () => {
   });
   afterAll(() => closeServer(served));
   test('show votes and blocks', async () => {
-    const { result } = await chains.look(own, 'east', null, signal);
+    const { result } = await chains.probe(own, 'east', null, signal);
     const sync = recorded.replies['GET /eth/v1/node/syncing'].body.data;
     const head = Number(sync.head_slot);
     const now = head + Number(sync.sync_distance);
     expect(result).toMatchObject({ observation: 'signing', head });
     const last = result.lastSigned ?? NaN;
     expect(recorded.duties).toContain(last);
-    expect(await chains.landed(own, 'east', last - 1, signal)).toEqual({
+    expect(await chains.findSignature(own, 'east', last - 1, signal)).toEqual({
       signed: true,
       head: now,
       whole: true,
     });
-    expect(await chains.landed(own, 'east', last, signal)).toEqual({
+    expect(await chains.findSignature(own, 'east', last, signal)).toEqual({
       signed: false,
       head: now,
       whole: true,

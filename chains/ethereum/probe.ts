@@ -1,12 +1,12 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
-  stillHead,
+  unchangedHead,
   unobservable,
-  type Before,
+  type PreviousProbe,
   type ChainProbe,
   type ProbeReading,
 } from '../probe.ts';
-import { atOf, type At } from '../round-cache.ts';
+import { createEndpoint, type Endpoint } from '../round-cache.ts';
 import {
   beacon,
   bitAt,
@@ -43,7 +43,7 @@ export const sampleOf = ({ publicKeys }: EthereumConfig): string[] => {
   );
 };
 
-export const readSync = async (config: ValidatorConfig, at: At): Promise<Sync> => {
+export const readSync = async (config: ValidatorConfig, at: Endpoint): Promise<Sync> => {
   const { genesisValidatorsRoot } = configOf(config.chain);
   const found = await beacon.genesisRoot(at);
   if (found !== genesisValidatorsRoot) throw new Error(`it is on the chain of ${found}`);
@@ -94,7 +94,7 @@ interface DutiesSeen {
 
 /** What the keys owed from `from` on, and what of it stands in the blocks `from` to `to`. */
 const readVotes = async (
-  at: At,
+  at: Endpoint,
   of: {
     indices: readonly number[];
     from: number;
@@ -119,7 +119,7 @@ const readVotes = async (
 };
 
 export const lastIn = async (
-  at: At,
+  at: Endpoint,
   of: {
     block: BeaconBlock;
     duties: readonly AttesterDuty[];
@@ -154,7 +154,7 @@ const slashedOf = (all: readonly Validator[]): string | undefined => {
  * unknown.
  */
 const silent = async (
-  at: At,
+  at: Endpoint,
   of: {
     indices: readonly number[];
     head: number;
@@ -198,7 +198,7 @@ interface SlotWindow {
 const windowOf = (of: {
   head: number;
   now: number;
-  before: Before | null;
+  before: PreviousProbe | null;
   slotsPerEpoch: number;
 }): SlotWindow => {
   const { head, before, slotsPerEpoch } = of;
@@ -219,8 +219,12 @@ const windowOf = (of: {
 };
 
 const judge = async (
-  at: At,
-  of: SlotWindow & { indices: readonly number[]; slotsPerEpoch: number; before: Before | null },
+  at: Endpoint,
+  of: SlotWindow & {
+    indices: readonly number[];
+    slotsPerEpoch: number;
+    before: PreviousProbe | null;
+  },
 ): Promise<ProbeReading> => {
   const { head, since, before } = of;
   const seen = await readVotes(at, { ...of, to: head });
@@ -252,8 +256,8 @@ const judge = async (
 
 const lookAt = async (
   config: ValidatorConfig,
-  at: At,
-  before: Before | null,
+  at: Endpoint,
+  before: PreviousProbe | null,
 ): Promise<ProbeReading> => {
   const chain = configOf(config.chain);
   const { slotsPerEpoch } = chain;
@@ -261,7 +265,7 @@ const lookAt = async (
   if (!(await beacon.healthy(at))) throw new Error('it says that it is not well');
   const known = before?.memory.head ?? null;
   if (before !== null && known !== null && head <= known) {
-    return stillHead(before, known, config.policy.haltAfterMs);
+    return unchangedHead(before, known, config.policy.haltAfterMs);
   }
   const all = await beacon.validators(at, sampleOf(chain));
   const slashed = slashedOf(all);
@@ -282,7 +286,7 @@ const lookAt = async (
 };
 
 export const ethereumProbe: ChainProbe = {
-  look: async (config, at, before) => {
+  observe: async (config, at, before) => {
     try {
       return await lookAt(config, at, before);
     } catch (error) {
@@ -292,11 +296,11 @@ export const ethereumProbe: ChainProbe = {
       );
     }
   },
-  landed: async (config, url, above, signal) => {
+  findSignature: async (config, url, above, signal) => {
     try {
       const chain = configOf(config.chain);
       const { slotsPerEpoch } = chain;
-      const at = atOf(url, signal);
+      const at = createEndpoint(url, signal);
       const { headSlot, nowSlot } = await readSync(config, at);
       const indices = (await beacon.validators(at, sampleOf(chain)))
         .filter(isActive)
@@ -326,8 +330,8 @@ export const ethereumProbe: ChainProbe = {
     }
   },
   // The slot of now and not of the newest block: a vote is signed for it either way.
-  head: (config, url, signal) =>
-    readSync(config, atOf(url, signal))
+  getHead: (config, url, signal) =>
+    readSync(config, createEndpoint(url, signal))
       .then(({ nowSlot }) => nowSlot)
       .catch(() => null),
 };

@@ -61,7 +61,7 @@ test('one that was started without its key is not started again by the next demo
       clock,
       units,
       run: async () => ({ exitCode: 0, stdout: '' }),
-      forget: () => undefined,
+      clearWatermark: () => undefined,
       hangUp: async () => true,
     },
     chain: {

@@ -9,15 +9,15 @@ import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import {
   bringDown,
-  EarlierLife,
-  giveTo,
-  partsOf,
-  Standing,
-  userOf,
-  within,
-  type NodeParts,
+  RestartWatermark,
+  chownToUser,
+  buildNodeDeps,
+  NodeLifecycle,
+  findUnitUser,
+  pollUntil,
+  type NodeDeps,
 } from '../node.ts';
-import { bestWindow } from '../quiet-time.ts';
+import { findBestWindow } from '../quiet-time.ts';
 import { nodeOf, type NearNode } from './config.ts';
 import { settingsIn, withShutdownAt } from './config-file.ts';
 import { readStatus, type Status } from './node-rpc.ts';
@@ -43,7 +43,7 @@ const marginBlocks = 30;
 /** Between two looks that must agree. */
 const againMs = durationMs(300);
 
-export interface NearOptions extends NodeParts {
+export interface NearOptions extends NodeDeps {
   readonly chain: NearNode;
   /** SIGHUP to the main process of the unit. */
   readonly hangUp: () => Promise<boolean>;
@@ -54,7 +54,7 @@ export interface NearOptions extends NodeParts {
  * for it.
  */
 export const hangUpOf =
-  ({ unit, run, stopMs }: Pick<NodeParts, 'unit' | 'run' | 'stopMs'>) =>
+  ({ unit, run, stopMs }: Pick<NodeDeps, 'unit' | 'run' | 'stopMs'>) =>
   async (): Promise<boolean> =>
     (
       await run(['systemctl', 'kill', '--kill-who=main', '--signal=SIGHUP', unit], {
@@ -64,8 +64,8 @@ export const hangUpOf =
 
 export class NearDriver implements Driver {
   readonly #options: NearOptions;
-  readonly #standing = new Standing();
-  readonly #earlier = new EarlierLife(marginBlocks);
+  readonly #standing = new NodeLifecycle();
+  readonly #earlier = new RestartWatermark(marginBlocks);
   /** The neard that runs was started here without a key, and has had none since. */
   #keyless = false;
 
@@ -77,13 +77,13 @@ export class NearDriver implements Driver {
   async run(signal: AbortSignal): Promise<void> {
     // A key of its own, somewhere else, would make it a validator.
     await this.#standing.keepUp(
-      { ...this.#options, may: () => this.#looksHere(), start: () => this.#start() },
+      { ...this.#options, mayStart: () => this.#looksHere(), start: () => this.#start() },
       signal,
     );
   }
 
   prepare(): void {
-    this.#options.forget();
+    this.#options.clearWatermark();
   }
 
   /** @throws Error when neard does not say of itself that it is the validator. */
@@ -99,7 +99,7 @@ export class NearDriver implements Driver {
     await this.#waitFor(of, signal);
     this.#keyless = false;
     writeNew(join(paths.keyDir, keyName), key);
-    giveTo(await userOf(this.#options), paths.keyDir, join(paths.keyDir, keyName));
+    chownToUser(await findUnitUser(this.#options), paths.keyDir, join(paths.keyDir, keyName));
     // One that cannot be told has nothing to take up.
     if (!(await this.#options.hangUp()) || !(await this.#shows(true, hangUpMs, signal))) {
       if (this.#standing.isClosing) throw new Error('closed before it was started');
@@ -134,13 +134,13 @@ export class NearDriver implements Driver {
    * a power cut.
    */
   async #waitFor(of: Activation, signal: AbortSignal): Promise<void> {
-    const floor = await this.#earlier.floorOf(
+    const floor = await this.#earlier.resolve(
       of,
       async () => (await this.#status(signal)).sync_info.latest_block_height,
     );
     let seen = 'no answer';
-    const passed = await within(
-      { clock: this.#options.clock, longestMs: longestStepMs, signal, everyMs: tickMs },
+    const passed = await pollUntil(
+      { clock: this.#options.clock, timeoutMs: longestStepMs, signal, intervalMs: tickMs },
       async () => {
         if (this.#standing.isClosing) throw new Error('closed before it was started');
         const sync = (await this.#status(signal).catch(() => null))?.sync_info;
@@ -177,7 +177,7 @@ export class NearDriver implements Driver {
         : (status.validator_account_id ?? null) === null &&
             (status.validator_public_key ?? null) === null;
     };
-    return within({ clock, longestMs, signal, everyMs: tickMs }, async () => {
+    return pollUntil({ clock, timeoutMs: longestMs, signal, intervalMs: tickMs }, async () => {
       if (validator && this.#standing.isClosing) return false;
       if (!(await look())) return false;
       await clock.sleep(againMs, signal).catch(() => undefined);
@@ -237,7 +237,11 @@ export class NearDriver implements Driver {
           distress: 'ValidatorLost: neard does not say any more that it is the validator.',
         };
       }
-      if (active || this.#standing.isAsked || (status.validator_account_id ?? null) === null) {
+      if (
+        active ||
+        this.#standing.isActivationRequested ||
+        (status.validator_account_id ?? null) === null
+      ) {
         return { ...seen, distress: null };
       }
       // It has a key from somewhere else: it is taken down before anything is told.
@@ -265,7 +269,7 @@ export class NearDriver implements Driver {
     const { chain } = this.#options;
     const head = (await this.#status(signal)).sync_info.latest_block_height;
     const windows = await maintenanceWindows({ url: chain.rpc, account: chain.accountId }, signal);
-    const best = bestWindow(windows, { head, within: Infinity, enough: Infinity });
+    const best = findBestWindow(windows, { head, within: Infinity, enough: Infinity });
     const long = best === null ? 0 : best.end - best.start;
     if (best === null || long < leastRestartBlocks) {
       throw new Error(
@@ -313,6 +317,6 @@ export class NearDriver implements Driver {
 }
 
 export const nearDriver = (options: DriverOptions): Driver => {
-  const parts = partsOf(options);
+  const parts = buildNodeDeps(options);
   return new NearDriver({ ...parts, chain: nodeOf(options.config.chain), hangUp: hangUpOf(parts) });
 };

@@ -17,7 +17,7 @@ export const near: Chain = {
   probe: nearProbe,
   driver: async () => (await import('./driver.ts')).nearDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
-  publicKeyOf: () => null,
+  getPublicKey: () => null,
   setup: {
     node: (chain) => ({
       kind: 'near',
@@ -30,8 +30,8 @@ export const near: Chain = {
   },
   standbyRuns: true,
   // config.json, for a planned restart.
-  writesIn: (chain) => [nodeOf(chain).home],
-  isAnothersKey: (text, chain) => {
+  getWritablePaths: (chain) => [nodeOf(chain).home],
+  isForeignKey: (text, chain) => {
     const found = publicKeyIn(text);
     return typeof found === 'string' && found !== nodeOf(chain).publicKey;
   },

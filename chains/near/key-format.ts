@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { jsonBy } from '../../core/parse.ts';
-import { askVantages, invalidKey, type KeyFormat } from '../key-format.ts';
+import { queryVantages, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
 import { configOf } from './config.ts';
 import { findKeyFault, keyFile } from './own-key.ts';
@@ -15,7 +15,7 @@ const validators = z.object({
 
 /** The public key is named with its account: `ACCOUNT ed25519:KEY`. */
 export const nearKey: KeyFormat = {
-  about: 'validator_key.json',
+  description: 'validator_key.json',
   read: (text) => {
     const file = jsonBy(keyFile, text);
     if (!file) return null;
@@ -23,10 +23,10 @@ export const nearKey: KeyFormat = {
     if (fault) throw invalidKey(fault.message, fault.field);
     return { plaintext: Buffer.from(text), publicKey: `${file.account_id} ${file.public_key}` };
   },
-  mismatch: async (publicKey, config, signal) => {
+  findMismatch: async (publicKey, config, signal) => {
     const { accountId } = configOf(config.chain);
     if (!publicKey.startsWith(`${accountId} `)) return `one of ${accountId}`;
-    const answers = await askVantages(config, async (url) =>
+    const answers = await queryVantages(config, async (url) =>
       validators.parse(await callRpc(url, { method: 'validators', params: [null] }, signal)),
     );
     const staked = answers

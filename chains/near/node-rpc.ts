@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { RpcRefused, type Ask } from '../rpc.ts';
+import { RpcRefused, type RpcCall } from '../rpc.ts';
 
 /** What a NEAR RPC says, parsed. @throws Error when it says nothing that can be read. */
 
@@ -17,7 +17,7 @@ export type Status = z.infer<typeof status>;
 /** Of `status` by JSON-RPC, or of GET /status. */
 export const readStatus = (value: unknown): Status => status.parse(value);
 
-export const statusAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<Status> =>
+export const statusAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<Status> =>
   readStatus(await ask(url, { method: 'status', params: [] }, signal));
 
 const validator = z.looseObject({
@@ -63,7 +63,7 @@ const kickoutName = (reason: string | object | undefined): string | null => {
 
 /** What it has done; or, when the account is none of the present validators, why. */
 export const workAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; account: string },
   signal: AbortSignal,
 ): Promise<Work | Out> => {
@@ -101,7 +101,7 @@ const chunk = z.looseObject({ author: z.string() });
  * false when some author was not told.
  */
 export const authorsAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; height: number },
   signal: AbortSignal,
 ): Promise<{ authors: string[]; whole: boolean }> => {

@@ -4,8 +4,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
 import { badWays, refusal, RpcWorld } from '../../test/support/rpc-world.ts';
-import type { Before, ProbeReading } from '../probe.ts';
-import { atOf } from '../round-cache.ts';
+import type { PreviousProbe, ProbeReading } from '../probe.ts';
+import { createEndpoint } from '../round-cache.ts';
 import { config } from './config.ts';
 import { nearProbe } from './probe.ts';
 import { maintenanceWindows } from './windows.ts';
@@ -57,9 +57,12 @@ const mine = (): Validator => {
 const step = (blocks: number): void => {
   replies.status.sync_info.latest_block_height += blocks;
 };
-const look = (before: Before | null = null): Promise<ProbeReading> =>
-  nearProbe.look(of, atOf(world.url, signal), before);
-const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+const look = (before: PreviousProbe | null = null): Promise<ProbeReading> =>
+  nearProbe.observe(of, createEndpoint(world.url, signal), before);
+const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: seen.memory,
+  agoMs,
+});
 
 describe('a look', () => {
   test('work of the epoch that was done is signing', async () => {
@@ -198,58 +201,60 @@ describe('a look', () => {
   test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
     world.bad = way;
     expect((await look()).result.observation).toBe('unobservable');
-    expect(await nearProbe.landed(of, world.url, 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(of, world.url, 1, signal)).toEqual({
       signed: false,
       head: null,
       whole: false,
     });
-    expect(await nearProbe.head(of, world.url, signal)).toBe(null);
+    expect(await nearProbe.getHead(of, world.url, signal)).toBe(null);
   });
 });
 
 describe('landed', () => {
   test('a new chunk, or a block, of the validator', async () => {
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
       signed: true,
       head: top,
       whole: true,
     });
     replies.chunk = { author: 'node3' };
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
       signed: false,
       head: top,
       whole: true,
     });
     Object.assign(replies.block as object, { author: account });
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
       signed: true,
       head: top,
       whole: true,
     });
   });
   test('only above, and whole only when every author was told', async () => {
-    expect(await nearProbe.landed(of, world.url, top, signal)).toEqual({
+    expect(await nearProbe.findSignature(of, world.url, top, signal)).toEqual({
       signed: false,
       head: top,
       whole: true,
     });
     replies.chunk = refusal(-32_000, 'UNKNOWN_CHUNK');
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
       signed: false,
       head: top,
       whole: false,
     });
     replies.block = refusal(-32_000, 'UNKNOWN_BLOCK');
-    expect(await nearProbe.landed(of, world.url, top - 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
       signed: false,
       head: top,
       whole: false,
     });
   });
   test('a block of another height is none', async () => {
-    expect(await nearProbe.landed(of, world.url, top - 2, signal)).toMatchObject({ signed: true });
+    expect(await nearProbe.findSignature(of, world.url, top - 2, signal)).toMatchObject({
+      signed: true,
+    });
     replies.chunk = { author: 'node3' };
-    expect(await nearProbe.landed(of, world.url, top - 2, signal)).toEqual({
+    expect(await nearProbe.findSignature(of, world.url, top - 2, signal)).toEqual({
       signed: false,
       head: null,
       whole: false,
@@ -280,7 +285,7 @@ describe('windows', () => {
 
 describe('when nothing is due', () => {
   const quietIn = (within = 600_000): Promise<number | null> | undefined =>
-    nearProbe.quietIn?.(of, world.url, durationMs(within), signal);
+    nearProbe.getQuietDelay?.(of, world.url, durationMs(within), signal);
   const setWindows = (...windows: [number, number][]): void => {
     replies.maintenance_windows = windows.map(([from, to]) => [top + from, top + to]);
   };

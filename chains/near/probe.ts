@@ -1,17 +1,17 @@
 import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import {
-  moved,
-  stillHead,
+  advancedHead,
+  unchangedHead,
   unobservable,
-  type Before,
+  type PreviousProbe,
   type ChainProbe,
-  type Landed,
+  type SignatureSearch,
   type ProbeReading,
 } from '../probe.ts';
-import { bestWindow } from '../quiet-time.ts';
-import { onceOf, type At } from '../round-cache.ts';
-import { callRpc, type Ask } from '../rpc.ts';
+import { findBestWindow } from '../quiet-time.ts';
+import { withCache, type Endpoint } from '../round-cache.ts';
+import { callRpc, type RpcCall } from '../rpc.ts';
 import { configOf, type NearChain } from './config.ts';
 import { authorsAt, statusAt, workAt, type Out, type Work } from './node-rpc.ts';
 import { maintenanceWindows } from './windows.ts';
@@ -36,7 +36,7 @@ interface NearLook {
 /** @throws Error when this vantage cannot tell. */
 const readHead = async (
   { chain }: NearLook,
-  ask: Ask,
+  ask: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<number> => {
@@ -47,7 +47,10 @@ const readHead = async (
 };
 
 /** What was expected and done since the look before. Counters begin anew with each epoch. */
-const since = (work: Work, before: Before | null): { expected: number; produced: number } => {
+const since = (
+  work: Work,
+  before: PreviousProbe | null,
+): { expected: number; produced: number } => {
   const counts = before?.memory.counts;
   if (counts === undefined || counts['epochStart'] !== work.epochStart) {
     return { expected: work.expected, produced: work.produced };
@@ -58,7 +61,7 @@ const since = (work: Work, before: Before | null): { expected: number; produced:
   };
 };
 
-const judge = (of: { head: number; work: Work; before: Before | null }): ProbeReading => {
+const judge = (of: { head: number; work: Work; before: PreviousProbe | null }): ProbeReading => {
   const { head, work, before } = of;
   const counts = { epochStart: work.epochStart, expected: work.expected, produced: work.produced };
   const { expected, produced } = since(work, before);
@@ -77,14 +80,14 @@ const judge = (of: { head: number; work: Work; before: Before | null }): ProbeRe
   if (expected === 0 && before?.memory.observation !== 'signing') {
     return told(unobservable(`Nothing was due up to ${head}.`, before));
   }
-  if (expected === 0) return told(moved(head, last, true, `Nothing was due up to ${head}.`));
+  if (expected === 0) return told(advancedHead(head, last, true, `Nothing was due up to ${head}.`));
   const sentence = `${produced} of ${expected} blocks, chunks and endorsements, head ${head}.`;
   return missed > produced
-    ? told(moved(head, last, false, sentence))
-    : told(moved(head, head, true, sentence));
+    ? told(advancedHead(head, last, false, sentence))
+    : told(advancedHead(head, head, true, sentence));
 };
 
-const isOut = (account: string, { kickedOut }: Out, before: Before | null): ProbeReading => {
+const isOut = (account: string, { kickedOut }: Out, before: PreviousProbe | null): ProbeReading => {
   if (kickedOut === null) return unobservable(`${account} is no validator of this epoch.`, before);
   const { result, memory } = unobservable(
     `${account} was kicked out in the last epoch: ${kickedOut}.`,
@@ -99,15 +102,15 @@ const isOut = (account: string, { kickedOut }: Out, before: Before | null): Prob
 const probe = {
   look: async (
     config: NearLook,
-    { url, signal, answers }: At,
-    before: Before | null,
+    { url, signal, cache: answers }: Endpoint,
+    before: PreviousProbe | null,
   ): Promise<ProbeReading> => {
     try {
-      const ask = onceOf(answers, callRpc);
+      const ask = withCache(answers, callRpc);
       const head = await readHead(config, ask, url, signal);
       const known = before?.memory.head ?? null;
       if (before !== null && known !== null && head <= known) {
-        return stillHead(before, known, config.policy.haltAfterMs);
+        return unchangedHead(before, known, config.policy.haltAfterMs);
       }
       const work = await workAt(ask, { url, account: config.chain.accountId }, signal);
       if ('kickedOut' in work) return isOut(config.chain.accountId, work, before);
@@ -125,7 +128,7 @@ const probe = {
     url: string,
     above: number,
     signal: AbortSignal,
-  ): Promise<Landed> => {
+  ): Promise<SignatureSearch> => {
     try {
       const head = await readHead(config, callRpc, url, signal);
       let whole = head <= above + maxBlocks;
@@ -153,7 +156,7 @@ const probe = {
     try {
       const head = await readHead(config, callRpc, url, signal);
       const windows = await maintenanceWindows({ url, account: config.chain.accountId }, signal);
-      const best = bestWindow(windows, {
+      const best = findBestWindow(windows, {
         head,
         within: Math.floor(withinMs / blockMs),
         enough: quietBlocks,
@@ -171,8 +174,9 @@ const seenOf = ({ chain, policy }: ValidatorConfig): NearLook => ({
 });
 
 export const nearProbe: ChainProbe = {
-  look: (config, at, before) => probe.look(seenOf(config), at, before),
-  landed: (config, url, above, signal) => probe.landed(seenOf(config), url, above, signal),
-  head: (config, url, signal) => probe.head(seenOf(config), url, signal),
-  quietIn: (config, url, withinMs, signal) => probe.quietIn(seenOf(config), url, withinMs, signal),
+  observe: (config, at, before) => probe.look(seenOf(config), at, before),
+  findSignature: (config, url, above, signal) => probe.landed(seenOf(config), url, above, signal),
+  getHead: (config, url, signal) => probe.head(seenOf(config), url, signal),
+  getQuietDelay: (config, url, withinMs, signal) =>
+    probe.quietIn(seenOf(config), url, withinMs, signal),
 };

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { QuietWindow } from '../quiet-time.ts';
-import { callRpc, RpcRefused, type Ask } from '../rpc.ts';
+import { callRpc, RpcRefused, type RpcCall } from '../rpc.ts';
 
 /** When a NEAR validator has nothing to produce: for planned work. */
 
@@ -21,7 +21,7 @@ const methodNotFound = -32601;
  * @throws Error when it does not tell.
  */
 export const maintenanceWindows = async (
-  of: { url: string; account: string; ask?: Ask },
+  of: { url: string; account: string; ask?: RpcCall },
   signal: AbortSignal,
 ): Promise<QuietWindow[]> => {
   const ask = of.ask ?? callRpc;

@@ -42,7 +42,7 @@ const lifeOf = (): { driver: PolkadotDriver; units: NodeUnits; clock: VirtualClo
     clock,
     units,
     run: async () => ({ exitCode: 1, stdout: '' }),
-    forget: () => undefined,
+    clearWatermark: () => undefined,
     ask: async () => {
       throw new Error('nobody answers');
     },

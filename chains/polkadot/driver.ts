@@ -5,16 +5,16 @@ import { wipe } from '../../adapters/os/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import {
   bringDown,
-  EarlierLife,
-  giveTo,
-  partsOf,
-  Rest,
-  Standing,
-  userOf,
-  within,
-  type NodeParts,
+  RestartWatermark,
+  chownToUser,
+  buildNodeDeps,
+  StartupDelay,
+  NodeLifecycle,
+  findUnitUser,
+  pollUntil,
+  type NodeDeps,
 } from '../node.ts';
-import { callRpc, type Ask } from '../rpc.ts';
+import { callRpc, type RpcCall } from '../rpc.ts';
 import { nodeOf, type PolkadotNode } from './config.ts';
 import {
   finalizedAt,
@@ -45,20 +45,20 @@ const marginBlocks = 10;
  */
 const restMs = durationMs(120_000);
 
-export interface PolkadotOptions extends NodeParts {
+export interface PolkadotOptions extends NodeDeps {
   readonly chain: PolkadotNode;
-  readonly ask?: Ask;
+  readonly ask?: RpcCall;
 }
 
 export class PolkadotDriver implements Driver {
   readonly #options: PolkadotOptions;
-  readonly #ask: Ask;
-  readonly #standing = new Standing();
-  readonly #earlier = new EarlierLife(marginBlocks);
+  readonly #ask: RpcCall;
+  readonly #standing = new NodeLifecycle();
+  readonly #earlier = new RestartWatermark(marginBlocks);
   readonly #unnamed: Unnamed;
   readonly #startedMs: SteadyMs;
   /** Without a witness: the wait for this floor, which begins with the first activation. */
-  #rest: { readonly floor: number; readonly rest: Rest } | null = null;
+  #rest: { readonly floor: number; readonly rest: StartupDelay } | null = null;
   /** The finalised height that the node showed at its last demotion. */
   #finalized = 0;
   /**
@@ -84,11 +84,11 @@ export class PolkadotDriver implements Driver {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    await this.#standing.keepUp({ ...this.#options, may: () => !this.#keepDown }, signal);
+    await this.#standing.keepUp({ ...this.#options, mayStart: () => !this.#keepDown }, signal);
   }
 
   prepare(): void {
-    this.#options.forget();
+    this.#options.clearWatermark();
   }
 
   /**
@@ -117,7 +117,7 @@ export class PolkadotDriver implements Driver {
     const { unit, units, clock } = this.#options;
     if (!(await units.isDown(unit))) return;
     if (!(await units.start(unit))) throw new Error(`${unit} does not start`);
-    await within({ clock, longestMs: longestStartMs, signal, everyMs: tickMs }, async () => {
+    await pollUntil({ clock, timeoutMs: longestStartMs, signal, intervalMs: tickMs }, async () => {
       if (this.#standing.isClosing) throw new Error('closed before it was started');
       return query().then(
         () => true,
@@ -158,8 +158,8 @@ export class PolkadotDriver implements Driver {
   /** Without a witness, only the node itself can confirm that the rest was long enough. */
   async #restAndStart(floor: number, signal: AbortSignal): Promise<void> {
     const { chain, clock } = this.#options;
-    if (this.#rest?.floor !== floor) this.#rest = { floor, rest: new Rest(clock, restMs) };
-    await this.#rest.rest.end(() => this.#standing.isClosing, signal);
+    if (this.#rest?.floor !== floor) this.#rest = { floor, rest: new StartupDelay(clock, restMs) };
+    await this.#rest.rest.wait(() => this.#standing.isClosing, signal);
     const readHead = (): Promise<number> => this.#headAt(chain.rpc, signal);
     await this.#start(readHead, signal);
     const head = await readHead();
@@ -194,7 +194,7 @@ export class PolkadotDriver implements Driver {
     }
     await this.#waitFor({ ...of, again: of.again === true && !this.#sawKeys }, chain.rpc, signal);
     await requireOwnSessionKeys(this.#ask, chain, keys, signal);
-    giveTo(await userOf(this.#options), paths.keyDir);
+    chownToUser(await findUnitUser(this.#options), paths.keyDir);
     for (const { type, suri, public: publicKey } of keys) {
       if (this.#standing.isClosing) throw new Error('closed before it was started');
       await this.#ask(
@@ -215,10 +215,10 @@ export class PolkadotDriver implements Driver {
    */
   async #waitFor(of: Activation, url: string, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
-    const floor = await this.#earlier.floorOf(of, () => this.#headAt(url, signal));
+    const floor = await this.#earlier.resolve(of, () => this.#headAt(url, signal));
     let head = 0;
-    const passed = await within(
-      { clock, longestMs: longestWaitMs, signal, everyMs: tickMs },
+    const passed = await pollUntil(
+      { clock, timeoutMs: longestWaitMs, signal, intervalMs: tickMs },
       async () => {
         if (this.#standing.isClosing) throw new Error('closed before it was started');
         head = (await finalizedAt(this.#ask, url, signal).catch(() => ({ number: head }))).number;
@@ -334,7 +334,7 @@ export class PolkadotDriver implements Driver {
     // Until it knows the head, it cannot show that the stash has set other keys.
     const head = await this.#headAt(chain.rpc, signal).catch(() => null);
     if (head === null || (await this.#isUnnamed(chain.rpc, signal))) return false;
-    if (this.#standing.isAsked) return false;
+    if (this.#standing.isActivationRequested) return false;
     await bringDown(this.#options);
     return true;
   }
@@ -376,7 +376,8 @@ export class PolkadotDriver implements Driver {
           distress: 'KeysLost: the node shows no session keys; it has started anew.',
         };
       }
-      if (active || this.#standing.isAsked || !hasKeys) return { ...seen, distress: null };
+      if (active || this.#standing.isActivationRequested || !hasKeys)
+        return { ...seen, distress: null };
       // It has the keys from somewhere else: it is taken down before anything is told.
       await this.demote(signal).catch(() => undefined);
       return {
@@ -404,4 +405,4 @@ export class PolkadotDriver implements Driver {
 }
 
 export const polkadotDriver = (options: DriverOptions): Driver =>
-  new PolkadotDriver({ ...partsOf(options), chain: nodeOf(options.config.chain) });
+  new PolkadotDriver({ ...buildNodeDeps(options), chain: nodeOf(options.config.chain) });

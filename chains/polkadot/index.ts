@@ -9,7 +9,7 @@ export const polkadot: Chain = {
   probe: polkadotProbe,
   driver: async () => (await import('./driver.ts')).polkadotDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
-  publicKeyOf: () => null,
+  getPublicKey: () => null,
   setup: {
     node: (chain) => ({
       kind: 'polkadot',

@@ -1,6 +1,6 @@
 import * as hdkd from '@polkadot-labs/hdkd-helpers';
 import { jsonBy } from '../../core/parse.ts';
-import { askVantages, invalidKey, type KeyFormat } from '../key-format.ts';
+import { queryVantages, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
 import { configOf, keyList } from './config.ts';
 import { storedAt } from './node-rpc.ts';
@@ -39,7 +39,7 @@ const gives = (suri: string, publicKey: string): boolean => {
  * Mode insert-key. validators.yaml names the stash, and the chain names that stash's session keys.
  */
 export const polkadotKey: KeyFormat = {
-  about: 'session keys as {"keys": [{"type", "suri", "public"}]}',
+  description: 'session keys as {"keys": [{"type", "suri", "public"}]}',
   read: (text) => {
     const keys = jsonBy(keyList, text)?.keys;
     if (!keys) return null;
@@ -47,9 +47,9 @@ export const polkadotKey: KeyFormat = {
     if (wrong) throw invalidKey(`the suri of ${wrong.type} does not give its public key`, 'keys');
     return { plaintext: Buffer.from(text), publicKey: keys.map((key) => key.public).join(' ') };
   },
-  mismatch: async (publicKey, config, signal) => {
+  findMismatch: async (publicKey, config, signal) => {
     const key = nextKeysOf(configOf(config.chain).stash);
-    const answers = await askVantages(config, (url) => storedAt(callRpc, { url, key }, signal));
+    const answers = await queryVantages(config, (url) => storedAt(callRpc, { url, key }, signal));
     // The chain joins them in the order of its runtime.
     const own = publicKey.split(' ').map((one) => one.slice(2));
     const isOwn = (joined: string | null): boolean =>

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { Ask } from '../rpc.ts';
+import type { RpcCall } from '../rpc.ts';
 import {
   accountsOf,
   authorityIn,
@@ -42,20 +42,24 @@ const stored = z
   .nullable();
 
 export const healthAt = async (
-  ask: Ask,
+  ask: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<z.infer<typeof health>> =>
   health.parse(await ask(url, { method: 'system_health', params: [] }, signal));
 
 /** `Full`, `Authority`, …; also in capitals, as older nodes write them. */
-export const isAuthorityAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<boolean> =>
+export const isAuthorityAt = async (
+  ask: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<boolean> =>
   roles
     .parse(await ask(url, { method: 'system_nodeRoles', params: [] }, signal))
     .some((role) => role.toLowerCase() === 'authority');
 
 export const hashAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; height: number },
   signal: AbortSignal,
 ): Promise<string> =>
@@ -63,7 +67,7 @@ export const hashAt = async (
 
 /** Of the block with this hash, or of the best one. */
 export const headerAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; hash?: string },
   signal: AbortSignal,
 ): Promise<Header> =>
@@ -75,7 +79,11 @@ export const headerAt = async (
     ),
   );
 
-export const finalizedAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<Header> =>
+export const finalizedAt = async (
+  ask: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<Header> =>
   headerAt(
     ask,
     {
@@ -87,7 +95,7 @@ export const finalizedAt = async (ask: Ask, url: string, signal: AbortSignal): P
 
 /** Null when nothing is stored there. */
 export const storedAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; key: string; hash?: string },
   signal: AbortSignal,
 ): Promise<string | null> =>
@@ -107,7 +115,7 @@ export interface Authored {
 
 /** Who authored a block: the set of validators is the one of its parent. */
 export const authoredAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; header: Header },
   signal: AbortSignal,
 ): Promise<Authored> => {
@@ -126,7 +134,7 @@ export const authoredAt = async (
  * when there is none.
  */
 export const offenceAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; hash: string; index: number },
   signal: AbortSignal,
 ): Promise<number | null> => {
@@ -139,7 +147,7 @@ export const offenceAt = async (
 };
 
 export const hasSessionKeysAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; keys: string },
   signal: AbortSignal,
 ): Promise<boolean> =>
@@ -148,7 +156,7 @@ export const hasSessionKeysAt = async (
     .parse(await ask(of.url, { method: 'author_hasSessionKeys', params: [of.keys] }, signal));
 
 export const hasKeyAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; key: string; type: string },
   signal: AbortSignal,
 ): Promise<boolean> =>

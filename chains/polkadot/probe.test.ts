@@ -4,8 +4,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { RpcError, serveRpc, type Endpoint } from '../../test/system/chains/fakes/rpc-server.ts';
 import { configOf } from '../../test/support/core.ts';
 import { badWays, RpcWorld } from '../../test/support/rpc-world.ts';
-import type { Before, ProbeReading } from '../probe.ts';
-import { atOf } from '../round-cache.ts';
+import type { PreviousProbe, ProbeReading } from '../probe.ts';
+import { createEndpoint } from '../round-cache.ts';
 import { config } from './config.ts';
 import { polkadotProbe } from './probe.ts';
 import { disabledValidators, sessionValidators } from './storage.ts';
@@ -98,9 +98,12 @@ beforeEach(() => {
     disabled: null,
   });
 });
-const look = (before: Before | null = null): Promise<ProbeReading> =>
-  polkadotProbe.look(of, atOf(endpoint.url, signal), before);
-const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+const look = (before: PreviousProbe | null = null): Promise<ProbeReading> =>
+  polkadotProbe.observe(of, createEndpoint(endpoint.url, signal), before);
+const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: seen.memory,
+  agoMs,
+});
 
 describe('a look', () => {
   test('a final block of its own is signing', async () => {
@@ -214,45 +217,45 @@ describe('a look', () => {
   });
   test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
     bad.bad = way;
-    expect((await polkadotProbe.look(of, atOf(bad.url, signal), null)).result.observation).toBe(
-      'unobservable',
-    );
-    expect(await polkadotProbe.landed(of, bad.url, 1, signal)).toEqual({
+    expect(
+      (await polkadotProbe.observe(of, createEndpoint(bad.url, signal), null)).result.observation,
+    ).toBe('unobservable');
+    expect(await polkadotProbe.findSignature(of, bad.url, 1, signal)).toEqual({
       signed: false,
       head: null,
       whole: false,
     });
-    expect(await polkadotProbe.head(of, bad.url, signal)).toBe(null);
+    expect(await polkadotProbe.getHead(of, bad.url, signal)).toBe(null);
   });
 });
 
 test('landed is a final block of its own above, and whole only when all were looked at', async () => {
   world.mine.add(real - 3);
-  expect(await polkadotProbe.landed(of, endpoint.url, real - 4, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(of, endpoint.url, real - 4, signal)).toEqual({
     signed: true,
     head: real,
     whole: true,
   });
-  expect(await polkadotProbe.landed(of, endpoint.url, real - 3, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(of, endpoint.url, real - 3, signal)).toEqual({
     signed: false,
     head: real,
     whole: true,
   });
-  expect(await polkadotProbe.landed(of, endpoint.url, real, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(of, endpoint.url, real, signal)).toEqual({
     signed: false,
     head: real,
     whole: true,
   });
   world.mine.clear();
-  expect(await polkadotProbe.landed(of, endpoint.url, real - 8, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(of, endpoint.url, real - 8, signal)).toEqual({
     signed: false,
     head: real,
     whole: true,
   });
-  expect(await polkadotProbe.landed(of, endpoint.url, real - 9, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(of, endpoint.url, real - 9, signal)).toEqual({
     signed: false,
     head: real,
     whole: false,
   });
-  expect(await polkadotProbe.head(of, endpoint.url, signal)).toBe(real);
+  expect(await polkadotProbe.getHead(of, endpoint.url, signal)).toBe(real);
 });

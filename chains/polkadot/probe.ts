@@ -1,14 +1,14 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
-  moved,
-  stillHead,
+  advancedHead,
+  unchangedHead,
   unobservable,
-  type Before,
+  type PreviousProbe,
   type ChainProbe,
   type ProbeReading,
 } from '../probe.ts';
-import { onceOf, type At } from '../round-cache.ts';
-import { callRpc, type Ask } from '../rpc.ts';
+import { withCache, type Endpoint } from '../round-cache.ts';
+import { callRpc, type RpcCall } from '../rpc.ts';
 import { configOf } from './config.ts';
 import {
   authoredAt,
@@ -32,7 +32,7 @@ const maxBlocks = 8;
 /** The last final block. @throws Error when this vantage cannot tell. */
 const readHead = async (
   config: ValidatorConfig,
-  ask: Ask,
+  ask: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<Header> => {
@@ -54,7 +54,7 @@ interface Scan {
 
 /** From the head down to `from`: the blocks that the stash authored. */
 const scan = async (
-  of: { ask: Ask; url: string; stash: string; head: Header; from: number },
+  of: { ask: RpcCall; url: string; stash: string; head: Header; from: number },
   signal: AbortSignal,
 ): Promise<Scan> => {
   let header = of.head;
@@ -77,7 +77,7 @@ const scan = async (
  * ends. The set is the one of the parent.
  */
 const slashedOf = async (
-  of: { ask: Ask; url: string; hash: string; index: number },
+  of: { ask: RpcCall; url: string; hash: string; index: number },
   signal: AbortSignal,
 ): Promise<string | undefined> => {
   const severity = await offenceAt(of.ask, of, signal);
@@ -87,15 +87,15 @@ const slashedOf = async (
 
 const look = async (
   config: ValidatorConfig,
-  { url, signal, answers }: At,
-  before: Before | null,
+  { url, signal, cache: answers }: Endpoint,
+  before: PreviousProbe | null,
 ): Promise<ProbeReading> => {
-  const ask = onceOf(answers, callRpc);
+  const ask = withCache(answers, callRpc);
   const { stash, patience } = configOf(config.chain);
   const head = await readHead(config, ask, url, signal);
   const known = before?.memory.head ?? null;
   if (before !== null && known !== null && head.number <= known) {
-    return stillHead(before, known, config.policy.haltAfterMs);
+    return unchangedHead(before, known, config.policy.haltAfterMs);
   }
   const from = Math.max(1, head.number - maxBlocks + 1, (known ?? 0) + 1);
   const { last, index, size } = await scan({ ask, url, stash, head, from }, signal);
@@ -111,13 +111,15 @@ const look = async (
     memory: { ...memory, head: head.number, lastSigned, counts: { since } },
   });
   if (last !== null) {
-    return told(moved(head.number, last, true, `Authored ${last}, final head ${head.number}.`));
+    return told(
+      advancedHead(head.number, last, true, `Authored ${last}, final head ${head.number}.`),
+    );
   }
   if (index === -1) return told(unobservable(`${stash} is not in the active set.`, before));
   const due = patience * size;
   if (head.number - since >= due) {
     return told(
-      moved(
+      advancedHead(
         head.number,
         lastSigned,
         false,
@@ -134,7 +136,7 @@ const look = async (
 };
 
 export const polkadotProbe: ChainProbe = {
-  look: async (config, at, before) => {
+  observe: async (config, at, before) => {
     try {
       return await look(config, at, before);
     } catch (error) {
@@ -144,7 +146,7 @@ export const polkadotProbe: ChainProbe = {
       );
     }
   },
-  landed: async (config, url, above, signal) => {
+  findSignature: async (config, url, above, signal) => {
     try {
       const head = await readHead(config, callRpc, url, signal);
       if (head.number <= above) return { signed: false, head: head.number, whole: true };
@@ -162,7 +164,7 @@ export const polkadotProbe: ChainProbe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  head: (config, url, signal) =>
+  getHead: (config, url, signal) =>
     readHead(config, callRpc, url, signal).then(
       ({ number }) => number,
       () => null,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Ask } from '../rpc.ts';
+import type { RpcCall } from '../rpc.ts';
 import { nodeOf } from './config.ts';
 import { requireOwnSessionKeys } from './session-keys.ts';
 import { babeAuthorities, babeKeyOwner, queuedKeys, sessionValidators } from './storage.ts';
@@ -17,7 +17,7 @@ const unassigned: Record<string, string> = {
 };
 
 const validate = (storage: Record<string, string | null>): Promise<void> => {
-  const ask: Ask = async (_, { params }) =>
+  const ask: RpcCall = async (_, { params }) =>
     ({ ...unassigned, ...storage })[(params as string[])[0] ?? ''] ?? null;
   const node = nodeOf({
     kind: 'polkadot',

@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import { decodeText } from '../../adapters/os/text-file.ts';
-import type { Ask } from '../rpc.ts';
+import type { RpcCall } from '../rpc.ts';
 import { keyList, type PolkadotNode } from './config.ts';
 import { storedAt } from './node-rpc.ts';
 import {
@@ -47,7 +47,7 @@ export const parseSessionKeys = (sealed: Buffer, sessionKeys: string): SessionKe
  * @throws Error KeyInvalid when the chain assigns them to another stash.
  */
 export const requireOwnSessionKeys = async (
-  ask: Ask,
+  ask: RpcCall,
   { rpc: url, stash, sessionKeys }: PolkadotNode,
   keys: readonly SessionKey[],
   signal: AbortSignal,

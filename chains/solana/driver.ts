@@ -3,9 +3,16 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
-import { bringDown, EarlierLife, partsOf, Standing, within, type NodeParts } from '../node.ts';
-import { RecordFile } from '../own-record.ts';
-import { callRpc, type Ask } from '../rpc.ts';
+import {
+  bringDown,
+  RestartWatermark,
+  buildNodeDeps,
+  NodeLifecycle,
+  pollUntil,
+  type NodeDeps,
+} from '../node.ts';
+import { TermRecordFile } from '../own-record.ts';
+import { callRpc, type RpcCall } from '../rpc.ts';
 import { clientOf, type Client, type EarlierVotes } from './client.ts';
 import { nodeOf, type SolanaNode } from './config.ts';
 import { keysOf, startsWith, type SolanaKeys } from './keys.ts';
@@ -41,18 +48,18 @@ const longestCommandMs = 10_000;
 /** One that has just started is called healthy when it is not further behind than this. */
 const healthySlots = 128;
 
-export interface SolanaOptions extends NodeParts {
+export interface SolanaOptions extends NodeDeps {
   readonly chain: SolanaNode;
-  readonly ask?: Ask;
+  readonly ask?: RpcCall;
 }
 
 export class SolanaDriver implements Driver {
   readonly #options: SolanaOptions;
   readonly #client: Client;
-  readonly #ask: Ask;
-  readonly #record: RecordFile;
-  readonly #standing = new Standing();
-  readonly #earlier = new EarlierLife(slotsWithoutTower);
+  readonly #ask: RpcCall;
+  readonly #record: TermRecordFile;
+  readonly #standing = new NodeLifecycle();
+  readonly #earlier = new RestartWatermark(slotsWithoutTower);
   /** A validator with the staked key from somewhere else stays down. */
   #keepDown = false;
   /** When this guard looked first, as after a power cut. */
@@ -72,16 +79,16 @@ export class SolanaDriver implements Driver {
     this.#options = options;
     this.#client = clientOf(options.chain, options.run);
     this.#ask = options.ask ?? callRpc;
-    this.#record = new RecordFile(options.paths.stateDir);
+    this.#record = new TermRecordFile(options.paths.stateDir);
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    await this.#standing.keepUp({ ...this.#options, may: () => !this.#keepDown }, signal);
+    await this.#standing.keepUp({ ...this.#options, mayStart: () => !this.#keepDown }, signal);
   }
 
   prepare(_floor: Watermark, term?: Term): void {
     // While the validator votes by itself, only its tower knows the last vote.
-    this.#options.forget();
+    this.#options.clearWatermark();
     if (term !== undefined && this.#record.load()?.term !== term) {
       this.#record.save({ term, exact: false });
     }
@@ -165,15 +172,15 @@ export class SolanaDriver implements Driver {
   async #waitFor(of: Activation, consensus: SolanaConsensus, signal: AbortSignal): Promise<void> {
     const { chain, clock } = this.#options;
     const behind = this.#wasDown === false ? 0 : healthySlots;
-    const floor = await this.#earlier.floorOf(
+    const floor = await this.#earlier.resolve(
       of,
       async () => (await slotAt(this.#ask, chain.rpc, signal)) + behind,
     );
     // Under Alpenglow a validator may vote on any slot above its root.
     const commitment = consensus === 'alpenglow' ? 'finalized' : 'confirmed';
     let head = 0;
-    const passed = await within(
-      { clock, longestMs: longestWaitMs, signal, everyMs: tickMs },
+    const passed = await pollUntil(
+      { clock, timeoutMs: longestWaitMs, signal, intervalMs: tickMs },
       async () => {
         if (this.#standing.isClosing) throw new Error('closed before it was started');
         head = await slotAt(this.#ask, chain.rpc, signal, commitment).catch(() => head);
@@ -209,8 +216,8 @@ export class SolanaDriver implements Driver {
       }
       throw new Error('set-identity failed');
     }
-    const shown = await within(
-      { clock, longestMs: longestCommandMs, signal, everyMs: tickMs },
+    const shown = await pollUntil(
+      { clock, timeoutMs: longestCommandMs, signal, intervalMs: tickMs },
       async () => {
         if (this.#standing.isClosing) throw new Error('closed while it was started');
         return (await this.#identity(signal).catch(() => '')) === chain.identity;
@@ -258,7 +265,12 @@ export class SolanaDriver implements Driver {
     if (!(await this.#client.toSpare(leftMs() / 2))) return false;
     const isSpare = async (): Promise<boolean> =>
       (await this.#identity(ending).catch(() => '')) === chain.spareIdentity;
-    if (!(await within({ clock, longestMs: leftMs(), signal: ending, everyMs: tickMs }, isSpare))) {
+    if (
+      !(await pollUntil(
+        { clock, timeoutMs: leftMs(), signal: ending, intervalMs: tickMs },
+        isSpare,
+      ))
+    ) {
       return false;
     }
     const stopped = (await this.#isQuiet(leftMs(), ending)) && (await isSpare());
@@ -271,7 +283,7 @@ export class SolanaDriver implements Driver {
     const { chain, clock } = this.#options;
     let last = stampOf(chain.ledger, chain.identity);
     let sinceMs = clock.steadyMs();
-    return within({ clock, longestMs, signal, everyMs: tickMs }, async () => {
+    return pollUntil({ clock, timeoutMs: longestMs, signal, intervalMs: tickMs }, async () => {
       const now = stampOf(chain.ledger, chain.identity);
       if (now !== last) {
         [last, sinceMs] = [now, clock.steadyMs()];
@@ -320,7 +332,7 @@ export class SolanaDriver implements Driver {
           distress: `IdentityLost: the validator shows ${identity}; it has started anew.`,
         };
       }
-      if (active || this.#standing.isAsked || identity !== chain.identity) {
+      if (active || this.#standing.isActivationRequested || identity !== chain.identity) {
         return { synced, height, distress: null };
       }
       // It has the key from somewhere else: it is taken from it before anything is told, and a
@@ -344,4 +356,4 @@ export class SolanaDriver implements Driver {
 }
 
 export const solanaDriver = (options: DriverOptions): Driver =>
-  new SolanaDriver({ ...partsOf(options), chain: nodeOf(options.config.chain) });
+  new SolanaDriver({ ...buildNodeDeps(options), chain: nodeOf(options.config.chain) });

@@ -21,7 +21,7 @@ export const solana: Chain = {
   probe: solanaProbe,
   driver: async () => (await import('./driver.ts')).solanaDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
-  publicKeyOf: () => null,
+  getPublicKey: () => null,
   setup: {
     node: (chain) => ({
       kind: 'solana',
@@ -38,8 +38,8 @@ export const solana: Chain = {
   standbyRuns: true,
   noOlderClient:
     'The holder hands over its tower in its own client’s format, which an older one may not read.',
-  commandsOf: (chain) => ({ command: nodeOf(chain).command }),
+  getCommands: (chain) => ({ command: nodeOf(chain).command }),
   // The tower.
-  writesIn: (chain) => [nodeOf(chain).ledger],
-  isAnothersKey: (text, chain) => isAnothers(text, nodeOf(chain).identity),
+  getWritablePaths: (chain) => [nodeOf(chain).ledger],
+  isForeignKey: (text, chain) => isAnothers(text, nodeOf(chain).identity),
 };

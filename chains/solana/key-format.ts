@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { jsonBy } from '../../core/parse.ts';
-import { configured, invalidKey, type KeyFormat } from '../key-format.ts';
+import { matchConfiguredKey, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
 import { configOf } from './config.ts';
 import { keysOf } from './keys.ts';
@@ -36,7 +36,7 @@ const requireVoter: KeyFormat['requireVoter'] = async (voter, { id, chain, vanta
 };
 
 export const solanaKey: KeyFormat = {
-  about: 'a keypair file of solana-keygen',
+  description: 'a keypair file of solana-keygen',
   read: (text) => {
     if (!jsonBy(keypair, text)) return null;
     const plaintext = Buffer.from(text);
@@ -48,6 +48,6 @@ export const solanaKey: KeyFormat = {
       throw invalidKey((error as Error).message.replace('KeyInvalid: ', ''));
     }
   },
-  mismatch: configured(({ chain }) => configOf(chain).identity),
+  findMismatch: matchConfiguredKey(({ chain }) => configOf(chain).identity),
   requireVoter,
 };

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { RpcRefused, type Ask } from '../rpc.ts';
+import { RpcRefused, type RpcCall } from '../rpc.ts';
 import type { SolanaConsensus } from './saved-votes.ts';
 
 /** What a Solana RPC says, parsed. @throws Error when it says nothing that can be read. */
@@ -7,11 +7,11 @@ import type { SolanaConsensus } from './saved-votes.ts';
 const slot = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const identity = z.object({ identity: z.string().max(44) });
 
-export const identityAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<string> =>
+export const identityAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<string> =>
   identity.parse(await ask(url, { method: 'getIdentity' }, signal)).identity;
 
 export const slotAt = async (
-  ask: Ask,
+  ask: RpcCall,
   url: string,
   signal: AbortSignal,
   commitment: 'confirmed' | 'finalized' = 'confirmed',
@@ -29,7 +29,7 @@ const refusedAs =
 
 /** A cluster has this certificate once it has migrated. */
 export const consensusAt = async (
-  ask: Ask,
+  ask: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<SolanaConsensus> => {
@@ -42,7 +42,7 @@ export const consensusAt = async (
 const samples = z.tuple([z.object({ numSlots: slot.min(1), samplePeriodSecs: slot.min(1) })]);
 
 /** How long slots took in the last minute. */
-export const slotMsAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<number> => {
+export const slotMsAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<number> => {
   const [last] = samples.parse(
     await ask(url, { method: 'getRecentPerformanceSamples', params: [1] }, signal),
   );
@@ -50,18 +50,18 @@ export const slotMsAt = async (ask: Ask, url: string, signal: AbortSignal): Prom
 };
 
 /** @throws RpcRefused -32005 when the node is behind. */
-export const healthAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<void> => {
+export const healthAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<void> => {
   z.literal('ok').parse(await ask(url, { method: 'getHealth' }, signal));
 };
 
-export const genesisAt = async (ask: Ask, url: string, signal: AbortSignal): Promise<string> =>
+export const genesisAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<string> =>
   z.string().parse(await ask(url, { method: 'getGenesisHash' }, signal));
 
 const epoch = z.looseObject({ absoluteSlot: slot, slotIndex: slot, slotsInEpoch: slot });
 
 /** The first slot of the present epoch, and of the next. */
 export const epochAt = async (
-  ask: Ask,
+  ask: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<{ head: number; start: number; end: number }> => {
@@ -79,7 +79,7 @@ const schedule = z.record(z.string(), z.array(slot).max(500_000)).nullable();
  * epoch is not planned yet.
  */
 export const leaderSlotsAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; identity: string; start: number },
   signal: AbortSignal,
 ): Promise<number[] | null> => {
@@ -95,7 +95,7 @@ export const leaderSlotsAt = async (
 const balance = z.looseObject({ value: z.number().min(0) });
 
 export const balanceAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; account: string },
   signal: AbortSignal,
 ): Promise<number> =>
@@ -135,7 +135,7 @@ export interface VoteAccount {
 
 /** Null when the cluster knows no such vote account. */
 export const voteAccountAt = async (
-  ask: Ask,
+  ask: RpcCall,
   of: { url: string; vote: string },
   signal: AbortSignal,
 ): Promise<VoteAccount | null> => {
@@ -168,7 +168,7 @@ const parsedAccount = z.object({
 
 /** The identity of a vote account, and its voters for this epoch and those already scheduled. */
 export const voteAuthoritiesAt = async (
-  ask: Ask,
+  ask: RpcCall,
   { url, vote }: { url: string; vote: string },
   signal: AbortSignal,
 ): Promise<{ node: string; voters: string[] }> => {

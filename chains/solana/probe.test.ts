@@ -4,8 +4,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
 import { badWays, refusal, RpcWorld } from '../../test/support/rpc-world.ts';
-import type { Before, ProbeReading } from '../probe.ts';
-import { atOf } from '../round-cache.ts';
+import type { PreviousProbe, ProbeReading } from '../probe.ts';
+import { createEndpoint } from '../round-cache.ts';
 import { callRpc } from '../rpc.ts';
 import { config } from './config.ts';
 import { identityAt } from './node-rpc.ts';
@@ -58,9 +58,12 @@ const account = (): Account => {
 const becomeDelinquent = (): void => {
   replies.getVoteAccounts = { current: [], delinquent: [account()] };
 };
-const look = (before: Before | null = null): Promise<ProbeReading> =>
-  solanaProbe.look(of, atOf(world.url, signal), before);
-const after = (seen: ProbeReading, agoMs = 5_000): Before => ({ memory: seen.memory, agoMs });
+const look = (before: PreviousProbe | null = null): Promise<ProbeReading> =>
+  solanaProbe.observe(of, createEndpoint(world.url, signal), before);
+const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: seen.memory,
+  agoMs,
+});
 
 describe('a look', () => {
   test('a fresh vote is signing; the account is asked for alone, and kept when it has no stake', async () => {
@@ -184,38 +187,39 @@ describe('a look', () => {
   test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
     world.bad = way;
     expect((await look()).result.observation).toBe('unobservable');
-    expect(await solanaProbe.landed(of, world.url, 1, signal)).toEqual({
+    expect(await solanaProbe.findSignature(of, world.url, 1, signal)).toEqual({
       signed: false,
       head: null,
       whole: false,
     });
-    expect(await solanaProbe.head(of, world.url, signal)).toBe(null);
+    expect(await solanaProbe.getHead(of, world.url, signal)).toBe(null);
   });
   test('one that is gone is unobservable', async () => {
     expect(
-      (await solanaProbe.look(of, atOf('http://127.0.0.1:9', signal), null)).result.observation,
+      (await solanaProbe.observe(of, createEndpoint('http://127.0.0.1:9', signal), null)).result
+        .observation,
     ).toBe('unobservable');
   });
 });
 
 test('landed is a vote above; an account that is not there tells nothing', async () => {
-  expect(await solanaProbe.landed(of, world.url, 146, signal)).toEqual({
+  expect(await solanaProbe.findSignature(of, world.url, 146, signal)).toEqual({
     signed: true,
     head: 148,
     whole: true,
   });
-  expect(await solanaProbe.landed(of, world.url, 147, signal)).toEqual({
+  expect(await solanaProbe.findSignature(of, world.url, 147, signal)).toEqual({
     signed: false,
     head: 148,
     whole: true,
   });
   replies.getVoteAccounts.current = [];
-  expect(await solanaProbe.landed(of, world.url, 147, signal)).toEqual({
+  expect(await solanaProbe.findSignature(of, world.url, 147, signal)).toEqual({
     signed: false,
     head: null,
     whole: false,
   });
-  expect(await solanaProbe.head(of, world.url, signal)).toBe(148);
+  expect(await solanaProbe.getHead(of, world.url, signal)).toBe(148);
 });
 test('the identity of a node', async () => {
   expect(await identityAt(callRpc, world.url, signal)).toBe(
@@ -241,7 +245,7 @@ describe('when no leader slot is near', () => {
     });
   };
   const quietIn = (within = 600_000): Promise<number | null> | undefined =>
-    solanaProbe.quietIn?.(of, world.url, durationMs(within), signal);
+    solanaProbe.getQuietDelay?.(of, world.url, durationMs(within), signal);
   test.each<[string, number[], number | null]>([
     ['now, where two minutes lie before the next', [0, 1, 2, 3, 400, 401, 402, 403], 0],
     ['after the last one of many', [110, 111, 112, 113, 150, 151, 152, 153], 21_600],
@@ -285,7 +289,8 @@ describe('when no leader slot is near', () => {
 });
 
 describe('after the migration to Alpenglow', () => {
-  const seen = async () => (await solanaProbe.look(of, atOf(world.url, signal), null)).result;
+  const seen = async () =>
+    (await solanaProbe.observe(of, createEndpoint(world.url, signal), null)).result;
   test('the marker among the credits changes nothing', async () => {
     const before = await seen();
     account().epochCredits.push([2 ** 64, 2 ** 64, 2 ** 64]);
@@ -326,6 +331,8 @@ describe('after the migration to Alpenglow', () => {
       getLeaderSchedule: { [identity]: [1_400] },
       getRecentPerformanceSamples: [{ numSlots: 300, samplePeriodSecs: 60 }],
     });
-    expect(await solanaProbe.quietIn?.(of, world.url, durationMs(600_000), signal)).toBe(401 * 200);
+    expect(await solanaProbe.getQuietDelay?.(of, world.url, durationMs(600_000), signal)).toBe(
+      401 * 200,
+    );
   });
 });

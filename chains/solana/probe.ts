@@ -1,17 +1,17 @@
 import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import {
-  moved,
-  stillHead,
+  advancedHead,
+  unchangedHead,
   unobservable,
-  type Before,
+  type PreviousProbe,
   type ChainProbe,
-  type Landed,
+  type SignatureSearch,
   type ProbeReading,
 } from '../probe.ts';
-import { bestWindow, windowsBetween } from '../quiet-time.ts';
-import { onceOf, type At } from '../round-cache.ts';
-import { callRpc, type Ask } from '../rpc.ts';
+import { findBestWindow, findGaps } from '../quiet-time.ts';
+import { withCache, type Endpoint } from '../round-cache.ts';
+import { callRpc, type RpcCall } from '../rpc.ts';
 import { configOf, type SolanaChain } from './config.ts';
 import {
   balanceAt,
@@ -57,7 +57,7 @@ interface SolanaLook {
 /** @throws Error when this vantage cannot tell. */
 const readHead = async (
   { chain }: SolanaLook,
-  ask: Ask,
+  ask: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<number> => {
@@ -72,7 +72,7 @@ const readHead = async (
 const why = (error: unknown): string =>
   `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`;
 
-const isVoting = (account: VoteAccount, head: number, before: Before | null): boolean => {
+const isVoting = (account: VoteAccount, head: number, before: PreviousProbe | null): boolean => {
   const was = before?.memory.lastSigned ?? null;
   if (was === null) return head - account.lastVote <= freshSlots;
   const credits = before?.memory.counts?.['credits'];
@@ -86,10 +86,10 @@ const isVoting = (account: VoteAccount, head: number, before: Before | null): bo
 /** A warning to add to a sentence, or nothing. It never changes what is observed. */
 const ticketWarning = async (
   { voteAccount }: SolanaChain,
-  { url, signal, answers }: At,
+  { url, signal, cache: answers }: Endpoint,
 ): Promise<string> => {
   try {
-    if ((await consensusAt(onceOf(answers, callRpc), url, signal)) === 'tower') return '';
+    if ((await consensusAt(withCache(answers, callRpc), url, signal)) === 'tower') return '';
     const lamports = await balanceAt(callRpc, { url, account: voteAccount }, signal);
     return lamports >= ticketLamports
       ? ''
@@ -103,8 +103,8 @@ const admission = 'It needs active stake, a BLS key and the money for its admiss
 
 const judge = async (
   config: SolanaLook,
-  of: { head: number; account: VoteAccount; before: Before | null },
-  at: At,
+  of: { head: number; account: VoteAccount; before: PreviousProbe | null },
+  at: Endpoint,
 ): Promise<ProbeReading> => {
   const { head, account, before } = of;
   const { url, signal } = at;
@@ -117,7 +117,7 @@ const judge = async (
   if (isVoting(account, head, before)) {
     const warning = await ticketWarning(chain, at);
     return told(
-      moved(
+      advancedHead(
         head,
         account.lastVote,
         true,
@@ -154,7 +154,7 @@ const judge = async (
   }
   const state = account.delinquent ? 'delinquent' : 'current';
   return told(
-    moved(
+    advancedHead(
       head,
       account.lastVote,
       false,
@@ -166,14 +166,14 @@ const judge = async (
 const probe = {
   look: async (
     config: SolanaLook,
-    { url, signal, answers }: At,
-    before: Before | null,
+    { url, signal, cache: answers }: Endpoint,
+    before: PreviousProbe | null,
   ): Promise<ProbeReading> => {
     try {
-      const head = await readHead(config, onceOf(answers, callRpc), url, signal);
+      const head = await readHead(config, withCache(answers, callRpc), url, signal);
       const known = before?.memory.head ?? null;
       if (before !== null && known !== null && head <= known) {
-        return stillHead(before, known, config.policy.haltAfterMs);
+        return unchangedHead(before, known, config.policy.haltAfterMs);
       }
       const account = await voteAccountAt(callRpc, { url, vote: config.chain.voteAccount }, signal);
       if (account === null) {
@@ -191,7 +191,7 @@ const probe = {
       if (!account.staked) {
         return unobservable(`${config.chain.voteAccount} has no stake in this epoch.`, before);
       }
-      return await judge(config, { head, account, before }, { url, signal, answers });
+      return await judge(config, { head, account, before }, { url, signal, cache: answers });
     } catch (error) {
       return unobservable(why(error), before);
     }
@@ -201,7 +201,7 @@ const probe = {
     url: string,
     above: number,
     signal: AbortSignal,
-  ): Promise<Landed> => {
+  ): Promise<SignatureSearch> => {
     try {
       const head = await readHead(config, callRpc, url, signal);
       const account = await voteAccountAt(callRpc, { url, vote: config.chain.voteAccount }, signal);
@@ -237,7 +237,7 @@ const probe = {
           ? null
           : await leaderSlotsAt(callRpc, { ...of, start: end }, signal);
       const known = later === null ? end : end + (end - start);
-      const best = bestWindow(windowsBetween([...due, ...(later ?? [])], { head, end: known }), {
+      const best = findBestWindow(findGaps([...due, ...(later ?? [])], { head, end: known }), {
         head,
         within,
         enough: quietSlots,
@@ -255,8 +255,9 @@ const seenOf = ({ chain, policy }: ValidatorConfig): SolanaLook => ({
 });
 
 export const solanaProbe: ChainProbe = {
-  look: (config, at, before) => probe.look(seenOf(config), at, before),
-  landed: (config, url, above, signal) => probe.landed(seenOf(config), url, above, signal),
-  head: (config, url, signal) => probe.head(seenOf(config), url, signal),
-  quietIn: (config, url, withinMs, signal) => probe.quietIn(seenOf(config), url, withinMs, signal),
+  observe: (config, at, before) => probe.look(seenOf(config), at, before),
+  findSignature: (config, url, above, signal) => probe.landed(seenOf(config), url, above, signal),
+  getHead: (config, url, signal) => probe.head(seenOf(config), url, signal),
+  getQuietDelay: (config, url, withinMs, signal) =>
+    probe.quietIn(seenOf(config), url, withinMs, signal),
 };

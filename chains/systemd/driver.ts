@@ -12,7 +12,7 @@ import {
   type DriverOptions,
   type Health,
 } from '../driver.ts';
-import { bringDown, Rest } from '../node.ts';
+import { bringDown, StartupDelay } from '../node.ts';
 import { UnitTrouble } from '../unit-trouble.ts';
 import type { SystemdNode } from './config.ts';
 
@@ -48,13 +48,13 @@ export class SystemdDriver implements Driver {
   readonly #run: typeof runCommand;
   #closing = false;
   #activating = false;
-  readonly #rest: Rest;
+  readonly #rest: StartupDelay;
   readonly #trouble: UnitTrouble;
 
   constructor(options: SystemdOptions) {
     this.#options = options;
     this.#run = options.run ?? runCommand;
-    this.#rest = new Rest(options.clock, durationMs(options.config.chain.restMs));
+    this.#rest = new StartupDelay(options.clock, durationMs(options.config.chain.restMs));
     this.#trouble = new UnitTrouble(options.systemctl, options.config.unit, options.clock);
     mkdirSync(options.config.paths.keyDir, { recursive: true, mode: 0o700 });
   }
@@ -82,7 +82,7 @@ export class SystemdDriver implements Driver {
   async #start({ key, floor, again }: Activation, signal: AbortSignal): Promise<void> {
     const { config, systemctl, clock } = this.#options;
     const { chain, unit, paths } = config;
-    if (again === true) await this.#rest.end(() => this.#closing, signal);
+    if (again === true) await this.#rest.wait(() => this.#closing, signal);
     if (
       chain.stateCheckCommand &&
       (await this.#run(chain.stateCheckCommand, { timeoutMs: config.timing.stopMs })).exitCode !== 0
@@ -170,7 +170,7 @@ export class SystemdDriver implements Driver {
       timeoutMs: config.timing.stopMs,
     });
     const told = exitCode === 0 ? readHealth(stdout) : null;
-    const down = active ? await this.#trouble.look() : null;
+    const down = active ? await this.#trouble.check() : null;
     const unknown = told === null ? 'HealthUnknown: the health command gave no answer.' : null;
     return {
       synced: told?.synced ?? false,

@@ -15,8 +15,8 @@ export const systemd: Chain = {
         config: { ...options.config, chain: nodeOf(options.config.chain) },
       });
   },
-  publicKeyOf: () => null,
-  commandsOf: (chain) => {
+  getPublicKey: () => null,
+  getCommands: (chain) => {
     const { healthCommand, readinessCommand, watermarkCommand, stateCheckCommand } = nodeOf(chain);
     return { healthCommand, readinessCommand, watermarkCommand, stateCheckCommand };
   },

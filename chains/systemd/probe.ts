@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getJson } from '../http.ts';
-import { moved, stillHead, unobservable, type ChainProbe } from '../probe.ts';
-import { atOf, type At } from '../round-cache.ts';
+import { advancedHead, unchangedHead, unobservable, type ChainProbe } from '../probe.ts';
+import { createEndpoint, type Endpoint } from '../round-cache.ts';
 import { configOf } from './config.ts';
 
 /**
@@ -21,7 +21,7 @@ export const atPointer = (document: unknown, pointer: string): unknown => {
 };
 
 const readNumber = async (
-  { url, signal, answers }: At,
+  { url, signal, cache: answers }: Endpoint,
   path: string,
   pointer: string,
 ): Promise<number> => {
@@ -32,30 +32,35 @@ const readNumber = async (
   return value;
 };
 
-const readHead = (config: ValidatorConfig, at: At): Promise<number> => {
+const readHead = (config: ValidatorConfig, at: Endpoint): Promise<number> => {
   const { headPath, headPointer } = configOf(config.chain);
   return readNumber(at, headPath, headPointer);
 };
 
-const readProgress = (config: ValidatorConfig, at: At): Promise<number> => {
+const readProgress = (config: ValidatorConfig, at: Endpoint): Promise<number> => {
   const { progressPath, progressPointer } = configOf(config.chain);
   return readNumber(at, progressPath, progressPointer);
 };
 
 export const systemdProbe: ChainProbe = {
-  look: async (config, at, before) => {
+  observe: async (config, at, before) => {
     try {
       const head = await readHead(config, at);
       const progress = await readProgress(config, at);
       const known = before?.memory.head ?? null;
       if (before !== null && known !== null && head <= known) {
-        return stillHead(before, known, config.policy.haltAfterMs);
+        return unchangedHead(before, known, config.policy.haltAfterMs);
       }
       const was = before?.memory.lastSigned ?? null;
       if (was === null) {
-        return moved(head, progress, head - progress <= 2, `Last duty ${progress}, head ${head}.`);
+        return advancedHead(
+          head,
+          progress,
+          head - progress <= 2,
+          `Last duty ${progress}, head ${head}.`,
+        );
       }
-      return moved(
+      return advancedHead(
         head,
         progress,
         progress > was,
@@ -70,14 +75,14 @@ export const systemdProbe: ChainProbe = {
       );
     }
   },
-  landed: async (config, url, above, signal) => {
+  findSignature: async (config, url, above, signal) => {
     try {
-      const at = atOf(url, signal);
+      const at = createEndpoint(url, signal);
       const progress = await readProgress(config, at);
       return { signed: progress > above, head: await readHead(config, at), whole: true };
     } catch {
       return { signed: false, head: null, whole: false };
     }
   },
-  head: (config, url, signal) => readHead(config, atOf(url, signal)).catch(() => null),
+  getHead: (config, url, signal) => readHead(config, createEndpoint(url, signal)).catch(() => null),
 };

@@ -1,5 +1,5 @@
 import type { Vault } from '../../adapters/aws/vault.ts';
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -74,7 +74,7 @@ const findAdmittedConfig = async (
   sealed: Vault | undefined,
 ): Promise<ValidatorConfig> => {
   const matchesSealedKey = (config: ValidatorConfig): boolean =>
-    chainOf(config).publicKeyOf(config.chain) === sealed?.publicKey;
+    getChain(config).getPublicKey(config.chain) === sealed?.publicKey;
   if (matchesSealedKey(stored)) return stored;
   const before = await records.past.before(stored.id, hashOf(stored));
   return before && matchesSealedKey(before) ? before : stored;

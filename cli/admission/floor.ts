@@ -1,4 +1,4 @@
-import { dutyKindOf } from '../../chains/registry.ts';
+import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { attemptId } from '../../core/safety/ids.ts';
@@ -19,7 +19,7 @@ export const highestMark = (
   config: ValidatorConfig,
   watermarks: readonly (Watermark | null | undefined)[],
 ): Watermark | null => {
-  const { kind } = dutyKindOf(config);
+  const { kind } = getDutyNumbering(config);
   let result: Watermark | null = null;
   for (const watermark of watermarks) {
     if (watermark?.kind === kind) result = maxWatermark(result, watermark);

@@ -1,5 +1,5 @@
 import type { Vault } from '../../adapters/aws/vault.ts';
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 
 /** The keys of a validator, as the admission check compares them. */
@@ -30,7 +30,7 @@ const listDaemonKeys = ({ chain, vantages }: ValidatorConfig, publicKey?: string
 export const listKeys = (config: ValidatorConfig, vault?: Vault): ChainKey[] => {
   const { chain } = config;
   if (isDaemon(config)) return listDaemonKeys(config, vault?.publicKey);
-  return chainOf(config)
+  return getChain(config)
     .keysOf(chain)
     .map((key) => ({
       name: `${chain.kind} ${key}`,

@@ -1,4 +1,4 @@
-import { dutyKindOf } from '../../chains/registry.ts';
+import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { getLastCoveredHeight } from '../../core/safety/watermark.ts';
@@ -39,8 +39,12 @@ export const explainsSignatures = async (
 ): Promise<boolean> => {
   const before = await readWhole(context, config);
   if (!before) return false;
-  const height = getLastCoveredHeight(before.watermark, dutyKindOf(config));
-  const signed = await context.chains.signedAbove(config, height, context.clock.timeout(requestMs));
+  const height = getLastCoveredHeight(before.watermark, getDutyNumbering(config));
+  const signed = await context.chains.hasSignedAbove(
+    config,
+    height,
+    context.clock.timeout(requestMs),
+  );
   if (signed === false) return true;
   // A member claims each duty before it sends the signature.
   if ((await readWhole(context, config))?.writes !== before.writes) return true;

@@ -1,6 +1,6 @@
 import { KeyClaims, type KeyClaim } from '../../adapters/aws/key-claims.ts';
 import { isExported, type Retirement } from '../../adapters/aws/past-configs.ts';
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -115,7 +115,7 @@ const holderHasNewKey = async (
   lease: Lease,
 ): Promise<boolean> => {
   const vault = await records.readVault(config.id);
-  const expected = chainOf(config).publicKeyOf(config.chain);
+  const expected = getChain(config).getPublicKey(config.chain);
   if (vault?.publicKey === undefined || (expected !== null && vault.publicKey !== expected)) {
     return false;
   }

@@ -80,7 +80,7 @@ const readPendingVotes = async (
 ): Promise<Watermark[]> => {
   const lease = await context.lease.read(config.id);
   if (!lease) return [];
-  const head = (await context.chains.headOf(config, context.clock.timeout(readMs))) ?? -1;
+  const head = (await context.chains.getHead(config, context.clock.timeout(readMs))) ?? -1;
   const votes = await readAllVotes(context, { config, lease }, context.clock.timeout(readMs));
   return votes.filter((vote) => heightOf(vote) > head).slice(-maxLoggedVotes);
 };

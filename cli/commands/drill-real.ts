@@ -205,7 +205,7 @@ class RealDrill {
     const config = this.#config;
     const nodes = [node, holder];
     const startedMs = clock.steadyMs();
-    const head = (): Promise<number | null> => chains.headOf(config, this.#signal);
+    const head = (): Promise<number | null> => chains.getHead(config, this.#signal);
     // What rises later must have been where the chain was then: reports are some seconds old.
     let headBefore = await head();
     let before = await readReports(this.#context, config.id, nodes, this.#signal);

@@ -1,4 +1,4 @@
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
@@ -152,7 +152,7 @@ const policyLines = ({ policy, timing }: ValidatorConfig): string[] => {
 };
 
 const riskOf = (config: ValidatorConfig) => {
-  const { kind, risk, guardSigns } = chainOf(config);
+  const { kind, risk, guardSigns } = getChain(config);
   const { downtime, equivocation, sources } = risk;
   return { chain: kind, downtime, equivocation, sources, guardSigns: guardSigns(config.chain) };
 };

@@ -1,5 +1,5 @@
-import { chainOf } from '../../chains/registry.ts';
-import { stateWriterOf } from '../../chains/sign-states.ts';
+import { getChain } from '../../chains/registry.ts';
+import { getStateWriter } from '../../chains/sign-states.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -36,14 +36,14 @@ export const lastMarkOf = async (context: Context, config: ValidatorConfig): Pro
       },
     );
   }
-  const head = await context.chains.headOf(config, context.clock.timeout(headMs));
+  const head = await context.chains.getHead(config, context.clock.timeout(headMs));
   const nodes = {
     heights: config.nodes.map(({ id }) => reports[id]?.height),
     maxLag: config.policy.maxLag,
   };
   const mark = floorNow({
     lease,
-    duty: chainOf(config).duty(config.chain),
+    duty: getChain(config).duty(config.chain),
     head,
     margin: config.policy.watermarkMargin,
     nodes,
@@ -72,7 +72,7 @@ export const exportStateOf = async (
   const validator = parseValidator(name);
   const retired = await context.records.past.retirement(validator);
   const { config } = retired ?? (await configOf(context, validator));
-  const write = stateWriterOf(config, options.format);
+  const write = getStateWriter(config, options.format);
   const mark = await lastMarkOf(context, config);
   if (retired && !isEnded(await context.lease.read(validator))) {
     context.output.progress(

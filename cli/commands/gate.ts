@@ -77,7 +77,7 @@ const show = async (context: Context, config: ValidatorConfig): Promise<CommandR
       report: await context.records.readReport(config.id, id),
     })),
   );
-  const head = await context.chains.headOf(config, context.clock.timeout(durationMs(5_000)));
+  const head = await context.chains.getHead(config, context.clock.timeout(durationMs(5_000)));
   const far = head === null ? null : farFloor({ config }, found.watermark, head);
   const by =
     found.claimed === null

@@ -89,7 +89,7 @@ const resolveState = async (
     requireStateCovers(state, key.publicKeys, enrolled);
   }
   if (state && config) {
-    head = await context.chains.headOf(config, context.clock.timeout(headMs));
+    head = await context.chains.getHead(config, context.clock.timeout(headMs));
     // Before the validator is stored, `apply` asks this question.
     const far = stored && head !== null && farFloor({ config }, state.watermark, head);
     const fix = `Is ${options.state} the sign state of another chain? Give the right one to --state.`;

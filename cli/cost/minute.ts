@@ -256,15 +256,15 @@ const sumOf = (of: Record<string, number>, validator?: string): number =>
     .reduce((all, { units }) => all + units, 0);
 
 const chains: Chains = {
-  look: async () => ({
+  probe: async () => ({
     result: { observation: 'signing', head: 100, lastSigned: 100, sentence: 'signing' },
     memory: { head: 100, lastSigned: 100, stillMs: 0, observation: 'signing' },
   }),
-  landed: async () => ({ signed: true, head: 100, whole: true }),
-  signedAbove: async () => false,
-  headOf: async () => 100,
-  awaited: async () => null,
-  quietIn: async () => null,
+  findSignature: async () => ({ signed: true, head: 100, whole: true }),
+  hasSignedAbove: async () => false,
+  getHead: async () => 100,
+  findAwaitedDuty: async () => null,
+  getQuietDelay: async () => null,
 };
 
 const quiet = { alert: false, failed: false };

@@ -140,7 +140,7 @@ export const readMachines = async (
     seenOf(reader.agents(nodes, signal)),
     seenOf(reader.machines(nodes, signal)),
     seenOf(records.readWatch(config.id, 'home', signal).then((found) => found?.state)),
-    seenOf(chains.headOf(config, signal)),
+    seenOf(chains.getHead(config, signal)),
     readKmsKey(context, config, signal),
   ]);
   return { stack: reader.stack, remoteNodes: away, agents, machines, watched, head, kmsKey };

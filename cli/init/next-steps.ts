@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { hasId, hasPrincipal } from '../../core/config/draft.ts';
 import { version } from '../../adapters/os/installation.ts';
@@ -87,7 +87,7 @@ export const nodeSteps = (
 ): NodeSteps => {
   const id = hasId(node) ? node.id : '';
   const { unit = 'NAME.service' } = install;
-  const { setup, socketOf } = chainOf(config);
+  const { setup, getSocketPath: socketOf } = getChain(config);
   const activeActive = config.custody === 'gate';
   const guardChain = setup.node(config.chain, install);
   const socket = socketOf ? ` --socket ${install.socket ?? '/run/NAME/privval.sock'}` : '';
@@ -159,7 +159,7 @@ const nodeAddCommands = ({ id, nodes }: ValidatorConfig, file: string): string[]
 };
 
 const sealCommand = (config: ValidatorConfig): string =>
-  `baton seal ${config.id} --key-file ${chainOf(config).setup.seal}`;
+  `baton seal ${config.id} --key-file ${getChain(config).setup.seal}`;
 
 /**
  * The commands to run next, in order.

@@ -294,7 +294,7 @@ const promptInstall = async (
     about: 'systemd unit of the validator on its nodes, or Enter',
     schema: unit.or(z.literal('')),
   });
-  const socketPath = registry[kind]?.socketOf
+  const socketPath = registry[kind]?.getSocketPath
     ? await ask(terminal, {
         field: 'socket',
         about: 'Path of its priv_validator_laddr socket, or Enter',

@@ -1,4 +1,4 @@
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 
 /** The order of a list of keys does not matter. */
@@ -13,7 +13,7 @@ export const listChainDifferences = (
   config: Pick<ValidatorConfig, 'id' | 'chain'>,
   guardChain: unknown,
 ): string[] => {
-  const { config: configSchema, node: nodeSchema } = chainOf(config);
+  const { config: configSchema, node: nodeSchema } = getChain(config);
   const configured: Record<string, unknown> = configSchema.parse(config.chain);
   return Object.entries(nodeSchema.parse(guardChain))
     .filter(([field]) => field in configured)

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
@@ -42,7 +42,7 @@ export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntr
     });
   }
   parseWith(
-    z.looseObject({ validator: z.literal(config.id), unit, chain: chainOf(config).node }),
+    z.looseObject({ validator: z.literal(config.id), unit, chain: getChain(config).node }),
     value,
     { what: file, code: 'ConfigInvalid' },
   );

@@ -1,5 +1,5 @@
 import type { Vault } from '../../adapters/aws/vault.ts';
-import { dutyKindOf } from '../../chains/registry.ts';
+import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
@@ -63,7 +63,7 @@ export const farFloor = (
   watermark: Watermark,
   head: number | null,
 ): Pick<FarFloor, 'height' | 'sentence'> | null => {
-  const height = reachOf(watermark, dutyKindOf(config));
+  const height = reachOf(watermark, getDutyNumbering(config));
   if (head === null) {
     return {
       height,
@@ -89,7 +89,7 @@ export const checkLowWatermark = (
   watermark: Watermark,
   head: number | null,
 ): string | null => {
-  const duty = dutyKindOf(config);
+  const duty = getDutyNumbering(config);
   const fallback = 'Baton uses the head of the chain instead.';
   if (watermark.kind !== duty.kind) {
     return `${config.id}: the sealed sign state is for another kind of chain, and is ignored. ${fallback}`;
@@ -106,8 +106,8 @@ export const farState = async (
   vault: Vault | undefined,
 ): Promise<FarFloor | null> => {
   const watermark = vault?.watermark;
-  if (watermark?.kind !== dutyKindOf(config).kind) return null;
-  const head = await context.chains.headOf(config, context.clock.timeout(headMs));
+  if (watermark?.kind !== getDutyNumbering(config).kind) return null;
+  const head = await context.chains.getHead(config, context.clock.timeout(headMs));
   // Without a head, enrolment fails anyway.
   const far = head === null ? null : farFloor({ config }, watermark, head);
   const fix = `Is it the sign state of another chain? Seal again with the right one: baton seal ${config.id} --key-file FILE --state FILE --replace.`;
@@ -131,7 +131,7 @@ const checkChainChange = async (
       : (await context.lease.read(config.id))?.watermark;
   if (!watermark) return null;
   const fix = `The same key on a relaunched chain is a validator of its own, with a floor of its own: docs/new-chain.md.`;
-  if (watermark.kind !== dutyKindOf(config).kind) {
+  if (watermark.kind !== getDutyNumbering(config).kind) {
     return {
       height: heightOf(watermark),
       sentence: `${config.id} has a floor of another kind of chain: its key could never be released again.`,
@@ -141,7 +141,7 @@ const checkChainChange = async (
   const far = farFloor(
     change,
     watermark,
-    await context.chains.headOf(config, context.clock.timeout(headMs)),
+    await context.chains.getHead(config, context.clock.timeout(headMs)),
   );
   return (
     far && {

@@ -1,4 +1,4 @@
-import { dutyKindOf } from '../../chains/registry.ts';
+import { getDutyNumbering } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -51,9 +51,9 @@ export interface Floor {
  * whichever is higher.
  */
 export const readFloor = async (context: Context, { config, vault }: Admission): Promise<Floor> => {
-  const duty = dutyKindOf(config);
+  const duty = getDutyNumbering(config);
   const imported = vault?.watermark;
-  const head = await context.chains.headOf(config, context.clock.timeout(headMs));
+  const head = await context.chains.getHead(config, context.clock.timeout(headMs));
   const before = imported?.kind === duty.kind ? imported : null;
   const floor = computeStartingWatermark({
     before,

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { notReady } from '../../core/failover/standby.ts';
@@ -100,7 +100,7 @@ export const look = async (
     agent: 'value' in agents ? { value: agents.value[node.id] } : agents,
     machine: node.id.startsWith('i-') ? instance : null,
   };
-  const chain = chainOf(config);
+  const chain = getChain(config);
   const input = {
     config,
     lease,

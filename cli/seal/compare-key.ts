@@ -1,5 +1,5 @@
 import type { Vault } from '../../adapters/aws/vault.ts';
-import { keyFormatOf } from '../../chains/key-formats.ts';
+import { findKeyFormat } from '../../chains/key-formats.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { bounded, longestShown } from '../../core/parse.ts';
@@ -43,7 +43,7 @@ export const requireOwnKey = async (
   { publicKey, voter, raw }: KeyIdentity,
 ): Promise<void> => {
   const { id, chain } = config;
-  const format = keyFormatOf(chain);
+  const format = findKeyFormat(chain);
   if (!format) return;
   if (raw) {
     throw new BatonError(
@@ -61,7 +61,7 @@ export const requireOwnKey = async (
     );
     return;
   }
-  const expected = await format.mismatch(publicKey, config, clock.timeout(requestMs));
+  const expected = await format.findMismatch(publicKey, config, clock.timeout(requestMs));
   if (expected !== null) {
     throw new BatonError(
       'KeyInvalid',

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { cometbftKey } from '../../chains/cometbft/key-format.ts';
 import { keysInKeystores } from '../../chains/ethereum/keystore-files.ts';
-import { UnsupportedKey, type OpenedKey } from '../../chains/key-format.ts';
-import { keyFormatOf, keyFormats } from '../../chains/key-formats.ts';
+import { UnsupportedKey, type ParsedKey } from '../../chains/key-format.ts';
+import { findKeyFormat, keyFormats } from '../../chains/key-formats.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { decodeText, readBytes } from '../../adapters/os/text-file.ts';
@@ -14,7 +14,7 @@ const field = '--key-file';
 const maxSealedBytes = 65_536;
 const seedBytes = 32;
 
-export interface KeyToSeal extends Pick<OpenedKey, 'publicKeys' | 'voter'> {
+export interface KeyToSeal extends Pick<ParsedKey, 'publicKeys' | 'voter'> {
   /** In the format that the guard reads. The caller must wipe it, and `original` too. */
   readonly plaintext: Buffer;
   /** In the format that the chain's own programs read, for the recovery copy. */
@@ -25,7 +25,7 @@ export interface KeyToSeal extends Pick<OpenedKey, 'publicKeys' | 'voter'> {
   readonly passedOver: readonly string[];
 }
 
-const parseKnownFormat = async (text: string): Promise<OpenedKey | null> => {
+const parseKnownFormat = async (text: string): Promise<ParsedKey | null> => {
   for (const format of Object.values(keyFormats)) {
     const opened = await format.read(text);
     if (opened) return opened;
@@ -56,7 +56,7 @@ const isMistake = (text: string): boolean => {
 };
 
 const unrecognised = (file: string, text: string, chain: ChainConfig | undefined): BatonError => {
-  const expected = chain && keyFormatOf(chain)?.about;
+  const expected = chain && findKeyFormat(chain)?.description;
   const reason =
     parseJson(text) === undefined && /^\s*[{[]/.test(text)
       ? 'is not valid JSON: it was cut short or edited'
@@ -87,8 +87,8 @@ interface KeyFileOptions {
  * Without a chain, only a bare CometBFT seed is read: its bytes are sealed unchanged, so it also
  * suits a daemon.
  */
-const readBare = (bytes: Buffer, chain: ChainConfig | undefined): OpenedKey | null | undefined => {
-  if (chain) return keyFormatOf(chain)?.readBare?.(bytes);
+const readBare = (bytes: Buffer, chain: ChainConfig | undefined): ParsedKey | null | undefined => {
+  if (chain) return findKeyFormat(chain)?.readBare?.(bytes);
   return bytes.length === seedBytes ? cometbftKey.readBare(bytes) : null;
 };
 
@@ -137,7 +137,7 @@ export const readKeyFile = async (file: string, options: KeyFileOptions): Promis
   if (bytes.length === 0) throw new BatonError('KeyInvalid', `${file} is empty`, { field, fix });
   // A daemon gets the file unchanged. From a CometBFT key file it gets the seed, unless --raw is
   // given.
-  const isDaemon = chain !== undefined && keyFormatOf(chain) === undefined;
+  const isDaemon = chain !== undefined && findKeyFormat(chain) === undefined;
   const isRaw = raw || (isDaemon && !decodeText(bytes).includes('"tendermint/PrivKeyEd25519"'));
   const size = isRaw ? bytes.length : Math.min(bytes.length, Buffer.byteLength(decodeText(bytes)));
   if (size > maxSealedBytes) {

@@ -1,7 +1,7 @@
 import type { Vault } from '../../adapters/aws/vault.ts';
 import { condenseInterchange } from '../../chains/ethereum/condense-interchange.ts';
 import { describeInterchange } from '../../chains/ethereum/interchange.ts';
-import { dutyKindOf } from '../../chains/registry.ts';
+import { getDutyNumbering } from '../../chains/registry.ts';
 import { importState } from '../../chains/sign-states.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -64,7 +64,7 @@ export const requireStateCovers = (
 const findMismatch = (config: ValidatorConfig, state: SealedState): string | null => {
   const { watermark, imported } = state;
   if (watermark === undefined) return null;
-  if (watermark.kind !== dutyKindOf(config).kind) {
+  if (watermark.kind !== getDutyNumbering(config).kind) {
     return `is for another kind of chain than ${config.chain.kind}`;
   }
   const expected = config.chain['genesisValidatorsRoot'];

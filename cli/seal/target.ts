@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Vault } from '../../adapters/aws/vault.ts';
-import { keyFormatOf } from '../../chains/key-formats.ts';
+import { findKeyFormat } from '../../chains/key-formats.ts';
 import { registry } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
@@ -107,8 +107,8 @@ const mayOverwrite = async (
 ): Promise<boolean> => {
   if (stored === undefined || sealed === undefined) return false;
   // Admission can check nothing about a daemon's unparsed key.
-  if (!keyFormatOf(stored.chain)) {
-    return key.raw === true && config !== undefined && !keyFormatOf(config.chain);
+  if (!findKeyFormat(stored.chain)) {
+    return key.raw === true && config !== undefined && !findKeyFormat(config.chain);
   }
   // Another key may match the configuration too, and be signing somewhere else.
   if (sealed.publicKey !== undefined && sealed.publicKey !== key.publicKey) return false;

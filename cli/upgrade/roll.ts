@@ -1,4 +1,4 @@
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
@@ -48,7 +48,7 @@ const requireNotOlder = (
   const { from, to, node } = of;
   if (from === undefined || to === undefined) return;
   if (from !== '' && to !== '' && !isOlder(to, from)) return;
-  const { noOlderClient } = chainOf(config);
+  const { noOlderClient } = getChain(config);
   if (of.allowOlder && noOlderClient === undefined) return;
   const why = `${node.name} has client ${to || 'of no known version'}, and the holder ${from || 'one of no known version'}`;
   throw stopped(

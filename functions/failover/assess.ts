@@ -119,7 +119,8 @@ const decide: Task<
         ? lookHere(deps, { config, lease, relinquishes }, signal)
         : null,
     ]);
-  const awaited = input.lowerFloor === true ? await deps.chains.awaited(config, signal) : null;
+  const awaited =
+    input.lowerFloor === true ? await deps.chains.findAwaitedDuty(config, signal) : null;
   const earlierVotes =
     input.lowerFloor === true && lease
       ? await readEarlierVotes(deps, { lease, reports: Object.values(reports) }, signal)

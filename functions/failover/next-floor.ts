@@ -1,4 +1,4 @@
-import { dutyKindOf } from '../../chains/registry.ts';
+import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
@@ -65,12 +65,12 @@ const verifyAgainstChain = async (
   { config, mark, before, head }: ClaimedWatermark,
   signal: AbortSignal,
 ): Promise<Watermark | undefined> => {
-  const duty = dutyKindOf(config);
+  const duty = getDutyNumbering(config);
   const end = getLastCoveredHeight(mark, duty);
-  const signedAbove = await chains.signedAbove(config, end, signal);
+  const signedAbove = await chains.hasSignedAbove(config, end, signal);
   const verified = validateLastDuty({ lastDuty: mark, before, signedAbove });
   if (signedAbove !== null || head === null || duty.kind !== 'consensus') return verified;
-  const recent = await chains.signedAbove(config, Math.max(end, head - recentHeights), signal);
+  const recent = await chains.hasSignedAbove(config, Math.max(end, head - recentHeights), signal);
   const confirmed = validateLastDuty({ lastDuty: mark, before, signedAbove: recent });
   return confirmed && (maxWatermark(confirmed, estimateWatermark(head, duty)) ?? undefined);
 };
@@ -80,7 +80,7 @@ const verifyAgainstChain = async (
  * counts as a known height, like the head.
  */
 const isNearHead = ({ config, mark, before, head }: ClaimedWatermark): boolean => {
-  const duty = dutyKindOf(config);
+  const duty = getDutyNumbering(config);
   const { maxLag, watermarkMargin } = config.policy;
   const knownHeight = Math.max(head ?? 0, before === null ? 0 : reachOf(before, duty));
   return reachOf(mark, duty) <= knownHeight + Math.max(farAhead, maxLag) + watermarkMargin;
@@ -96,7 +96,7 @@ const raiseToVotes = (
   votes: readonly RecordedVote[],
 ): Watermark | null => {
   const before = lease.watermark ?? null;
-  const { kind } = dutyKindOf(config);
+  const { kind } = getDutyNumbering(config);
   return votes
     .filter(({ node, watermark: mark }) => node === lease.holder && mark.kind === kind)
     .map(({ watermark: mark }) => mark)
@@ -137,7 +137,7 @@ export const requireStartingWatermark = async (
 ): Promise<Watermark> => {
   const { config, lease, head } = options;
   const { policy } = config;
-  const duty = dutyKindOf(config);
+  const duty = getDutyNumbering(config);
   // A failed read throws, because the report may show a greater height than the vantages.
   const [fencedReport, loggedVotes] = await Promise.all([
     readValidReport(deps, { validator: lease.validator, node: lease.holder }, signal),

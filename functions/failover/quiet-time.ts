@@ -1,4 +1,4 @@
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -49,12 +49,12 @@ export const waitForNextBlock = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { clock } = deps;
-  if (chainOf(config).signsEachBlock !== true) return;
+  if (getChain(config).signsEachBlock !== true) return;
   const startedMs = clock.steadyMs();
   const limitMs = Math.min(maxBlockWaitMs, config.timing.quietWaitMs);
   let firstHead: number | null = null;
   while (elapsedMs(startedMs, clock.steadyMs()) < limitMs) {
-    const head = await deps.chains.headOf(
+    const head = await deps.chains.getHead(
       config,
       AbortSignal.any([signal, clock.timeout(headTimeoutMs)]),
     );
@@ -89,7 +89,7 @@ export const planQuietWait = async (
   const { waitedMs, notAfter } = waiting;
   const windowLeftMs = notAfter === null ? Infinity : Date.parse(notAfter) - deps.clock.epochMs();
   const leftMs = Math.min(quietWaitMs - waitedMs, windowLeftMs);
-  const quietInMs = await deps.chains.quietIn(
+  const quietInMs = await deps.chains.getQuietDelay(
     config,
     durationMs(Math.max(0, leftMs)),
     AbortSignal.any([signal, deps.clock.timeout(queryTimeoutMs)]),

@@ -52,7 +52,7 @@ export const reinstate: Task<
   const reports = await needHere(deps, { config, lease, relinquishes: true }, signal);
   await logVotes(deps, { lease, reports }, signal);
 
-  const head = await deps.chains.headOf(config, signal);
+  const head = await deps.chains.getHead(config, signal);
   const lower = await getApprovedLowering(
     deps,
     { config, lease, plan: input.plan, approvalId: input.approvalId },

@@ -78,7 +78,7 @@ export const releaseKey: Task<
     });
   }
   await needHere(deps, { config, lease, relinquishes: evidence.kind === 'relinquished' }, signal);
-  const head = await deps.chains.headOf(config, signal);
+  const head = await deps.chains.getHead(config, signal);
   const reason = notReady({
     config,
     node: input.candidate,

@@ -25,7 +25,7 @@ const explainWatermarkBlock = async (
   signal: AbortSignal,
 ): Promise<string> => {
   const watermark = lease.watermark;
-  const awaited = watermark && (await deps.chains.awaited(config, signal));
+  const awaited = watermark && (await deps.chains.findAwaitedDuty(config, signal));
   if (!awaited || awaited.kind !== watermark.kind || !covers(watermark, awaited)) return '';
   const explanation = `The chain waits for ${dutyOf(awaited)}, and the holder may sign nothing up to ${dutyOf(watermark)}.`;
   const input = await readLoweringInput(deps, { config, lease }, signal);
@@ -59,13 +59,15 @@ export const verify: Task<
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
   let { baseline } = input;
   for (let poll = 0; poll < maxPolls; poll += 1) {
-    baseline ??= await deps.chains.headOf(config, signal);
+    baseline ??= await deps.chains.getHead(config, signal);
     const above = getThreshold(baseline);
     const results =
       above === null
         ? []
         : await Promise.all(
-            config.vantages.map(({ name }) => deps.chains.landed(config, name, above, signal)),
+            config.vantages.map(({ name }) =>
+              deps.chains.findSignature(config, name, above, signal),
+            ),
           );
     const confirmations = results.filter(({ signed }) => signed).length;
     if (confirmations >= config.policy.verdict.vantages) {

@@ -430,7 +430,7 @@ describe('an attestation is held against what the chain shows', () => {
   test('a vantage that has no time to answer is not one that sees nothing: the terminal has the time', async () => {
     const world = waiting(attestation);
     const deps = world.deps();
-    const look: typeof deps.chains.look = (_config, _vantage, before, signal) =>
+    const look: typeof deps.chains.probe = (_config, _vantage, before, signal) =>
       new Promise((resolve) => {
         signal.addEventListener('abort', () => {
           resolve(unobservable('TimeoutError', before));
@@ -441,7 +441,7 @@ describe('an attestation is held against what the chain shows', () => {
       world.clock.run(
         giveAnswer(
           { by: alex, request, lookMs: durationMs(lookMs) },
-          { ...deps, chains: { ...deps.chains, look } },
+          { ...deps, chains: { ...deps.chains, probe: look } },
           never,
         ),
       );

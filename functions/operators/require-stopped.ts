@@ -1,4 +1,4 @@
-import { againMs } from '../../chains/still-signing.ts';
+import { getRecheckDelay } from '../../chains/still-signing.ts';
 import { BatonError } from '../../core/errors.ts';
 import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
 import { saysUnseen, unseenWords } from '../../core/approvals/statement.ts';
@@ -70,7 +70,7 @@ export const requireStopped = async (
         ? `${record.validator} is still signing, so ${name} may be running`
         : `Baton cannot tell yet whether ${name} has stopped`;
     throw new BatonError('HolderSigns', `${what}. ${signs.sentence} ${atStake}`, {
-      fix: `Make sure that ${name} is off. Answer again in ${Math.ceil(againMs(config) / 1_000)} s: ${command}`,
+      fix: `Make sure that ${name} is off. Answer again in ${Math.ceil(getRecheckDelay(config) / 1_000)} s: ${command}`,
     });
   }
   // A vantage that was still answering may be one that sees: Slack leaves no time for it, the

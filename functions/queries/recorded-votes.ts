@@ -86,8 +86,8 @@ export const readLoweringInput = async (
 ): Promise<LoweringInput> => {
   const nodes = config.nodes.map(({ id }) => id);
   const [awaited, head, reports] = await Promise.all([
-    deps.chains.awaited(config, signal),
-    deps.chains.headOf(config, signal),
+    deps.chains.findAwaitedDuty(config, signal),
+    deps.chains.getHead(config, signal),
     readReports(deps, config.id, nodes, signal),
   ]);
   const current = { lease, reports: Object.values(reports) };

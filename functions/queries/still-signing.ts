@@ -1,4 +1,4 @@
-import { lookFor, silenceOf } from '../../chains/still-signing.ts';
+import { probeSigning, getRequiredSilence } from '../../chains/still-signing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
 import { signsBy, type Compared, type Sight, type Signs } from '../../core/watch/still-signing.ts';
@@ -28,7 +28,7 @@ const lookOnce = async (
       const last = compared[vantage.name];
       const atMs = clock.epochMs();
       const agoMs = last === undefined ? 0 : Math.max(0, atMs - last.atMs);
-      const { result, memory } = await lookFor(
+      const { result, memory } = await probeSigning(
         chains,
         { config, vantage, before: last === undefined ? null : { memory: last.memory, agoMs } },
         signal,
@@ -52,7 +52,7 @@ const lookOnce = async (
   return {
     signs: signsBy(
       seen.map(({ sight }) => sight),
-      silenceOf(config),
+      getRequiredSilence(config),
     ),
     signed: seen.some(({ signed }) => signed),
     compared: Object.fromEntries(

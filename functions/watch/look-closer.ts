@@ -47,7 +47,7 @@ const lacksNewest = async (
 ): Promise<boolean> => {
   const shown = judgeSample(sample, config.policy.verdict);
   if (shown !== 'signing' || head === null) return shown === 'failing';
-  return (await chains.signedAbove(config, head - 1, signal)) === false;
+  return (await chains.hasSignedAbove(config, head - 1, signal)) === false;
 };
 
 const sayWord = (word: HolderWord, { distress }: NodeReport): string =>

@@ -43,7 +43,7 @@ export const probeAll = async (
       const memory = before.memories[name];
       return {
         name,
-        ...(await chains.look(
+        ...(await chains.probe(
           config,
           name,
           memory === undefined ? null : { memory, agoMs: before.agoMs },

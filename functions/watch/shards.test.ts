@@ -75,7 +75,7 @@ const rig = (fleet: readonly ValidatorId[]) => {
     };
     const chains: Chains = {
       ...deps.chains,
-      look: async (config, vantage) => {
+      probe: async (config, vantage) => {
         if (vantage === config.vantages[0]?.name) {
           looks.push({ validator: config.id, by: of.shard, atMs: world.clock.steadyMs() });
         }

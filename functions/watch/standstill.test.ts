@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { moved, stillHead } from '../../chains/probe.ts';
+import { advancedHead, unchangedHead } from '../../chains/probe.ts';
 import { amber, reportOf, robin, run } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { assess } from '../failover/assess.ts';
@@ -50,16 +50,16 @@ describe('the watch', () => {
   test('knows a halt that is longer than one watcher lives', async () => {
     const world = halted(silent);
     const deps = world.deps();
-    const look: typeof deps.chains.look = async (config, _, before) =>
+    const look: typeof deps.chains.probe = async (config, _, before) =>
       before === null
-        ? moved(100, 100, true, 'It signed the last.')
-        : stillHead(before, 100, config.policy.haltAfterMs);
+        ? advancedHead(100, 100, true, 'It signed the last.')
+        : unchangedHead(before, 100, config.policy.haltAfterMs);
     const watchers = async (): Promise<void> => {
       for (let minute = 0; minute < 4; minute += 1) {
         const beganMs = world.clock.steadyMs();
         await watch(
           {},
-          { ...deps, chains: { ...deps.chains, look } },
+          { ...deps, chains: { ...deps.chains, probe: look } },
           never,
           () => 55_000 - (world.clock.steadyMs() - beganMs),
         );

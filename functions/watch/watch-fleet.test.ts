@@ -23,10 +23,10 @@ const slowWorld = (slow: ReadonlySet<string>, takesMs: number) => {
     const config = { ...configOf(), id };
     return { config, hash: hashOf(config) };
   };
-  const look = deps.chains.look.bind(deps.chains);
+  const look = deps.chains.probe.bind(deps.chains);
   const chains: Chains = {
     ...deps.chains,
-    look: async (config, ...rest) => {
+    probe: async (config, ...rest) => {
       if (slow.has(config.id)) await world.clock.sleep(durationMs(takesMs));
       looked.set(config.id, (looked.get(config.id) ?? 0) + 1);
       return look(config, ...rest);

@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { ArbiterMemory } from '../../chains/arbiter-memory.ts';
+import { ArbiterVersions } from '../../chains/arbiter-memory.ts';
 import { OwnVote } from '../../chains/cometbft/own-vote.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { HistoryStore } from '../../chains/ethereum/signer/store.ts';
-import { RecordFile } from '../../chains/own-record.ts';
+import { TermRecordFile } from '../../chains/own-record.ts';
 import { Unnamed } from '../../chains/polkadot/unnamed.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { term } from '../../core/safety/ids.ts';
@@ -141,7 +141,7 @@ describe.each(releases)('%s', (release) => {
   });
 
   test('Solana’s own record is of the term in which it was opened', () => {
-    expect(new RecordFile(at('solana')).load()).toEqual({ term: 2, exact: true });
+    expect(new TermRecordFile(at('solana')).load()).toEqual({ term: 2, exact: true });
   });
 
   test('the configuration of a guard is taken, with all that it says', () => {
@@ -170,8 +170,8 @@ describe('the files that 0f1f427 added', () => {
   });
 
   test('a member remembers how many writes its arbiter had', () => {
-    const memory = new ArbiterMemory({ stateDir: restore('cometbft-gate'), clock: systemClock });
-    expect([memory.goesOn('', 11), memory.goesOn('', 12)]).toEqual([false, true]);
+    const memory = new ArbiterVersions({ stateDir: restore('cometbft-gate'), clock: systemClock });
+    expect([memory.advance('', 11), memory.advance('', 12)]).toEqual([false, true]);
   });
 
   test("a lowered floor stops at the node's own last vote", () => {

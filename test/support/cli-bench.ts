@@ -17,7 +17,7 @@ import { createRecords, type Records } from '../../adapters/aws/records.ts';
 import { TableCheck, type TableSafety } from '../../adapters/aws/table.ts';
 import type { Execution, FullEvent, Listed, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
-import { chainOf } from '../../chains/registry.ts';
+import { getChain } from '../../chains/registry.ts';
 import { programFor } from '../../cli/baton.ts';
 import type { Context } from '../../cli/context.ts';
 import type { StackLook } from '../../cli/doctor/stack-reader.ts';
@@ -71,7 +71,7 @@ export const inputs: Record<string, unknown>[] = [];
  * when there is no line left.
  */
 export const typed: { word: string; lines: string[] } = { word: '', lines: [] };
-let onLook: Context['chains']['look'] | undefined;
+let onLook: Context['chains']['probe'] | undefined;
 let onStart = async (_name: string, _input: Record<string, unknown>): Promise<void> => undefined;
 
 let interrupt = new AbortController();
@@ -99,8 +99,8 @@ const sendAnswer = async (token: string, answer: Record<string, unknown>): Promi
 /** Nothing of the chain is seen but its head, unless a test says so. */
 const seen = (): Context['chains'] => ({
   ...chains,
-  headOf: async () => head,
-  look: (...asked) => (onLook ?? chains.look)(...asked),
+  getHead: async () => head,
+  probe: (...asked) => (onLook ?? chains.probe)(...asked),
 });
 
 export const contextFor = (output: Output): Context => {
@@ -279,7 +279,7 @@ export const enrolled = async (change?: Parameters<typeof yaml>[0]): Promise<str
   const path = file('validators.yaml', stringify(yaml(change)));
   // Most tests name public keys whose secrets nobody has; test/integration/cli/seal.test.ts seals real ones.
   const config = configOf(change);
-  const publicKey = chainOf(config).publicKeyOf(config.chain) ?? undefined;
+  const publicKey = getChain(config).getPublicKey(config.chain) ?? undefined;
   await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5', publicKey });
   expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
   return path;

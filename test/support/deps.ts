@@ -384,7 +384,7 @@ type Seen =
 
 /** The chain as the world says that it is seen. */
 const chainsOf = (world: Pick<World, Seen>): Deps['chains'] => ({
-  look: async (_, vantage) => {
+  probe: async (_, vantage) => {
     const observation = world.observe(vantage);
     return {
       result: {
@@ -398,9 +398,9 @@ const chainsOf = (world: Pick<World, Seen>): Deps['chains'] => ({
       memory: { head: world.head, lastSigned: null, stillMs: 0, observation },
     };
   },
-  landed: async () => ({ signed: world.landed, head: world.head, whole: true }),
-  signedAbove: async () => world.signedAbove,
-  headOf: async () => (world.heads.length > 0 ? (world.heads.shift() ?? null) : world.head),
-  awaited: async () => world.awaited,
-  quietIn: async () => world.quietIn.shift() ?? null,
+  findSignature: async () => ({ signed: world.landed, head: world.head, whole: true }),
+  hasSignedAbove: async () => world.signedAbove,
+  getHead: async () => (world.heads.length > 0 ? (world.heads.shift() ?? null) : world.head),
+  findAwaitedDuty: async () => world.awaited,
+  getQuietDelay: async () => world.quietIn.shift() ?? null,
 });

@@ -89,7 +89,7 @@ describe('over the socket', () => {
         clock: systemClock,
         rpc: '',
         signed: () => null,
-        ask: async () => ({
+        fetchJson: async () => ({
           result: { sync_info: { latest_block_height: '4', catching_up: false } },
         }),
       }).horizon,

@@ -16,65 +16,63 @@ import {
 } from './write.ts';
 
 /**
- * The signer's side of one privval socket: it dials the node, answers its requests one after the
- * other, and dials again when the node goes away.
+ * The signer's side of a privval socket. It dials the node, handles requests in order, and redials
+ * when the connection ends.
  */
 
-const firstRetryMs = 100;
-const lastRetryMs = 1_000;
+const minRetryMs = 100;
+const maxRetryMs = 1_000;
 
 export interface ConnectionOptions {
   /** Path of the unix socket on which the node listens. */
   readonly path: string;
   readonly publicKey: Buffer;
-  /** Answers at once where the lease decides, later where the arbiter does. */
+  /** Synchronous under a lease, and asynchronous with an arbiter. */
   readonly signer: {
     sign(duty: Vote | Proposal, chainId: string): SignOutcome | Promise<SignOutcome>;
   };
-  readonly horizon: Pick<Horizon, 'refusal'>;
-  /** Runs before a duty is judged, and may hold it back. */
+  readonly horizon: Pick<Horizon, 'check'>;
+  /** Runs before a duty is checked, and may delay it. */
   readonly beforeDuty?: (height: number) => Promise<void>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** Told when the node asked and was refused or served: counts for the report. */
+  /** Called when a request is refused. */
   readonly onRefused?: (reason: string) => void;
 }
 
 export class Connection {
   readonly #options: ConnectionOptions;
-  #connectedNow = false;
+  #isConnected = false;
 
   constructor(options: ConnectionOptions) {
     this.#options = options;
   }
 
-  /** The node is there. */
   get connected(): boolean {
-    return this.#connectedNow;
+    return this.#isConnected;
   }
 
-  #answer(request: PrivvalRequest): Buffer | Promise<Buffer> {
+  #respond(request: PrivvalRequest): Buffer | Promise<Buffer> {
     const { signer, publicKey } = this.#options;
     if (request.kind === 'ping') return pongFrame();
     if (request.kind === 'other') return unsupportedFrame(request.field);
-    // The public key is no secret: without an answer the node would not start, and a standby must
-    // run.
+    // The public key is no secret. The node would not start without it, and a standby must run.
     if (request.kind === 'pubKey') return pubKeyFrame(publicKey);
     const outcome = signer.sign(request.duty, request.chainId);
     return outcome instanceof Promise
-      ? outcome.then((later) => this.#frameOf(request.duty, later))
-      : this.#frameOf(request.duty, outcome);
+      ? outcome.then((resolved) => this.#encodeOutcome(request.duty, resolved))
+      : this.#encodeOutcome(request.duty, outcome);
   }
 
-  async #tooFar(request: PrivvalRequest): Promise<Buffer | null> {
+  async #refuseBeyondHorizon(request: PrivvalRequest): Promise<Buffer | null> {
     if (request.kind !== 'sign') return null;
-    const reason = await this.#options.horizon.refusal(Number(request.duty.height));
+    const reason = await this.#options.horizon.check(Number(request.duty.height));
     return reason === null
       ? null
-      : this.#frameOf(request.duty, { ok: false, code: refusalCodes.watermark, reason });
+      : this.#encodeOutcome(request.duty, { ok: false, code: refusalCodes.watermark, reason });
   }
 
-  #frameOf(duty: Vote | Proposal, outcome: SignOutcome): Buffer {
+  #encodeOutcome(duty: Vote | Proposal, outcome: SignOutcome): Buffer {
     if (outcome.ok) return signedFrame(duty, outcome.signed);
     this.#options.onRefused?.(outcome.reason);
     return refusalFrame(duty, outcome.code, outcome.reason);
@@ -86,16 +84,17 @@ export class Connection {
       for (const frame of reader.push(chunk)) {
         const request = readRequest(frame);
         if (request.kind === 'sign') await this.#options.beforeDuty?.(Number(request.duty.height));
-        const answer = (await this.#tooFar(request)) ?? this.#answer(request);
-        // Without a turn of the loop in between, a signature leaves as it was checked.
-        socket.write(answer instanceof Promise ? await answer : answer);
+        const response = (await this.#refuseBeyondHorizon(request)) ?? this.#respond(request);
+        // Write in the same event loop turn, so that nothing changes between the check and the
+        // release.
+        socket.write(response instanceof Promise ? await response : response);
       }
     }
   }
 
   #dial(): Promise<Socket> {
-    // The folder may be made after the guard's own checks. Where anybody may write, anybody may
-    // listen.
+    // The folder may be created after the guard's own checks. If it is world-writable, any user
+    // could listen there.
     if ((statSync(dirname(this.#options.path)).mode & constants.S_IWOTH) !== 0) {
       throw new Error('the folder of the socket is open to all');
     }
@@ -108,28 +107,28 @@ export class Connection {
     });
   }
 
-  /** Dials and serves until the signal. Trouble with a connection ends that connection only. */
+  /** Dials and serves until the signal aborts. An error ends only the current connection. */
   async run(): Promise<void> {
     const { clock, signal } = this.#options;
-    let retryMs = firstRetryMs;
+    let retryMs = minRetryMs;
     while (!signal.aborted) {
       let socket: Socket | null = null;
-      const hangUp = (): void => {
+      const disconnect = (): void => {
         socket?.destroy();
       };
-      signal.addEventListener('abort', hangUp, { once: true });
+      signal.addEventListener('abort', disconnect, { once: true });
       try {
         socket = await this.#dial();
         if (signal.aborted) socket.destroy();
-        this.#connectedNow = true;
-        retryMs = firstRetryMs;
+        this.#isConnected = true;
+        retryMs = minRetryMs;
         await this.#serve(socket);
       } catch {
-        retryMs = Math.min(lastRetryMs, retryMs * 2);
+        retryMs = Math.min(maxRetryMs, retryMs * 2);
       } finally {
-        this.#connectedNow = false;
+        this.#isConnected = false;
         socket?.destroy();
-        signal.removeEventListener('abort', hangUp);
+        signal.removeEventListener('abort', disconnect);
       }
       await clock.sleep(durationMs(retryMs), signal).catch(() => undefined);
     }

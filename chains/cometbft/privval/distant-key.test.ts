@@ -115,7 +115,7 @@ describe('a key that does not sign', () => {
       code: 6,
       reason: 'the key does not sign',
     });
-    expect(signer.trouble).toBe(
+    expect(signer.fault).toBe(
       'KeyServiceFailed: height 5, round 0, step 3 is not signed: KMS did not sign: TimeoutError.',
     );
     expect(claims).toEqual([]);
@@ -123,13 +123,13 @@ describe('a key that does not sign', () => {
     expect(signer.loaded).toBe(true);
     key.meanwhile = () => undefined;
     expect((await signer.sign(vote({ blockId: block(2) }), 'c')).ok).toBe(true);
-    expect(signer.trouble).toBe(null);
+    expect(signer.fault).toBe(null);
   });
   test('for the extension alone keeps the vote back too', async () => {
     const { signer, key, claims } = bench();
     key.meanwhile = () => (key.asked.length === 2 ? Promise.reject(new TypeError('x')) : undefined);
     expect(await signer.sign(vote(), 'c')).toMatchObject({ ok: false, code: 6 });
-    expect(signer.trouble).toBe(
+    expect(signer.fault).toBe(
       'KeyServiceFailed: height 5, round 0, step 3 is not signed: TypeError.',
     );
     expect(claims).toEqual([]);

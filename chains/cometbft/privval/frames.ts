@@ -1,6 +1,6 @@
 /** Splits a byte stream into frames: an unsigned varint length, then that many bytes. */
 
-/** CometBFT's largest vote extension, and the vote around it. */
+/** CometBFT's largest vote extension, plus the vote that contains it. */
 export const maxFrameBytes = 1_048_576 + 4_096;
 const maxLengthBytes = 4;
 
@@ -8,21 +8,21 @@ export class FrameReader {
   #buffer = Buffer.alloc(0);
 
   /**
-   * The frames that are complete now.
-   * @throws Error when a length is over the limit: the connection cannot go on.
+   * Returns the frames that are now complete.
+   * @throws Error if a length exceeds the limit, in which case the connection must close.
    */
   push(chunk: Uint8Array): Uint8Array[] {
     this.#buffer = Buffer.concat([this.#buffer, chunk]);
     const frames: Uint8Array[] = [];
     for (;;) {
-      const head = this.#length();
-      if (head === null || this.#buffer.length < head.bytes + head.length) return frames;
-      frames.push(this.#buffer.subarray(head.bytes, head.bytes + head.length));
-      this.#buffer = this.#buffer.subarray(head.bytes + head.length);
+      const prefix = this.#readLengthPrefix();
+      if (prefix === null || this.#buffer.length < prefix.bytes + prefix.length) return frames;
+      frames.push(this.#buffer.subarray(prefix.bytes, prefix.bytes + prefix.length));
+      this.#buffer = this.#buffer.subarray(prefix.bytes + prefix.length);
     }
   }
 
-  #length(): { length: number; bytes: number } | null {
+  #readLengthPrefix(): { length: number; bytes: number } | null {
     let length = 0;
     for (let index = 0; index < maxLengthBytes; index += 1) {
       const byte = this.#buffer[index];

@@ -155,16 +155,16 @@ describe('what leaves', () => {
     ]);
     const signer = signerOn(table);
     must(await signer.sign(vote(), 'c'));
-    expect(signer.trouble).toBe(null);
+    expect(signer.fault).toBe(null);
     table.close();
     expect(await refused(signer, vote())).toEqual([5, 'the arbiter of this validator is closed']);
-    expect(signer.trouble).toBe('ArbiterClosed: the arbiter of this validator is closed.');
+    expect(signer.fault).toBe('ArbiterClosed: the arbiter of this validator is closed.');
     table.item = undefined;
     expect(await refused(signer, vote({ height: 6n }))).toEqual([
       5,
       'there is no arbiter of this validator',
     ]);
-    expect(signer.trouble).toBe('ArbiterClosed: there is no arbiter of this validator.');
+    expect(signer.fault).toBe('ArbiterClosed: there is no arbiter of this validator.');
   });
   test.each<[string, (outcome: ClaimOutcome) => ClaimOutcome]>([
     [
@@ -217,12 +217,12 @@ describe('without an answer', () => {
     });
     expect(await refused(signer, vote())).toEqual([5, 'the arbiter does not answer']);
     expect(signals).toEqual([400, 400]);
-    expect(signer.trouble).toBe(
+    expect(signer.fault).toBe(
       'ArbiterSilent: no answer to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.',
     );
     table.bend = (one) => one;
     must(await signer.sign(vote({ height: 6n }), 'c'));
-    expect(signer.trouble).toBe(null);
+    expect(signer.fault).toBe(null);
   });
   test('a lost reply is read back: the same claim again, and the one signature that was made', async () => {
     const table = new Table();

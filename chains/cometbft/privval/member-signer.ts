@@ -17,57 +17,57 @@ import {
   type Watermark,
 } from '../../../core/safety/watermark.ts';
 import { privateKeyOf, publicKeyOf } from '../../../adapters/os/ed25519.ts';
-import type { ArbiterMemory } from '../../arbiter-memory.ts';
-import { ArbiterAsk, type LookOnce } from '../../ask-arbiter.ts';
+import type { ArbiterVersions } from '../../arbiter-memory.ts';
+import { ArbiterClient, type ReadArbiter } from '../../ask-arbiter.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import type { SignState, StateFile } from '../../watermark-file.ts';
-import { isSane, markOf } from './duty.ts';
+import { isSignable, toWatermark } from './duty.ts';
 import type { Proposal, Vote } from './read.ts';
 import { seedBytes, type SignOutcome } from './signer.ts';
-import { contentOf, extensionBytes, refusalCodes, signBytes, wantsExtension } from './write.ts';
+import { hashContent, extensionBytes, refusalCodes, signBytes, hasExtension } from './write.ts';
 
 /**
- * The signer of custody `gate`. It signs a duty once, here or in KMS, keeps that on its disk, and
- * claims it from the arbiter; only what the arbiter answers leaves: its own signature when the
- * claim won, the stored one when this very message was claimed before, by whomever. A claim without
- * an answer is made again as it was, never signed again, so a lost reply is read back and no
- * signature is made twice.
+ * The active-active signer (custody `gate`). It signs a duty once, locally or in KMS, saves that to
+ * disk, and claims it from the arbiter. It releases only the signature that the arbiter returns:
+ * its own if the claim won, or the stored one if any signer already claimed the same message. A
+ * claim without a response is repeated unchanged and never signed again, so a lost response is
+ * recovered and no duty is signed twice.
  */
 
 export interface MemberSignerOptions {
   readonly chainId: string;
   readonly validator: ValidatorId;
   readonly node: NodeId;
-  /** Raw, 32 bytes: what is published is verified by it. */
+  /** Raw 32 bytes. Every released signature is verified against it. */
   readonly publicKey: Buffer;
   readonly state: StateFile;
-  /** Asked before a duty is claimed and again before its signature leaves. */
+  /** Checked before a duty is claimed, and again before its signature is released. */
   readonly isOpen: () => boolean;
-  /** One request to the arbiter, which the signal ends. Never rejects. */
+  /** One claim request to the arbiter. Never rejects, even on abort. */
   readonly claim: (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | Unknown>;
-  /** A consistent read of the arbiter's item; without it every duty is claimed. */
-  readonly look?: LookOnce | undefined;
+  /** A consistent read of the arbiter's item. Without it, every duty is claimed. */
+  readonly look?: ReadArbiter | undefined;
   readonly clock: Pick<Clock, 'timeout' | 'sleep'>;
-  /** What the arbiter has shown to earlier lives. */
-  readonly memory?: ArbiterMemory;
+  /** Arbiter versions seen before this process started. */
+  readonly memory?: ArbiterVersions;
 }
 
 /**
- * For a signature by a key that lies elsewhere: with the two claims it is well below the 5 s that
+ * Timeout for a remote key. Together with two claim attempts, it stays well below the 5 s that
  * CometBFT waits.
  */
-export const distantSignMs = durationMs(1_500);
+export const remoteSignTimeoutMs = durationMs(1_500);
 
-/** Signs, or rejects. Another one with each key that is taken in. */
-type SignWith = (message: Uint8Array) => Promise<Buffer>;
+/** Each `load` creates a new function, so its identity shows whether the key has changed. */
+type SignFunction = (message: Uint8Array) => Promise<Buffer>;
 
-interface JudgedDuty {
+interface CheckedDuty {
   readonly sought: SignatureQuery;
-  /** What was signed of this very message before. */
-  readonly before: NonNullable<SignState['detail']> | null;
+  /** The earlier signature of this same message, if any. */
+  readonly previous: NonNullable<SignState['detail']> | null;
 }
 
-interface Prepared {
+interface PreparedClaim {
   readonly claim: DutyClaim;
   readonly extensionSignature: Buffer | null;
 }
@@ -75,136 +75,136 @@ interface Prepared {
 type SignRefusal = SignOutcome & { readonly ok: false };
 const refuse = (code: number, reason: string): SignRefusal => ({ ok: false, code, reason });
 
-const toldBy = (outcome: ClaimOutcome & { outcome: 'refused' }, duty: Watermark): SignRefusal => {
-  const { found } = outcome;
-  if (found === undefined) {
+const explainRefusal = (
+  outcome: ClaimOutcome & { outcome: 'refused' },
+  duty: Watermark,
+): SignRefusal => {
+  const { found: item } = outcome;
+  if (item === undefined) {
     return refuse(refusalCodes.arbiter, 'there is no arbiter of this validator');
   }
-  if (found.phase === 'closed') {
+  if (item.phase === 'closed') {
     return refuse(refusalCodes.arbiter, 'the arbiter of this validator is closed');
   }
-  const by = found.claimed === null ? 'it was opened with' : `${found.claimed.signer} claimed`;
+  const origin = item.claimed === null ? 'it was opened with' : `${item.claimed.signer} claimed`;
   return refuse(
     refusalCodes.watermark,
-    `the arbiter refuses ${dutyOf(duty)}: ${by} ${dutyOf(found.watermark)}`,
+    `the arbiter refuses ${dutyOf(duty)}: ${origin} ${dutyOf(item.watermark)}`,
   );
 };
 
 export class MemberSigner {
   readonly #options: MemberSignerOptions;
-  readonly #public: KeyObject;
-  #key: SignWith | null = null;
+  readonly #publicKey: KeyObject;
+  #key: SignFunction | null = null;
   #last: SignState | null = null;
-  readonly #arbiter: ArbiterAsk;
+  readonly #arbiter: ArbiterClient;
   #queue: Promise<unknown> = Promise.resolve();
-  #trouble: string | null = null;
+  #fault: string | null = null;
 
   constructor(options: MemberSignerOptions) {
     this.#options = options;
-    this.#public = publicKeyOf(options.publicKey);
-    this.#arbiter = new ArbiterAsk({
-      ask: options.claim,
+    this.#publicKey = publicKeyOf(options.publicKey);
+    this.#arbiter = new ArbiterClient({
+      claim: options.claim,
       look: options.look,
       clock: options.clock,
       memory: options.memory,
     });
   }
 
-  /** Takes the key in. The caller wipes what it gave. @throws when the watermark cannot be read. */
+  /** Loads the key. The caller wipes its own copy. @throws if the watermark cannot be read. */
   load(key: MemberKey): void {
-    const signWith = this.#signWith(key);
-    this.#last = this.#options.state.known();
+    const signWith = this.#createSignFunction(key);
+    this.#last = this.#options.state.loadPossiblyStale();
     this.#key = signWith;
   }
 
-  #signWith(key: MemberKey): SignWith {
+  #createSignFunction(key: MemberKey): SignFunction {
     if (!Buffer.isBuffer(key)) {
-      return (message) => key.sign(message, this.#options.clock.timeout(distantSignMs));
+      return (message) => key.sign(message, this.#options.clock.timeout(remoteSignTimeoutMs));
     }
     if (key.length !== seedBytes) {
       throw new Error(`the key has ${key.length} bytes, expected ${seedBytes}`);
     }
-    const own = privateKeyOf(key);
-    return async (message) => sign(null, message, own);
+    const privateKey = privateKeyOf(key);
+    return async (message) => sign(null, message, privateKey);
   }
 
   get loaded(): boolean {
     return this.#key !== null;
   }
 
-  /**
-   * Drops the key. From here on nothing more is signed, and a claim that is under way publishes
-   * nothing.
-   */
+  /** Drops the key. Nothing more is signed, and a claim in progress releases nothing. */
   unload(): void {
     this.#key = null;
   }
 
-  /** The highest duty that may have been signed here, or null when nothing ever was. */
+  /** The highest duty that may have been signed here, or null if there is none. */
   watermark(): Watermark | null {
     return this.#last?.watermark ?? this.#options.state.load()?.watermark ?? null;
   }
 
   /**
-   * Why nothing could leave when a signature was asked for last: a key in KMS that does not sign;
-   * an arbiter that is silent, not there, or closed.
+   * Why the last request released nothing: the KMS key failed, or the arbiter was unresponsive,
+   * missing or closed.
    */
-  get trouble(): string | null {
-    return this.#trouble;
+  get fault(): string | null {
+    return this.#fault;
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when no request is in progress. */
   async idle(): Promise<void> {
     await this.#queue;
   }
 
   /**
-   * Signs one duty or says why not. One after the other, whatever the number of connections. Never
+   * Signs one duty, or returns a refusal. Requests are serialized across all connections. Never
    * rejects.
    */
   sign(duty: Vote | Proposal, chainId: string): Promise<SignOutcome> {
-    const done = this.#queue.then(() => this.#sign(duty, chainId));
-    this.#queue = done;
-    return done;
+    const result = this.#queue.then(() => this.#sign(duty, chainId));
+    this.#queue = result;
+    return result;
   }
 
   async #sign(duty: Vote | Proposal, chainId: string): Promise<SignOutcome> {
-    const { chainId: own, isOpen } = this.#options;
-    if (chainId !== own) return refuse(refusalCodes.wrongChain, `this signer is for chain ${own}`);
-    if (!isSane(duty)) return refuse(refusalCodes.wrongChain, 'not a duty that can be signed');
+    const { chainId: expectedChainId, isOpen } = this.#options;
+    if (chainId !== expectedChainId)
+      return refuse(refusalCodes.wrongChain, `this signer is for chain ${expectedChainId}`);
+    if (!isSignable(duty)) return refuse(refusalCodes.wrongChain, 'not a duty that can be signed');
     const key = this.#key;
     if (key === null || !isOpen()) {
       return refuse(refusalCodes.notHolder, 'this node is no member of the validator');
     }
-    const judged = this.#judge(duty);
-    if ('ok' in judged) return judged;
-    const seen = judged.before === null ? await this.#arbiter.lookFirst(judged.sought) : null;
-    if (seen !== null) this.#note(seen, judged.sought.duty);
-    if (seen?.outcome === 'refused') return toldBy(seen, judged.sought.duty);
-    if (seen?.outcome === 'repeat') return this.#follow(duty, seen.claimed, key);
-    const prepared = await this.#prepare(duty, key, judged);
+    const checked = this.#checkDuty(duty);
+    if ('ok' in checked) return checked;
+    const existing =
+      checked.previous === null ? await this.#arbiter.findExistingClaim(checked.sought) : null;
+    if (existing !== null) this.#recordOutcome(existing, checked.sought.duty);
+    if (existing?.outcome === 'refused') return explainRefusal(existing, checked.sought.duty);
+    if (existing?.outcome === 'repeat') return this.#follow(duty, existing.claimed, key);
+    const prepared = await this.#prepare(duty, key, checked);
     if ('ok' in prepared) return prepared;
     const outcome = await this.#claim(prepared.claim);
     if (outcome === null) return refuse(refusalCodes.arbiter, 'the arbiter does not answer');
-    if (outcome.outcome === 'refused') return toldBy(outcome, prepared.claim.duty);
-    return this.#leave(duty, outcome.claimed, {
+    if (outcome.outcome === 'refused') return explainRefusal(outcome, prepared.claim.duty);
+    return this.#release(duty, outcome.claimed, {
       key,
       extensionSignature: prepared.extensionSignature,
     });
   }
 
-  /**
-   * What this disk says of the duty: whether it may be signed, and what was signed of it before.
-   */
-  #judge(duty: Vote | Proposal): JudgedDuty | SignRefusal {
+  /** Checks the duty against the local watermark, and finds any earlier signature of it. */
+  #checkDuty(duty: Vote | Proposal): CheckedDuty | SignRefusal {
     const { chainId, validator } = this.#options;
-    const content = contentOf(duty, chainId);
-    const watermark = markOf(duty);
+    const content = hashContent(duty, chainId);
+    const watermark = toWatermark(duty);
     const last = this.#last;
-    const remembered: LastDuty | null =
+    const lastDuty: LastDuty | null =
       last === null ? null : { watermark: last.watermark, content: last.detail?.content ?? '' };
     const verdict = checkDuty({
-      last: remembered,
+      last: lastDuty,
       startingWatermark: null,
       duty: { watermark, content },
     });
@@ -216,50 +216,53 @@ export class MemberSigner {
     }
     return {
       sought: { validator, duty: watermark, claimed: { content } },
-      before: verdict === 'repeat' ? (last?.detail ?? null) : null,
+      previous: verdict === 'repeat' ? (last?.detail ?? null) : null,
     };
   }
 
   /**
-   * Another signer's signature of this very message. It is kept as if it were this one's own,
-   * before it leaves: nothing else of the duty is signed here.
+   * Adopts another signer's signature of this same message. It is saved like a local one before it
+   * is released, so that this node signs nothing else for the duty.
    */
   async #follow(
     duty: Vote | Proposal,
     claimed: ClaimedSignature,
-    key: SignWith,
+    key: SignFunction,
   ): Promise<SignOutcome> {
-    const made = await this.#make(duty, key, false);
-    if ('ok' in made) return made;
-    const outcome = this.#leave(duty, claimed, {
+    const signatures = await this.#createSignatures(duty, key, false);
+    if ('ok' in signatures) return signatures;
+    const outcome = this.#release(duty, claimed, {
       key,
-      extensionSignature: made.extensionSignature,
+      extensionSignature: signatures.extensionSignature,
     });
     const { content, signature, time } = claimed;
     if (!outcome.ok || time === null) return outcome;
-    const kept = this.#keep({ watermark: markOf(duty), detail: { content, signature, ...time } });
-    return kept ? outcome : refuse(refusalCodes.state, 'the watermark could not be written');
+    const isSaved = this.#save({
+      watermark: toWatermark(duty),
+      detail: { content, signature, ...time },
+    });
+    return isSaved ? outcome : refuse(refusalCodes.state, 'the watermark could not be written');
   }
 
-  /** Its own signature of the duty, made once: on the disk before the arbiter is asked. */
+  /** Signs the duty at most once, and saves the signature to disk before the claim. */
   async #prepare(
     duty: Vote | Proposal,
-    key: SignWith,
-    { sought, before }: JudgedDuty,
-  ): Promise<Prepared | SignRefusal> {
+    key: SignFunction,
+    { sought, previous }: CheckedDuty,
+  ): Promise<PreparedClaim | SignRefusal> {
     const { validator, node } = this.#options;
     const { duty: watermark, claimed } = sought;
     const { content } = claimed;
-    const signed = await this.#make(duty, key, before === null);
+    const signed = await this.#createSignatures(duty, key, previous === null);
     if ('ok' in signed) return signed;
     const { seconds, nanos } = duty.timestamp;
-    const detail = before ?? {
+    const detail = previous ?? {
       content,
       signature: String(signed.signature?.toString('base64')),
       seconds: String(seconds),
       nanos,
     };
-    if (before === null && !this.#keep({ watermark, detail })) {
+    if (previous === null && !this.#save({ watermark, detail })) {
       return refuse(refusalCodes.state, 'the watermark could not be written');
     }
     const time = { seconds: detail.seconds, nanos: detail.nanos };
@@ -273,12 +276,12 @@ export class MemberSigner {
   }
 
   /**
-   * The signatures, both at once; that of the duty only when it is `fresh`. KMS may take its time,
-   * in which the key may be taken away.
+   * Signs the duty (only if `fresh`) and its extension in parallel. KMS may be slow, and the key
+   * may be unloaded meanwhile.
    */
-  async #make(
+  async #createSignatures(
     duty: Vote | Proposal,
-    key: SignWith,
+    key: SignFunction,
     fresh: boolean,
   ): Promise<
     { readonly signature: Buffer | null; readonly extensionSignature: Buffer | null } | SignRefusal
@@ -287,27 +290,27 @@ export class MemberSigner {
     try {
       const [signature, extensionSignature] = await Promise.all([
         fresh ? key(signBytes(duty, chainId)) : null,
-        wantsExtension(duty) ? key(extensionBytes(duty, chainId)) : null,
+        hasExtension(duty) ? key(extensionBytes(duty, chainId)) : null,
       ]);
       if (this.#key !== key || !isOpen()) {
         return refuse(refusalCodes.notHolder, 'this node ceased to be a member while it signed');
       }
       return { signature, extensionSignature };
     } catch (error) {
-      const [code, why] =
+      const [code, reason] =
         error instanceof BatonError
           ? [error.code, error.message]
           : ['KeyServiceFailed', (error as Error).name];
-      this.#trouble = `${code}: ${dutyOf(markOf(duty))} is not signed: ${why}.`;
+      this.#fault = `${code}: ${dutyOf(toWatermark(duty))} is not signed: ${reason}.`;
       return refuse(refusalCodes.key, 'the key does not sign');
     }
   }
 
-  #keep(state: SignState): boolean {
+  #save(state: SignState): boolean {
     try {
       this.#options.state.save(state);
     } catch {
-      // What the disk holds now is not known: nothing more is signed until the key is loaded anew.
+      // The state on disk is now unknown, so sign nothing until the key is loaded again.
       this.#key = null;
       return false;
     }
@@ -315,39 +318,39 @@ export class MemberSigner {
     return true;
   }
 
-  /** Null when the arbiter gave no answer that counts. */
+  /** Returns null if the outcome is unknown. */
   async #claim(claim: DutyClaim): Promise<ClaimOutcome | null> {
-    const outcome = await this.#arbiter.ask(claim);
+    const outcome = await this.#arbiter.claim(claim);
     if (outcome.outcome === 'unknown') {
-      const why = (outcome.cause as Error).name;
-      const code = why === 'ArbiterWentBack' ? why : 'ArbiterSilent';
-      this.#trouble = `${code}: no answer to the claim of ${dutyOf(claim.duty)} (${why}), so nothing is signed.`;
+      const reason = (outcome.cause as Error).name;
+      const code = reason === 'ArbiterWentBack' ? reason : 'ArbiterSilent';
+      this.#fault = `${code}: no answer to the claim of ${dutyOf(claim.duty)} (${reason}), so nothing is signed.`;
       return null;
     }
-    this.#note(outcome, claim.duty);
+    this.#recordOutcome(outcome, claim.duty);
     return outcome;
   }
 
   /**
-   * What lost may never leave, not even through an arbiter that came back from an earlier time: the
-   * disk bars this duty.
+   * A signature that lost must never be released, even by an arbiter restored from a backup, so the
+   * duty is blocked on disk.
    */
-  #note(outcome: ClaimOutcome, duty: Watermark): void {
+  #recordOutcome(outcome: ClaimOutcome, duty: Watermark): void {
     if (outcome.outcome === 'refused' && outcome.found?.phase === 'open') {
-      this.#keep({ watermark: duty, detail: null });
+      this.#save({ watermark: duty, detail: null });
     }
-    const ended = outcome.outcome === 'refused' && outcome.found?.phase !== 'open';
-    this.#trouble = ended ? `ArbiterClosed: ${toldBy(outcome, duty).reason}.` : null;
+    const isClosed = outcome.outcome === 'refused' && outcome.found?.phase !== 'open';
+    this.#fault = isClosed ? `ArbiterClosed: ${explainRefusal(outcome, duty).reason}.` : null;
   }
 
   /**
-   * Only a signature of this very message; the machine may have been frozen, and the key taken
-   * away, while the arbiter was asked.
+   * Releases only a valid signature of this message. It checks the gate again, because the machine
+   * may have been frozen, or the key unloaded, during the claim.
    */
-  #leave(
+  #release(
     duty: Vote | Proposal,
     claimed: ClaimedSignature,
-    { key, extensionSignature }: { key: SignWith; extensionSignature: Buffer | null },
+    { key, extensionSignature }: { key: SignFunction; extensionSignature: Buffer | null },
   ): SignOutcome {
     const { chainId, isOpen } = this.#options;
     if (this.#key !== key || !isOpen()) {
@@ -361,7 +364,7 @@ export class MemberSigner {
       return refuse(refusalCodes.arbiter, 'the arbiter holds a signature without its time');
     }
     const timestamp = { seconds: BigInt(claimed.time.seconds), nanos: claimed.time.nanos };
-    if (!verify(null, signBytes(duty, chainId, timestamp), this.#public, signature)) {
+    if (!verify(null, signBytes(duty, chainId, timestamp), this.#publicKey, signature)) {
       return refuse(refusalCodes.arbiter, 'what the arbiter holds is no signature of this message');
     }
     return { ok: true, signed: { signature, timestamp, extensionSignature } };

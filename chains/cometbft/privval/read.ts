@@ -1,6 +1,6 @@
 import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
 
-/** Reading CometBFT's privval requests of 0.37 to 1.x. */
+/** Decodes the privval requests of CometBFT 0.37 to 1.x. */
 
 export interface Timestamp {
   readonly seconds: bigint;
@@ -39,58 +39,55 @@ export type PrivvalRequest =
   | { readonly kind: 'pubKey'; readonly chainId: string }
   | { readonly kind: 'sign'; readonly duty: Vote | Proposal; readonly chainId: string }
   | { readonly kind: 'ping' }
-  /** One that a later version or a fork has added, by its field. */
+  /** A request added by a later version or a fork, identified by its field number. */
   | { readonly kind: 'other'; readonly field: number };
 
-/** Requests have odd fields. 9 is SignBytes in 1.x. */
-const firstOther = 9;
+/** Requests have odd field numbers. 9 is SignBytes in 1.x. */
+const firstUnknownField = 9;
 const lastField = 2 ** 29 - 1;
 
 export const voteTypes = { prevote: 1, precommit: 2, proposal: 32 } as const;
 
 type FieldReader = (reader: BinaryReader, wire: WireType) => void;
 
-/**
- * Reads a message; a known field with the wrong wire type or an unknown one is skipped as protobuf
- * asks.
- */
+/** Reads a message, and skips unknown fields as protobuf requires. */
 const readFields = (bytes: Uint8Array, fields: Readonly<Record<number, FieldReader>>): void => {
   const reader = new BinaryReader(bytes);
   while (reader.pos < reader.len) {
     const [field, wire] = reader.tag();
     const read = fields[field];
     if (read) read(reader, wire);
-    // Skipping would take a varint of any length.
+    // `skip` would accept a varint of any length.
     else if (wire === WireType.Varint) reader.uint64();
     else reader.skip(wire, field);
   }
 };
 
-const must = (wire: WireType, expected: WireType): void => {
+const requireWireType = (wire: WireType, expected: WireType): void => {
   if (wire !== expected) throw new Error(`wire type ${wire} where ${expected} was expected`);
 };
-const text =
+const stringField =
   (set: (value: string) => void): FieldReader =>
   (reader, wire) => {
-    must(wire, WireType.LengthDelimited);
+    requireWireType(wire, WireType.LengthDelimited);
     set(reader.string());
   };
 const bytesField =
   (set: (value: Uint8Array) => void): FieldReader =>
   (reader, wire) => {
-    must(wire, WireType.LengthDelimited);
+    requireWireType(wire, WireType.LengthDelimited);
     set(reader.bytes());
   };
-const long =
+const int64Field =
   (set: (value: bigint) => void): FieldReader =>
   (reader, wire) => {
-    must(wire, WireType.Varint);
+    requireWireType(wire, WireType.Varint);
     set(BigInt(reader.int64()));
   };
-const int =
+const int32Field =
   (set: (value: number) => void): FieldReader =>
   (reader, wire) => {
-    must(wire, WireType.Varint);
+    requireWireType(wire, WireType.Varint);
     set(reader.int32());
   };
 
@@ -98,10 +95,10 @@ const readTimestamp = (bytes: Uint8Array): Timestamp => {
   let seconds = 0n;
   let nanos = 0;
   readFields(bytes, {
-    1: long((value) => {
+    1: int64Field((value) => {
       seconds = value;
     }),
-    2: int((value) => {
+    2: int32Field((value) => {
       nanos = value;
     }),
   });
@@ -116,11 +113,11 @@ const readBlockId = (bytes: Uint8Array): BlockId => {
   ];
   const parts = (value: Uint8Array): void => {
     readFields(value, {
-      1: int((found) => {
-        total = found >>> 0;
+      1: int32Field((count) => {
+        total = count >>> 0;
       }),
-      2: bytesField((found) => {
-        partsHash = found;
+      2: bytesField((digest) => {
+        partsHash = digest;
       }),
     });
   };
@@ -149,13 +146,13 @@ const readVote = (bytes: Uint8Array): Vote => {
     extension: new Uint8Array() as Uint8Array,
   };
   readFields(bytes, {
-    1: int((value) => {
+    1: int32Field((value) => {
       vote.type = value;
     }),
-    2: long((value) => {
+    2: int64Field((value) => {
       vote.height = value;
     }),
-    3: int((value) => {
+    3: int32Field((value) => {
       vote.round = value;
     }),
     4: bytesField((value) => {
@@ -167,7 +164,7 @@ const readVote = (bytes: Uint8Array): Vote => {
     6: bytesField((value) => {
       vote.address = value;
     }),
-    7: int((value) => {
+    7: int32Field((value) => {
       vote.index = value;
     }),
     9: bytesField((value) => {
@@ -188,16 +185,16 @@ const readProposal = (bytes: Uint8Array): Proposal => {
     timestamp: zeroTime,
   };
   readFields(bytes, {
-    1: int((value) => {
+    1: int32Field((value) => {
       proposal.type = value;
     }),
-    2: long((value) => {
+    2: int64Field((value) => {
       proposal.height = value;
     }),
-    3: int((value) => {
+    3: int32Field((value) => {
       proposal.round = value;
     }),
-    4: int((value) => {
+    4: int32Field((value) => {
       proposal.polRound = value;
     }),
     5: bytesField((value) => {
@@ -211,11 +208,11 @@ const readProposal = (bytes: Uint8Array): Proposal => {
 };
 
 /**
- * One request of the node, from the bytes inside a frame.
- * @throws Error on anything that is none.
+ * Decodes one request from the bytes inside a frame.
+ * @throws Error if they are not a request.
  */
 export const readRequest = (bytes: Uint8Array): PrivvalRequest => {
-  let found: PrivvalRequest | undefined;
+  let request: PrivvalRequest | undefined;
   const sign = (read: (value: Uint8Array) => Vote | Proposal) =>
     bytesField((message) => {
       let [duty, chainId] = [undefined, ''] as [Vote | Proposal | undefined, string];
@@ -223,33 +220,33 @@ export const readRequest = (bytes: Uint8Array): PrivvalRequest => {
         1: bytesField((value) => {
           duty = read(value);
         }),
-        2: text((value) => {
+        2: stringField((value) => {
           chainId = value;
         }),
       });
       if (!duty) throw new Error('a sign request without a message');
-      found = { kind: 'sign', duty, chainId };
+      request = { kind: 'sign', duty, chainId };
     });
   readFields(bytes, {
     1: bytesField((message) => {
       let chainId = '';
       readFields(message, {
-        1: text((value) => {
+        1: stringField((value) => {
           chainId = value;
         }),
       });
-      found = { kind: 'pubKey', chainId };
+      request = { kind: 'pubKey', chainId };
     }),
     3: sign(readVote),
     5: sign(readProposal),
     7: bytesField(() => {
-      found = { kind: 'ping' };
+      request = { kind: 'ping' };
     }),
   });
-  if (found) return found;
+  if (request) return request;
   const [field, wire] = bytes.length === 0 ? [0] : new BinaryReader(bytes).tag();
   if (
-    field >= firstOther &&
+    field >= firstUnknownField &&
     field < lastField &&
     field % 2 === 1 &&
     wire === WireType.LengthDelimited

@@ -8,20 +8,20 @@ import {
 } from '../../../core/safety/watermark.ts';
 import { privateKeyOf } from '../../../adapters/os/ed25519.ts';
 import type { StateFile, SignState } from '../../watermark-file.ts';
-import { isSane, markOf } from './duty.ts';
+import { isSignable, toWatermark } from './duty.ts';
 import type { Proposal, Vote } from './read.ts';
 import {
-  contentOf,
+  hashContent,
   extensionBytes,
   refusalCodes,
   signBytes,
-  wantsExtension,
+  hasExtension,
   type Signed,
 } from './write.ts';
 
 /**
- * Signs votes and proposals while the gate is open, each duty once. One per validator and node,
- * whatever the number of connections.
+ * Signs votes and proposals while the gate is open, each duty at most once. All connections of a
+ * node share one signer.
  */
 
 export type SignOutcome =
@@ -39,7 +39,8 @@ export class Signer {
   #floor: Watermark | null = null;
 
   /**
-   * @param options.isOpen the hold rule, asked before each signature and again before it leaves.
+   * @param options.isOpen whether this node may sign. Checked before each signature, and again
+   * before it is released.
    */
   constructor(options: { chainId: string; state: StateFile; isOpen: () => boolean }) {
     this.#chainId = options.chainId;
@@ -48,8 +49,8 @@ export class Signer {
   }
 
   /**
-   * Takes the key in and raises the floor. The caller wipes `seed`.
-   * @throws when the watermark cannot be read or written.
+   * Loads the key and raises the watermark to `floor`. The caller wipes `seed`.
+   * @throws if the watermark cannot be read or written.
    */
   load(seed: Buffer, floor: Watermark): void {
     if (seed.length !== seedBytes) {
@@ -60,41 +61,38 @@ export class Signer {
   }
 
   /**
-   * Raises the durable watermark to at least the floor.
-   * @throws when the disk cannot be read or written.
+   * Raises the durable watermark to at least `floor`.
+   * @throws if the disk cannot be read or written.
    */
   raise(floor: Watermark): void {
-    const isLast = this.#state.load() !== null;
-    this.#last = this.#state.known();
+    const isCurrent = this.#state.load() !== null;
+    this.#last = this.#state.loadPossiblyStale();
     const raised = maxWatermark(this.#last?.watermark ?? null, floor);
-    if (raised !== null && (!isLast || raised !== this.#last?.watermark)) {
+    if (raised !== null && (!isCurrent || raised !== this.#last?.watermark)) {
       this.#state.save({ watermark: raised, detail: null });
       this.#last = { watermark: raised, detail: null };
     }
     this.#floor = floor;
   }
 
-  /**
-   * A key is loaded; one that was dropped because the watermark could not be written must be loaded
-   * anew.
-   */
+  /** False after `unload`, and after a failed watermark write until the key is loaded again. */
   get loaded(): boolean {
     return this.#key !== null;
   }
 
-  /** Drops the key. From here on nothing can be signed. */
+  /** Drops the key. Nothing more can be signed. */
   unload(): void {
     this.#key = null;
   }
 
-  /** The highest duty that may have been signed here, or null when nothing ever was. */
+  /** The highest duty that may have been signed here, or null if there is none. */
   watermark(): Watermark | null {
     return this.#last?.watermark ?? this.#state.load()?.watermark ?? null;
   }
 
   /**
-   * Signs one duty or says why not. Synchronous from the check to the durable advance: no other
-   * request can come in between, so check and advance are one step.
+   * Signs one duty, or returns a refusal. It is synchronous from the check to the durable write, so
+   * no other request can come in between.
    */
   sign(duty: Vote | Proposal, chainId: string): SignOutcome {
     if (chainId !== this.#chainId) {
@@ -104,7 +102,7 @@ export class Signer {
         reason: `this signer is for chain ${this.#chainId}`,
       };
     }
-    if (!isSane(duty)) {
+    if (!isSignable(duty)) {
       return { ok: false, code: refusalCodes.wrongChain, reason: 'not a duty that can be signed' };
     }
     const key = this.#key;
@@ -115,13 +113,13 @@ export class Signer {
         reason: 'this node does not hold the lease',
       };
     }
-    const content = contentOf(duty, chainId);
-    const watermark = markOf(duty);
+    const content = hashContent(duty, chainId);
+    const watermark = toWatermark(duty);
     const last = this.#last;
-    const remembered: LastDuty | null =
+    const lastDuty: LastDuty | null =
       last === null ? null : { watermark: last.watermark, content: last.detail?.content ?? '' };
     const verdict = checkDuty({
-      last: remembered,
+      last: lastDuty,
       startingWatermark: this.#floor,
       duty: { watermark, content },
     });
@@ -132,12 +130,12 @@ export class Signer {
         reason: `a duty at or above ${dutyOf(watermark)} may have been signed`,
       };
     }
-    const extensionSignature = wantsExtension(duty)
+    const extensionSignature = hasExtension(duty)
       ? sign(null, extensionBytes(duty, chainId), key)
       : null;
     if (verdict === 'repeat' && last?.detail) {
       const { signature, seconds, nanos } = last.detail;
-      return this.#leave({
+      return this.#release({
         signature: Buffer.from(signature, 'base64'),
         timestamp: { seconds: BigInt(seconds), nanos },
         extensionSignature,
@@ -156,16 +154,16 @@ export class Signer {
     try {
       this.#state.save(next);
     } catch {
-      // What the disk holds now is not known: nothing more is signed until the key is loaded anew.
+      // The state on disk is now unknown, so sign nothing until the key is loaded again.
       this.#key = null;
       return { ok: false, code: refusalCodes.state, reason: 'the watermark could not be written' };
     }
     this.#last = next;
-    return this.#leave({ signature, timestamp: duty.timestamp, extensionSignature });
+    return this.#release({ signature, timestamp: duty.timestamp, extensionSignature });
   }
 
-  // The machine may have been frozen between the check and here.
-  #leave(signed: Signed): SignOutcome {
+  // The machine may have been frozen since the first check.
+  #release(signed: Signed): SignOutcome {
     return this.#isOpen()
       ? { ok: true, signed }
       : { ok: false, code: refusalCodes.notHolder, reason: 'the lease ran out while signing' };

@@ -2,7 +2,7 @@ import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { createHash } from 'node:crypto';
 import { voteTypes, type BlockId, type Proposal, type Timestamp, type Vote } from './read.ts';
 
-/** The canonical bytes that are signed, and the answers in their frames. */
+/** Encodes the canonical sign bytes, and framed privval responses. */
 
 const writeMessage = (
   writer: BinaryWriter,
@@ -50,11 +50,11 @@ const writeBlockId = (writer: BinaryWriter, field: number, { hash, parts }: Bloc
 const isNil = ({ hash, parts }: BlockId): boolean =>
   hash.length === 0 && parts.total === 0 && parts.hash.length === 0;
 
-/** With its length in front, as it is signed and as it is framed. */
+/** Prefixes the length, as both signing and framing require. */
 export const delimited = (bytes: Uint8Array): Buffer =>
   Buffer.from(new BinaryWriter().bytes(bytes).finish());
 
-const canonical = (
+const encodeCanonical = (
   duty: Vote | Proposal,
   chainId: string,
   timestamp: Timestamp | null,
@@ -71,20 +71,17 @@ const canonical = (
   return writer.finish();
 };
 
-/** The exact bytes that CometBFT verifies a signature of. */
+/** The exact bytes against which CometBFT verifies a signature. */
 export const signBytes = (
   duty: Vote | Proposal,
   chainId: string,
   timestamp: Timestamp = duty.timestamp,
-): Buffer => delimited(canonical(duty, chainId, timestamp));
+): Buffer => delimited(encodeCanonical(duty, chainId, timestamp));
 
-/**
- * Hash of a duty's content without its timestamp: two duties with the same one are the same
- * message.
- */
-export const contentOf = (duty: Vote | Proposal, chainId: string): string =>
+/** Hashes a duty without its timestamp. Two duties with the same hash are the same message. */
+export const hashContent = (duty: Vote | Proposal, chainId: string): string =>
   createHash('sha256')
-    .update(canonical(duty, chainId, null))
+    .update(encodeCanonical(duty, chainId, null))
     .digest('hex');
 
 export const extensionBytes = (vote: Vote, chainId: string): Buffer => {
@@ -97,7 +94,7 @@ export const extensionBytes = (vote: Vote, chainId: string): Buffer => {
 };
 
 /** A precommit for a block carries a signed extension; nil and prevotes never do. */
-export const wantsExtension = (duty: Vote | Proposal): duty is Vote =>
+export const hasExtension = (duty: Vote | Proposal): duty is Vote =>
   duty.kind === 'vote' && duty.type === voteTypes.precommit && !isNil(duty.blockId);
 
 export interface Signed {
@@ -115,8 +112,8 @@ const writeVote = (writer: BinaryWriter, vote: Vote, signed: Signed): void => {
   writeBytes(writer, 6, vote.address);
   writeInt(writer, 7, vote.index);
   writeBytes(writer, 8, signed.signature);
-  // Not the extension: a node reads at most 10,240 bytes, and takes only signatures and time from
-  // them.
+  // Omit the extension itself: a node reads at most 10,240 bytes, and uses only the signatures and
+  // the timestamp.
   if (signed.extensionSignature) writeBytes(writer, 10, signed.extensionSignature);
 };
 
@@ -130,40 +127,40 @@ const writeProposal = (writer: BinaryWriter, proposal: Proposal, signed: Signed)
   writeBytes(writer, 7, signed.signature);
 };
 
-const framed = (build: (writer: BinaryWriter) => void): Buffer => {
+const buildFrame = (build: (writer: BinaryWriter) => void): Buffer => {
   const writer = new BinaryWriter();
   build(writer);
   return delimited(writer.finish());
 };
 
 export const pongFrame = (): Buffer =>
-  framed((writer) => {
+  buildFrame((writer) => {
     writeMessage(writer, 8, () => undefined);
   });
 
 export const pubKeyFrame = (publicKey: Uint8Array): Buffer =>
-  framed((writer) => {
-    writeMessage(writer, 2, (answer) => {
-      writeMessage(answer, 1, (key) => {
+  buildFrame((writer) => {
+    writeMessage(writer, 2, (response) => {
+      writeMessage(response, 1, (key) => {
         writeBytes(key, 1, publicKey);
       });
       // 1.x reads these two instead. Each version skips what it does not know.
-      writeBytes(answer, 3, publicKey);
-      answer.tag(4, WireType.LengthDelimited).string('ed25519');
+      writeBytes(response, 3, publicKey);
+      response.tag(4, WireType.LengthDelimited).string('ed25519');
     });
   });
 
 export const signedFrame = (duty: Vote | Proposal, signed: Signed): Buffer =>
-  framed((writer) => {
+  buildFrame((writer) => {
     if (duty.kind === 'vote') {
-      writeMessage(writer, 4, (answer) => {
-        writeMessage(answer, 1, (vote) => {
+      writeMessage(writer, 4, (response) => {
+        writeMessage(response, 1, (vote) => {
           writeVote(vote, duty, signed);
         });
       });
     } else {
-      writeMessage(writer, 6, (answer) => {
-        writeMessage(answer, 1, (proposal) => {
+      writeMessage(writer, 6, (response) => {
+        writeMessage(response, 1, (proposal) => {
           writeProposal(proposal, duty, signed);
         });
       });
@@ -181,28 +178,28 @@ export const refusalCodes = {
   unsupported: 7,
 } as const;
 
-const writeError = (answer: BinaryWriter, code: number, description: string): void => {
-  writeMessage(answer, 2, (error) => {
+const writeError = (response: BinaryWriter, code: number, description: string): void => {
+  writeMessage(response, 2, (error) => {
     writeInt(error, 1, code);
     error.tag(2, WireType.LengthDelimited).string(description);
   });
 };
 
 export const refusalFrame = (duty: Vote | Proposal, code: number, description: string): Buffer =>
-  framed((writer) => {
-    writeMessage(writer, duty.kind === 'vote' ? 4 : 6, (answer) => {
-      writeMessage(answer, 1, () => undefined);
-      writeError(answer, code, description);
+  buildFrame((writer) => {
+    writeMessage(writer, duty.kind === 'vote' ? 4 : 6, (response) => {
+      writeMessage(response, 1, () => undefined);
+      writeError(response, code, description);
     });
   });
 
 /**
- * Bytes of the node's choice could be a vote, past the watermark. An answer has the field after its
- * request's.
+ * Arbitrary bytes from the node could be a vote that bypasses the watermark, so they are refused. A
+ * response's field number is its request's plus one.
  */
 export const unsupportedFrame = (requestField: number): Buffer =>
-  framed((writer) => {
-    writeMessage(writer, requestField + 1, (answer) => {
-      writeError(answer, refusalCodes.unsupported, 'Baton signs votes and proposals only');
+  buildFrame((writer) => {
+    writeMessage(writer, requestField + 1, (response) => {
+      writeError(response, refusalCodes.unsupported, 'Baton signs votes and proposals only');
     });
   });

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { untilAborted, type Health, type DriverOptions } from '../../driver.ts';
 import { Horizon } from '../../horizon.ts';
-import { atOf, type At } from '../../round-cache.ts';
+import { createEndpoint, type Endpoint } from '../../round-cache.ts';
 import type { SignState, StateFile } from '../../watermark-file.ts';
 import { beacon } from '../beacon.ts';
 import type { EthereumNode } from '../config.ts';
@@ -61,9 +61,9 @@ export class SignerHost {
     this.#horizon = new Horizon({
       clock: of.clock,
       slack: chain.slotsPerEpoch,
-      fastestMs: 4_000,
+      minBlockMs: 4_000,
       passesWithoutBlocks: true,
-      look: async (signal) => (await beacon.sync(atOf(chain.beacon, signal))).nowSlot,
+      readHead: async (signal) => (await beacon.sync(createEndpoint(chain.beacon, signal))).nowSlot,
       signed: () => this.#slotOf(this.signer.watermark()),
     });
     this.store = new HistoryStore({
@@ -79,7 +79,7 @@ export class SignerHost {
       store: this.store,
       mark: {
         load: () => markOf(state.load()),
-        known: () => markOf(state.known()),
+        known: () => markOf(state.loadPossiblyStale()),
         save: (watermark) => {
           state.save({ watermark, detail: null });
         },
@@ -101,7 +101,8 @@ export class SignerHost {
   async #objection(publicKey: string, body: unknown): Promise<string | null> {
     const { data: duty } = signRequest.safeParse(body);
     if (duty === undefined) return null;
-    const node = (): At => atOf(this.#chain.beacon, this.#clock.timeout(durationMs(1_000)));
+    const node = (): Endpoint =>
+      createEndpoint(this.#chain.beacon, this.#clock.timeout(durationMs(1_000)));
     if (duty.type === 'VOLUNTARY_EXIT') {
       const key = `0x${publicKey.slice(-96).toLowerCase()}`;
       if (this.#chain.exitKeys?.includes(key) !== true) {
@@ -119,7 +120,7 @@ export class SignerHost {
       return isAllowed ? null : `${recipient} is not in chain.feeRecipients of the guard`;
     }
     const mark = slashable(duty);
-    return mark ? this.#horizon.refusal(this.#slotOf(mark)) : null;
+    return mark ? this.#horizon.check(this.#slotOf(mark)) : null;
   }
 
   /** Serves until the signal. */
@@ -153,7 +154,7 @@ export class SignerHost {
   ): Promise<Health> {
     this.#callers.refresh();
     const { synced, height, answers } = await beaconHealth(this.#chain.beacon, signal);
-    this.#horizon.saw(height);
+    this.#horizon.recordHead(height);
     if (of.isOpened && !this.signer.loaded) {
       return {
         synced,

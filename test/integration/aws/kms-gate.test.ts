@@ -198,7 +198,9 @@ const memberOn = async (
       dialled.push(options);
       return { connected: true, run: async () => undefined };
     },
-    ask: async () => ({ result: { sync_info: { latest_block_height: '7', catching_up: false } } }),
+    fetchJson: async () => ({
+      result: { sync_info: { latest_block_height: '7', catching_up: false } },
+    }),
   });
   await driver.run(new AbortController().signal);
   await driver.activate(

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chains } from '../../../chains/index.ts';
-import { chainOf, registry } from '../../../chains/registry.ts';
+import { getChain, registry } from '../../../chains/registry.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -64,18 +64,18 @@ const [config] = parseValidatorsFile(fileOf(), registry).validators;
 if (!config) throw new Error('no validator');
 const soon = (): AbortSignal => systemClock.timeout(durationMs(5_000));
 
-const first = await chains.look(config, 'one', null, soon());
+const first = await chains.probe(config, 'one', null, soon());
 Object.assign(world, { head: 14, own: 10 });
-const second = await chains.look(config, 'one', { memory: first.memory, agoMs: 1_000 }, soon());
-const third = await chains.look(
+const second = await chains.probe(config, 'one', { memory: first.memory, agoMs: 1_000 }, soon());
+const third = await chains.probe(
   { ...config, vantages: [{ name: 'one', url: 'http://127.0.0.1:1' }] },
   'one',
   null,
   soon(),
 );
 const landed = [
-  await chains.landed(config, 'one', 9, soon()),
-  await chains.landed(config, 'one', 10, soon()),
+  await chains.findSignature(config, 'one', 9, soon()),
+  await chains.findSignature(config, 'one', 10, soon()),
 ];
 
 const dir = mkdtempSync(join(tmpdir(), 'tally-'));
@@ -92,7 +92,7 @@ const guard = guardConfigOf(
   }),
   'f',
 );
-const make = await chainOf({ id: 'hub-1', chain: guard.chain }).driver();
+const make = await getChain({ id: 'hub-1', chain: guard.chain }).driver();
 const state = new StateFile(join(dir, 'watermark.json'));
 const driver = make({
   config: guard,

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { KmsKey } from '../../../adapters/aws/kms-key.ts';
-import type { AskOnce } from '../../../chains/ask-arbiter.ts';
+import type { ClaimDuty } from '../../../chains/ask-arbiter.ts';
 import { MemberSigner } from '../../../chains/cometbft/privval/member-signer.ts';
 import type { Vote } from '../../../chains/cometbft/privval/read.ts';
 import type { Signed } from '../../../chains/cometbft/privval/write.ts';
@@ -40,7 +40,7 @@ export interface MemberOptions {
   /** The key itself, or null when it lies in KMS. */
   readonly seed: Buffer | null;
   /** Replaces the way to the arbiter: for negative controls. */
-  readonly plant: (ask: AskOnce) => AskOnce;
+  readonly plant: (ask: ClaimDuty) => ClaimDuty;
   readonly say: (sentence: string) => void;
 }
 

@@ -2,8 +2,8 @@ import { sign, verify } from 'node:crypto';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { keyOf } from '../../../adapters/aws/items.ts';
-import type { AskOnce } from '../../../chains/ask-arbiter.ts';
-import { markOf } from '../../../chains/cometbft/privval/duty.ts';
+import type { ClaimDuty } from '../../../chains/ask-arbiter.ts';
+import { toWatermark } from '../../../chains/cometbft/privval/duty.ts';
 import type { Vote } from '../../../chains/cometbft/privval/read.ts';
 import { signBytes, type Signed } from '../../../chains/cometbft/privval/write.ts';
 import { attemptId, validatorId } from '../../../core/safety/ids.ts';
@@ -28,7 +28,7 @@ import { whole, Wire } from './wire.ts';
  * all that left; and with one member down and the rest healed, every height is signed.
  */
 
-export type Plant = (ask: AskOnce) => AskOnce;
+export type Plant = (ask: ClaimDuty) => ClaimDuty;
 export interface GateOptions {
   readonly seed: number;
   /** Requests that go wrong, beside what is drawn from the seed. */
@@ -180,7 +180,7 @@ class ActiveActiveWorld {
                 this.#onLeft(member, duty, signed);
               },
               (reason) => {
-                this.say(`${member.options.name} refuses ${dutyOf(markOf(duty))}: ${reason}.`);
+                this.say(`${member.options.name} refuses ${dutyOf(toWatermark(duty))}: ${reason}.`);
               },
             );
           },
@@ -191,7 +191,7 @@ class ActiveActiveWorld {
 
   #onLeft(member: Member, duty: Vote, { signature, timestamp }: Signed): void {
     this.left += 1;
-    const mark = markOf(duty);
+    const mark = toWatermark(duty);
     const what = dutyOf(mark);
     const hex = Buffer.from(signature).toString('hex');
     this.say(`${member.options.name} signs ${what}: ${hex.slice(0, 8)}.`);

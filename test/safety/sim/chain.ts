@@ -1,7 +1,7 @@
 import type { Chains } from '../../../chains/index.ts';
-import { moved, stillHead, unobservable } from '../../../chains/probe.ts';
+import { advancedHead, unchangedHead, unobservable } from '../../../chains/probe.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
-import { addressOf } from '../../../chains/cometbft/probe.ts';
+import { toAddress } from '../../../chains/cometbft/probe.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { consensusState, voterAddresses } from '../../support/cometbft-round.ts';
 import { publicKey } from './enrolment.ts';
@@ -98,7 +98,7 @@ export class Chain {
     return consensusState({
       height,
       step: 6,
-      prevotes: [...voterAddresses, addressOf(publicKey)],
+      prevotes: [...voterAddresses, toAddress(publicKey)],
       precommits: voterAddresses,
     });
   }
@@ -107,7 +107,7 @@ export class Chain {
   commit(height: number): unknown {
     const signatures = [...(this.#commits.get(height)?.keys() ?? [])].map((key) => ({
       block_id_flag: 2,
-      validator_address: addressOf(key),
+      validator_address: toAddress(key),
     }));
     return { signed_header: { header: { height: String(height) }, commit: { signatures } } };
   }
@@ -259,7 +259,7 @@ export class Chain {
         signal,
         effect: (staleMs) => this.#view(staleMs, watchedKey(config)),
       }) as Promise<View>;
-    const landed: Chains['landed'] = async (config, vantage, above, signal) => {
+    const landed: Chains['findSignature'] = async (config, vantage, above, signal) => {
       try {
         const { head, signed } = await see(config, vantage, signal);
         for (let height = Math.max(above + 1, head - maxCommits + 1); height <= head; height += 1) {
@@ -271,12 +271,12 @@ export class Chain {
       }
     };
     return {
-      look: async (config, vantage, before, signal) => {
+      probe: async (config, vantage, before, signal) => {
         try {
           const { head, signed } = await see(config, vantage, signal);
           const known = before?.memory.head ?? null;
           if (before !== null && known !== null && head <= known) {
-            const still = stillHead(before, known, config.policy.haltAfterMs);
+            const still = unchangedHead(before, known, config.policy.haltAfterMs);
             if (this.#awaited === null || still.memory.stillMs < stuckMs) return still;
             const observation = 'failing';
             return {
@@ -288,7 +288,7 @@ export class Chain {
           for (let height = known === null ? head - 2 : known; height < head; height += 1) {
             if (signed(height)) lastSigned = height;
           }
-          return moved(
+          return advancedHead(
             head,
             lastSigned,
             lastSigned !== null,
@@ -298,15 +298,15 @@ export class Chain {
           return unobservable('No answer.', before);
         }
       },
-      landed,
-      signedAbove: async (config, above, signal) => {
+      findSignature: landed,
+      hasSignedAbove: async (config, above, signal) => {
         const seen = await Promise.all(
           config.vantages.map(({ name }) => landed(config, name, above, signal)),
         );
         if (seen.some(({ signed }) => signed)) return true;
         return seen.filter(({ whole }) => whole).length * 2 > seen.length ? false : null;
       },
-      headOf: async (config, signal) => {
+      getHead: async (config, signal) => {
         const heads = await Promise.all(
           config.vantages.map(({ name }) =>
             see(config, name, signal).then(
@@ -318,7 +318,7 @@ export class Chain {
         const known = heads.filter((head) => head !== null);
         return known.length * 2 > heads.length ? Math.max(...known) : null;
       },
-      awaited: async () => {
+      findAwaitedDuty: async () => {
         const awaited = this.#awaited;
         return (
           awaited && {
@@ -330,7 +330,7 @@ export class Chain {
         );
       },
       // At every third height something is due for six seconds.
-      quietIn: async (config, _within, signal) => {
+      getQuietDelay: async (config, _within, signal) => {
         try {
           const { head } = await see(config, config.vantages[0]?.name ?? '', signal);
           return head % 3 === 0 ? 6_000 : 0;

@@ -1,5 +1,5 @@
 import { createRecords, type Records } from '../../../adapters/aws/records.ts';
-import { configOf, nodeOf } from '../../../chains/cometbft/config.ts';
+import { parseConfig, parseNode } from '../../../chains/cometbft/config.ts';
 import type { Driver } from '../../../chains/driver.ts';
 import { nodeOf as parseDaemonNode } from '../../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../../chains/systemd/driver.ts';
@@ -122,7 +122,7 @@ const guardConfigOf = (machine: GuardHost): GuardConfig => {
       chain: {
         kind: 'cometbft',
         chainId,
-        publicKey: configOf(config.chain).publicKey,
+        publicKey: parseConfig(config.chain).publicKey,
         socket: 'unix:///s',
         rpc: 'http://127.0.0.1:26657',
       },
@@ -365,14 +365,16 @@ export class GuardRun {
     }
     return new CometbftDriver({
       ...node,
-      config: { ...config, chain: nodeOf(config.chain) },
+      config: { ...config, chain: parseNode(config.chain) },
       clock: this.proc.clock,
       maySign,
     });
   }
 
   /** The state file, and the socket and RPC of the machine's CometBFT node. */
-  #connectNode(): Required<Pick<CometbftMemberOptions, 'state' | 'dial' | 'ask' | 'restart'>> {
+  #connectNode(): Required<
+    Pick<CometbftMemberOptions, 'state' | 'dial' | 'fetchJson' | 'restart'>
+  > {
     const machine = this.#machine;
     return {
       state: new StateFile(markFile, machine.disk.asDisk()),
@@ -395,7 +397,7 @@ export class GuardRun {
         machine.killNode(restartMs);
         return true;
       },
-      ask: async (_, path) => {
+      fetchJson: async (_, path) => {
         if (!machine.nodeUp) throw new Error('the node is down');
         if (path === '/consensus_state') return machine.options.round();
         const asked = /^\/commit\?height=(\d+)$/.exec(path)?.[1];

@@ -2,7 +2,7 @@ import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import type { Table } from '../../../adapters/aws/items.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
-import { nodeOf } from '../../../chains/cometbft/config.ts';
+import { parseNode } from '../../../chains/cometbft/config.ts';
 import {
   CometbftMemberDriver,
   type CometbftMemberOptions,
@@ -45,7 +45,7 @@ export const createMemberGuard = (
     readonly memberTable: MemberTable;
     /** A real folder: the driver keeps the arbiter's write count there. */
     readonly folder: string;
-    readonly node: Pick<CometbftMemberOptions, 'state' | 'dial' | 'ask' | 'restart'>;
+    readonly node: Pick<CometbftMemberOptions, 'state' | 'dial' | 'fetchJson' | 'restart'>;
   },
 ): MemberGuard => {
   const { memberTable, folder, node, ...ports } = options;
@@ -59,7 +59,7 @@ export const createMemberGuard = (
     driver: (maySign) =>
       new CometbftMemberDriver({
         ...node,
-        config: { ...config, paths, chain: nodeOf(config.chain) },
+        config: { ...config, paths, chain: parseNode(config.chain) },
         clock,
         maySign: () => maySign() && memberTable.isCurrent(),
         claim: (claim, signal) => arbiter.claim(claim, signal),

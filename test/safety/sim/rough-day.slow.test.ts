@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { Doubt } from '../../../chains/cometbft/doubt.ts';
-import { addressOf } from '../../../chains/cometbft/probe.ts';
+import { MissDetector } from '../../../chains/cometbft/doubt.ts';
+import { toAddress } from '../../../chains/cometbft/probe.ts';
 import type * as Http from '../../../chains/http.ts';
 import { chains } from '../../../chains/index.ts';
 import { durationMs } from '../../../core/safety/time.ts';
@@ -30,7 +30,7 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
   const bits = new Sfc32({ a: of.seed, b: 2, c: 3, turns: 20 });
   const between = (least: number, most: number): number => least + (bits.bits() % (most - least));
   const oneIn = (count: number): boolean => between(0, count) === 0;
-  const address = addressOf(String(config.chain['publicKey']));
+  const address = toAddress(String(config.chain['publicKey']));
 
   const signed = [true];
   let nextMs = 0;
@@ -84,10 +84,10 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
   let rings = 0;
   const standby = async (): Promise<void> => {
     const ask = async (_: string, path: string) => answer(new URL(path, 'http://node'), 0);
-    const doubt = new Doubt({ clock, rpc: '', ask, address });
+    const doubt = new MissDetector({ clock, rpc: '', fetchJson: ask, address });
     const bell = new Bell();
     while (clock.steadyMs() < of.forMs) {
-      const worry = (await doubt.look(head(), never)) ? 'doubt' : null;
+      const worry = (await doubt.check(head(), never)) ? 'doubt' : null;
       if (bell.isDue(worry, String(world.calls.length), clock.steadyMs())) {
         rings += 1;
         await deps.records.journal.ring(reportOf({ node: birch, sequence: rings }));

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { NodeHealth } from '../../../chains/cometbft/node-health.ts';
-import { addressOf } from '../../../chains/cometbft/probe.ts';
+import { toAddress } from '../../../chains/cometbft/probe.ts';
 import { getJson } from '../../../chains/http.ts';
 import { chains } from '../../../chains/index.ts';
 import { RoundCache } from '../../../chains/round-cache.ts';
@@ -19,7 +19,7 @@ import { VirtualClock } from '../../support/virtual-clock.ts';
  * other envelopes.
  */
 
-const own = addressOf(String(configOf().chain['publicKey']));
+const own = toAddress(String(configOf().chain['publicKey']));
 
 interface Endpoint {
   /** How many blocks each node behind the balancer lags. They answer in turn. */
@@ -127,7 +127,7 @@ test.each(['ByzantineValidators', 'byzantine_validators'])(
       [{ evidence: { [field]: [{ address: own }] } }, {}],
       () => true,
     );
-    expect((await chains.look(config, 'v0', null, never)).result.slashed).toContain(
+    expect((await chains.probe(config, 'v0', null, never)).result.slashed).toContain(
       `${own} signed twice`,
     );
   },
@@ -139,13 +139,18 @@ test('the guard reads a node without the envelope, and does not call a strange a
     deps: { clock },
   } = await chainOf(6_000, [{ bare: true }, {}], () => true);
   const look = (ask: typeof getJson) =>
-    new NodeHealth({ clock, rpc, ask, signed: () => null }).look(true, never);
+    new NodeHealth({ clock, rpc, fetchJson: ask, signed: () => null }).check(true, never);
   expect(await look(getJson)).toEqual({ synced: true, height: 100, distress: null });
   const time = new VirtualClock();
-  const strange = new NodeHealth({ clock: time, rpc, ask: async () => ({}), signed: () => null });
-  expect((await strange.look(true, never)).distress).toBeNull();
+  const strange = new NodeHealth({
+    clock: time,
+    rpc,
+    fetchJson: async () => ({}),
+    signed: () => null,
+  });
+  expect((await strange.check(true, never)).distress).toBeNull();
   await time.run(time.sleep(durationMs(4_000)));
-  expect((await strange.look(false, never)).distress).toMatch(/^NodeUnreadable/);
+  expect((await strange.check(false, never)).distress).toMatch(/^NodeUnreadable/);
 });
 
 test('a wrong port and a wrong scheme are told apart', async () => {

@@ -1,6 +1,6 @@
-import type { Before, ChainProbe, ProbeReading } from '../../../chains/probe.ts';
+import type { PreviousProbe, ChainProbe, ProbeReading } from '../../../chains/probe.ts';
 import { registry } from '../../../chains/registry.ts';
-import { atOf } from '../../../chains/round-cache.ts';
+import { createEndpoint } from '../../../chains/round-cache.ts';
 import type { ChainConfig, ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import type { Observation } from '../../../core/watch/verdict.ts';
@@ -66,14 +66,14 @@ export const proberOf = (
 ): ((url: string, wanted: Observation) => Promise<Observation>) => {
   const probe = registry[chain.kind]?.probe as ChainProbe;
   const config: ValidatorConfig = { ...configOf(), chain };
-  let before: Before | null = null;
+  let before: PreviousProbe | null = null;
   let lookedMs = systemClock.steadyMs();
   return async (url, wanted) => {
     const startedMs = systemClock.steadyMs();
     for (;;) {
-      const look: ProbeReading = await probe.look(
+      const look: ProbeReading = await probe.observe(
         config,
-        atOf(url, systemClock.timeout(durationMs(2_000))),
+        createEndpoint(url, systemClock.timeout(durationMs(2_000))),
         before,
       );
       const nowMs = systemClock.steadyMs();
@@ -91,7 +91,7 @@ export const proberOf = (
 export const quietIn = async (chain: ChainConfig, url: string): Promise<number | null> => {
   const probe = registry[chain.kind]?.probe as ChainProbe;
   return (
-    (await probe.quietIn?.(
+    (await probe.getQuietDelay?.(
       { ...configOf(), chain },
       url,
       durationMs(600_000),

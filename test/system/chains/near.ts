@@ -68,7 +68,7 @@ export class NearBench extends ChainBench {
         clock: systemClock,
         units,
         run: runCommand,
-        forget: () => undefined,
+        clearWatermark: () => undefined,
         chain: node,
         hangUp: () => stand.hangUp(),
       });

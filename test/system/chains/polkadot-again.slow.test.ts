@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { PolkadotNode } from '../../../chains/polkadot/config.ts';
 import { PolkadotDriver } from '../../../chains/polkadot/driver.ts';
-import { type Ask, callRpc } from '../../../chains/rpc.ts';
+import { type RpcCall, callRpc } from '../../../chains/rpc.ts';
 import { durationMs, steadyMs, type Clock } from '../../../core/safety/time.ts';
 import { type PolkadotNodeStandIn, sessionKeysOf } from './fakes/polkadot/server.ts';
 import type { NodeUnits } from './fakes/units.ts';
@@ -40,7 +40,7 @@ interface Life {
 
 /** Finality stands still while this is set. */
 let frozen: string | null = null;
-const ask: Ask = async (url, call, signal) =>
+const ask: RpcCall = async (url, call, signal) =>
   call.method === 'chain_getFinalizedHead' && frozen !== null ? frozen : callRpc(url, call, signal);
 const freeze = async (url: string): Promise<void> => {
   frozen = String(await callRpc(url, { method: 'chain_getFinalizedHead', params: [] }, made.never));
@@ -87,7 +87,7 @@ const boot = (
     clock: of.clock ?? systemClock,
     units,
     run: runCommand,
-    forget: () => undefined,
+    clearWatermark: () => undefined,
     chain: node,
     ask,
   });

@@ -93,7 +93,7 @@ export class PolkadotBench extends ChainBench {
         clock: systemClock,
         units,
         run: runCommand,
-        forget: () => undefined,
+        clearWatermark: () => undefined,
         chain: node,
       });
     return { stand, units, driver: boot(), boot, keys, keyDir };

@@ -1,7 +1,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { RecordFile } from '../../../chains/own-record.ts';
+import { TermRecordFile } from '../../../chains/own-record.ts';
 import { votesFile } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { keypairFile } from './fakes/solana/server.ts';
@@ -29,11 +29,12 @@ describe('in the same term', () => {
     ['the tower', ({ node }, copy) => cpSync(copy, votesFile(node.ledger, node.identity, 'tower'))],
     [
       'the record of the term, of before it voted,',
-      ({ node }) => new RecordFile(join(node.ledger, 'state')).save({ term, exact: false }),
+      ({ node }) => new TermRecordFile(join(node.ledger, 'state')).save({ term, exact: false }),
     ],
     [
       'the record of an earlier term',
-      ({ node }) => new RecordFile(join(node.ledger, 'state')).save({ term: t(7), exact: true }),
+      ({ node }) =>
+        new TermRecordFile(join(node.ledger, 'state')).save({ term: t(7), exact: true }),
     ],
   ])(
     '%s put back from a copy: it votes only above all that it can have voted for',

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Driver } from '../../../chains/driver.ts';
-import { forgetRecord } from '../../../chains/own-record.ts';
+import { invalidateTermRecord } from '../../../chains/own-record.ts';
 import { readVotes, votesFile } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { pairOf } from './fakes/solana/pair.ts';
@@ -278,7 +278,7 @@ describe('the tower of this node', () => {
     await amber.driver.activate({ key: made.key(), floor: low, term: t(1) }, made.never);
     await made.more('amber', 1);
     expect(amber.driver.lostWatermark()).toBe(false);
-    forgetRecord(join(amber.node.ledger, 'state'));
+    invalidateTermRecord(join(amber.node.ledger, 'state'));
     expect(amber.driver.lostWatermark()).toBe(true);
     await amber.driver.demote(made.never);
     expect(await amber.driver.handover()).toBe(null);

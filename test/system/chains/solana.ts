@@ -1,6 +1,6 @@
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NodeParts, RunProgram } from '../../../chains/node.ts';
+import type { NodeDeps, RunProgram } from '../../../chains/node.ts';
 import type { SolanaNode } from '../../../chains/solana/config.ts';
 import { SolanaDriver } from '../../../chains/solana/driver.ts';
 import { votesFile, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
@@ -97,14 +97,14 @@ export class SolanaBench extends ChainBench {
       rpc: stand.url,
     };
     const units = unitsOf(unit, stand, node);
-    const parts: NodeParts = {
+    const parts: NodeDeps = {
       unit,
       stopMs: durationMs(of.stopMs ?? 10_000),
       paths: { keyDir: join(ledger, 'run'), stateDir: join(ledger, 'state') },
       clock: systemClock,
       units,
       run: of.asProcess === true ? runCommand : runInside,
-      forget: () => undefined,
+      clearWatermark: () => undefined,
     };
     const boot = (): SolanaDriver => new SolanaDriver({ ...parts, chain: node });
     return { stand, units, node, driver: boot(), boot };

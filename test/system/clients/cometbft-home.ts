@@ -4,9 +4,9 @@ import { CometbftDriver } from '../../../chains/cometbft/driver.ts';
 import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
 import { OwnVote } from '../../../chains/cometbft/own-vote.ts';
 import { Connection, type ConnectionOptions } from '../../../chains/cometbft/privval/connection.ts';
-import { markOf } from '../../../chains/cometbft/privval/duty.ts';
-import { contentOf } from '../../../chains/cometbft/privval/write.ts';
-import { RecordFile } from '../../../chains/own-record.ts';
+import { toWatermark } from '../../../chains/cometbft/privval/duty.ts';
+import { hashContent } from '../../../chains/cometbft/privval/write.ts';
+import { TermRecordFile } from '../../../chains/own-record.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
@@ -51,7 +51,8 @@ export class CometbftHome {
   #noting(options: ConnectionOptions): Connection {
     const sign: ConnectionOptions['signer']['sign'] = async (duty, chainId) => {
       const outcome = await options.signer.sign(duty, chainId);
-      if (outcome.ok) this.signed.push({ mark: markOf(duty), content: contentOf(duty, chainId) });
+      if (outcome.ok)
+        this.signed.push({ mark: toWatermark(duty), content: hashContent(duty, chainId) });
       return outcome;
     };
     return new Connection({ ...options, signer: { sign } });
@@ -72,7 +73,7 @@ export class CometbftHome {
       state,
       clock,
       maySign: () => true,
-      record: new RecordFile(stateDir),
+      record: new TermRecordFile(stateDir),
       ownVote: new OwnVote({ stateDir, state }),
       dial: (options) => this.#noting(options),
     });

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { NodeHealth } from '../../../chains/cometbft/node-health.ts';
 import { cometbftProbe } from '../../../chains/cometbft/probe.ts';
 import { getJson } from '../../../chains/http.ts';
-import { atOf } from '../../../chains/round-cache.ts';
+import { createEndpoint } from '../../../chains/round-cache.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
@@ -30,17 +30,18 @@ export interface Recording {
 
 const limit = (): AbortSignal => clock.timeout(durationMs(5_000));
 const looked = async (config: ValidatorConfig, url: string) =>
-  (await cometbftProbe.look(config, atOf(url, limit()), null)).result;
+  (await cometbftProbe.observe(config, createEndpoint(url, limit()), null)).result;
 
 /** Whether Baton's own readers find each situation at an RPC. */
 const scenes = {
   signing: async (config, url) => (await looked(config, url)).observation === 'signing',
   failing: async (config, url) => (await looked(config, url)).observation === 'failing',
   slashed: async (config, url) => /signed twice/.test((await looked(config, url)).slashed ?? ''),
-  awaited: async (config, url) => Boolean(await cometbftProbe.awaited?.(config, url, limit())),
+  awaited: async (config, url) =>
+    Boolean(await cometbftProbe.findAwaitedDuty?.(config, url, limit())),
   synced: async (_, rpc) => {
-    const node = new NodeHealth({ clock, rpc, ask: getJson, signed: () => null });
-    const { synced, height } = await node.look(true, limit());
+    const node = new NodeHealth({ clock, rpc, fetchJson: getJson, signed: () => null });
+    const { synced, height } = await node.check(true, limit());
     return synced && Number(height) > 0;
   },
   // Behind a balancer the probe asks again after this very status.

@@ -70,7 +70,7 @@ export const privvalChecks = async (program: string): Promise<string[]> => {
     publicKey,
     signer,
     clock,
-    horizon: { refusal: async () => null },
+    horizon: { check: async () => null },
     signal: stop.signal,
   }).run();
   try {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { within } from '../../../chains/node.ts';
-import type { Before } from '../../../chains/probe.ts';
-import { atOf } from '../../../chains/round-cache.ts';
+import { pollUntil } from '../../../chains/node.ts';
+import type { PreviousProbe } from '../../../chains/probe.ts';
+import { createEndpoint } from '../../../chains/round-cache.ts';
 import { callRpc } from '../../../chains/rpc.ts';
 import { keysOf } from '../../../chains/solana/keys.ts';
 import { genesisAt, slotAt, slotMsAt } from '../../../chains/solana/node-rpc.ts';
@@ -35,7 +35,7 @@ const signal = clock.timeout(durationMs(600_000));
 const ok = (check: string): void => void process.stdout.write(`ok ${consensus}: ${check}\n`);
 const soon = async (what: string, is: () => Promise<boolean>): Promise<void> => {
   const how = { clock, signal, longestMs: 240_000, everyMs: durationMs(1_000) };
-  assert.ok(await within(how, () => is().catch(() => false)), `waited in vain for ${what}`);
+  assert.ok(await pollUntil(how, () => is().catch(() => false)), `waited in vain for ${what}`);
 };
 const keyIn = (name: string): Buffer => readFileSync(join(ledger, `${name}-keypair.json`));
 
@@ -59,9 +59,13 @@ const checkReaders = async (identity: string, voteAccount: string): Promise<Sola
 const checkProbe = async (identity: string, voteAccount: string): Promise<void> => {
   const genesisHash = await genesisAt(callRpc, url, signal);
   const config = { ...configOf(), chain: { kind: 'solana', genesisHash, voteAccount, identity } };
-  let before: Before | null = null;
+  let before: PreviousProbe | null = null;
   for (let looks = 0; looks < 3; looks += 1) {
-    const { result, memory } = await solanaProbe.look(config, atOf(url, signal), before);
+    const { result, memory } = await solanaProbe.observe(
+      config,
+      createEndpoint(url, signal),
+      before,
+    );
     assert.equal(result.observation, 'signing', result.sentence);
     before = { memory, agoMs: 5_000 };
     await soon(
@@ -70,8 +74,8 @@ const checkProbe = async (identity: string, voteAccount: string): Promise<void> 
     );
   }
   const last = before?.memory.lastSigned ?? 0;
-  assert.equal((await solanaProbe.landed(config, url, last, signal)).signed, true);
-  assert.equal((await solanaProbe.landed(config, url, last + 10_000, signal)).signed, false);
+  assert.equal((await solanaProbe.findSignature(config, url, last, signal)).signed, true);
+  assert.equal((await solanaProbe.findSignature(config, url, last + 10_000, signal)).signed, false);
   ok('the probe sees votes land');
 };
 

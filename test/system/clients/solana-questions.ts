@@ -1,4 +1,4 @@
-import { RpcRefused, type Ask } from '../../../chains/rpc.ts';
+import { RpcRefused, type RpcCall } from '../../../chains/rpc.ts';
 import {
   balanceAt,
   consensusAt,
@@ -35,7 +35,7 @@ export interface SolanaRecording {
 const stranger = 'B97CCUW3AEZFGy6uUg6zUdnNYvnVq5VG8PUtb2HayTDD';
 
 export const readingsOf = async (
-  ask: Ask,
+  ask: RpcCall,
   { url, identity, voteAccount }: { url: string; identity: string; voteAccount: string },
   signal: AbortSignal,
 ) => {
@@ -62,7 +62,7 @@ export const readingsOf = async (
 
 /** Notes what passes. Of a list of more than 200 entries (leader slots) it keeps eight. */
 export const noting =
-  (ask: Ask, exchanges: SolanaExchange[]): Ask =>
+  (ask: RpcCall, exchanges: SolanaExchange[]): RpcCall =>
   async (url, call, signal) => {
     try {
       const result = await ask(url, call, signal);

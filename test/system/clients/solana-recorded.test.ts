@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { callRpc, RpcRefused, type Ask } from '../../../chains/rpc.ts';
+import { callRpc, RpcRefused, type RpcCall } from '../../../chains/rpc.ts';
 import { packVotes } from '../../../chains/solana/packed-votes.ts';
 import { areVotes, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
 import { SolanaCluster } from '../chains/fakes/solana/server.ts';
@@ -24,7 +24,7 @@ const recordingOf = (consensus: SolanaConsensus): SolanaRecording =>
   ) as SolanaRecording;
 
 /** Answers only what the real one was asked, in the same order. */
-const replaying = (exchanges: readonly SolanaExchange[]): Ask => {
+const replaying = (exchanges: readonly SolanaExchange[]): RpcCall => {
   const left = [...exchanges];
   return async (_, call) => {
     const { result, error, ...asked } = left.shift() ?? {};

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { KeymanagerPlace } from '../../../chains/ethereum/keymanager-api.ts';
-import { chains, type Before } from '../../../chains/index.ts';
+import { chains, type PreviousProbe } from '../../../chains/index.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { ethereumClients } from './prysm/install.ts';
 import type { PrysmNet } from './prysm/net.ts';
@@ -37,10 +37,10 @@ const watched = async (net: PrysmNet, indices: readonly number[], url: string) =
 export const observedUntil = async (net: PrysmNet, indices: readonly number[], end: number) => {
   const config = await watched(net, indices, net.url);
   const counts: Record<string, number> = {};
-  let before: Before | null = null;
+  let before: PreviousProbe | null = null;
   for (let slot = await net.nowSlot(); slot < end; slot += 1) {
     await net.untilSlot(slot);
-    const seen = await chains.look(config, 'east', before, never);
+    const seen = await chains.probe(config, 'east', before, never);
     before = { memory: seen.memory, agoMs: 2_000 };
     counts[seen.result.observation] = (counts[seen.result.observation] ?? 0) + 1;
   }
@@ -70,7 +70,7 @@ export const recordLook = async (
       response.writeHead(reply.status).end(told);
     });
   });
-  await chains.look(await watched(net, indices, await listen(server)), 'east', null, never);
+  await chains.probe(await watched(net, indices, await listen(server)), 'east', null, never);
   await closeServer(server);
   writeFileSync(
     join(root, 'chains/ethereum/fixtures/prysm.json'),

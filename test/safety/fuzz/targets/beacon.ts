@@ -1,5 +1,5 @@
 import recorded from '../../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
-import { chains, type Before } from '../../../../chains/index.ts';
+import { chains, type PreviousProbe } from '../../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { configOf } from '../../../support/core.ts';
 import { answerWith, restore } from '../replies.ts';
@@ -36,7 +36,7 @@ const never = new AbortController().signal;
 
 export const beacon = target<{
   replies: Readonly<Record<string, { status: number; body: string }>>;
-  before: Before | null;
+  before: PreviousProbe | null;
 }>({
   name: 'beacon',
   about: 'chains/ethereum/probe.ts, beacon.ts on recorded replies of Prysm',
@@ -71,7 +71,7 @@ export const beacon = target<{
           body: '{}',
         },
     );
-    const { result, memory } = await chains.look(beaconConfig, 'east', input.before, never);
+    const { result, memory } = await chains.probe(beaconConfig, 'east', input.before, never);
     hold(result.sentence.length <= 300, 'the sentence is too long');
     same(memory.observation, result.observation, 'what is remembered');
     hold(result.head === null || Number.isSafeInteger(result.head), 'a head that is none');
@@ -83,7 +83,7 @@ export const beacon = target<{
       result.observation !== 'signing' || !nothing || input.before !== null,
       'signing that no block shows',
     );
-    const landed = await chains.landed(beaconConfig, 'east', head - 5, never);
+    const landed = await chains.findSignature(beaconConfig, 'east', head - 5, never);
     hold(!landed.signed || (landed.head !== null && !nothing), 'a vote that no block shows');
     return result.observation === 'unobservable' ? 'refused' : 'accepted';
   },

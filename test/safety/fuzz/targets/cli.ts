@@ -177,8 +177,8 @@ const worldFor = ({
   const clock = Object.assign(new VirtualClock(), { sleep: async () => undefined });
   const seen: Context['chains'] = {
     ...chains,
-    headOf: async () => 100,
-    look: async () => unobservable('Nobody looks.', null),
+    getHead: async () => 100,
+    probe: async () => unobservable('Nobody looks.', null),
   };
   const approvals = new Approvals(at);
   const whoAmI = async (): Promise<string> =>

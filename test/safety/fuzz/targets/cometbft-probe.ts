@@ -1,5 +1,5 @@
-import { chains, type Before } from '../../../../chains/index.ts';
-import { addressOf } from '../../../../chains/cometbft/probe.ts';
+import { chains, type PreviousProbe } from '../../../../chains/index.ts';
+import { toAddress } from '../../../../chains/cometbft/probe.ts';
 import type { Observation } from '../../../../core/watch/verdict.ts';
 import { configOf } from '../../../support/core.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
@@ -23,7 +23,7 @@ interface Input {
   readonly ask: 'look' | 'landed' | 'head';
 }
 
-export const me = addressOf('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
+export const me = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const config = configOf();
 const largestBody = 2_000_000;
 
@@ -104,7 +104,7 @@ const inSet = ({ validators, http }: Input): boolean | null => {
     : null;
 };
 
-const beforeOf = ({ head }: Input): Before | null =>
+const beforeOf = ({ head }: Input): PreviousProbe | null =>
   head === null
     ? null
     : { agoMs: 5_000, memory: { head, lastSigned: 3, stillMs: 0, observation: 'failing' } };
@@ -174,11 +174,11 @@ export const cometbftProbe = target<Input>({
     }));
     const head = headIn(input.status, input.http, 'hub');
     if (input.ask === 'head') {
-      same(await chains.headOf(config, never), head, 'the head');
+      same(await chains.getHead(config, never), head, 'the head');
       return head === null ? 'refused' : 'accepted';
     }
     if (input.ask === 'landed') {
-      const landed = await chains.landed(config, 'west', input.above, never);
+      const landed = await chains.findSignature(config, 'west', input.above, never);
       const asked =
         head === null
           ? []
@@ -191,7 +191,7 @@ export const cometbftProbe = target<Input>({
       );
       return landed.head === null ? 'refused' : 'accepted';
     }
-    const { result, memory } = await chains.look(config, 'east', beforeOf(input), never);
+    const { result, memory } = await chains.probe(config, 'east', beforeOf(input), never);
     same({ observation: result.observation, head: result.head }, expected(input), 'what was seen');
     hold(result.sentence.length <= 300, 'the sentence is too long');
     hold(

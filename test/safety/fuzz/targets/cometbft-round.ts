@@ -1,4 +1,4 @@
-import { lacksVoteOf, waitingIn } from '../../../../chains/cometbft/round.ts';
+import { lacksVoteFrom, parseAwaitedRound } from '../../../../chains/cometbft/round.ts';
 import { consensusState, voterAddresses } from '../../../support/cometbft-round.ts';
 import { mutate, mutateText, type Plain } from '../mutate.ts';
 import { hold, target } from '../target.ts';
@@ -29,7 +29,7 @@ export const cometbftRound = target<{ readonly text: string }>({
   // Whoever asks takes every error for a node that does not tell.
   refuses: (error) => error instanceof Error,
   run: ({ text }) => {
-    const waiting = waitingIn(JSON.parse(text));
+    const waiting = parseAwaitedRound(JSON.parse(text));
     if (waiting === null) return 'accepted';
     const { height, round, step } = waiting.duty;
     hold(
@@ -38,7 +38,7 @@ export const cometbftRound = target<{ readonly text: string }>({
     );
     hold(step === 2 || step === 3, 'a prevote or a precommit');
     hold(
-      lacksVoteOf(waiting, own) || text.includes(`:${own.slice(0, 12)} `),
+      lacksVoteFrom(waiting, own) || text.includes(`:${own.slice(0, 12)} `),
       'a vote that stands in the answer',
     );
     return 'accepted';

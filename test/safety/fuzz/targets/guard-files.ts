@@ -2,7 +2,7 @@ import { fromSignState } from '../../../../chains/cometbft/sign-state.ts';
 import { guardConfigOf } from '../../../../guard/config.ts';
 import { readHealth, readSlot } from '../../../../chains/systemd/driver.ts';
 import { signedFrame } from '../../../../chains/cometbft/privval/write.ts';
-import { stateOf } from '../../../../chains/watermark-file.ts';
+import { parseSignState } from '../../../../chains/watermark-file.ts';
 import { vote } from '../../../support/privval.ts';
 import * as check from '../check.ts';
 import { amber, birch, keeps, validator, watermarkOf } from '../examples.ts';
@@ -210,7 +210,7 @@ const stateFile = target<Input>({
     };
   },
   run: ({ text }) => {
-    const found = stateOf(text, 'watermark.json');
+    const found = parseSignState(text, 'watermark.json');
     check.must(isState, found, 'a state');
     const [first, second] = text
       .split('\n')

@@ -1,4 +1,4 @@
-import { chains, type Before } from '../../../../chains/index.ts';
+import { chains, type PreviousProbe } from '../../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { configOf } from '../../../support/core.ts';
@@ -15,7 +15,7 @@ interface Input {
   readonly kind: 'solana' | 'near' | 'polkadot';
   /** Results by method, as text. */
   readonly replies: Readonly<Record<string, string>>;
-  readonly before: Before | null;
+  readonly before: PreviousProbe | null;
 }
 
 const vote = '3ZT31jkAGhUaw8jsy4bTknwBMP8i4Eueh52By4zXcsVw';
@@ -149,7 +149,7 @@ export const rpcProbes = target<Input>({
       };
     });
     const config = configs[input.kind];
-    const { result, memory } = await chains.look(config, 'east', input.before, never);
+    const { result, memory } = await chains.probe(config, 'east', input.before, never);
     hold(result.sentence.length <= 300, 'the sentence is too long');
     hold(
       memory.observation === result.observation && memory.stillMs >= 0,
@@ -165,11 +165,11 @@ export const rpcProbes = target<Input>({
       'signing that nothing shows',
     );
     hold(result.head === null || Number.isSafeInteger(result.head), 'a head that is none');
-    const landed = await chains.landed(config, 'east', 3, never);
+    const landed = await chains.findSignature(config, 'east', 3, never);
     hold(!landed.signed || landed.head !== null, 'a signature without a head');
-    const head = await chains.headOf(config, never);
+    const head = await chains.getHead(config, never);
     hold(head === null || Number.isSafeInteger(head), 'a head that is none');
-    const quietMs = await chains.quietIn(config, durationMs(600_000), never);
+    const quietMs = await chains.getQuietDelay(config, durationMs(600_000), never);
     hold(quietMs === null || (quietMs >= 0 && quietMs <= 600_000), `a quiet time in ${quietMs} ms`);
     return result.observation === 'unobservable' ? 'refused' : 'accepted';
   },

@@ -85,19 +85,19 @@ export const systemdProbe = target<Input>({
     answerWith(({ pathname }) => ({ status: 200, body: pathname === '/h' ? head : progress }));
     const config = configs[pointer] as (typeof configs)[number];
     const [duty, top] = [find(progress, pointers[pointer] ?? ''), find(head, '/height')];
-    const { result } = await chains.look(config, 'east', null, never);
+    const { result } = await chains.probe(config, 'east', null, never);
     const seen =
       duty === null || top === null ? 'unobservable' : top - duty <= 2 ? 'signing' : 'failing';
     same(result.observation, seen, 'what was seen');
     hold(result.sentence.length <= 300, 'the sentence is too long');
     same(
-      await chains.landed(config, 'east', 3, never),
+      await chains.findSignature(config, 'east', 3, never),
       duty === null || top === null
         ? { signed: false, head: null, whole: false }
         : { signed: duty > 3, head: top, whole: true },
       'landed',
     );
-    const known = await chains.headOf(config, never);
+    const known = await chains.getHead(config, never);
     same(known, top, 'the head');
     const floor = findLastPossibleDuty({
       duty: { kind: 'slot' },

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beacon } from '../../../../chains/ethereum/beacon.ts';
-import { atOf } from '../../../../chains/round-cache.ts';
+import { createEndpoint } from '../../../../chains/round-cache.ts';
 import { durationMs, type Clock } from '../../../../core/safety/time.ts';
 import { endKept, keptProcess } from '../../../support/kept-process.ts';
 import { freePort } from '../../../../local/loopback.ts';
@@ -98,11 +98,12 @@ export class PrysmNet {
     await this.until(
       'the beacon node answers',
       async () =>
-        (await beacon.sync(atOf(this.url, clock.timeout(durationMs(2_000))))).headSlot >= 0,
+        (await beacon.sync(createEndpoint(this.url, clock.timeout(durationMs(2_000))))).headSlot >=
+        0,
       60_000,
     );
     this.genesisValidatorsRoot = await beacon.genesisRoot(
-      atOf(this.url, clock.timeout(durationMs(2_000))),
+      createEndpoint(this.url, clock.timeout(durationMs(2_000))),
     );
     this.client('own', { url: this.url, args: withKeys(firstOwn, validators - firstOwn) });
   }
@@ -135,13 +136,15 @@ export class PrysmNet {
   }
 
   async headSlot(): Promise<number> {
-    return (await beacon.sync(atOf(this.url, this.#options.clock.timeout(durationMs(5_000)))))
-      .headSlot;
+    return (
+      await beacon.sync(createEndpoint(this.url, this.#options.clock.timeout(durationMs(5_000))))
+    ).headSlot;
   }
 
   async nowSlot(): Promise<number> {
-    return (await beacon.sync(atOf(this.url, this.#options.clock.timeout(durationMs(5_000)))))
-      .nowSlot;
+    return (
+      await beacon.sync(createEndpoint(this.url, this.#options.clock.timeout(durationMs(5_000))))
+    ).nowSlot;
   }
 
   /** @throws when it does not come about in its time. */
