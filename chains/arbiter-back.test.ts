@@ -12,7 +12,7 @@ import { systemClock } from '../adapters/os/clock.ts';
 import { amber, attempt, birch, v } from '../test/support/core.ts';
 import { chainRoot, keyFile, publicKeys, voteOf } from '../test/support/ethereum.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';
-import { ArbiterVersions } from './arbiter-memory.ts';
+import { ArbiterVersions } from './arbiter-versions.ts';
 import { MemberSigner } from './cometbft/privval/member-signer.ts';
 import { node as ethereumNode } from './ethereum/config.ts';
 import { lanesOf } from './ethereum/lanes.ts';

@@ -2,7 +2,7 @@ import type { ChainConfig } from '../core/config/config.ts';
 import type { ClaimOutcome, DutyClaim, Unknown } from '../core/safety/arbiter.ts';
 import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
-import type { ReadArbiter } from './ask-arbiter.ts';
+import type { ReadArbiter } from './arbiter-client.ts';
 import type { Health, DriverOptions } from './driver.ts';
 import type { StateFile } from './watermark-file.ts';
 

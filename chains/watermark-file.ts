@@ -10,7 +10,7 @@ import {
   type DurableDisk,
 } from '../adapters/os/durable.ts';
 import { Tag, tagDisk, type TagDisk } from '../adapters/os/tag.ts';
-import { highestTagged, parseTag, formatTag } from './mark-tag.ts';
+import { highestTagged, parseTag, formatTag } from './watermark-tag.ts';
 
 /**
  * The durable watermark. Line 1 holds only the watermark, so that the fence document can read it

@@ -10,7 +10,7 @@ import { createRecords } from '../adapters/aws/records.ts';
 import { TableCheck } from '../adapters/aws/table.ts';
 import type { Driver, DriverOptions } from '../chains/driver.ts';
 import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.ts';
-import { invalidateTermRecord } from '../chains/own-record.ts';
+import { invalidateTermRecord } from '../chains/term-record.ts';
 import { getChain } from '../chains/registry.ts';
 import { StateFile } from '../chains/watermark-file.ts';
 import { timingArithmetic } from '../core/config/check-timing.ts';

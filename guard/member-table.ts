@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { clearArbiterVersions } from '../chains/arbiter-memory.ts';
+import { clearArbiterVersions } from '../chains/arbiter-versions.ts';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import { BatonError } from '../core/errors.ts';
 import { mayAsk, type Member } from '../core/guard/member.ts';

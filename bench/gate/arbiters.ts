@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
 import { limits } from '../../adapters/aws/clients.ts';
-import type { ClaimDuty, ReadArbiter } from '../../chains/ask-arbiter.ts';
+import type { ClaimDuty, ReadArbiter } from '../../chains/arbiter-client.ts';
 import { applyClaim, applyOpen, type Arbiter, type Opening } from '../../core/safety/arbiter.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { localCredentials } from '../../local/dynamo.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import type { ClaimDuty, ReadArbiter } from '../../chains/ask-arbiter.ts';
+import type { ClaimDuty, ReadArbiter } from '../../chains/arbiter-client.ts';
 import { MemberSigner } from '../../chains/cometbft/privval/member-signer.ts';
 import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';

@@ -4,10 +4,10 @@ import { deadForGood } from '../../core/watch/holder-word.ts';
 import { Death } from '../death.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
-import { TermRecordFile } from '../own-record.ts';
+import { TermRecordFile } from '../term-record.ts';
 import type { StateFile } from '../watermark-file.ts';
 import { parseNode, type CometbftNode } from './config.ts';
-import { MissDetector } from './doubt.ts';
+import { MissDetector } from './miss-detector.ts';
 import { requireOwnSeed } from './key-file.ts';
 import { KeyWait } from './key-wait.ts';
 import { encodeLastVote, adoptLastVote } from './last-vote.ts';
@@ -16,7 +16,7 @@ import { parseLoweringOrder, OwnVote } from './own-vote.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { Signer } from './privval/signer.ts';
 import { toAddress } from './probe.ts';
-import { VoteReplay } from './reminder.ts';
+import { VoteReplay } from './vote-replay.ts';
 
 /**
  * CometBFT: the guard is the signer. The node runs on both holder and standby, and only the gate

@@ -4,7 +4,7 @@ import type { Term } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { block, dir, driverConfig, seed, useFolder, vote } from '../../test/support/privval.ts';
-import { TermRecordFile } from '../own-record.ts';
+import { TermRecordFile } from '../term-record.ts';
 import { StateFile } from '../watermark-file.ts';
 import { CometbftDriver } from './driver.ts';
 import type { Vote } from './privval/read.ts';

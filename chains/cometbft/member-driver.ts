@@ -1,4 +1,4 @@
-import { ArbiterVersions } from '../arbiter-memory.ts';
+import { ArbiterVersions } from '../arbiter-versions.ts';
 import type { Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
@@ -8,7 +8,7 @@ import { NodeHealth } from './node-health.ts';
 import { Connection, type ConnectionOptions } from './privval/connection.ts';
 import { MemberSigner } from './privval/member-signer.ts';
 import { toAddress } from './probe.ts';
-import { VoteReplay } from './reminder.ts';
+import { VoteReplay } from './vote-replay.ts';
 
 /**
  * CometBFT, active-active: the node always runs, and its signer claims each duty from the arbiter.

@@ -1,7 +1,7 @@
 import { BatonError } from '../../core/errors.ts';
 import { buildClaim } from '../../core/safety/arbiter.ts';
-import { ArbiterVersions } from '../arbiter-memory.ts';
-import { ArbiterClient } from '../ask-arbiter.ts';
+import { ArbiterVersions } from '../arbiter-versions.ts';
+import { ArbiterClient } from '../arbiter-client.ts';
 import type { Health } from '../driver.ts';
 import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import type { EthereumNode } from './config.ts';

@@ -11,7 +11,7 @@ import {
   pollUntil,
   type NodeDeps,
 } from '../node.ts';
-import { TermRecordFile } from '../own-record.ts';
+import { TermRecordFile } from '../term-record.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
 import { clientOf, type Client, type EarlierVotes } from './client.ts';
 import { nodeOf, type SolanaNode } from './config.ts';

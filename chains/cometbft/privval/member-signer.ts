@@ -17,8 +17,8 @@ import {
   type Watermark,
 } from '../../../core/safety/watermark.ts';
 import { privateKeyOf, publicKeyOf } from '../../../adapters/os/ed25519.ts';
-import type { ArbiterVersions } from '../../arbiter-memory.ts';
-import { ArbiterClient, type ReadArbiter } from '../../ask-arbiter.ts';
+import type { ArbiterVersions } from '../../arbiter-versions.ts';
+import { ArbiterClient, type ReadArbiter } from '../../arbiter-client.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import type { SignState, StateFile } from '../../watermark-file.ts';
 import { isSignable, toWatermark } from './duty.ts';

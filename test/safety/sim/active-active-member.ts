@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { KmsKey } from '../../../adapters/aws/kms-key.ts';
-import type { ClaimDuty } from '../../../chains/ask-arbiter.ts';
+import type { ClaimDuty } from '../../../chains/arbiter-client.ts';
 import { MemberSigner } from '../../../chains/cometbft/privval/member-signer.ts';
 import type { Vote } from '../../../chains/cometbft/privval/read.ts';
 import type { Signed } from '../../../chains/cometbft/privval/write.ts';

@@ -2,7 +2,7 @@ import { sign, verify } from 'node:crypto';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { keyOf } from '../../../adapters/aws/items.ts';
-import type { ClaimDuty } from '../../../chains/ask-arbiter.ts';
+import type { ClaimDuty } from '../../../chains/arbiter-client.ts';
 import { toWatermark } from '../../../chains/cometbft/privval/duty.ts';
 import type { Vote } from '../../../chains/cometbft/privval/read.ts';
 import { signBytes, type Signed } from '../../../chains/cometbft/privval/write.ts';

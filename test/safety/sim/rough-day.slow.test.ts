@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { MissDetector } from '../../../chains/cometbft/doubt.ts';
+import { MissDetector } from '../../../chains/cometbft/miss-detector.ts';
 import { toAddress } from '../../../chains/cometbft/probe.ts';
 import type * as Http from '../../../chains/http.ts';
 import { chains } from '../../../chains/index.ts';

@@ -1,7 +1,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { TermRecordFile } from '../../../chains/own-record.ts';
+import { TermRecordFile } from '../../../chains/term-record.ts';
 import { votesFile } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { keypairFile } from './fakes/solana/server.ts';

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Driver } from '../../../chains/driver.ts';
-import { invalidateTermRecord } from '../../../chains/own-record.ts';
+import { invalidateTermRecord } from '../../../chains/term-record.ts';
 import { readVotes, votesFile } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { pairOf } from './fakes/solana/pair.ts';

@@ -6,7 +6,7 @@ import { OwnVote } from '../../../chains/cometbft/own-vote.ts';
 import { Connection, type ConnectionOptions } from '../../../chains/cometbft/privval/connection.ts';
 import { toWatermark } from '../../../chains/cometbft/privval/duty.ts';
 import { hashContent } from '../../../chains/cometbft/privval/write.ts';
-import { TermRecordFile } from '../../../chains/own-record.ts';
+import { TermRecordFile } from '../../../chains/term-record.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';

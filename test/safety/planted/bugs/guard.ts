@@ -445,8 +445,8 @@ export const guardBugs: readonly Bug[] = [
     name: 'node-is-not-restarted-for-a-vote',
     story:
       'The node is not restarted after the gate opens, although it requests each vote only once and the chain is waiting.',
-    edits: [edit('chains/cometbft/reminder.ts', 'void restart();', '')],
-    catchers: [test('chains/cometbft/reminder.test.ts')],
+    edits: [edit('chains/cometbft/vote-replay.ts', 'void restart();', '')],
+    catchers: [test('chains/cometbft/vote-replay.test.ts')],
   },
   {
     name: 'two-signatures-for-one-vote',

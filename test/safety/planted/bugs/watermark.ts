@@ -218,7 +218,7 @@ export const watermarkBugs: readonly Bug[] = [
     story: "The arbiter's write count is kept only in memory, so a restart hides a restored table.",
     edits: [
       edit(
-        'chains/arbiter-memory.ts',
+        'chains/arbiter-versions.ts',
         'this.#loaded ??= this.#load();',
         'this.#loaded ??= new Map();',
       ),

@@ -7,7 +7,7 @@ import {
   type Unknown,
 } from '../core/safety/arbiter.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
-import type { ArbiterVersions } from './arbiter-memory.ts';
+import type { ArbiterVersions } from './arbiter-versions.ts';
 
 /**
  * Timeout of one claim attempt. All attempts together stay well below the time that a node waits

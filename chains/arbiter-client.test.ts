@@ -9,7 +9,7 @@ import {
 } from '../core/safety/arbiter.ts';
 import { amber, attempt, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
-import { ArbiterClient } from './ask-arbiter.ts';
+import { ArbiterClient } from './arbiter-client.ts';
 
 const opened: Arbiter = {
   validator: v,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { steadyMs } from '../../core/safety/time.ts';
-import { MissDetector } from './doubt.ts';
+import { MissDetector } from './miss-detector.ts';
 
 /** `s`: signed, `-`: missed, `e`: the node gives an error, `h`: signed an hour later. */
 const doubts = async (commits: string, step = 1): Promise<string> => {

@@ -8,7 +8,7 @@ import {
 } from '../../test/support/cometbft-round.ts';
 import { statusOf } from '../../test/support/cometbft-rpc.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
-import { VoteReplay } from './reminder.ts';
+import { VoteReplay } from './vote-replay.ts';
 
 const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
 const never = new AbortController().signal;
