@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
-import { fleetView } from '../functions/console/fleet-view.ts';
-import { pageDocument, styleSheet, widget } from '../functions/console/page.ts';
+import { buildFleetView } from '../functions/console/fleet-view.ts';
+import { renderDocument, styleSheet, renderWidget } from '../functions/console/page.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { headers } from '../cli/local/web/server.ts';
@@ -24,7 +24,7 @@ const typed = 'hub-77';
 const seen = fleetOf(validators);
 const view = {
   page: 'fleet',
-  view: fleetView(seen, { watchAlive: true, atMs: nowMs, dryRun: false }),
+  view: buildFleetView(seen, { watchAlive: true, atMs: nowMs, dryRun: false }),
 } as const;
 const mode = {
   kind: 'widget',
@@ -134,7 +134,7 @@ const server = createServer((request, response) => {
     '/console.js': ['text/javascript', client],
     '/trivial': ['text/html', trivial],
   };
-  const [kind, body] = bodies[request.url ?? ''] ?? ['text/html', pageDocument(view, null)];
+  const [kind, body] = bodies[request.url ?? ''] ?? ['text/html', renderDocument(view, null)];
   response.writeHead(200, { ...headers, 'content-type': `${kind}; charset=utf-8` }).end(body);
 });
 
@@ -144,10 +144,12 @@ try {
   const inBrowser = await measure(browser, url);
   const figures = {
     validators,
-    pageBytes: Buffer.byteLength(pageDocument(view, null)),
-    widgetBytes: Buffer.byteLength(widget(view, mode)),
-    viewMs: round(timed(() => fleetView(seen, { watchAlive: true, atMs: nowMs, dryRun: false }))),
-    widgetMs: round(timed(() => widget(view, mode))),
+    pageBytes: Buffer.byteLength(renderDocument(view, null)),
+    widgetBytes: Buffer.byteLength(renderWidget(view, mode)),
+    viewMs: round(
+      timed(() => buildFleetView(seen, { watchAlive: true, atMs: nowMs, dryRun: false })),
+    ),
+    widgetMs: round(timed(() => renderWidget(view, mode))),
     ...inBrowser,
   };
   for (const [name, value] of Object.entries(figures)) {

@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Compared, Signs } from '../core/watch/still-signing.ts';
 import { closeServer, listen } from '../local/loopback.ts';
-import { lookForSigns } from '../functions/queries/still-signing.ts';
+import { probeForSignatures } from '../functions/queries/still-signing.ts';
 import { configOf } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { toAddress } from './cometbft/probe.ts';
@@ -59,7 +59,7 @@ const statesOf = async (
   let compared: Compared | undefined;
   for (const change of changes) {
     Object.assign(world, change);
-    const found = await lookForSigns(
+    const found = await probeForSignatures(
       { chains, clock },
       { config: { ...config, vantages }, compared, forMs: durationMs(0) },
       never,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { lookForSigns } from '../functions/queries/still-signing.ts';
+import { probeForSignatures } from '../functions/queries/still-signing.ts';
 import { beaconWorld, serveBeacon } from '../test/support/beacon.ts';
 import { configOf } from '../test/support/core.ts';
 import { chainRoot, publicKeys } from '../test/support/ethereum.ts';
@@ -40,10 +40,10 @@ const never = new AbortController().signal;
 /** Looks at each of these heads in turn. */
 const at = async (...heads: number[]) => {
   const deps = { chains, clock: new VirtualClock() };
-  let found: Awaited<ReturnType<typeof lookForSigns>> | undefined;
+  let found: Awaited<ReturnType<typeof probeForSignatures>> | undefined;
   for (const head of heads) {
     world.head = head;
-    found = await lookForSigns(
+    found = await probeForSignatures(
       deps,
       { config, compared: found?.compared, forMs: durationMs(0) },
       never,

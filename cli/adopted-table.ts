@@ -3,7 +3,7 @@ import { BatonError } from '../core/errors.ts';
 import { checkSoleArbiter, type MemberTableStatus } from '../core/safety/member-table.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { readPlaced } from '../functions/queries/table-identity.ts';
+import { readPlacedReports } from '../functions/queries/table-identity.ts';
 import type { Context } from './context.ts';
 
 type TableContext = Pick<Context, 'tableCheck' | 'records' | 'clock'>;
@@ -32,7 +32,7 @@ export const requireAdoptedTable = async (
   const signal = context.clock.timeout(readMs);
   const [adoption, reports] = await Promise.all([
     context.tableCheck.adoption(signal),
-    readPlaced(context, config, signal),
+    readPlacedReports(context, config, signal),
   ]);
   const status = { validator: config.id, nodes: config.nodes, table, adoption, reports };
   const refusal = checkSoleArbiter(status);

@@ -11,7 +11,7 @@ import { checkLapseAllowed } from '../core/safety/table-identity.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { lapseMs } from '../core/safety/timing.ts';
 import { logVotes } from '../functions/queries/recorded-votes.ts';
-import { needHere } from '../functions/queries/table-identity.ts';
+import { requireSameTable } from '../functions/queries/table-identity.ts';
 import { randomHex } from '../adapters/os/clock.ts';
 import type { Context } from './context.ts';
 
@@ -41,7 +41,7 @@ const takeLastTerm = async (
   lease: Lease,
 ): Promise<Lease> => {
   const signal = context.clock.timeout(requestMs);
-  const reports = await needHere(context, { config, lease, relinquishes: true }, signal);
+  const reports = await requireSameTable(context, { config, lease, relinquishes: true }, signal);
   if (lease.claim === endClaim && lease.phase === 'FENCING') return lease;
   await logVotes(context, { lease, reports }, signal);
   const attempt = newAttempt();

@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import { atStake, type Compared, type Signs } from '../core/watch/still-signing.ts';
-import { lookForSigns } from '../functions/queries/still-signing.ts';
+import { probeForSignatures } from '../functions/queries/still-signing.ts';
 import { mapConcurrently } from '../adapters/os/map-concurrently.ts';
 import type { Context } from './context.ts';
 import { checkEpochSilence } from './epoch-silence.ts';
@@ -32,7 +32,7 @@ const probeSignatures = async (
   config: ValidatorConfig,
 ): Promise<Signs> => {
   const probe = (forMs: DurationMs, compared?: Compared) =>
-    lookForSigns(
+    probeForSignatures(
       context,
       { config, compared, forMs },
       context.clock.timeout(durationMs(2 * forMs)),

@@ -11,22 +11,22 @@ import { watermark } from '../core/safety/watermark.ts';
 import { isPart, part } from '../core/watch/shard.ts';
 
 /**
- * What goes into and comes out of each task of statemachines/failover.asl.json. The state machine
- * and the handlers are both held to it.
+ * The input and output of each task in statemachines/failover.asl.json. Both the state machine and
+ * the handlers are checked against these schemas.
  */
 
 const sentence = z.string().overwrite(oneLine).min(1).max(2_000);
 const planHash = z.string().regex(/^[a-f0-9]{64}$/);
 const token = z.string().min(1).max(2_048);
-/** The part every task after TakeTerm works on. */
-const driven = { validator: validatorId, term, claim: executionName };
+/** The fields that every task after TakeTerm receives. */
+const termFields = { validator: validatorId, term, claim: executionName };
 const pass = z.number().int().min(1).max(10_000);
 const waitedMs = z.number().min(0).max(86_400_000);
 
 /** Input of the execution. */
 export const executionInput = asked.refine(windowIsWhole, wholeWindow);
 
-const gates = z.array(precondition).max(mostPreconditions);
+const preconditions = z.array(precondition).max(mostPreconditions);
 
 export const assess = {
   input: asked
@@ -46,19 +46,19 @@ export const assess = {
       approvalSeconds: z.number().int().min(1),
       quarantineSeconds: z.number().int().min(0),
       sentence,
-      gates,
+      gates: preconditions,
     }),
     z.strictObject({
       decision: z.literal('refused'),
       code: z.string(),
       sentence,
       next: z.string(),
-      gates,
+      gates: preconditions,
     }),
   ]),
 };
 
-/** `waitForTaskToken`: the answer comes from SendTaskSuccess, as `answer`. */
+/** A `waitForTaskToken` task: `answer` is the result that SendTaskSuccess delivers. */
 export const requestApproval = {
   input: z.discriminatedUnion('purpose', [
     z.strictObject({
@@ -88,8 +88,8 @@ export const requestApproval = {
 };
 
 /**
- * `later`: a switchover waits for a time in which nothing is due of the validator; `waitedMs` adds
- * up what it was told to wait.
+ * `later` means that a switchover waits for a time without duties. `waitedMs` is the sum of those
+ * waits.
  */
 export const takeTerm = {
   input: z.strictObject({
@@ -97,15 +97,15 @@ export const takeTerm = {
     planHash,
     approvalId: z.string().nullable(),
     /**
-     * What it was told to wait already, and the end of the window of a planned move. Absent: it
-     * never waits.
+     * The total wait so far, and the end of the planned move's window. If absent, the task never
+     * waits.
      */
     quiet: z.strictObject({ waitedMs, notAfter: instant.nullable() }).optional(),
   }),
   output: z.discriminatedUnion('state', [
     z.strictObject({
       state: z.literal('taken'),
-      ...driven,
+      ...termFields,
       holder: nodeId,
       candidate: nodeId,
       sentence,
@@ -120,18 +120,18 @@ export const takeTerm = {
 };
 
 /**
- * One pass of seconds. `waitedMs` adds up only time that some pass measured on its own machine
- * after TakeTerm was acknowledged: a lower bound of the time since, with no clock of one machine
- * compared with another's.
+ * One pass takes a few seconds. `waitedMs` sums only the time that each pass measured on its own
+ * machine after TakeTerm was acknowledged. It is therefore a lower bound on the elapsed time, and
+ * never compares the clocks of two machines.
  */
 export const fence = {
   input: z.strictObject({
-    ...driven,
+    ...termFields,
     holder: nodeId,
     planHash,
     pass,
     waitedMs,
-    /** Set after an attestation was given: the record to take the proof from. */
+    /** Set after an attestation: the approval record that contains the proof. */
     approvalId: z.string().nullable(),
   }),
   output: z.discriminatedUnion('state', [
@@ -156,14 +156,14 @@ export const fence = {
 };
 
 export const releaseKey = {
-  input: z.strictObject({ ...driven, candidate: nodeId }),
+  input: z.strictObject({ ...termFields, candidate: nodeId }),
   output: z.strictObject({ holder: nodeId, watermark: watermark.nullable(), sentence }),
 };
 
 /** `baseline` is the chain's head at the first pass: only signatures above it count. */
 export const verify = {
   input: z.strictObject({
-    ...driven,
+    ...termFields,
     holder: nodeId,
     pass,
     waitedMs,
@@ -178,26 +178,29 @@ export const verify = {
   }),
 };
 
-export const settle = { input: z.strictObject(driven), output: z.strictObject({ sentence }) };
+export const settle = { input: z.strictObject(termFields), output: z.strictObject({ sentence }) };
 
 /**
- * `quarantined`: the old node cannot be reached or did not prove a clean state; it stays fenced,
- * which is safe.
+ * `quarantined` means that the old node is unreachable or did not prove a clean state. It stays
+ * fenced, which is safe.
  */
 export const rejoin = {
-  input: z.strictObject({ ...driven, node: nodeId }),
+  input: z.strictObject({ ...termFields, node: nodeId }),
   output: z.strictObject({ state: z.enum(['rejoined', 'quarantined']), sentence }),
 };
 
 export const reinstate = {
-  /** With the plan and its approval: one that lowers the floor does so here. */
+  /**
+   * Includes the plan and its approval, because a plan that lowers the watermark is applied in this
+   * task.
+   */
   input: z.strictObject({
-    ...driven,
+    ...termFields,
     holder: nodeId,
     plan: plan.optional(),
     approvalId: z.string().nullable().optional(),
   }),
-  output: z.strictObject({ ...driven, holder: nodeId, sentence }),
+  output: z.strictObject({ ...termFields, holder: nodeId, sentence }),
 };
 
 /** The last task of every execution. */
@@ -209,16 +212,19 @@ export const conclude = {
     /** The state in which the execution ends. */
     end: z.string().min(1).max(40),
     what: z.string().overwrite(oneLine),
-    /** The error that a state caught, as Step Functions gave it. */
+    /** The error that a state caught, as Step Functions reported it. */
     thrown: z.strictObject({ state: z.string(), error: z.string(), cause: z.string() }).nullable(),
-    /** What to type, unless the validator needs something else first. */
+    /** The command to run next, unless the validator needs something else first. */
     next: z.string(),
     answeredBy: z.array(z.string()),
   }),
   output: z.strictObject({ sentence, who: z.string(), next: z.string() }),
 };
 
-/** `by` is whom API Gateway found behind the signature, never what the request says. */
+/**
+ * `by` is the caller that API Gateway identified from the signature, never a value from the
+ * request.
+ */
 export const answer = {
   input: z.strictObject({
     by: z
@@ -235,24 +241,21 @@ export const takeRequest = {
   output: requestReply.extend({ sentence }),
 };
 
-/**
- * The bytes as they came: the signature is over them, and is checked before anything is made of
- * them.
- */
+/** The raw bytes: the signature covers them, and is verified before they are parsed. */
 export const slack = {
   input: z.strictObject({
     timestamp: z.string().max(20),
     signature: z.string().max(100),
     body: z.instanceof(Uint8Array),
   }),
-  /** `reply` is what Slack does with the dialog that was sent; a press has none. */
+  /** `reply` tells Slack what to do with a submitted dialog. A button click has none. */
   output: z.strictObject({
     sentence,
     reply: z.looseObject({ response_action: z.enum(['errors', 'update', 'clear']) }).optional(),
   }),
 };
 
-/** What people are told, by SNS; a CloudWatch alarm has no attributes. */
+/** A notification delivered by SNS. A CloudWatch alarm has no message attributes. */
 const noticeEvent = z.looseObject({
   Records: z
     .array(
@@ -270,7 +273,7 @@ const noticeEvent = z.looseObject({
     .min(1)
     .max(10),
 });
-/** EventBridge's event of an execution that ended. */
+/** The EventBridge event for a finished execution. */
 const endedEvent = z.looseObject({
   source: z.literal('aws.states'),
   'detail-type': z.literal('Step Functions Execution Status Change'),
@@ -282,7 +285,7 @@ const endedEvent = z.looseObject({
   }),
 });
 export const announce = {
-  /** The last is the schedule's. */
+  /** The last variant is the scheduled event. */
   input: z.union([noticeEvent, endedEvent, z.strictObject({ refresh: z.literal(true) })]),
   output: z.strictObject({
     posted: z.number().int().min(0),
@@ -294,15 +297,18 @@ export type NoticeEvent = z.output<typeof noticeEvent>;
 export type EndedEvent = z.output<typeof endedEvent>;
 
 /**
- * The schedule's event; `vantage` names the place this watcher looks from, `shard` which of its
- * `shards` watchers it is, from 0.
+ * The scheduled event. `vantage` names this watcher's location, and `shard` is its index among the
+ * `shards` watchers, from 0.
  */
 export const watch = {
   input: z
     .looseObject({
       vantage: z.string().max(40).optional(),
       ...part,
-      /** Validators between commas: this watcher looks at them alone, beside the others. */
+      /**
+       * Comma-separated validators. This watcher probes only these, in addition to the regular
+       * watchers.
+       */
       canaries: z.string().max(1_000).optional(),
     })
     .refine(isPart, 'expected shard below shards'),
@@ -313,7 +319,7 @@ export const watch = {
   }),
 };
 
-/** The schedule's event; `vantage` names the watcher whose verdicts are shown. */
+/** The scheduled event. `vantage` names the watcher whose verdicts are reported. */
 export const survey = {
   input: z.looseObject({ vantage: z.string().max(40).optional() }),
   output: z.strictObject({ validators: z.number().int().min(0), sentence }),
@@ -324,20 +330,20 @@ const fleetPage = {
   show: z.enum(['all', 'attention', 'stuck', 'waiting']),
   sort: z.enum(['attention', 'name', 'last']),
 };
-/** What somebody typed into the page; what is none of ours counts as nothing. */
-const typed = z.looseObject({
+/** Values entered in the page's form. Invalid values are ignored. */
+const formValues = z.looseObject({
   find: fleetPage.find.optional().catch(undefined),
   show: fleetPage.show.optional().catch(undefined),
   sort: fleetPage.sort.optional().catch(undefined),
 });
 
 /**
- * What a custom widget of CloudWatch sends: the widget's parameters, and where it stands; AWS adds
- * to the latter as it likes.
+ * The event of a CloudWatch custom widget: its parameters and its context. AWS may add fields to
+ * the context.
  */
 export const console = {
   input: z.strictObject({
-    /** Asks for the parameters instead of a page. */
+    /** Requests the parameter documentation instead of a page. */
     describe: z.boolean().prefault(false),
     page: z.enum(['fleet', 'validator', 'failover']).prefault('fleet'),
     validator: validatorId.optional(),
@@ -348,7 +354,7 @@ export const console = {
     widgetContext: z
       .looseObject({
         theme: z.enum(['light', 'dark']).catch('light'),
-        forms: z.looseObject({ all: typed.optional() }).optional(),
+        forms: z.looseObject({ all: formValues.optional() }).optional(),
       })
       .optional(),
   }),
@@ -358,15 +364,13 @@ export const console = {
   }),
 };
 
-/** The schedule's event. `execution` is the drill that was started, or null. */
+/** The scheduled event. `execution` is the drill that was started, or null. */
 export const drill = {
   input: z.looseObject({}),
   output: z.strictObject({ execution: executionName.nullable(), sentence }),
 };
 
-/**
- * EventBridge's event of a CloudWatch alarm that changed its state; AWS adds fields as it likes.
- */
+/** The EventBridge event for a CloudWatch alarm state change. AWS may add fields. */
 export const startOnAlarm = {
   input: z.looseObject({
     id: z.string().min(1).max(100),
@@ -380,11 +384,11 @@ export const startOnAlarm = {
       }),
     }),
   }),
-  /** `execution` is null when the event asks for none. */
+  /** `execution` is null if the event started none. */
   output: z.strictObject({ execution: executionName.nullable(), sentence }),
 };
 
-/** SNS's event; AWS adds fields as it likes. */
+/** The SNS event. AWS may add fields. */
 export const relay = {
   input: z.looseObject({
     Records: z
@@ -409,10 +413,10 @@ export const relay = {
   output: z.strictObject({ sentence }),
 };
 
-/** The schedule's event. */
+/** The scheduled event. */
 export const alertTest = { input: z.looseObject({}), output: z.strictObject({ sentence }) };
 
-/** The schedule's event, which names nothing, or what a person asked for. */
+/** Either the scheduled event, which has no fields, or an operator's request. */
 export const fenceTest = {
   input: z.looseObject({
     validator: validatorId.optional(),

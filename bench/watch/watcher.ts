@@ -9,13 +9,13 @@ import { LastHeads } from '../../functions/cache/last-heads.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import * as make from '../../functions/middleware/make.ts';
 import { Shards } from '../../functions/watch/shards.ts';
-import { Watching } from '../../functions/watch/watch-fleet.ts';
+import { FleetWatcher } from '../../functions/watch/watch-fleet.ts';
 import {
-  measureRound,
-  unwatched,
-  watchOne,
-  type Watched,
-  type WatchNeeds,
+  emitRoundMetrics,
+  initialWatchState,
+  watchValidator,
+  type WatchState,
+  type WatchDeps,
 } from '../../functions/watch/watch-round.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 
@@ -43,7 +43,7 @@ const abreast = 20;
 const number = (name: string): number => Number(process.env[name]);
 
 /** Nothing is started and nobody is told: those services are not what is measured. */
-const deps: Pick<Deps, WatchNeeds> = {
+const deps: Pick<Deps, WatchDeps> = {
   lastHeads: new LastHeads(),
   ...{
     clock: systemClock,
@@ -62,17 +62,20 @@ const deps: Pick<Deps, WatchNeeds> = {
 
 const lockStep = (fleet: readonly ValidatorId[]) => {
   const table = { client: dynamo({ region: 'us-east-1' }), table: 'baton' };
-  const known = new Map<ValidatorId, Watched>();
+  const known = new Map<ValidatorId, WatchState>();
   const one = async (validator: ValidatorId): Promise<void> => {
     // A reader of its own each time: it knows nothing of the round before.
     const own = { ...deps, records: createRecords(table), lease: new LeaseStore(table) };
     const of = {
       validator,
       vantage: homeVantage,
-      before: known.get(validator) ?? unwatched,
+      before: known.get(validator) ?? initialWatchState,
       by: new RoundCache(),
     };
-    known.set(validator, (await watchOne(own, of, systemClock.timeout(longestRoundMs))).after);
+    known.set(
+      validator,
+      (await watchValidator(own, of, systemClock.timeout(longestRoundMs))).after,
+    );
   };
   return {
     round: async (): Promise<void> => {
@@ -80,7 +83,7 @@ const lockStep = (fleet: readonly ValidatorId[]) => {
         await Promise.all(fleet.slice(from, from + abreast).map(one));
       }
     },
-    all: (): Watched[] => [...known.values()],
+    all: (): WatchState[] => [...known.values()],
     end: async (): Promise<void> => undefined,
   };
 };
@@ -90,7 +93,7 @@ const fleet = await deps.records.readFleet(never);
 const watching =
   process.env['BENCH_MODE'] === 'lock-step'
     ? lockStep(fleet)
-    : new Watching(deps, { vantage: homeVantage, isOurs: async () => true }, never);
+    : new FleetWatcher(deps, { vantage: homeVantage, stillOwnsShard: async () => true }, never);
 const [shard = 0, shards = 1] = String(process.env['BENCH_SHARD']).split('/').map(Number);
 const owner = make.randomHex()(8);
 let beats = 0;
@@ -99,36 +102,41 @@ let beats = 0;
  */
 const others = {
   readShardKey: deps.records.readShardKey.bind(deps.records),
-  readWatcher: async () => ({ owner, generation: 1, round: (beats += 1), plan: sharing.plan() }),
+  readWatcher: async () => ({
+    owner,
+    generation: 1,
+    round: (beats += 1),
+    plan: sharing.getPlanDigest(),
+  }),
 };
 const sharing: Shards = new Shards(
   { records: others, clock: systemClock },
   { vantage: homeVantage, shard, shards },
 );
 const beganMs = systemClock.steadyMs();
-if (shards > 1) await sharing.share(fleet, never);
+if (shards > 1) await sharing.buildPlan(fleet, never);
 const sharedMs = elapsedMs(beganMs, systemClock.steadyMs());
-await sharing.look(never);
+await sharing.pollPeers(never);
 const name = watcherName(homeVantage, shard);
-await deps.records.takeWatcher(name, { owner, plan: sharing.plan() }, never);
+await deps.records.takeWatcher(name, { owner, plan: sharing.getPlanDigest() }, never);
 let mine: readonly ValidatorId[] = [];
 const roundsMs: DurationMs[] = [];
 for (let round = 0; round < number('BENCH_ROUNDS'); round += 1) {
   const startedMs = systemClock.steadyMs();
   await deps.records.keepWatcher(name, { owner, atMs: systemClock.epochMs() }, never);
-  await sharing.look(never);
-  mine = sharing.mine(fleet);
+  await sharing.pollPeers(never);
+  mine = sharing.selectOwn(fleet);
   await watching.round(mine, longestRoundMs);
-  measureRound(deps.measure, watching.all());
+  emitRoundMetrics(deps.measure, watching.getStates());
   roundsMs.push(elapsedMs(startedMs, systemClock.steadyMs()));
   process.send?.('round');
   await systemClock.sleep(
     durationMs(Math.max(0, everyMs - elapsedMs(startedMs, systemClock.steadyMs()))),
   );
 }
-await watching.end();
+await watching.stop();
 const states: Record<string, number> = {};
-for (const { state, unseen } of watching.all()) {
+for (const { state, probeFailed: unseen } of watching.getStates()) {
   states[unseen ? 'unseen' : state] = (states[unseen ? 'unseen' : state] ?? 0) + 1;
 }
 const told: Told = {

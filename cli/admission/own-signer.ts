@@ -2,14 +2,18 @@ import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { getLastCoveredHeight } from '../../core/safety/watermark.ts';
-import { readReports, uncalledMs, untilRisen } from '../../functions/queries/reports.ts';
+import {
+  readReports,
+  idleReportTimeoutMs,
+  waitForNewReports,
+} from '../../functions/queries/reports.ts';
 import { readWhole } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 
 /** The chain cannot be silent while the validator's own nodes sign. These functions detect that. */
 
 const requestMs = durationMs(10_000);
-const readMs = durationMs(uncalledMs + 10_000);
+const readMs = durationMs(idleReportTimeoutMs + 10_000);
 
 /** Whether a guard of this validator is alive and reports that it signs. */
 export const isSigningHere = async (
@@ -21,9 +25,9 @@ export const isSigningHere = async (
   const before = await readReports(context, id, nodeIds, signal);
   const nodes = nodeIds.filter((node) => before[node]?.signing === true);
   if (nodes.length === 0) return false;
-  const { reports, silent } = await untilRisen(
+  const { reports, silent } = await waitForNewReports(
     context,
-    { validator: id, nodes, watched: nodes, before, withinMs: uncalledMs },
+    { validator: id, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
     signal,
   );
   return nodes.some((node) => reports[node]?.signing === true && !silent.includes(node));

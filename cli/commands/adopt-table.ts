@@ -15,7 +15,7 @@ import {
 } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
-import { readPlaced } from '../../functions/queries/table-identity.ts';
+import { readPlacedReports } from '../../functions/queries/table-identity.ts';
 import { checkAdmission, requireSilentKeys, type AdmissionRequest } from '../admission/admit.ts';
 import { requireIdentity } from '../adopted-table.ts';
 import { readWhole } from '../arbiter-lanes.ts';
@@ -95,7 +95,7 @@ const readOne = async (
   const signal = context.clock.timeout(readMs);
   const [lease, reports] = await Promise.all([
     context.lease.read(config.id, signal),
-    readPlaced(context, config, signal),
+    readPlacedReports(context, config, signal),
   ]);
   const voidMembers = [];
   for (const node of config.custody === 'gate' ? config.nodes : []) {

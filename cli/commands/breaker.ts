@@ -9,7 +9,7 @@ import {
 } from '../../core/failover/breaker.ts';
 import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { frozenNow } from '../../functions/queries/breaker.ts';
+import { readFreeze } from '../../functions/queries/breaker.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
@@ -75,7 +75,7 @@ const halfwayLines = (halfway: readonly string[] | null, frozen: boolean): strin
 };
 
 const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
-  const frozen = await frozenNow(context);
+  const frozen = await readFreeze(context);
   const { clearance } = await context.records.readBreaker().catch(() => ({ clearance: undefined }));
   const chains = await readChains(context);
   const history = (clearance?.history ?? []).map(
@@ -140,7 +140,7 @@ const clear = async (
       fix: 'baton breaker',
     });
   }
-  const after = await frozenNow(context);
+  const after = await readFreeze(context);
   const halfway = await readHalfway(context);
   return {
     lines: [
@@ -179,7 +179,7 @@ const trip = async (context: Context, words: string): Promise<CommandResult<'bre
       if (error instanceof BatonError && error.code === 'LeaseInvalid') return false;
       throw error;
     });
-  const frozen = await frozenNow(context);
+  const frozen = await readFreeze(context);
   if (frozen === null) {
     throw new BatonError('BreakerChanged', 'somebody has cleared the stop already', {
       fix: 'baton breaker',

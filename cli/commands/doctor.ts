@@ -3,10 +3,10 @@ import { holding } from '../../core/failover/pause.ts';
 import { silentIn, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { frozenNow } from '../../functions/queries/breaker.ts';
-import { quarantinedOf } from '../../functions/queries/quarantine.ts';
-import { readReports, uncalledMs } from '../../functions/queries/reports.ts';
-import { isDriven } from '../../functions/queries/validator.ts';
+import { readFreeze } from '../../functions/queries/breaker.ts';
+import { findQuarantined } from '../../functions/queries/quarantine.ts';
+import { readReports, idleReportTimeoutMs } from '../../functions/queries/reports.ts';
+import { isClaimActive } from '../../functions/queries/validator.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { parseValidator, type Context } from '../context.ts';
 import { countsOf, valueOf, worstOf, type Finding, type Observed } from '../doctor/finding.ts';
@@ -37,7 +37,7 @@ export interface DoctorOptions {
 /** Validators read concurrently. */
 const most = 20;
 const betweenLooksMs = durationMs(1_000);
-const maxLooks = uncalledMs / betweenLooksMs;
+const maxLooks = idleReportTimeoutMs / betweenLooksMs;
 const readMs = durationMs(10_000);
 
 type FirstReading = Omit<ValidatorSeen, 'looks'> & { readonly first: Observed<ReportSnapshot> };
@@ -62,11 +62,11 @@ const readOne = async (
   ]);
   const found = valueOf(lease);
   const claimRunning: Observed<boolean> = found
-    ? await seenOf(isDriven(context, found, signal))
+    ? await seenOf(isClaimActive(context, found, signal))
     : { value: true };
   const nodes = valueOf(config)?.nodes.map(({ id }) => id) ?? [];
   const [quarantined, first] = await Promise.all([
-    seenOf(quarantinedOf(context, validator, nodes, signal)),
+    seenOf(findQuarantined(context, validator, nodes, signal)),
     seenOf(readReports(context, validator, nodes, signal)),
   ]);
   return {
@@ -108,7 +108,7 @@ const readStack = async (context: Context): Promise<StackSeen> => {
   const signal = context.clock.timeout(readMs);
   const [table, frozen, caller, fleet, acknowledgedMs] = await Promise.all([
     context.tableCheck.safety(signal),
-    seenOf(frozenNow(context, signal)),
+    seenOf(readFreeze(context, signal)),
     seenOf(context.whoAmI()),
     seenOf(context.records.readFleet(signal)),
     seenOf(context.alertTests.read(signal).then((found) => found?.acknowledged?.atMs ?? null)),

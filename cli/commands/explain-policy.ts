@@ -11,17 +11,21 @@ import type { Term } from '../../core/safety/ids.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
-import { frozenNow } from '../../functions/queries/breaker.ts';
-import { quarantinedOf } from '../../functions/queries/quarantine.ts';
-import { readReports, uncalledMs, untilRisen } from '../../functions/queries/reports.ts';
+import { readFreeze } from '../../functions/queries/breaker.ts';
+import { findQuarantined } from '../../functions/queries/quarantine.ts';
+import {
+  readReports,
+  idleReportTimeoutMs,
+  waitForNewReports,
+} from '../../functions/queries/reports.ts';
 import { lookHere } from '../../functions/queries/table-identity.ts';
-import { isDriven } from '../../functions/queries/validator.ts';
+import { isClaimActive } from '../../functions/queries/validator.ts';
 import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import { explain } from './explain.ts';
 import { preconditionLine, marks } from './explain-preconditions.ts';
 
-const readMs = durationMs(uncalledMs + 10_000);
+const readMs = durationMs(idleReportTimeoutMs + 10_000);
 
 export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
 
@@ -38,14 +42,14 @@ export const stateOf = async (
   const nodes = config.nodes.map(({ id }) => id);
   const before = await readReports(context, config.id, nodes, signal);
   const [frozen, lease, pause, history, watched, risen] = await Promise.all([
-    frozenNow(context, signal),
+    readFreeze(context, signal),
     context.lease.read(config.id, signal),
     records.readPause(config.id, signal),
     records.readHistory(config.id, signal),
     records.readWatch(config.id, 'home', signal),
-    untilRisen(
+    waitForNewReports(
       context,
-      { validator: config.id, nodes, watched: nodes, before, withinMs: uncalledMs },
+      { validator: config.id, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
       signal,
     ),
   ]);
@@ -61,7 +65,7 @@ export const stateOf = async (
       lease,
       reports: risen.reports,
       silent: risen.silent,
-      quarantined: await quarantinedOf(context, config.id, nodes, signal),
+      quarantined: await findQuarantined(context, config.id, nodes, signal),
       head: heights.length === 0 ? null : Math.max(...heights),
       window: null,
       paused: holding(pause, clock.epochMs()) ?? null,
@@ -77,7 +81,9 @@ export const stateOf = async (
           : null,
       nowMs: clock.epochMs(),
       claimRunning:
-        lease !== undefined && lease.phase !== 'HELD' && (await isDriven(context, lease, signal)),
+        lease !== undefined &&
+        lease.phase !== 'HELD' &&
+        (await isClaimActive(context, lease, signal)),
       dryRun: false,
       approvalAlways: false,
     },

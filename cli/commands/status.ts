@@ -119,7 +119,7 @@ export const status = async (
     frozen,
     table,
     all: read,
-  } = await readSnapshots({ ...context, watchShards }, { validators, atOnce }, signal);
+  } = await readSnapshots({ ...context, watchShards }, { validators, concurrency: atOnce }, signal);
   // The fleet names it, and its configuration is gone.
   const lost = read.find(({ config, trouble }) => !config && !trouble.error);
   if (lost) await configOf(context, lost.validator);

@@ -12,7 +12,7 @@ import { surveyMayLag } from '../../adapters/aws/items.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { createRecords } from '../../adapters/aws/records.ts';
 import type { Chains } from '../../chains/index.ts';
-import { everything } from '../../functions/console/fleet.ts';
+import { defaultFilter } from '../../functions/console/fleet.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { sheetOf, type SurveyNote } from '../../core/fleet/survey-notes.ts';
@@ -22,7 +22,7 @@ import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { LastHeads } from '../../functions/cache/last-heads.ts';
 import { LastReports } from '../../functions/cache/last-reports.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
-import { sparing, type Measure } from '../../functions/middleware/metrics.ts';
+import { suppressZeros, type MetricsRecorder } from '../../functions/middleware/metrics.ts';
 import { readPage } from '../../functions/operators/console-read.ts';
 import { survey } from '../../functions/watch/survey.ts';
 import { watch } from '../../functions/watch/watch.ts';
@@ -226,7 +226,7 @@ const countingTable = (
   return { send: async (command: unknown) => answer(command) } as unknown as DynamoDBClient;
 };
 
-const counted = (names: Set<string>): Measure => ({
+const counted = (names: Set<string>): MetricsRecorder => ({
   add: (name) => names.add(name),
   split: (name, by) => names.add(`${name}/${by}`),
   flush: () => undefined,
@@ -321,7 +321,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   const deps = {
     clock,
     randomHex: (bytes: number) => 'a'.repeat(2 * bytes),
-    measure: sparing(counted(metrics)),
+    measure: suppressZeros(counted(metrics)),
     lease: new LeaseStore(table),
     records: createRecords(table),
     approvals: new Approvals(table),
@@ -357,7 +357,7 @@ export const countMinute = async (configs: readonly ValidatorConfig[]): Promise<
   }
   const before = { ...counts.reads };
   const shownMs = nowMs;
-  await readPage(deps, { page: 'fleet', asked: everything }, signal);
+  await readPage(deps, { page: 'fleet', asked: defaultFilter }, signal);
   const page: Record<string, number> = {};
   for (const [pk, units] of Object.entries(counts.reads)) page[pk] = units - (before[pk] ?? 0);
   const own = [...metrics].filter((name) => /^(LeaseTerm|LeasePhase|Verdict)\//.test(name));

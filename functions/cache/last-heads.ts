@@ -1,38 +1,41 @@
 import type { ProbeMemory } from '../../chains/index.ts';
 import { type SteadyMs, elapsedMs } from '../../core/safety/time.ts';
 
-/** What each vantage remembers of the look before, by its name. */
-export type Memories = Readonly<Record<string, ProbeMemory | undefined>>;
+/** Each vantage's state from the previous probe, by vantage name. */
+export type ProbeMemories = Readonly<Record<string, ProbeMemory | undefined>>;
 
-export interface HeadsSeen {
-  readonly memories: Memories;
+export interface HeadsEntry {
+  readonly memories: ProbeMemories;
   readonly atMs: SteadyMs;
 }
 
 /**
- * Where each vantage saw the head last, kept over the calls of one process: a watcher lives for a
- * minute, and a halt may take longer to show. Only for how long a head has stood; what a validator
- * does is looked at anew.
+ * The head that each vantage saw last, cached across invocations of one process. A watcher runs for
+ * a minute, and a halted chain may take longer to detect. Only the time that the head has been
+ * unchanged is reused; the validator's signatures are always probed again.
  */
 export class LastHeads {
-  readonly #heads = new Map<string, HeadsSeen>();
+  readonly #heads = new Map<string, HeadsEntry>();
 
-  keep(name: string, memories: Memories, atMs: SteadyMs): void {
+  save(name: string, memories: ProbeMemories, atMs: SteadyMs): void {
     this.#heads.set(name, { memories, atMs });
   }
 
-  /** A first look's memories, with the time that the same head had stood before. */
-  carriedOn(name: string, memories: Memories, atMs: SteadyMs): Memories {
-    const before = this.#heads.get(name);
-    if (!before) return memories;
-    const agoMs = elapsedMs(before.atMs, atMs);
-    const carried = (vantage: string, memory: ProbeMemory | undefined): ProbeMemory | undefined => {
-      const known = before.memories[vantage];
+  /** Adds to a first probe's state the time that the same head had already been unchanged. */
+  restore(name: string, memories: ProbeMemories, atMs: SteadyMs): ProbeMemories {
+    const previous = this.#heads.get(name);
+    if (!previous) return memories;
+    const agoMs = elapsedMs(previous.atMs, atMs);
+    const addStallTime = (
+      vantage: string,
+      memory: ProbeMemory | undefined,
+    ): ProbeMemory | undefined => {
+      const known = previous.memories[vantage];
       if (!memory || !known || memory.head === null || memory.head !== known.head) return memory;
       return { ...memory, stillMs: memory.stillMs + known.stillMs + agoMs };
     };
     return Object.fromEntries(
-      Object.entries(memories).map(([vantage, memory]) => [vantage, carried(vantage, memory)]),
+      Object.entries(memories).map(([vantage, memory]) => [vantage, addStallTime(vantage, memory)]),
     );
   }
 }

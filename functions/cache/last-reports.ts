@@ -1,34 +1,34 @@
 import type { ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { uncalledMs } from '../queries/reports.ts';
+import { idleReportTimeoutMs } from '../queries/reports.ts';
 
-/** One survey that fails may lie between two. */
-const oldestMs = durationMs(150_000);
+/** Allows for one failed survey between two successful ones. */
+const maxAgeMs = durationMs(150_000);
 
 /**
- * What each survey saw first, kept over the calls of one process: a guard that has reported since
- * lives, and is not waited for. In a new process the survey looks until it has seen each guard
- * report.
+ * The reports that each survey read first, cached across invocations of one process. A guard that
+ * has reported since then is alive, so the next survey need not wait for it. In a new process, the
+ * survey polls until it has seen every guard report.
  */
 export class LastReports {
-  readonly #looks = new Map<
+  readonly #snapshots = new Map<
     ValidatorId,
-    { readonly look: ReportSnapshot; readonly atMs: SteadyMs }
+    { readonly snapshot: ReportSnapshot; readonly atMs: SteadyMs }
   >();
 
   /**
-   * The look before: so long ago that every guard that lives has reported since, and no longer than
-   * that its report tells of now.
+   * The previous snapshot, if it is old enough that every live guard has reported since, and recent
+   * enough that a newer report shows that the guard is alive now.
    */
-  before(validator: ValidatorId, nowMs: SteadyMs): ReportSnapshot | undefined {
-    const kept = this.#looks.get(validator);
-    if (!kept) return undefined;
-    const agoMs = elapsedMs(kept.atMs, nowMs);
-    return agoMs >= uncalledMs && agoMs <= oldestMs ? kept.look : undefined;
+  getPrevious(validator: ValidatorId, nowMs: SteadyMs): ReportSnapshot | undefined {
+    const entry = this.#snapshots.get(validator);
+    if (!entry) return undefined;
+    const agoMs = elapsedMs(entry.atMs, nowMs);
+    return agoMs >= idleReportTimeoutMs && agoMs <= maxAgeMs ? entry.snapshot : undefined;
   }
 
-  keep(validator: ValidatorId, look: ReportSnapshot, atMs: SteadyMs): void {
-    this.#looks.set(validator, { look, atMs });
+  save(validator: ValidatorId, snapshot: ReportSnapshot, atMs: SteadyMs): void {
+    this.#snapshots.set(validator, { snapshot, atMs });
   }
 }

@@ -1,53 +1,57 @@
 import { durationMs, elapsedMs, type DurationMs, type SteadyMs } from '../../core/safety/time.ts';
 
-/** Whether another watcher raises its number. A stored number alone shows no life. */
+/**
+ * Tracks whether other watchers keep increasing their sequence number. A stored number alone does
+ * not show that a watcher is alive.
+ */
 
-/** More rounds than any watcher makes before the next one takes over. */
-const mostRounds = 1_000_000;
+/** More rounds than any watcher runs before the next one takes over. */
+const maxRounds = 1_000_000;
 
 /**
- * What a watcher raises: each takeover begins to count anew, under a higher generation. Nobody's
- * item is less than any.
+ * A number that increases while a watcher is alive. Each takeover restarts the round count under a
+ * higher generation. A missing item is lower than any real value.
  */
-export const sequenceOf = (
+export const getSequence = (
   watcher: { readonly generation: number; readonly round: number } | undefined,
-): number => (watcher === undefined ? -1 : watcher.generation * mostRounds + watcher.round);
+): number => (watcher === undefined ? -1 : watcher.generation * maxRounds + watcher.round);
 
 interface Sequenced {
   readonly sequence: number;
 }
 
-interface Beat<T> {
-  readonly now: T;
+interface Heartbeat<T> {
+  readonly latest: T;
 
   readonly firstMs: SteadyMs;
-  readonly roseMs: SteadyMs | null;
+  readonly increasedMs: SteadyMs | null;
 }
 
-export class Pulse<T extends Sequenced> {
+export class HeartbeatTracker<T extends Sequenced> {
   readonly #withinMs: DurationMs;
-  readonly #beats = new Map<string, Beat<T>>();
+  readonly #heartbeats = new Map<string, Heartbeat<T>>();
 
-  /** @param withinMs whoever raises its number within this time lives. */
+  /** @param withinMs a watcher is alive if its number increased within this time. */
   constructor(withinMs: number) {
     this.#withinMs = durationMs(withinMs);
   }
 
-  note(key: string, found: T, atMs: SteadyMs): void {
-    const known = this.#beats.get(key);
-    if (!known) this.#beats.set(key, { now: found, firstMs: atMs, roseMs: null });
-    else if (found.sequence > known.now.sequence) {
-      this.#beats.set(key, { ...known, now: found, roseMs: atMs });
+  record(key: string, value: T, atMs: SteadyMs): void {
+    const previous = this.#heartbeats.get(key);
+    if (!previous) this.#heartbeats.set(key, { latest: value, firstMs: atMs, increasedMs: null });
+    else if (value.sequence > previous.latest.sequence) {
+      this.#heartbeats.set(key, { ...previous, latest: value, increasedMs: atMs });
     } else {
-      this.#beats.set(key, { ...known, now: found });
+      this.#heartbeats.set(key, { ...previous, latest: value });
     }
   }
 
-  /** `unknown`: not watched long enough. */
-  of(key: string, atMs: SteadyMs): 'alive' | 'silent' | 'unknown' {
-    const known = this.#beats.get(key);
-    if (!known) return 'unknown';
-    if (known.roseMs !== null && elapsedMs(known.roseMs, atMs) < this.#withinMs) return 'alive';
-    return elapsedMs(known.firstMs, atMs) < this.#withinMs ? 'unknown' : 'silent';
+  /** `unknown` means that the watcher has not been observed for long enough. */
+  getState(key: string, atMs: SteadyMs): 'alive' | 'silent' | 'unknown' {
+    const previous = this.#heartbeats.get(key);
+    if (!previous) return 'unknown';
+    if (previous.increasedMs !== null && elapsedMs(previous.increasedMs, atMs) < this.#withinMs)
+      return 'alive';
+    return elapsedMs(previous.firstMs, atMs) < this.#withinMs ? 'unknown' : 'silent';
   }
 }

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import { eventsOf, nowMs } from '../../test/support/console.ts';
-import { failoverView } from './failover-view.ts';
-import { textOf } from './html.ts';
-import { lanesOf, ticksOf, timeline } from './timeline.ts';
+import { buildFailoverView } from './failover-view.ts';
+import { toHtmlString } from './html.ts';
+import { buildLanes, getTicks, renderTimeline } from './timeline.ts';
 
 const name = 'hub-1.t1.9c2e';
 const ended = () =>
-  failoverView(
+  buildFailoverView(
     name,
     { status: 'SUCCEEDED', sentence: 'birch signs.' },
     eventsOf(false),
     nowMs + 60_000,
   );
 const running = (atMs = nowMs + 29_000) =>
-  failoverView(name, { status: 'RUNNING' }, eventsOf(true), atMs);
+  buildFailoverView(name, { status: 'RUNNING' }, eventsOf(true), atMs);
 
 describe('a failover', () => {
   test('that ended well', () => {
@@ -51,13 +51,13 @@ describe('a failover', () => {
       { type: 'ExecutionStarted', atMs: nowMs },
       { type: 'TaskStateEntered', atMs: nowMs, state },
     ];
-    expect(failoverView(name, { status: 'RUNNING' }, events, nowMs + 5_000).headline).toBe(
+    expect(buildFailoverView(name, { status: 'RUNNING' }, events, nowMs + 5_000).headline).toBe(
       headline,
     );
   });
   test('that failed before a release says so', () => {
     const events = eventsOf(false).slice(0, 5);
-    const view = failoverView(
+    const view = buildFailoverView(
       name,
       { status: 'FAILED', error: 'Denied', cause: 'alex said no.' },
       events,
@@ -71,7 +71,7 @@ describe('a failover', () => {
     });
   });
   test('that is forgotten', () => {
-    expect(failoverView('by-hand', undefined, [], nowMs)).toMatchObject({
+    expect(buildFailoverView('by-hand', undefined, [], nowMs)).toMatchObject({
       status: 'UNKNOWN',
       validator: 'by-hand',
       steps: [],
@@ -83,7 +83,7 @@ describe('a failover', () => {
       one.output === undefined ? one : { ...one, output: '{' },
     );
     expect(
-      failoverView(name, { status: 'SUCCEEDED' }, events, nowMs).marks.map(
+      buildFailoverView(name, { status: 'SUCCEEDED' }, events, nowMs).marks.map(
         ({ name: mark }) => mark,
       ),
     ).toEqual(['release']);
@@ -92,7 +92,7 @@ describe('a failover', () => {
 
 describe('its picture', () => {
   test('joins the passes of one state, and leaves choices out', () => {
-    const lanes = lanesOf(ended().steps, 31_390);
+    const lanes = buildLanes(ended().steps, 31_390);
     expect(lanes.map(({ state }) => state)).toEqual([
       'Assess',
       'RequestApproval',
@@ -119,14 +119,14 @@ describe('its picture', () => {
       tookMs: 1_000,
       sentence: '',
     }));
-    expect(lanesOf(steps, 11_000)[0]?.bars).toEqual([
+    expect(buildLanes(steps, 11_000)[0]?.bars).toEqual([
       { fromMs: 0, toMs: 1_000 },
       { fromMs: 10_000, toMs: 11_000 },
     ]);
   });
   test('hatches what waits for people, and says the same in words', () => {
-    const text = textOf(
-      timeline(ended()) ??
+    const text = toHtmlString(
+      renderTimeline(ended()) ??
         (() => {
           throw new Error('no picture');
         })(),
@@ -142,11 +142,11 @@ describe('its picture', () => {
   });
   test('has at most eight ticks, however long it took', () => {
     for (const ms of [0, 1, 90, 31_390, 900_000, 86_400_000, 1e12]) {
-      expect(ticksOf(ms).length).toBeLessThanOrEqual(8);
+      expect(getTicks(ms).length).toBeLessThanOrEqual(8);
     }
-    expect(ticksOf(31_390)).toEqual([0, 10_000, 20_000, 30_000]);
+    expect(getTicks(31_390)).toEqual([0, 10_000, 20_000, 30_000]);
   });
   test('of nothing is none', () => {
-    expect(timeline(failoverView(name, undefined, [], nowMs))).toBeNull();
+    expect(renderTimeline(buildFailoverView(name, undefined, [], nowMs))).toBeNull();
   });
 });

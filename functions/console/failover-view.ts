@@ -13,9 +13,9 @@ import { spanOf } from '../../core/view/words.ts';
 import { stepsOf, forPeople } from '../../core/view/steps.ts';
 import type { FailoverView, Mark, ShownStep } from '../../core/view/failover.ts';
 
-/** One execution as a picture in time. */
+/** Builds the view of one execution: its steps, milestones and outcome. */
 
-const marksOf = (
+const findMilestones = (
   events: readonly ToldEvent[],
 ): { marks: Mark[]; evidence: EvidenceKind | null } => {
   const firstMs = events[0]?.atMs ?? 0;
@@ -54,10 +54,10 @@ const marksOf = (
   return { marks, evidence: proof?.kind ?? null };
 };
 
-/** States in which the workflow waits for people. */
+/** States in which the workflow waits for approvers. */
 export const waitingStates: readonly string[] = ['RequestApproval', 'RequestAttestation'];
 
-const doing: Readonly<Record<string, string>> = {
+const activityByState: Readonly<Record<string, string>> = {
   AwaitWindow: 'Waiting for the planned window',
   AwaitQuiet: 'Waiting for a time without duties',
   AwaitSync: 'Waiting for the first holder to catch up',
@@ -72,7 +72,7 @@ const doing: Readonly<Record<string, string>> = {
   RejoinFirst: 'Bringing the old node back as a standby',
 };
 
-const headlineOf = (
+const buildHeadline = (
   { status, error }: Execution,
   steps: readonly ShownStep[],
   lengthMs: number,
@@ -80,38 +80,41 @@ const headlineOf = (
   if (status === 'SUCCEEDED') return `It succeeded in ${spanOf(lengthMs)}.`;
   if (status !== 'RUNNING') return `It ended as ${error ?? status} after ${spanOf(lengthMs)}.`;
   const state = steps.at(-1)?.state ?? 'Assess';
-  const began = steps[steps.findLastIndex((one) => one.state !== state) + 1];
-  return `${doing[state] ?? 'Moving the key'} for ${spanOf(lengthMs - (began?.startedMs ?? 0))}.`;
+  const firstStep = steps[steps.findLastIndex((step) => step.state !== state) + 1];
+  return `${activityByState[state] ?? 'Moving the key'} for ${spanOf(lengthMs - (firstStep?.startedMs ?? 0))}.`;
 };
 
-/** @param found undefined when the workflow service has forgotten it: it does after 90 days. */
-export const failoverView = (
+/**
+ * @param described undefined if Step Functions no longer has the execution, which it keeps for 90
+ * days.
+ */
+export const buildFailoverView = (
   execution: string,
-  found: Execution | undefined,
+  described: Execution | undefined,
   events: readonly ToldEvent[],
   atMs: number,
   now: ValidatorStatus | null = null,
 ): FailoverView => {
-  const status = found?.status ?? 'UNKNOWN';
+  const status = described?.status ?? 'UNKNOWN';
   const running = status === 'RUNNING';
   const steps = forPeople(stepsOf(events, running ? atMs : undefined));
-  const { marks, evidence } = marksOf(events);
-  const startedMs = events[0]?.atMs ?? found?.startedMs ?? null;
-  const ended = steps.reduce((most, one) => Math.max(most, one.startedMs + one.tookMs), 0);
+  const { marks, evidence } = findMilestones(events);
+  const startedMs = events[0]?.atMs ?? described?.startedMs ?? null;
+  const lengthMs = steps.reduce((max, step) => Math.max(max, step.startedMs + step.tookMs), 0);
   const validator = validatorId.safeParse(execution.split('.')[0]);
-  const end = found?.cause || found?.sentence || 'It stopped before its end.';
+  const end = described?.cause || described?.sentence || 'It stopped before its end.';
   return {
     atMs,
     execution,
     validator: validator.success ? validator.data : null,
     status,
-    headline: found
-      ? headlineOf(found, steps, ended)
+    headline: described
+      ? buildHeadline(described, steps, lengthMs)
       : 'Step Functions has no such execution. It keeps executions for 90 days.',
-    end: running || !found ? null : endingIn(end),
+    end: running || !described ? null : endingIn(end),
     now,
     startedMs,
-    lengthMs: ended,
+    lengthMs,
     steps,
     marks,
     evidence,

@@ -2,37 +2,37 @@ import { utcOf } from '../../core/safety/time.ts';
 import { signerLabel } from '../../core/view/standing.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
-import { columns, command, seconds, tag } from './parts.ts';
-import { remarkLines } from './remark.ts';
-import { lanesOf, timeline } from './timeline.ts';
+import { columns, command, formatSeconds, tag } from './parts.ts';
+import { renderFinding } from './remark.ts';
+import { buildLanes, renderTimeline } from './timeline.ts';
 import type { FailoverView, ShownStep } from '../../core/view/failover.ts';
 
-/** The page of one failover. */
+/** Renders the page of one failover. */
 
-const tones: Readonly<Record<string, readonly [sign: string, tone: string]>> = {
+const statusSigns: Readonly<Record<string, readonly [sign: string, tone: string]>> = {
   RUNNING: ['▶', 'wait'],
   SUCCEEDED: ['✓', 'good'],
   UNKNOWN: ['?', 'dim'],
 };
 
-/** Sentences that are shown; the page stays readable however often a state was passed. */
-const mostSentences = 400;
+/** Keeps the page readable however many times a state was repeated. */
+const maxLogLines = 400;
 
-const saidOnce = ({ state, startedMs, sentence }: ShownStep): Html =>
-  html`<li><span class="num">+${seconds(startedMs)}</span> <b>${state}</b> ${sentence}</li>`;
+const renderLogLine = ({ state, startedMs, sentence }: ShownStep): Html =>
+  html`<li><span class="num">+${formatSeconds(startedMs)}</span> <b>${state}</b> ${sentence}</li>`;
 
-const sentences = (steps: readonly ShownStep[]): Html => {
-  const said = steps.filter(({ sentence }) => sentence !== '');
+const renderLog = (steps: readonly ShownStep[]): Html => {
+  const logged = steps.filter(({ sentence }) => sentence !== '');
   return html`<details>
-    <summary>All that was said, pass by pass (${said.length})</summary>
-    ${said.length > mostSentences && html`<p class="dim">The last ${mostSentences}.</p>`}
+    <summary>All that was said, pass by pass (${logged.length})</summary>
+    ${logged.length > maxLogLines && html`<p class="dim">The last ${maxLogLines}.</p>`}
     <ol class="log">
-      ${said.slice(-mostSentences).map(saidOnce)}
+      ${logged.slice(-maxLogLines).map(renderLogLine)}
     </ol>
   </details>`;
 };
 
-const steps = (view: FailoverView): Html =>
+const renderSteps = (view: FailoverView): Html =>
   html`<table class="steps" role="table">
     <caption>
       Each state of the workflow in order, with the last that it said
@@ -43,12 +43,12 @@ const steps = (view: FailoverView): Html =>
       </tr>
     </thead>
     <tbody role="rowgroup">
-      ${lanesOf(view.steps, view.lengthMs).map(
+      ${buildLanes(view.steps, view.lengthMs).map(
         (lane) =>
           html`<tr role="row">
             <th role="rowheader" scope="row">${lane.state}</th>
-            <td role="cell" class="num">+${seconds(lane.bars[0]?.fromMs ?? 0)}</td>
-            <td role="cell" class="num">${seconds(lane.tookMs)}</td>
+            <td role="cell" class="num">+${formatSeconds(lane.bars[0]?.fromMs ?? 0)}</td>
+            <td role="cell" class="num">${formatSeconds(lane.tookMs)}</td>
             <td role="cell" class="num">
               ${lane.passes}<span class="k"> ${lane.passes === 1 ? 'pass' : 'passes'}</span>
             </td>
@@ -58,7 +58,7 @@ const steps = (view: FailoverView): Html =>
     </tbody>
   </table>`;
 
-const moments = (view: FailoverView): Html | null =>
+const renderMilestones = (view: FailoverView): Html | null =>
   view.marks.length === 0
     ? null
     : html`<dl class="sum">
@@ -66,25 +66,27 @@ const moments = (view: FailoverView): Html | null =>
           ({ name, atMs, text }) =>
             html`<div>
               <dt>${name}</dt>
-              <dd><b class="num">+${seconds(atMs)}</b> <span class="dim">${text}</span></dd>
+              <dd><b class="num">+${formatSeconds(atMs)}</b> <span class="dim">${text}</span></dd>
             </div>`,
         )}
       </dl>`;
 
-/** The open question, on the page of the execution that asks it. */
-const question = (mode: Mode, { now, execution }: FailoverView): Html | null => {
-  const remark = now?.remarks[0];
-  if (!remark || now.waits?.execution !== execution) return null;
+/** Shows the open approval request if it belongs to this execution. */
+const renderOpenRequest = (mode: Mode, { now, execution }: FailoverView): Html | null => {
+  const finding = now?.remarks[0];
+  if (!finding || now.waits?.execution !== execution) return null;
   return html`<ul class="cards top">
     <li class="card bad">
-      ${remarkLines(mode, remark)}
+      ${renderFinding(mode, finding)}
       <p>${command(now.waits.deny)}</p>
     </li>
   </ul>`;
 };
 
-/** The page may be read long after the end, so the last two lines tell of this moment. */
-const outcome = ({ end, now }: FailoverView): Html | null => {
+/**
+ * The page may be read long after the execution ended, so the last two lines describe the present.
+ */
+const renderOutcome = ({ end, now }: FailoverView): Html | null => {
   if (!end && !now) return null;
   const next = now && (now.remarks[0]?.command ?? `baton status ${now.validator}`);
   return html`<dl class="sum outcome">
@@ -121,26 +123,26 @@ const outcome = ({ end, now }: FailoverView): Html | null => {
   </dl>`;
 };
 
-/** The inside of `main`. */
-export const failoverBody = (mode: Mode, view: FailoverView): Html =>
+/** The content of the `main` element. */
+export const renderFailoverBody = (mode: Mode, view: FailoverView): Html =>
   html`<p class="meta">
-      ${tag(...(tones[view.status] ?? (['✕', 'bad'] as const)), view.status)}
+      ${tag(...(statusSigns[view.status] ?? (['✕', 'bad'] as const)), view.status)}
       ${view.validator !== null && html` of ${link(mode, { page: 'validator', validator: view.validator }, view.validator)}`}
       ${view.startedMs !== null && html` <span class="dim">began ${utcOf(view.startedMs)}</span>`}
     </p>
-    ${question(mode, view)} ${outcome(view)} ${moments(view)}
+    ${renderOpenRequest(mode, view)} ${renderOutcome(view)} ${renderMilestones(view)}
     ${
       view.steps.length > 0 &&
       html`<section aria-labelledby="bt-time">
           <h2 id="bt-time">Timeline</h2>
-          ${timeline(view)}
+          ${renderTimeline(view)}
           <p class="legend dim">
             <span class="sw s"></span>works <span class="sw w"></span>waits for people
           </p>
         </section>
         <section aria-labelledby="bt-steps">
           <h2 id="bt-steps">Step by step</h2>
-          ${steps(view)}${sentences(view.steps)}
+          ${renderSteps(view)}${renderLog(view.steps)}
         </section>`
     }
     <p>${command(`baton explain ${view.execution}`)}</p>`;

@@ -13,31 +13,33 @@ import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode, runbookLink } from './links.ts';
 import {
-  clipped,
+  truncate,
   columns,
   command,
-  couldTag,
+  readinessTag,
   healthTag,
   levelTag,
   levelSigns,
   tag,
-  when,
+  relativeTime,
 } from './parts.ts';
-import { remarkLines, outageLines } from './remark.ts';
+import { renderFinding, renderOutage } from './remark.ts';
 import type { FleetFilter, FleetView } from '../../core/view/failover.ts';
 
-/** The page of the whole fleet: what needs somebody first, then all of it in one table. */
+/**
+ * Renders the fleet page: first the validators that need attention, then a table of all of them.
+ */
 
-export const everything: FleetFilter = { find: '', show: 'all', sort: 'attention' };
-/** More stand in the table, first of all. */
-const mostCards = 12;
-const mostRemarks = 3;
-/** From here on rows are drawn when they come into sight. */
-const longFleet = 60;
+export const defaultFilter: FleetFilter = { find: '', show: 'all', sort: 'attention' };
+/** Any others appear at the top of the table. */
+const maxCards = 12;
+const maxFindings = 3;
+/** Above this many rows, the browser renders rows only as they scroll into view. */
+const lazyRenderThreshold = 60;
 
-const mostNamed = 20;
+const maxListed = 20;
 
-const shows: Readonly<
+const filters: Readonly<
   Record<FleetFilter['show'], readonly [words: string, is: (row: ValidatorStatus) => boolean]>
 > = {
   all: ['All', () => true],
@@ -46,8 +48,8 @@ const shows: Readonly<
   waiting: ['Wait for you', ({ waits }) => waits !== null],
 };
 
-/** What a row can be found by. */
-const findable = (row: ValidatorStatus): string =>
+/** The text that the search field matches against. */
+const getSearchText = (row: ValidatorStatus): string =>
   [
     row.validator,
     row.chain,
@@ -60,7 +62,7 @@ const findable = (row: ValidatorStatus): string =>
     .join(' ')
     .toLowerCase();
 
-const orders: Readonly<
+const comparators: Readonly<
   Record<FleetFilter['sort'], (a: ValidatorStatus, b: ValidatorStatus) => number>
 > = {
   attention: worstFirst,
@@ -68,64 +70,69 @@ const orders: Readonly<
   last: (a, b) => (b.last?.atMs ?? 0) - (a.last?.atMs ?? 0) || byName(a, b),
 };
 
-const isFound = (row: ValidatorStatus, { find, show }: FleetFilter): boolean =>
-  shows[show][1](row) &&
+const matchesFilter = (row: ValidatorStatus, { find, show }: FleetFilter): boolean =>
+  filters[show][1](row) &&
   find
     .toLowerCase()
     .split(/\s+/)
-    .every((word) => findable(row).includes(word));
+    .every((word) => getSearchText(row).includes(word));
 
-const named = (mode: Mode, { validator }: ValidatorStatus): Html =>
+const renderValidatorLink = (mode: Mode, { validator }: ValidatorStatus): Html =>
   link(mode, { page: 'validator', validator }, validator);
 
-/** A card of many names them, and goes on with the first as their example. */
-const card = (mode: Mode, { title, members }: Card): Html => {
+/** A card for several validators lists them, and shows the first as an example. */
+const renderCard = (mode: Mode, { title, members }: Card): Html => {
   const [row] = members;
-  const others = members.length > mostNamed && html`and ${members.length - mostNamed} more`;
+  const others = members.length > maxListed && html`and ${members.length - maxListed} more`;
   return html`<li class="card ${levelSigns[row.level][1]}">
-    <h3>${title ?? named(mode, row)} ${levelTag(row.level)}</h3>
-    ${title !== null && html`<p class="names">${members.slice(0, mostNamed).map((one) => html`${named(mode, one)} `)}${others}</p>`}
+    <h3>${title ?? renderValidatorLink(mode, row)} ${levelTag(row.level)}</h3>
+    ${title !== null && html`<p class="names">${members.slice(0, maxListed).map((member) => html`${renderValidatorLink(mode, member)} `)}${others}</p>`}
     <p>${row.headline}</p>
-    ${outageLines(row)} ${row.remarks.slice(0, mostRemarks).map((one) => remarkLines(mode, one))}
-    ${row.remarks.length > mostRemarks && html`<p class="dim">and ${row.remarks.length - mostRemarks} more on its page</p>`}
+    ${renderOutage(row)}
+    ${row.remarks.slice(0, maxFindings).map((finding) => renderFinding(mode, finding))}
+    ${row.remarks.length > maxFindings && html`<p class="dim">and ${row.remarks.length - maxFindings} more on its page</p>`}
   </li>`;
 };
 
-const attention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => {
-  const needing = cardsOf(rows);
-  if (needing.length === 0) {
+const renderAttention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => {
+  const groups = cardsOf(rows);
+  if (groups.length === 0) {
     return html`<p class="rest">
       <span class="t good"><i aria-hidden="true">✓</i>Nothing needs attention.</span>
     </p>`;
   }
-  const more = needing.slice(mostCards).flatMap(({ members }) => members).length;
+  const more = groups.slice(maxCards).flatMap(({ members }) => members).length;
   return html`<section aria-labelledby="bt-need">
     <h2 id="bt-need">Needs attention <b class="n">${rows.filter(needsAttention).length}</b></h2>
     <ul class="cards">
-      ${needing.slice(0, mostCards).map((one) => card(mode, one))}
+      ${groups.slice(0, maxCards).map((group) => renderCard(mode, group))}
     </ul>
     ${more > 0 && html`<p class="dim">${more} more are at the top of the table.</p>`}
   </section>`;
 };
 
-const lastMove = (mode: Mode, { last }: ValidatorStatus, atMs: number): Html => {
+const renderLastMove = (mode: Mode, { last }: ValidatorStatus, atMs: number): Html => {
   if (!last) return html`<span class="dim">Never failed over</span>`;
-  const ago = link(mode, { page: 'failover', execution: last.execution }, when(last.atMs, atMs));
+  const ago = link(
+    mode,
+    { page: 'failover', execution: last.execution },
+    relativeTime(last.atMs, atMs),
+  );
   return html`<span class="k">Failed over </span>${ago}<small
       >${utcOf(last.atMs).slice(0, 10)}</small
     >`;
 };
 
-const lineOf = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boolean): Html => {
-  const { couldMove: could, waits, last } = row;
+const renderRow = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boolean): Html => {
+  const { couldMove, waits, last } = row;
 
-  const kinds = (Object.keys(shows) as FleetFilter['show'][])
-    .filter((show) => shows[show][1](row))
+  const kinds = (Object.keys(filters) as FleetFilter['show'][])
+    .filter((show) => filters[show][1](row))
     .join(' ');
   return html`<tr
     role="row"
     class="${row.level}"
-    data-find="${findable(row)}"
+    data-find="${getSearchText(row)}"
     data-show="${kinds}"
     data-need="${rankOf(row)}"
     data-last="${last?.atMs ?? 0}"
@@ -145,32 +152,36 @@ const lineOf = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boolean)
       ${waits ? html`${tag('▲', 'wait', waits.purpose)} ${command(waits.command)}` : html`<span class="dim">nothing</span>`}
     </td>
     <td role="cell">
-      <span class="k">Fail over </span>${couldTag(could)}
-      <span class="dim">${clipped(could.reason)}</span>
+      <span class="k">Fail over </span>${readinessTag(couldMove)}
+      <span class="dim">${truncate(couldMove.reason)}</span>
     </td>
-    <td role="cell">${lastMove(mode, row, atMs)}</td>
+    <td role="cell">${renderLastMove(mode, row, atMs)}</td>
   </tr> `;
 };
 
-const options = (
-  chosen: string,
-  all: readonly (readonly [value: string, words: string])[],
+const renderOptions = (
+  selected: string,
+  choices: readonly (readonly [value: string, words: string])[],
 ): Html[] =>
-  all.map(
-    ([value, words]) =>
-      html`<option value="${value}" ${value === chosen && html` selected`}>${words}</option>`,
+  choices.map(
+    ([value, label]) =>
+      html`<option value="${value}" ${value === selected && html` selected`}>${label}</option>`,
   );
 
-const search = (mode: Mode, rows: readonly ValidatorStatus[], asked: FleetFilter): Html => {
-  const counts = (Object.keys(shows) as FleetFilter['show'][]).map(
-    (show) => [show, `${shows[show][0]} (${rows.filter(shows[show][1]).length})`] as const,
+const renderSearchForm = (
+  mode: Mode,
+  rows: readonly ValidatorStatus[],
+  filter: FleetFilter,
+): Html => {
+  const counts = (Object.keys(filters) as FleetFilter['show'][]).map(
+    (show) => [show, `${filters[show][0]} (${rows.filter(filters[show][1]).length})`] as const,
   );
   const fields = html`<label
       >Find
       <input
         type="search"
         name="find"
-        value="${asked.find}"
+        value="${filter.find}"
         maxlength="80"
         autocomplete="off"
         spellcheck="false"
@@ -178,13 +189,13 @@ const search = (mode: Mode, rows: readonly ValidatorStatus[], asked: FleetFilter
     <label
       >Show
       <select name="show">
-        ${options(asked.show, counts)}
+        ${renderOptions(filter.show, counts)}
       </select></label
     >
     <label
       >Sort by
       <select name="sort">
-        ${options(asked.sort, [
+        ${renderOptions(filter.sort, [
           ['attention', 'need'],
           ['name', 'name'],
           ['last', 'last failover'],
@@ -201,16 +212,21 @@ const search = (mode: Mode, rows: readonly ValidatorStatus[], asked: FleetFilter
   </form>`;
 };
 
-const table = (mode: Mode, view: FleetView, asked: FleetFilter): Html => {
-  const found = view.rows.filter((row) => isFound(row, asked)).toSorted(orders[asked.sort]);
-  // A page filters what it has; a widget has no script, so it is given no more than was asked for.
-  const rows = mode.kind === 'page' ? view.rows.toSorted(orders[asked.sort]) : found;
-  const shown = new Set(found);
+const renderTable = (mode: Mode, view: FleetView, filter: FleetFilter): Html => {
+  const matching = view.rows
+    .filter((row) => matchesFilter(row, filter))
+    .toSorted(comparators[filter.sort]);
+  // The browser page filters rows with a script. A widget has no script, so it gets only the
+  // matching rows.
+  const rows = mode.kind === 'page' ? view.rows.toSorted(comparators[filter.sort]) : matching;
+  const shown = new Set(matching);
   return html`<section aria-labelledby="bt-all">
     <h2 id="bt-all">Validators <b class="n">${view.rows.length}</b></h2>
-    ${search(mode, view.rows, asked)}
-    <p id="bt-count" class="dim" role="status">Showing ${found.length} of ${view.rows.length}.</p>
-    <table class="fleet${rows.length > longFleet && ' long'}" role="table">
+    ${renderSearchForm(mode, view.rows, filter)}
+    <p id="bt-count" class="dim" role="status">
+      Showing ${matching.length} of ${view.rows.length}.
+    </p>
+    <table class="fleet${rows.length > lazyRenderThreshold && ' long'}" role="table">
       <caption>
         Each validator, its health, and what waits
       </caption>
@@ -220,23 +236,23 @@ const table = (mode: Mode, view: FleetView, asked: FleetFilter): Html => {
         </tr>
       </thead>
       <tbody role="rowgroup">
-        ${rows.map((row) => lineOf(mode, row, view.atMs, !shown.has(row)))}
+        ${rows.map((row) => renderRow(mode, row, view.atMs, !shown.has(row)))}
       </tbody>
     </table>
   </section>`;
 };
 
-/** The inside of `main`. */
-export const fleetBody = (mode: Mode, view: FleetView, asked: FleetFilter): Html => {
+/** The content of the `main` element. */
+export const renderFleetBody = (mode: Mode, view: FleetView, filter: FleetFilter): Html => {
   if (view.rows.length === 0) {
     return html`<p>Nothing is watched yet.</p>
       <p>${command('baton apply validators.yaml')}</p>`;
   }
-  const why =
+  const reason =
     view.watchAlive === null
       ? 'There is no record of the last watch round.'
       : 'The watch is not running.';
-  return html`${view.watchAlive !== true && html`<p class="banner warn"><b>? Health is unknown.</b> ${why} ${runbookLink(mode, 'WatcherSilent')}</p>`}
+  return html`${view.watchAlive !== true && html`<p class="banner warn"><b>? Health is unknown.</b> ${reason} ${runbookLink(mode, 'WatcherSilent')}</p>`}
   ${view.frozen !== null && html`<p class="banner warn">${view.frozen} ${command('baton breaker')}</p>`}
   ${
     view.silentWatchers.length > 0 &&
@@ -246,9 +262,8 @@ export const fleetBody = (mode: Mode, view: FleetView, asked: FleetFilter): Html
     </p>`
   }
   ${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
-  ${attention(mode, view.rows)} ${table(mode, view, asked)}`;
+  ${renderAttention(mode, view.rows)} ${renderTable(mode, view, filter)}`;
 };
 
-/** The worst that the fleet shows. */
-export const worstOf = (rows: readonly ValidatorStatus[]): Level =>
+export const getWorstLevel = (rows: readonly ValidatorStatus[]): Level =>
   levels.find((level) => rows.some((row) => row.level === level)) ?? 'calm';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { html, textOf } from './html.ts';
+import { html, toHtmlString } from './html.ts';
 
-const shown = (value: string): string => textOf(html`<p title="${value}">${value}</p>`);
+const shown = (value: string): string => toHtmlString(html`<p title="${value}">${value}</p>`);
 
 describe('a value', () => {
   test.each([
@@ -20,14 +20,14 @@ describe('a value', () => {
     },
   );
   test('keeps the lines of what somebody wrote', () => {
-    expect(textOf(html`<p>${'one\n  two'}</p>`)).toBe('<p>one\n  two</p>');
+    expect(toHtmlString(html`<p>${'one\n  two'}</p>`)).toBe('<p>one\n  two</p>');
   });
   test('of nothing shows nothing; a zero is something', () => {
-    expect(textOf(html`<p>${null}${undefined}${false}${0}</p>`)).toBe('<p>0</p>');
+    expect(toHtmlString(html`<p>${null}${undefined}${false}${0}</p>`)).toBe('<p>0</p>');
   });
   test('of other HTML, and lists of it, goes through as it is', () => {
     expect(
-      textOf(
+      toHtmlString(
         html`<ul>
           ${['<a>', 'b'].map((one) => html`<li>${one}</li>`)}
         </ul>`,
@@ -44,7 +44,7 @@ describe('a value', () => {
 
 test('the indents of the source are not sent', () => {
   expect(
-    textOf(
+    toHtmlString(
       html`<ul>
         <li>one</li>
       </ul>`,

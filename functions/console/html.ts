@@ -1,6 +1,6 @@
 /**
- * HTML in which every value is escaped: there is no other way to make it, so no name or reason of
- * anybody becomes markup.
+ * HTML templates that escape every value. There is no other way to build `Html`, so a user-supplied
+ * name or reason can never become markup.
  */
 
 class Markup {
@@ -11,7 +11,7 @@ class Markup {
   }
 }
 
-/** A piece of finished HTML. Only `html` and `constant` make one. */
+/** Finished HTML. Only `html` and `constant` create it. */
 export type Html = Markup;
 export type Value = Html | string | number | null | undefined | false | readonly Value[];
 
@@ -23,47 +23,50 @@ const entities: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-/** Text as it is shown: what would turn the reading direction or hide itself is made visible. */
-const escaped = (text: string): string =>
+/**
+ * Escapes text, and replaces control, invisible and direction-changing characters with a visible
+ * mark.
+ */
+const escapeText = (text: string): string =>
   text
-    .replaceAll(/[\p{Cc}\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/gu, (found) =>
-      found === '\n' || found === '\t' ? found : '\ufffd',
+    .replaceAll(/[\p{Cc}\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/gu, (char) =>
+      char === '\n' || char === '\t' ? char : '\ufffd',
     )
-    .replaceAll(/[&<>"']/g, (found) => entities[found] ?? '');
+    .replaceAll(/[&<>"']/g, (char) => entities[char] ?? '');
 
-const shown = (value: Value): string => {
+const renderValue = (value: Value): string => {
   if (value === null || value === undefined || value === false) return '';
   if (value instanceof Markup) return value.text;
-  if (typeof value === 'string' || typeof value === 'number') return escaped(String(value));
-  return value.map(shown).join('');
+  if (typeof value === 'string' || typeof value === 'number') return escapeText(String(value));
+  return value.map(renderValue).join('');
 };
 
-const known = new WeakMap<TemplateStringsArray, readonly string[]>();
+const templateCache = new WeakMap<TemplateStringsArray, readonly string[]>();
 
-/** Without the indents of the source, which nobody sees and everybody would be sent. */
-const squeezed = (template: TemplateStringsArray): readonly string[] => {
-  const found = known.get(template) ?? template.map((part) => part.replaceAll(/\s*\n\s*/g, '\n'));
-  known.set(template, found);
-  return found;
+/** Removes the source code's indentation, which would only make pages larger. */
+const stripIndentation = (template: TemplateStringsArray): readonly string[] => {
+  const parts =
+    templateCache.get(template) ?? template.map((part) => part.replaceAll(/\s*\n\s*/g, '\n'));
+  templateCache.set(template, parts);
+  return parts;
 };
 
 /**
  * A template whose values are text, numbers, other HTML, lists of these, or nothing (null,
  * undefined, false).
- * @throws Error when a value stands as an attribute without quotes.
+ * @throws Error if a value is used as an unquoted attribute.
  */
 export const html = (template: TemplateStringsArray, ...values: readonly Value[]): Html => {
-  const parts = squeezed(template);
+  const parts = stripIndentation(template);
   let text = parts[0] ?? '';
   for (const [index, value] of values.entries()) {
     if (text.endsWith('=')) throw new Error('an attribute needs quotes around its value');
-    text += shown(value) + (parts[index + 1] ?? '');
+    text += renderValue(value) + (parts[index + 1] ?? '');
   }
   return new Markup(text);
 };
 
-/** Text of this code that is no HTML of its own, as a style sheet is. It takes no value. */
+/** Trusted text from this codebase, such as the style sheet. It accepts no values. */
 export const constant = (parts: TemplateStringsArray): Html => new Markup(parts.join(''));
 
-/** @returns the characters that leave for a browser. */
-export const textOf = (of: Html): string => of.text;
+export const toHtmlString = (markup: Html): string => markup.text;

@@ -1,19 +1,16 @@
 import { html, type Html, type Value } from './html.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 
-/**
- * How one page leads to another: by addresses in a browser, by calls of the function in a widget of
- * CloudWatch.
- */
+/** Links between pages: URLs in a browser, and function invocations in a CloudWatch widget. */
 
 export type Mode =
   | { readonly kind: 'page' }
-  /** @property endpoint ARN of the function that is called. */
+  /** @property endpoint the ARN of the function to invoke. */
   | {
       readonly kind: 'widget';
       readonly endpoint: string;
       readonly theme: 'light' | 'dark';
-      /** Where the team reads the runbooks; empty when the stack does not know. */
+      /** Base URL of the runbooks. Empty if none is configured. */
       readonly runbooks?: string;
     };
 
@@ -22,28 +19,28 @@ export type LinkTarget =
   | { readonly page: 'validator'; readonly validator: string }
   | { readonly page: 'failover'; readonly execution: string };
 
-const addressOf = (to: LinkTarget): string => {
-  if (to.page === 'validator') return `/validator/${encodeURIComponent(to.validator)}`;
-  if (to.page === 'failover') return `/failover/${encodeURIComponent(to.execution)}`;
-  const { page: _page, ...asked } = to;
-  const query = new URLSearchParams(Object.entries(asked)).toString();
+const toUrl = (target: LinkTarget): string => {
+  if (target.page === 'validator') return `/validator/${encodeURIComponent(target.validator)}`;
+  if (target.page === 'failover') return `/failover/${encodeURIComponent(target.execution)}`;
+  const { page: _page, ...filter } = target;
+  const query = new URLSearchParams(Object.entries(filter)).toString();
   return query === '' ? '/' : `/?${query}`;
 };
 
 /**
- * In a widget the element before `cwdb-action` becomes what is chosen; it has no address, for an
- * address would leave the dashboard.
+ * In a widget, `cwdb-action` makes the preceding element clickable. That element has no `href`,
+ * which would leave the dashboard.
  */
 export const link = (
   mode: Mode,
-  to: LinkTarget,
+  target: LinkTarget,
   label: Value,
-  of: { readonly current?: boolean } = {},
+  options: { readonly current?: boolean } = {},
 ): Html => {
-  const current = of.current === true && html` aria-current="true"`;
-  if (mode.kind === 'page') return html`<a href="${addressOf(to)}" ${current}>${label}</a>`;
+  const current = options.current === true && html` aria-current="true"`;
+  if (mode.kind === 'page') return html`<a href="${toUrl(target)}" ${current}>${label}</a>`;
   const call = html`<cwdb-action action="call" endpoint="${mode.endpoint}"
-    >${JSON.stringify(to)}</cwdb-action
+    >${JSON.stringify(target)}</cwdb-action
   >`;
   return html`<a class="go" role="button" tabindex="0" ${current}>${label}</a>${call}`;
 };

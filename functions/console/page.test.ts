@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { eventsOf, fleetOf, nowMs, seenOf, states } from '../../test/support/console.ts';
 import { configOf, recordOf } from '../../test/support/core.ts';
-import { failoverView } from './failover-view.ts';
-import { everything } from './fleet.ts';
-import { fleetView } from './fleet-view.ts';
-import { pageDocument, styleSheet, widget, type PageView } from './page.ts';
-import { validatorView } from './validator-view.ts';
+import { buildFailoverView } from './failover-view.ts';
+import { defaultFilter } from './fleet.ts';
+import { buildFleetView } from './fleet-view.ts';
+import { renderDocument, styleSheet, renderWidget, type PageView } from './page.ts';
+import { buildValidatorView } from './validator-view.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 
 const of = { watchAlive: true, atMs: nowMs, dryRun: false };
@@ -14,16 +14,16 @@ const endpoint = 'arn:aws:lambda:us-east-1:123456789012:function:baton-console';
 const mode = { kind: 'widget', endpoint, theme: 'dark' } as const;
 const fleet = (seen: readonly ValidatorSnapshot[], asked: Partial<FleetFilter> = {}): PageView => ({
   page: 'fleet',
-  view: fleetView(seen, of),
-  asked: { ...everything, ...asked },
+  view: buildFleetView(seen, of),
+  asked: { ...defaultFilter, ...asked },
 });
 const one = (seen: ValidatorSnapshot): PageView => ({
   page: 'validator',
-  view: validatorView(seen, of),
+  view: buildValidatorView(seen, of),
 });
 const failover: PageView = {
   page: 'failover',
-  view: failoverView('hub-1.t1.9c2e', { status: 'RUNNING' }, eventsOf(true), nowMs + 29_000),
+  view: buildFailoverView('hub-1.t1.9c2e', { status: 'RUNNING' }, eventsOf(true), nowMs + 29_000),
 };
 const trouble: PageView = {
   page: 'trouble',
@@ -42,7 +42,7 @@ const all: readonly [string, PageView][] = [
 
 describe.each(all)('the page of a %s', (_, view) => {
   test('needs no script, and loads nothing, as a widget', () => {
-    const text = widget(view, mode);
+    const text = renderWidget(view, mode);
     expect(text).not.toMatch(
       /<script|<iframe|<use|<link|<img|\son\w+=|@import|url\((?!#)|href="http|src=/i,
     );
@@ -50,7 +50,7 @@ describe.each(all)('the page of a %s', (_, view) => {
     expect(text).toContain('data-theme="dark"');
   });
   test('leads by calls of the function, and each call is JSON that the function takes', () => {
-    const text = widget(view, mode);
+    const text = renderWidget(view, mode);
     expect(text).not.toContain('<a href');
     for (const [, call = ''] of text.matchAll(
       /<cwdb-action action="call" endpoint="arn:[^"]+">(.*?)<\/cwdb-action>/g,
@@ -59,7 +59,7 @@ describe.each(all)('the page of a %s', (_, view) => {
     }
   });
   test('has no style or handler of an element, as a document', () => {
-    const text = pageDocument(view, '/events?of=%2F');
+    const text = renderDocument(view, '/events?of=%2F');
     expect(text).not.toMatch(/\sstyle=|\son\w+=|<script(?! src="\/console\.js" defer><\/script>)/);
     for (const tagName of ['main', 'h1', 'header', 'nav']) {
       expect(text.split(`<${tagName}`).length, tagName).toBe(2);
@@ -83,7 +83,7 @@ describe('hostile words', () => {
     history: [{ execution: hostile, atMs: nowMs }],
     trouble: { broken: hostile, unseen: false },
   };
-  const view = failoverView(
+  const view = buildFailoverView(
     hostile,
     { status: hostile, error: hostile, cause: hostile },
     [
@@ -107,7 +107,7 @@ describe('hostile words', () => {
       { page: 'trouble', view: { atMs: nowMs, code: hostile, message: hostile, next: hostile } },
     ],
   ])('on the page of a %s stay words', (_, page) => {
-    for (const text of [widget(page, mode), pageDocument(page, null)]) {
+    for (const text of [renderWidget(page, mode), renderDocument(page, null)]) {
       expect(text).not.toMatch(/<script>|<img/);
       expect(text).toContain('&lt;script&gt;alert');
     }
@@ -116,9 +116,9 @@ describe('hostile words', () => {
 
 describe('the fleet', () => {
   test('asked for in words shows who has all of them', () => {
-    const text = widget(fleet(fleetOf(40), { find: 'HUB-4 birch' }), mode);
+    const text = renderWidget(fleet(fleetOf(40), { find: 'HUB-4 birch' }), mode);
     expect(text).toContain('Showing 0 of 40.');
-    expect(widget(fleet(fleetOf(40), { find: 'HUB-4' }), mode)).toContain('Showing 2 of 40.');
+    expect(renderWidget(fleet(fleetOf(40), { find: 'HUB-4' }), mode)).toContain('Showing 2 of 40.');
   });
   test.each([
     ['attention', 11],
@@ -126,11 +126,11 @@ describe('the fleet', () => {
     ['waiting', 2],
     ['all', 12],
   ] as const)('shows %s', (show, count) => {
-    expect(widget(fleet(fleetOf(12), { show }), mode)).toContain(`Showing ${count} of 12.`);
+    expect(renderWidget(fleet(fleetOf(12), { show }), mode)).toContain(`Showing ${count} of 12.`);
   });
   test('stands in the order that was asked for', () => {
     const order = (sort: FleetFilter['sort']): string[] =>
-      [...widget(fleet(fleetOf(12), { sort }), mode).matchAll(/data-find="(\S+)/g)].map(
+      [...renderWidget(fleet(fleetOf(12), { sort }), mode).matchAll(/data-find="(\S+)/g)].map(
         ([, name = '']) => name,
       );
     expect(order('attention').slice(0, 3)).toEqual(['hub-10', 'hub-11', 'hub-2']);
@@ -143,16 +143,16 @@ describe('the fleet', () => {
       ...states['broken']!(`validator-with-a-long-name-${index}`),
       trouble: { broken: long, unseen: false },
     }));
-    expect(Buffer.byteLength(widget(fleet(fleetOf(1_000)), mode))).toBeLessThan(1_300_000);
-    expect(Buffer.byteLength(widget(fleet(worst), mode))).toBeLessThan(2_000_000);
+    expect(Buffer.byteLength(renderWidget(fleet(fleetOf(1_000)), mode))).toBeLessThan(1_300_000);
+    expect(Buffer.byteLength(renderWidget(fleet(worst), mode))).toBeLessThan(2_000_000);
   });
   test('says it when health is not known', () => {
-    const view = fleetView([seenOf()], { ...of, watchAlive: false });
-    expect(widget({ page: 'fleet', view }, mode)).toContain('The watch is not running.');
+    const view = buildFleetView([seenOf()], { ...of, watchAlive: false });
+    expect(renderWidget({ page: 'fleet', view }, mode)).toContain('The watch is not running.');
   });
   test('says it when nothing would be moved', () => {
-    const view = fleetView([seenOf()], { ...of, dryRun: true });
-    expect(widget({ page: 'fleet', view }, mode)).toContain(
+    const view = buildFleetView([seenOf()], { ...of, dryRun: true });
+    expect(renderWidget({ page: 'fleet', view }, mode)).toContain(
       '<b>‖ Dry run.</b> Baton reports what it would do and moves nothing.',
     );
   });
@@ -160,7 +160,7 @@ describe('the fleet', () => {
 
 test('no colour stands without its word, for tones are set on signs that a word follows', () => {
   for (const [, view] of all) {
-    for (const [, after = ''] of widget(view, mode).matchAll(
+    for (const [, after = ''] of renderWidget(view, mode).matchAll(
       /<span class="t \w+"><i aria-hidden="true">[^<]+<\/i>([^<]*)/g,
     )) {
       expect(after).not.toBe('');

@@ -1,12 +1,12 @@
 import { utcOf } from '../../core/safety/time.ts';
 import type { Level } from '../../core/view/remarks.ts';
-import { failoverBody } from './failover.ts';
-import { everything, fleetBody, worstOf } from './fleet.ts';
-import { html, textOf, type Html } from './html.ts';
+import { renderFailoverBody } from './failover.ts';
+import { defaultFilter, renderFleetBody, getWorstLevel } from './fleet.ts';
+import { html, toHtmlString, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { command, levelSigns } from './parts.ts';
 import { style } from './style.ts';
-import { validatorBody } from './validator.ts';
+import { renderValidatorBody } from './validator.ts';
 import type {
   FleetFilter,
   FailoverView,
@@ -14,10 +14,13 @@ import type {
   FleetView,
 } from '../../core/view/failover.ts';
 
-/** Whole pages: as a document of a browser, and as what a custom widget of CloudWatch shows. */
+/**
+ * Renders whole pages, either as a browser document or as the content of a CloudWatch custom
+ * widget.
+ */
 
-/** Why there is no page, with what to type next. */
-export interface TroubleView {
+/** Why a page could not be shown, and the command to run next. */
+export interface ErrorView {
   readonly atMs: number;
   readonly code: string;
   readonly message: string;
@@ -28,7 +31,7 @@ export type PageView =
   | { readonly page: 'fleet'; readonly view: FleetView; readonly asked?: FleetFilter }
   | { readonly page: 'validator'; readonly view: ValidatorView }
   | { readonly page: 'failover'; readonly view: FailoverView }
-  | { readonly page: 'trouble'; readonly view: TroubleView };
+  | { readonly page: 'trouble'; readonly view: ErrorView };
 
 interface PageParts {
   readonly title: string;
@@ -38,49 +41,49 @@ interface PageParts {
   readonly body: Html;
 }
 
-const levelOfEnd = (status: string): Level => {
+const getExecutionLevel = (status: string): Level => {
   if (status === 'SUCCEEDED') return 'calm';
   return status === 'RUNNING' || status === 'UNKNOWN' ? 'look' : 'act';
 };
 
-const partsOf = (mode: Mode, of: PageView): PageParts => {
-  switch (of.page) {
+const getPageParts = (mode: Mode, pageView: PageView): PageParts => {
+  switch (pageView.page) {
     case 'fleet': {
-      const { view } = of;
+      const { view } = pageView;
       return {
         title: 'Fleet',
         headline: view.headline,
-        level: worstOf(view.rows),
+        level: getWorstLevel(view.rows),
         trail: null,
-        body: fleetBody(mode, view, of.asked ?? everything),
+        body: renderFleetBody(mode, view, pageView.asked ?? defaultFilter),
       };
     }
     case 'validator': {
-      const { validator, level } = of.view.row;
+      const { validator, level } = pageView.view.row;
       return {
         title: validator,
-        headline: of.view.row.headline,
+        headline: pageView.view.row.headline,
         level,
         trail: html`<span aria-current="page">${validator}</span>`,
-        body: validatorBody(mode, of.view),
+        body: renderValidatorBody(mode, pageView.view),
       };
     }
     case 'failover': {
-      const { execution, headline, status, validator } = of.view;
-      const above =
+      const { execution, headline, status, validator } = pageView.view;
+      const parent =
         validator !== null &&
         html`${link(mode, { page: 'validator', validator }, validator)}
           <span aria-hidden="true">›</span> `;
       return {
         title: execution,
         headline,
-        level: levelOfEnd(status),
-        trail: html`${above}<span aria-current="page">${execution}</span>`,
-        body: failoverBody(mode, of.view),
+        level: getExecutionLevel(status),
+        trail: html`${parent}<span aria-current="page">${execution}</span>`,
+        body: renderFailoverBody(mode, pageView.view),
       };
     }
     case 'trouble': {
-      const { code, message, next } = of.view;
+      const { code, message, next } = pageView.view;
       return {
         title: code,
         headline: `${code}: this page could not be loaded.`,
@@ -94,8 +97,11 @@ const partsOf = (mode: Mode, of: PageView): PageParts => {
   }
 };
 
-const inside = (mode: Mode, of: PageView): { readonly title: string; readonly content: Html } => {
-  const { title, headline, level, trail, body } = partsOf(mode, of);
+const renderContent = (
+  mode: Mode,
+  pageView: PageView,
+): { readonly title: string; readonly content: Html } => {
+  const { title, headline, level, trail, body } = getPageParts(mode, pageView);
   const [sign, tone] = levelSigns[level];
   const home = trail === null ? html`<b>Baton</b>` : link(mode, { page: 'fleet' }, 'Fleet');
   const crumbs = html`<nav aria-label="Where you are">
@@ -104,7 +110,10 @@ const inside = (mode: Mode, of: PageView): { readonly title: string; readonly co
   const content = html`<header>
       ${crumbs}
       <p class="at">
-        as of <time datetime="${new Date(of.view.atMs).toISOString()}">${utcOf(of.view.atMs)}</time>
+        as of
+        <time datetime="${new Date(pageView.view.atMs).toISOString()}"
+          >${utcOf(pageView.view.atMs)}</time
+        >
       </p>
     </header>
     <main id="bt-main" tabindex="-1">
@@ -116,17 +125,17 @@ const inside = (mode: Mode, of: PageView): { readonly title: string; readonly co
   return { title, content };
 };
 
-/** The part of a page that changes while somebody looks at it. */
-export const pageInside = (of: PageView): string => textOf(inside({ kind: 'page' }, of).content);
+/** The part of a page that is replaced on a live update. */
+export const renderPageContent = (pageView: PageView): string =>
+  toHtmlString(renderContent({ kind: 'page' }, pageView).content);
 
 /**
- * A document that takes its style and its script from `/console.css` and `/console.js`, and works
- * without the script.
- * @param live the address from which news come, or null.
+ * A document that loads `/console.css` and `/console.js`, and also works without the script.
+ * @param live the URL of the event stream for live updates, or null.
  */
-export const pageDocument = (of: PageView, live: string | null): string => {
-  const { title, content } = inside({ kind: 'page' }, of);
-  return textOf(
+export const renderDocument = (pageView: PageView, live: string | null): string => {
+  const { title, content } = renderContent({ kind: 'page' }, pageView);
+  return toHtmlString(
     html`<!doctype html>
       <html lang="en">
         <head>
@@ -147,18 +156,20 @@ export const pageDocument = (of: PageView, live: string | null): string => {
   );
 };
 
-/** The style sheet of both. */
-export const styleSheet = (): string => textOf(style);
+/** The style sheet shared by the document and the widget. */
+export const styleSheet = (): string => toHtmlString(style);
 
 /**
- * What a custom widget shows: no script, nothing from elsewhere. Every call of it goes back to
+ * The content of a custom widget, with no script and no external resources. Its links invoke
  * `mode.endpoint`.
  */
-export const widget = (of: PageView, mode: Extract<Mode, { kind: 'widget' }>): string =>
-  textOf(
+export const renderWidget = (pageView: PageView, mode: Extract<Mode, { kind: 'widget' }>): string =>
+  toHtmlString(
     html`<div class="cwdb-no-default-styles"></div>
       <style>
         ${style}
       </style>
-      <div class="bt" lang="en" data-theme="${mode.theme}">${inside(mode, of).content}</div>`,
+      <div class="bt" lang="en" data-theme="${mode.theme}">
+        ${renderContent(mode, pageView).content}
+      </div>`,
   );

@@ -4,10 +4,7 @@ import type { ShownHealth } from '../../core/view/standing.ts';
 import { html, type Html } from './html.ts';
 import type { Fact } from '../../core/view/failover.ts';
 
-/**
- * Small pieces that every page is made of. A colour never stands alone: there is a sign and a word
- * with it.
- */
+/** Small components used on every page. A colour is always accompanied by a symbol and a label. */
 
 const healthSigns: Readonly<Record<ShownHealth, readonly [sign: string, tone: string]>> = {
   healthy: ['✓', 'good'],
@@ -17,11 +14,12 @@ const healthSigns: Readonly<Record<ShownHealth, readonly [sign: string, tone: st
   unobservable: ['◌', 'warn'],
   unknown: ['?', 'dim'],
 };
-const couldSigns: Readonly<Record<CouldMove['answer'], readonly [sign: string, tone: string]>> = {
-  yes: ['✓', 'good'],
-  no: ['✕', 'bad'],
-  unknown: ['?', 'dim'],
-};
+const readinessSigns: Readonly<Record<CouldMove['answer'], readonly [sign: string, tone: string]>> =
+  {
+    yes: ['✓', 'good'],
+    no: ['✕', 'bad'],
+    unknown: ['?', 'dim'],
+  };
 export const levelSigns: Readonly<
   Record<Level, readonly [sign: string, tone: string, word: string]>
 > = {
@@ -31,16 +29,16 @@ export const levelSigns: Readonly<
   calm: ['✓', 'good', 'calm'],
 };
 
-export const tag = (sign: string, tone: string, word: string): Html =>
-  html`<span class="t ${tone}"><i aria-hidden="true">${sign}</i>${word}</span>`;
+export const tag = (sign: string, tone: string, label: string): Html =>
+  html`<span class="t ${tone}"><i aria-hidden="true">${sign}</i>${label}</span>`;
 
 export const healthTag = (health: ShownHealth): Html => tag(...healthSigns[health], health);
-export const couldTag = ({ answer }: CouldMove): Html => tag(...couldSigns[answer], answer);
+export const readinessTag = ({ answer }: CouldMove): Html => tag(...readinessSigns[answer], answer);
 export const levelTag = (level: Level): Html => tag(...levelSigns[level]);
 
 /**
- * What comes next: a line to type, or words. The button that copies a line is made by the page's
- * script.
+ * The next step, either a command or plain advice. The page's script adds the copy button to
+ * commands.
  */
 export const command = (line: string): Html =>
   /^(baton|sudo) /.test(line)
@@ -54,31 +52,31 @@ const units = [
   [1_000, 's'],
 ] as const;
 
-/** How long ago, in the largest unit that it fills. */
-export const ago = (thenMs: number, nowMs: number): string => {
+/** The elapsed time, in the largest whole unit. */
+export const formatAgo = (thenMs: number, nowMs: number): string => {
   const ms = Math.max(0, nowMs - thenMs);
-  const found = units.find(([unit]) => ms >= unit);
-  return found ? `${Math.floor(ms / found[0])} ${found[1]} ago` : 'just now';
+  const largest = units.find(([unit]) => ms >= unit);
+  return largest ? `${Math.floor(ms / largest[0])} ${largest[1]} ago` : 'just now';
 };
 
-export const when = (thenMs: number, nowMs: number): Html =>
-  html`<time datetime="${new Date(thenMs).toISOString()}">${ago(thenMs, nowMs)}</time>`;
+export const relativeTime = (thenMs: number, nowMs: number): Html =>
+  html`<time datetime="${new Date(thenMs).toISOString()}">${formatAgo(thenMs, nowMs)}</time>`;
 
-export const seconds = (ms: number): string =>
+export const formatSeconds = (ms: number): string =>
   ms < 60_000
     ? `${(ms / 1_000).toFixed(1)} s`
     : `${Math.floor(ms / 60_000)} min ${Math.round((ms % 60_000) / 1_000)} s`;
 
-/** A table of names and values, or nothing. */
-export const facts = (caption: string, all: readonly Fact[]): Html | null =>
-  all.length === 0
+/** A table of names and values, or null if there are none. */
+export const factsTable = (caption: string, rows: readonly Fact[]): Html | null =>
+  rows.length === 0
     ? null
     : html`<table class="facts">
         <caption>
           ${caption}
         </caption>
         <tbody>
-          ${all.map(
+          ${rows.map(
             ({ name, value }) =>
               html`<tr>
                 <th scope="row">${name}</th>
@@ -88,12 +86,12 @@ export const facts = (caption: string, all: readonly Fact[]): Html | null =>
         </tbody>
       </table>`;
 
-/** The heads of a table's columns. */
+/** The column headers of a table. */
 export const columns = (...names: readonly string[]): Html[] =>
   names.map((name) => html`<th role="columnheader" scope="col">${name}</th>`);
 
-const mostInARow = 200;
+const maxCellLength = 200;
 
-/** What would make a row of a thousand too long; the validator's own page has the whole. */
-export const clipped = (text: string): string =>
-  text.length > mostInARow ? `${text.slice(0, mostInARow)}…` : text;
+/** Keeps the rows of a large fleet short. The validator's own page shows the full text. */
+export const truncate = (text: string): string =>
+  text.length > maxCellLength ? `${text.slice(0, maxCellLength)}…` : text;

@@ -1,9 +1,9 @@
 import { constant } from './html.ts';
 
 /**
- * The style of every page. All of it lies under `.bt`, for a widget shares its document with the
- * console around it, and sizes follow the place the page is given, not the window. Every pair of
- * colours here has a contrast of 4.5 or more in both themes.
+ * The style sheet of every page. All rules are scoped to `.bt`, because a widget shares its
+ * document with the AWS console, and sizes follow the container rather than the window. Every
+ * colour pair has a contrast ratio of at least 4.5 in both themes.
  */
 export const style = constant`
 .bt,.bt *{box-sizing:border-box}

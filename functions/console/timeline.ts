@@ -1,24 +1,24 @@
 import { waitingStates } from './failover-view.ts';
 import { html, type Html } from './html.ts';
-import { seconds } from './parts.ts';
+import { formatSeconds } from './parts.ts';
 import type { FailoverView, Mark, ShownStep } from '../../core/view/failover.ts';
 
 /**
- * The time of a failover as a picture. Places are shares of the width, so that words keep their
- * size on a telephone.
+ * Draws a failover's timeline as SVG. Positions are percentages of the width, so that text keeps
+ * its size on a phone.
  */
 
-/** All stays in one state. */
+/** All passes through one state. */
 export interface TimelineRow {
   readonly state: string;
   readonly passes: number;
   readonly tookMs: number;
-  /** Joined where nothing lies between them that could be seen. */
+  /** Bars are merged if the gap between them would be too small to see. */
   readonly bars: readonly { readonly fromMs: number; readonly toMs: number }[];
   readonly sentence: string;
 }
 
-export const lanesOf = (steps: readonly ShownStep[], lengthMs: number): TimelineRow[] => {
+export const buildLanes = (steps: readonly ShownStep[], lengthMs: number): TimelineRow[] => {
   const gapMs = lengthMs / 200;
   const lanes = new Map<
     string,
@@ -37,17 +37,17 @@ export const lanesOf = (steps: readonly ShownStep[], lengthMs: number): Timeline
   return [...lanes].map(([state, lane]) => ({ state, ...lane }));
 };
 
-const markHigh = 16;
-const laneHigh = 34;
-const axisHigh = 26;
-const stepsMs = [
+const markHeight = 16;
+const laneHeight = 34;
+const axisHeight = 26;
+const tickIntervalsMs = [
   100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_800_000,
   3_600_000, 21_600_000, 86_400_000,
 ];
 
-/** At most six, and the first is the beginning. */
-export const ticksOf = (lengthMs: number): number[] => {
-  const everyMs = stepsMs.find((ms) => lengthMs / ms <= 6) ?? lengthMs;
+/** At most six intervals, starting at 0. */
+export const getTicks = (lengthMs: number): number[] => {
+  const everyMs = tickIntervalsMs.find((ms) => lengthMs / ms <= 6) ?? lengthMs;
   const ticks: number[] = [];
   for (let atMs = 0; atMs <= lengthMs && ticks.length < 8; atMs += Math.max(1, everyMs)) {
     ticks.push(atMs);
@@ -55,7 +55,7 @@ export const ticksOf = (lengthMs: number): number[] => {
   return ticks;
 };
 
-const clock = (ms: number): string =>
+const formatTick = (ms: number): string =>
   ms < 120_000 ? `${ms / 1_000} s` : `${Math.round(ms / 6_000) / 10} min`;
 
 const markSigns: Readonly<Record<Mark['name'], string>> = {
@@ -64,78 +64,85 @@ const markSigns: Readonly<Record<Mark['name'], string>> = {
   'first signature': '✓',
 };
 
-const anchorOf = (index: number, ms: number, lengthMs: number): string => {
+const getTickAnchor = (index: number, ms: number, lengthMs: number): string => {
   if (index === 0) return 'start';
   return ms > lengthMs * 0.96 ? 'end' : 'middle';
 };
 
-export const timeline = (view: FailoverView): Html | null => {
+export const renderTimeline = (view: FailoverView): Html | null => {
   const lengthMs = Math.max(1, view.lengthMs);
-  const lanes = lanesOf(view.steps, lengthMs);
+  const lanes = buildLanes(view.steps, lengthMs);
   if (lanes.length === 0) return null;
-  const share = (ms: number): string => `${((100 * ms) / lengthMs).toFixed(2)}%`;
-  const top = 10 + markHigh * view.marks.length;
-  const high = top + lanes.length * laneHigh;
-  const bar = (lane: TimelineRow, index: number): Html[] =>
+  const toPercent = (ms: number): string => `${((100 * ms) / lengthMs).toFixed(2)}%`;
+  const top = 10 + markHeight * view.marks.length;
+  const bottom = top + lanes.length * laneHeight;
+  const renderBars = (lane: TimelineRow, index: number): Html[] =>
     lane.bars.map(({ fromMs, toMs }) => {
       const working = view.status === 'RUNNING' && index === lanes.length - 1 ? 'run' : 's';
       const kind = waitingStates.includes(lane.state) ? 'w' : working;
-      // What takes no time is still to be seen.
-      const wide = `${Math.max(0.6, (100 * (toMs - fromMs)) / lengthMs).toFixed(2)}%`;
+      // A minimum width keeps instant steps visible.
+      const width = `${Math.max(0.6, (100 * (toMs - fromMs)) / lengthMs).toFixed(2)}%`;
       const fill = kind === 'w' ? html` fill="url(#bt-hatch)"` : null;
       return html`<rect
         class="${kind}"
         ${fill}
-        x="${share(Math.min(fromMs, lengthMs * 0.994))}"
-        y="${top + index * laneHigh + 17}"
-        width="${wide}"
+        x="${toPercent(Math.min(fromMs, lengthMs * 0.994))}"
+        y="${top + index * laneHeight + 17}"
+        width="${width}"
         height="11"
         rx="2"
       />`;
     });
-  const words = ({ state, tookMs, passes }: TimelineRow): string =>
+  const describeLane = ({ state, tookMs, passes }: TimelineRow): string =>
     [
       state,
-      seconds(tookMs),
+      formatSeconds(tookMs),
       ...(passes > 1 ? [`${passes} passes`] : []),
       ...(waitingStates.includes(state) ? ['waits for people'] : []),
     ].join(' · ');
-  const mark = ({ name, atMs }: Mark, index: number): Html => {
+  const renderMark = ({ name, atMs }: Mark, index: number): Html => {
     const right = atMs > lengthMs / 2;
     return html`<text
       class="mt"
-      x="${share(atMs)}"
+      x="${toPercent(atMs)}"
       dx="${right ? -5 : 5}"
-      y="${14 + index * markHigh}"
+      y="${14 + index * markHeight}"
       text-anchor="${right ? 'end' : 'start'}"
-      >${markSigns[name]} ${name} ${seconds(atMs)}</text
+      >${markSigns[name]} ${name} ${formatSeconds(atMs)}</text
     >`;
   };
-  const tick = (ms: number, index: number): Html => {
-    const anchor = anchorOf(index, ms, lengthMs);
-    return html`<line class="g" x1="${share(ms)}" x2="${share(ms)}" y1="${top}" y2="${high}" /><text
-        class="a"
-        x="${share(ms)}"
-        y="${high + 17}"
-        text-anchor="${anchor}"
-        >${clock(ms)}</text
+  const renderTick = (ms: number, index: number): Html => {
+    const anchor = getTickAnchor(index, ms, lengthMs);
+    return html`<line
+        class="g"
+        x1="${toPercent(ms)}"
+        x2="${toPercent(ms)}"
+        y1="${top}"
+        y2="${bottom}"
+      /><text class="a" x="${toPercent(ms)}" y="${bottom + 17}" text-anchor="${anchor}"
+        >${formatTick(ms)}</text
       >`;
   };
-  const line = ({ atMs }: Mark, index: number): Html =>
+  const renderMarkLine = ({ atMs }: Mark, index: number): Html =>
     html`<line
       class="m"
-      x1="${share(atMs)}"
-      x2="${share(atMs)}"
-      y1="${6 + index * markHigh}"
-      y2="${high}"
+      x1="${toPercent(atMs)}"
+      x2="${toPercent(atMs)}"
+      y1="${6 + index * markHeight}"
+      y2="${bottom}"
     />`;
   return html`<div class="time">
-    <svg role="img" aria-labelledby="bt-time-t bt-time-d" width="100%" height="${high + axisHigh}">
+    <svg
+      role="img"
+      aria-labelledby="bt-time-t bt-time-d"
+      width="100%"
+      height="${bottom + axisHeight}"
+    >
       <title id="bt-time-t">Timeline of ${view.execution}</title>
       <desc id="bt-time-d">
-        ${lanes.map(words).join('; ')}.
-        ${view.marks.map(({ name, atMs }) => `${name} after ${seconds(atMs)}`).join(', ')}. The
-        table below says the same.
+        ${lanes.map(describeLane).join('; ')}.
+        ${view.marks.map(({ name, atMs }) => `${name} after ${formatSeconds(atMs)}`).join(', ')}.
+        The table below says the same.
       </desc>
       <defs>
         <pattern
@@ -149,9 +156,9 @@ export const timeline = (view: FailoverView): Html | null => {
           <rect class="h2" width="3" height="7" />
         </pattern>
       </defs>
-      ${ticksOf(lengthMs).map(tick)} ${view.marks.map(line)}
-      ${lanes.map((lane, index) => html`${bar(lane, index)}<text class="l" x="0" y="${top + index * laneHigh + 12}">${words(lane)}</text>`)}
-      ${view.marks.map(mark)}
+      ${getTicks(lengthMs).map(renderTick)} ${view.marks.map(renderMarkLine)}
+      ${lanes.map((lane, index) => html`${renderBars(lane, index)}<text class="l" x="0" y="${top + index * laneHeight + 12}">${describeLane(lane)}</text>`)}
+      ${view.marks.map(renderMark)}
     </svg>
   </div>`;
 };

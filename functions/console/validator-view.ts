@@ -7,22 +7,22 @@ import { statusOf, type ValidatorStatus } from '../../core/view/status.ts';
 import { nameOf, withNames } from '../../core/view/words.ts';
 import type { Fact, Supposed, ValidatorView } from '../../core/view/failover.ts';
 
-/** Everything that the page of one validator says. */
+/** Builds the data for one validator's page. */
 
 const fact = (name: string, value: string | number | null | undefined): Fact[] =>
   value === null || value === undefined ? [] : [{ name, value: String(value) }];
 
-const leaseFacts = (seen: ValidatorSnapshot): Fact[] => {
-  const { lease } = seen;
+const leaseFacts = (snapshot: ValidatorSnapshot): Fact[] => {
+  const { lease } = snapshot;
   if (!lease) return [];
-  const claimRuns = seen.claimRunning ? 'yes' : 'no: it has ended';
+  const claimRuns = snapshot.claimRunning ? 'yes' : 'no: it has ended';
   return [
     ...fact('term', lease.term),
     ...fact('phase', lease.phase),
-    ...fact('recorded active', `${nameOf(seen, lease.holder)} (${lease.holder})`),
+    ...fact('recorded active', `${nameOf(snapshot, lease.holder)} (${lease.holder})`),
     ...(lease.candidate === lease.holder
       ? []
-      : fact('candidate', `${nameOf(seen, lease.candidate)} (${lease.candidate})`)),
+      : fact('candidate', `${nameOf(snapshot, lease.candidate)} (${lease.candidate})`)),
     ...fact('claim', lease.claim),
     ...fact('claim runs', lease.phase === 'HELD' ? null : claimRuns),
     ...fact('released in term', lease.releasedTerm),
@@ -35,16 +35,16 @@ const leaseFacts = (seen: ValidatorSnapshot): Fact[] => {
   ];
 };
 
-const evidenceFacts = (seen: ValidatorSnapshot): Fact[] => {
-  const found = seen.lease?.evidence;
-  if (!found) return [];
+const evidenceFacts = (snapshot: ValidatorSnapshot): Fact[] => {
+  const evidence = snapshot.lease?.evidence;
+  if (!evidence) return [];
   return [
-    ...fact('kind', found.kind),
-    ...fact('node', nameOf(seen, found.node)),
-    ...fact('term', found.term),
-    ...fact('by', found.by),
-    ...fact('at', utcOf(found.atMs)),
-    ...fact('how', found.how),
+    ...fact('kind', evidence.kind),
+    ...fact('node', nameOf(snapshot, evidence.node)),
+    ...fact('term', evidence.term),
+    ...fact('by', evidence.by),
+    ...fact('at', utcOf(evidence.atMs)),
+    ...fact('how', evidence.how),
   ];
 };
 
@@ -79,8 +79,8 @@ const pauseFacts = ({ pause }: ValidatorSnapshot): Fact[] =>
       ]
     : [];
 
-const supposedOf = (
-  seen: ValidatorSnapshot,
+const previewAssessments = (
+  snapshot: ValidatorSnapshot,
   config: ValidatorConfig,
   row: ValidatorStatus,
 ): Supposed[] => {
@@ -96,28 +96,34 @@ const supposedOf = (
       cause: byPerson,
     },
   ] as const;
-  return cases.map(({ when, ...of }) => {
-    const found = supposeOf(seen, config, { ...of, nodes: row.nodes });
-    if (found.decision === 'refused') {
+  return cases.map(({ when, ...scenario }) => {
+    const assessment = supposeOf(snapshot, config, { ...scenario, nodes: row.nodes });
+    if (assessment.decision === 'refused') {
       return {
         when,
-        code: found.code,
-        sentence: withNames(seen, found.sentence),
-        next: found.next,
+        code: assessment.code,
+        sentence: withNames(snapshot, assessment.sentence),
+        next: assessment.next,
       };
     }
-    const asked = found.approvalRequired ? 'It needs approval. ' : 'It needs no approval. ';
+    const approvalNote = assessment.approvalRequired
+      ? 'It needs approval. '
+      : 'It needs no approval. ';
     return {
       when,
       code: null,
-      sentence: asked + withNames(seen, found.sentence.replace(/ Reason: supposed$/, '')),
+      sentence:
+        approvalNote + withNames(snapshot, assessment.sentence.replace(/ Reason: supposed$/, '')),
       next: null,
     };
   });
 };
 
-const commandsOf = (seen: ValidatorSnapshot, row: ValidatorStatus): ValidatorView['commands'] => {
-  const { validator } = seen;
+const listCommands = (
+  snapshot: ValidatorSnapshot,
+  row: ValidatorStatus,
+): ValidatorView['commands'] => {
+  const { validator } = snapshot;
   return [
     ...(row.waits
       ? [
@@ -140,30 +146,30 @@ const commandsOf = (seen: ValidatorSnapshot, row: ValidatorStatus): ValidatorVie
   ];
 };
 
-export const validatorView = (
-  seen: ValidatorSnapshot,
-  of: { readonly atMs: number; readonly dryRun: boolean },
+export const buildValidatorView = (
+  snapshot: ValidatorSnapshot,
+  options: { readonly atMs: number; readonly dryRun: boolean },
 ): ValidatorView => {
-  const { config } = seen;
-  const row = statusOf(seen);
+  const { config } = snapshot;
+  const row = statusOf(snapshot);
   return {
-    atMs: of.atMs,
-    dryRun: of.dryRun,
+    atMs: options.atMs,
+    dryRun: options.dryRun,
     row,
 
-    lease: leaseFacts(seen),
-    evidence: evidenceFacts(seen),
+    lease: leaseFacts(snapshot),
+    evidence: evidenceFacts(snapshot),
     policy: config ? policyFacts(config) : [],
-    pause: pauseFacts(seen),
-    // Without all of it nobody can say what Assess would answer.
+    pause: pauseFacts(snapshot),
+    // Assess cannot be predicted unless every item was read.
     supposed:
-      config && !seen.trouble.unseen && seen.trouble.broken === null
-        ? supposedOf(seen, config, row)
+      config && !snapshot.trouble.unseen && snapshot.trouble.broken === null
+        ? previewAssessments(snapshot, config, row)
         : [],
-    attempts: seen.attempts,
-    moves: seen.history
-      .filter((one) => !seen.attempts.some(({ execution }) => execution === one.execution))
+    attempts: snapshot.attempts,
+    moves: snapshot.history
+      .filter((move) => !snapshot.attempts.some(({ execution }) => execution === move.execution))
       .toSorted((a, b) => b.atMs - a.atMs),
-    commands: commandsOf(seen, row),
+    commands: listCommands(snapshot, row),
   };
 };

@@ -8,20 +8,20 @@ import { link, type Mode } from './links.ts';
 import {
   columns,
   command,
-  couldTag,
-  facts,
+  readinessTag,
+  factsTable,
   healthTag,
   levelTag,
   tag,
-  when,
+  relativeTime,
   levelSigns,
 } from './parts.ts';
-import { remarkLines, outageLines } from './remark.ts';
+import { renderFinding, renderOutage } from './remark.ts';
 import type { Supposed, ValidatorView } from '../../core/view/failover.ts';
 
-/** The page of one validator. */
+/** Renders the page of one validator. */
 
-const guardTones: Readonly<Record<NodeView['guard'], readonly [sign: string, tone: string]>> = {
+const guardSigns: Readonly<Record<NodeView['guard'], readonly [sign: string, tone: string]>> = {
   alive: ['✓', 'good'],
   silent: ['✕', 'bad'],
   'never reported': ['✕', 'bad'],
@@ -35,19 +35,19 @@ const readyTag = ({ notReady, guard }: NodeView): Html => {
   return guard === 'alive' ? tag('✓', 'good', 'ready') : tag('?', 'dim', 'unknown');
 };
 
-const nodeLine = (node: NodeView): Html =>
+const renderNodeRow = (node: NodeView): Html =>
   html`<tr role="row">
     <th role="rowheader" scope="row">
       ${node.name}${node.holder && html` <span class="t wait"><i aria-hidden="true">◆</i>active</span>`}<small
         >${node.id}</small
       >
     </th>
-    <td role="cell"><span class="k">Guard </span>${tag(...guardTones[node.guard], node.guard)}</td>
+    <td role="cell"><span class="k">Guard </span>${tag(...guardSigns[node.guard], node.guard)}</td>
     <td role="cell" class="wide">${node.text}</td>
     <td role="cell" class="wide">${readyTag(node)}</td>
   </tr> `;
 
-const nodeTable = (nodes: readonly NodeView[]): Html | null =>
+const renderNodeTable = (nodes: readonly NodeView[]): Html | null =>
   nodes.length === 0
     ? null
     : html`<section aria-labelledby="bt-nodes">
@@ -62,12 +62,12 @@ const nodeTable = (nodes: readonly NodeView[]): Html | null =>
             </tr>
           </thead>
           <tbody role="rowgroup">
-            ${nodes.map(nodeLine)}
+            ${nodes.map(renderNodeRow)}
           </tbody>
         </table>
       </section>`;
 
-const answerLine = ({ when: name, code, sentence, next }: Supposed): Html =>
+const renderPreviewRow = ({ when: name, code, sentence, next }: Supposed): Html =>
   html`<tr>
     <th scope="row">If ${name}</th>
     <td>
@@ -76,8 +76,8 @@ const answerLine = ({ when: name, code, sentence, next }: Supposed): Html =>
     </td>
   </tr>`;
 
-const answers = (supposed: readonly Supposed[]): Html =>
-  supposed.length === 0
+const renderPreviews = (previews: readonly Supposed[]): Html =>
+  previews.length === 0
     ? html`<p class="dim">
         ? Not everything could be read: nobody can say what a failover would meet.
       </p>`
@@ -86,38 +86,38 @@ const answers = (supposed: readonly Supposed[]): Html =>
           What a failover would be answered, if the chain is as the watch last saw it
         </caption>
         <tbody>
-          ${supposed.map(answerLine)}
+          ${previews.map(renderPreviewRow)}
         </tbody>
       </table>`;
 
-const remarks = (mode: Mode, row: ValidatorStatus): Html | null =>
+const renderFindings = (mode: Mode, row: ValidatorStatus): Html | null =>
   row.remarks.length === 0
     ? null
     : html`<ul class="cards top">
         ${row.remarks.map(
-          (one, index) =>
-            html`<li class="card ${levelSigns[one.level][1]}">
-              <p>${levelTag(one.level)}</p>
-              ${index === 0 && outageLines(row)} ${remarkLines(mode, one)}
+          (finding, index) =>
+            html`<li class="card ${levelSigns[finding.level][1]}">
+              <p>${levelTag(finding.level)}</p>
+              ${index === 0 && renderOutage(row)} ${renderFinding(mode, finding)}
             </li>`,
         )}
       </ul>`;
 
-const history = (mode: Mode, view: ValidatorView): Html => {
-  const all = [
-    ...view.attempts.map((one) => ({
-      execution: one.execution,
-      atMs: one.startedMs,
-      end: one.end?.name,
-      lines: attemptLines(one),
+const renderHistory = (mode: Mode, view: ValidatorView): Html => {
+  const entries = [
+    ...view.attempts.map((attempt) => ({
+      execution: attempt.execution,
+      atMs: attempt.startedMs,
+      end: attempt.end?.name,
+      lines: attemptLines(attempt),
     })),
-    ...view.moves.map((one) => ({ ...one, end: undefined, lines: [] })),
+    ...view.moves.map((move) => ({ ...move, end: undefined, lines: [] })),
   ];
-  if (all.length === 0) return html`<p class="dim">No failover has been tried.</p>`;
-  const lines = all.map(
+  if (entries.length === 0) return html`<p class="dim">No failover has been tried.</p>`;
+  const lines = entries.map(
     ({ execution, atMs, end, lines }) =>
       html`<tr>
-        <th scope="row">${when(atMs, view.atMs)}<small>${utcOf(atMs)}</small></th>
+        <th scope="row">${relativeTime(atMs, view.atMs)}<small>${utcOf(atMs)}</small></th>
         <td>
           ${link(mode, { page: 'failover', execution }, execution)}
           <b>${end}</b>${lines.map((line) => html`<small>${line}</small>`)}
@@ -134,7 +134,7 @@ const history = (mode: Mode, view: ValidatorView): Html => {
   </table>`;
 };
 
-const summary = (mode: Mode, row: ValidatorStatus): Html =>
+const renderSummary = (mode: Mode, row: ValidatorStatus): Html =>
   html`<dl class="sum">
     <div>
       <dt>${signerLabel}</dt>
@@ -146,7 +146,7 @@ const summary = (mode: Mode, row: ValidatorStatus): Html =>
     </div>
     <div>
       <dt>Could fail over now</dt>
-      <dd>${couldTag(row.couldMove)} <span class="dim">${row.couldMove.reason}</span></dd>
+      <dd>${readinessTag(row.couldMove)} <span class="dim">${row.couldMove.reason}</span></dd>
     </div>
     <div>
       <dt>Term</dt>
@@ -158,14 +158,15 @@ const summary = (mode: Mode, row: ValidatorStatus): Html =>
     </div>
   </dl>`;
 
-/** The inside of `main`. */
-export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
+/** The content of the `main` element. */
+export const renderValidatorBody = (mode: Mode, view: ValidatorView): Html =>
   html`${view.dryRun && html`<p class="banner"><b>‖ Dry run.</b> Baton reports what it would do and moves nothing.</p>`}
-    ${remarks(mode, view.row)} ${summary(mode, view.row)} ${nodeTable(view.row.nodes)}
+    ${renderFindings(mode, view.row)} ${renderSummary(mode, view.row)}
+    ${renderNodeTable(view.row.nodes)}
     <div class="cols">
       <section aria-labelledby="bt-gates">
         <h2 id="bt-gates">If a failover is asked for</h2>
-        ${answers(view.supposed)}
+        ${renderPreviews(view.supposed)}
       </section>
       <section aria-labelledby="bt-cmd">
         <h2 id="bt-cmd">Commands</h2>
@@ -186,15 +187,16 @@ export const validatorBody = (mode: Mode, view: ValidatorView): Html =>
       </section>
       <section aria-labelledby="bt-lease">
         <h2 id="bt-lease">Lease</h2>
-        ${facts('Lease', view.lease) ?? html`<p class="dim">No lease was read.</p>`}
-        ${facts('Current pause', view.pause)} ${facts('Proof for this term', view.evidence)}
+        ${factsTable('Lease', view.lease) ?? html`<p class="dim">No lease was read.</p>`}
+        ${factsTable('Current pause', view.pause)}
+        ${factsTable('Proof for this term', view.evidence)}
       </section>
       <section aria-labelledby="bt-policy">
         <h2 id="bt-policy">Policy</h2>
-        ${facts('Policy', view.policy) ?? html`<p class="dim">There is no configuration.</p>`}
+        ${factsTable('Policy', view.policy) ?? html`<p class="dim">There is no configuration.</p>`}
       </section>
       <section aria-labelledby="bt-moves">
         <h2 id="bt-moves">Failovers</h2>
-        ${history(mode, view)}
+        ${renderHistory(mode, view)}
       </section>
     </div>`;

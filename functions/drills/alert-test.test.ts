@@ -3,7 +3,7 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import { alex } from '../../test/support/core.ts';
 import { makersOf, World } from '../../test/support/deps.ts';
 import { alertTest as contract } from '../contract.ts';
-import { handlerOf } from '../middleware/handler.ts';
+import { createHandler } from '../middleware/handler.ts';
 import { alertTest } from './alert-test.ts';
 
 const start = (world: World, sent: Notice[], took = true) => {
@@ -14,7 +14,7 @@ const start = (world: World, sent: Notice[], took = true) => {
       return took;
     },
   };
-  const handler = handlerOf(
+  const handler = createHandler(
     { name: 'AlertTest', ...contract },
     alertTest,
     makersOf({ ...deps, notify }),

@@ -1,11 +1,11 @@
 import { sendTest } from '../../adapters/aws/send-alert-test.ts';
 import { alertTest as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 
 /**
- * Sends one test the way that alerts take, each time that the schedule asks. Nobody's
- * acknowledgement of an older one counts for it.
+ * Sends a test alert through the real alert path on each scheduled run. Acknowledging an older test
+ * does not count for the new one.
  */
 export const alertTest: Task<
   typeof contract,
@@ -15,7 +15,7 @@ export const alertTest: Task<
   return { sentence: `Sent the alert test ${id}; it waits for baton alert-test --ack CODE.` };
 };
 
-export const handler = handlerOf({ name: 'AlertTest', ...contract }, alertTest, {
+export const handler = createHandler({ name: 'AlertTest', ...contract }, alertTest, {
   clock: make.clock,
   randomHex: make.randomHex,
   alertTests: make.alertTests,

@@ -4,7 +4,7 @@ import { amber, birch, configOf, leaseOf, proof, run, t } from '../../test/suppo
 import { makersOf, never, type World } from '../../test/support/deps.ts';
 import { remaining, wellWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
-import { handlerOf } from '../middleware/handler.ts';
+import { createHandler } from '../middleware/handler.ts';
 import { drill } from './drill.ts';
 
 const dayMs = 86_400_000;
@@ -154,7 +154,11 @@ describe('nothing is started', () => {
 
 test('the handler takes the event of the schedule', async () => {
   const world = dueWorld();
-  const handler = handlerOf({ name: 'Drill', ...contract.drill }, drill, makersOf(world.deps()));
+  const handler = createHandler(
+    { name: 'Drill', ...contract.drill },
+    drill,
+    makersOf(world.deps()),
+  );
   const context = { getRemainingTimeInMillis: () => 60_000 } as never;
   expect(await world.clock.run(handler({}, context))).toMatchObject({
     execution: `hub-1.t1.drill-there-${markOf(world)}`,

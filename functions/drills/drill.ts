@@ -1,65 +1,79 @@
 import { drillsDue, type DrillSeen, type DrillStart } from '../../core/fleet/drills-due.ts';
 import { type EpochMs, durationMs } from '../../core/safety/time.ts';
-import { frozenNow } from '../queries/breaker.ts';
-import { readOne, type Reading } from '../queries/reading.ts';
+import { readFreeze } from '../queries/breaker.ts';
+import { readValidator, type Reading } from '../queries/reading.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { drill as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { judgementOf, lookOn, mostAtOnce, type SurveyNeeds } from '../watch/survey-read.ts';
+import {
+  evaluateReading,
+  pollGuards,
+  maxConcurrentValidators,
+  type SurveyDeps,
+} from '../watch/survey-read.ts';
 
-/** Names that were used before are passed over, so many at most. */
-const mostTries = 20;
-/** Time kept free after the last look, to start one in. */
+/**
+ * How many candidate drills to try. A candidate is skipped if its execution name was used before.
+ */
+const maxCandidates = 20;
+/** Time reserved after the last poll for starting a drill. */
 const spareMs = durationMs(10_000);
 
-const seenOf = (one: Reading, nowMs: EpochMs): DrillSeen[] => {
-  const { config, lease, verdict, history } = one;
-  const judgement = judgementOf(one, nowMs);
-  return config && lease && judgement ? [{ config, lease, verdict, judgement, history }] : [];
+const toDrillInput = (reading: Reading, nowMs: EpochMs): DrillSeen[] => {
+  const { config, lease, verdict, history } = reading;
+  const assessment = evaluateReading(reading, nowMs);
+  return config && lease && assessment
+    ? [{ config, lease, verdict, judgement: assessment, history }]
+    : [];
 };
 
-const start = (
+const startDrill = (
   { workflow }: Pick<Deps, 'workflow'>,
-  one: DrillStart,
+  planned: DrillStart,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const { validator, to, reason } = one;
+  const { validator, to, reason } = planned;
   const input = {
     validator,
     kind: 'switchover',
     ...(to === undefined ? {} : { to }),
     cause: { kind: 'drill', by: 'schedule', reason },
   };
-  return workflow.start({ name: one.execution, input }, signal);
+  return workflow.start({ name: planned.execution, input }, signal);
 };
 
 /**
- * Starts at most one drill, when nothing else runs, waits, or needs care. It goes through Assess,
- * approval and fencing like every other plan.
+ * Starts at most one drill, and only if nothing else is running, awaiting approval or in need of
+ * attention. A drill goes through Assess, approval and fencing like any other plan.
  */
-export const drill: Task<typeof contract, SurveyNeeds> = async (_, deps, signal, remainingMs) => {
+export const drill: Task<typeof contract, SurveyDeps> = async (_, deps, signal, remainingMs) => {
   const { clock, records, workflow } = deps;
-  const frozen = await frozenNow(deps, signal);
+  const frozen = await readFreeze(deps, signal);
   if (frozen) return { execution: null, sentence: frozen.sentence };
   const fleet = await records.readFleet(signal);
-  const readings = await mapConcurrently(fleet, mostAtOnce, (validator) =>
-    readOne(deps, { validator, vantage: 'home' }, signal),
+  const readings = await mapConcurrently(fleet, maxConcurrentValidators, (validator) =>
+    readValidator(deps, { validator, vantage: 'home' }, signal),
   );
   if (!readings.some(({ config }) => config?.policy.drill)) {
     return { execution: null, sentence: 'No validator asks for drills.' };
   }
-  await lookOn(deps, { readings, remainingMs, spareMs }, signal);
+  await pollGuards(deps, { readings, remainingMs, spareMs }, signal);
   const nowMs = clock.epochMs();
-  const seen = readings.flatMap((one) => seenOf(one, nowMs));
-  const unseen = fleet.filter((validator) => !seen.some(({ config }) => config.id === validator));
-  // Asked last: what was started while the guards were watched is in it.
+  const observed = readings.flatMap((reading) => toDrillInput(reading, nowMs));
+  const unobserved = fleet.filter(
+    (validator) => !observed.some(({ config }) => config.id === validator),
+  );
+  // Listed last, to include executions that started while the guards were being polled.
   const running = (await workflow.list({ running: true }, signal)).map(({ name }) => name);
-  const { starts, sentence } = drillsDue({ seen, unseen, running, nowMs });
-  for (const one of starts.slice(0, mostTries)) {
-    if (await start(deps, one, signal)) {
-      return { execution: one.execution, sentence: `Started ${one.execution}. ${one.reason}` };
+  const { starts, sentence } = drillsDue({ seen: observed, unseen: unobserved, running, nowMs });
+  for (const planned of starts.slice(0, maxCandidates)) {
+    if (await startDrill(deps, planned, signal)) {
+      return {
+        execution: planned.execution,
+        sentence: `Started ${planned.execution}. ${planned.reason}`,
+      };
     }
   }
   return {
@@ -68,7 +82,7 @@ export const drill: Task<typeof contract, SurveyNeeds> = async (_, deps, signal,
   };
 };
 
-export const handler = handlerOf({ name: 'Drill', ...contract }, drill, {
+export const handler = createHandler({ name: 'Drill', ...contract }, drill, {
   clock: make.clock,
   records: make.records,
   lease: make.lease,

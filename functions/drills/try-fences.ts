@@ -19,11 +19,11 @@ import { getPowerSwitch } from '../failover/seek-proof.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
- * One validator's fences, each tried as far as it goes without stopping anything. Trouble with one
- * is that one's verdict.
+ * Tests one validator's fences, as far as possible without stopping anything. An error in one fence
+ * becomes that fence's result.
  */
 
-export type TrialNeeds =
+export type FenceTestDeps =
   | 'clock'
   | 'randomHex'
   | 'records'
@@ -33,8 +33,8 @@ export type TrialNeeds =
   | 'remotePower'
   | 'fenceTests';
 
-interface Trial {
-  readonly deps: Pick<Deps, TrialNeeds>;
+interface FenceTestContext {
+  readonly deps: Pick<Deps, FenceTestDeps>;
   readonly config: ValidatorConfig;
   readonly lease: Lease;
   readonly node: NodeId;
@@ -42,11 +42,16 @@ interface Trial {
 }
 
 const nonceBytes = 16;
-const mostAtOnce = 10;
-/** SSM tries to deliver for half a minute, and the document may take as long. */
-const commandMs = durationMs(75_000);
+const maxConcurrency = 10;
+/** SSM tries to deliver a command for 30 s, and the document may run for as long again. */
+const commandTimeoutMs = durationMs(75_000);
 
-const stopped = async ({ deps, config, node, signal }: Trial): Promise<FenceVerdict> => {
+const testStopCommand = async ({
+  deps,
+  config,
+  node,
+  signal,
+}: FenceTestContext): Promise<FenceVerdict> => {
   const { clock, inspectCommand } = deps;
   const site = siteOf(config, node);
   let nonce = '';
@@ -58,13 +63,13 @@ const stopped = async ({ deps, config, node, signal }: Trial): Promise<FenceVerd
     },
     result: (commandId) => inspectCommand.result({ commandId, node, site }, signal),
     isFinal: ({ outcome }) => outcome === 'failed',
-    limitMs: commandMs,
+    limitMs: commandTimeoutMs,
     signal,
   });
   if (result.outcome === 'done') {
     return judgeStop({ validator: config.id, nonce, output: result.output });
   }
-  // What failed on the machine has run there; what has no known end may never have.
+  // A failed command did run on the machine. A command with an unknown result may never have run.
   if (result.outcome === 'failed') {
     return {
       code: 'CommandUnusable',
@@ -77,9 +82,15 @@ const stopped = async ({ deps, config, node, signal }: Trial): Promise<FenceVerd
   return { code: 'CommandNotRun', how: 'The agent did not run the command in time.' };
 };
 
-const poweredOff = async ({ deps, config, lease, node, signal }: Trial): Promise<FenceVerdict> => {
-  const found = config.nodes.find(({ id }) => id === node);
-  const power = found && powerOf(found);
+const testPowerSwitch = async ({
+  deps,
+  config,
+  lease,
+  node,
+  signal,
+}: FenceTestContext): Promise<FenceVerdict> => {
+  const nodeConfig = config.nodes.find(({ id }) => id === node);
+  const power = nodeConfig && powerOf(nodeConfig);
   if (!power) return { code: 'PowerUnusable', how: 'Its power cannot be switched.' };
   const { works, code, how } = await getPowerSwitch(deps, power, siteOf(config, node)).test(
     { validator: config.id, node, term: lease.term, power },
@@ -88,9 +99,12 @@ const poweredOff = async ({ deps, config, lease, node, signal }: Trial): Promise
   return { code: works || code !== 'works' ? code : 'PowerUnusable', how };
 };
 
-const tryOne = async (trial: Trial, { kind }: WantedFence): Promise<FenceVerdict> => {
+const testFence = async (
+  context: FenceTestContext,
+  { kind }: WantedFence,
+): Promise<FenceVerdict> => {
   try {
-    return await (kind === 'stopped' ? stopped(trial) : poweredOff(trial));
+    return await (kind === 'stopped' ? testStopCommand(context) : testPowerSwitch(context));
   } catch (error) {
     const how =
       error instanceof BatonError ? `${error.message}.` : 'The test could not be completed.';
@@ -99,12 +113,12 @@ const tryOne = async (trial: Trial, { kind }: WantedFence): Promise<FenceVerdict
 };
 
 /**
- * Tries the fences of one validator and notes what it found.
- * @throws BatonError when the validator is not known, or the table gives no answer.
+ * Tests the fences of one validator and records the results.
+ * @throws BatonError if the validator is unknown or the table is unreachable.
  */
-export const tryFences = async (
-  deps: Pick<Deps, TrialNeeds>,
-  of: {
+export const testFences = async (
+  deps: Pick<Deps, FenceTestDeps>,
+  options: {
     readonly validator: ValidatorId;
     readonly config: ValidatorConfig;
     readonly only?: string | undefined;
@@ -113,19 +127,19 @@ export const tryFences = async (
   },
   signal: AbortSignal,
 ): Promise<FenceTestRecord> => {
-  const { validator, config, only, id, by } = of;
+  const { validator, config, only, id, by } = options;
   const lease = await deps.lease.read(validator, signal);
   if (!lease) {
     throw new BatonError('ValidatorUnknown', `${validator} is not enrolled`, {
       fix: 'baton apply validators.yaml',
     });
   }
-  const wanted = wantedFences(config);
-  const chosen = wanted.filter(
+  const configured = wantedFences(config);
+  const selected = configured.filter(
     ({ node }) =>
       only === undefined ||
       node === only ||
-      config.nodes.find(({ id: own }) => own === node)?.name === only,
+      config.nodes.find(({ id: candidateId }) => candidateId === node)?.name === only,
   );
   if (only !== undefined && !config.nodes.some(({ id, name }) => id === only || name === only)) {
     throw new BatonError('InputInvalid', `${validator} has no node ${only}`, {
@@ -133,12 +147,12 @@ export const tryFences = async (
       fix: `baton status ${validator}`,
     });
   }
-  const tested = await mapConcurrently(chosen, mostAtOnce, async (one) => ({
-    ...one,
-    ...(await tryOne({ deps, config, lease, node: one.node, signal }, one)),
+  const tested = await mapConcurrently(selected, maxConcurrency, async (fence) => ({
+    ...fence,
+    ...(await testFence({ deps, config, lease, node: fence.node, signal }, fence)),
   }));
-  // What a hand has broken is no record of anything.
-  const before = await deps.fenceTests.read(validator, signal).catch((error: unknown) => {
+  // Treat a malformed record as missing.
+  const previous = await deps.fenceTests.read(validator, signal).catch((error: unknown) => {
     if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
     throw error;
   });
@@ -147,9 +161,9 @@ export const tryFences = async (
     id,
     by,
     atMs: deps.clock.epochMs(),
-    wanted,
+    wanted: configured,
     tested,
-    before,
+    before: previous,
   });
   await deps.fenceTests.write(record, signal);
   return record;

@@ -10,19 +10,19 @@ import { epochMs, durationMs } from '../../core/safety/time.ts';
 import { deadForGood } from '../../core/watch/holder-word.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
-import { frozenNow } from '../queries/breaker.ts';
-import { quarantinedOf } from '../queries/quarantine.ts';
+import { readFreeze } from '../queries/breaker.ts';
+import { findQuarantined } from '../queries/quarantine.ts';
 import { readEarlierVotes } from '../queries/recorded-votes.ts';
-import { callAndWait, readReports } from '../queries/reports.ts';
+import { wakeAndWaitForReports, readReports } from '../queries/reports.ts';
 import { lookHere } from '../queries/table-identity.ts';
-import { needConfig, needDriven } from '../queries/validator.ts';
+import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { assess as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { giveBack, overLimit } from '../watch/hourly-limit.ts';
+import { releaseLimitSlot, checkHourlyLimit } from '../watch/hourly-limit.ts';
 import { probeUntilVerdict } from '../watch/probe-vantages.ts';
-import { waitsForOf } from '../watch/standstill.ts';
+import { findHaltCause } from '../watch/standstill.ts';
 
 /** The window of a planned move, or null for a move that starts immediately. */
 const readWindow = async (
@@ -70,9 +70,9 @@ const decide: Task<
   | 'tableCheck'
 > = async (input, deps, signal) => {
   const [{ config, hash }, lease, watchRecord] = await Promise.all([
-    needConfig(deps, input.validator, signal),
+    requireConfig(deps, input.validator, signal),
     input.onward
-      ? needDriven(
+      ? requireOwnedLease(
           deps,
           { validator: input.validator, term: input.onward.term, claim: input.execution },
           signal,
@@ -95,11 +95,11 @@ const decide: Task<
     getConfirmingStates(deps, input, lease, signal).then((confirms) =>
       probeUntilVerdict(
         deps,
-        { config, anew: requireNewBlock, halted: watchRecord?.state === 'halted', confirms },
+        { config, requireNewBlock, halted: watchRecord?.state === 'halted', confirms },
         signal,
       ),
     ),
-    callAndWait(deps, { config, nodes, watched: standbys }, signal),
+    wakeAndWaitForReports(deps, { config, nodes, watched: standbys }, signal),
   ]);
   const isClaimedByOther =
     lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;
@@ -109,9 +109,9 @@ const decide: Task<
       // Read the reports again: the verdict may have taken a while, and its head must not be
       // compared with older heights.
       readReports(deps, config.id, nodes, signal),
-      quarantinedOf(deps, config.id, nodes, signal),
+      findQuarantined(deps, config.id, nodes, signal),
       deps.records.readPause(config.id, signal),
-      frozenNow(deps, signal),
+      readFreeze(deps, signal),
       deps.records.readHistory(config.id, signal),
       readWindow(input, deps, signal),
       isClaimedByOther && deps.workflow.isRunning(lease.claim, signal),
@@ -125,9 +125,9 @@ const decide: Task<
     input.lowerFloor === true && lease
       ? await readEarlierVotes(deps, { lease, reports: Object.values(reports) }, signal)
       : [];
-  const waitsFor = await waitsForOf(
+  const waitsFor = await findHaltCause(
     deps,
-    { config, told: verdict, lease, reports: guardStatus.reports },
+    { config, verdict, lease, reports: guardStatus.reports },
     signal,
   );
 
@@ -166,10 +166,10 @@ const decide: Task<
   if (input.onward) return assessment;
   const startRequest = { config, execution: input.execution, cause: input.cause };
   if (assessment.decision === 'refused') {
-    await giveBack(deps, startRequest, assessment.code, signal);
+    await releaseLimitSlot(deps, startRequest, assessment.code, signal);
     return assessment;
   }
-  const limitReason = await overLimit(deps, startRequest, signal);
+  const limitReason = await checkHourlyLimit(deps, startRequest, signal);
   if (limitReason === null) return assessment;
   return {
     decision: 'refused',
@@ -208,7 +208,7 @@ export const assess: typeof decide = async (input, deps, signal, remainingMs) =>
   return assessment;
 };
 
-export const handler = handlerOf({ name: 'Assess', ...contract, warm: 'config' }, assess, {
+export const handler = createHandler({ name: 'Assess', ...contract, warm: 'config' }, assess, {
   clock: make.clock,
   randomHex: make.randomHex,
   settings: make.settings,

@@ -16,7 +16,7 @@ import {
 } from '../../test/support/core.ts';
 import { never, verdictRequest, World } from '../../test/support/deps.ts';
 import { look, wellWorld } from '../../test/support/survey.ts';
-import type { Act } from '../middleware/handler.ts';
+import type { Action } from '../middleware/handler.ts';
 import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
 import { reinstate } from './reinstate.ts';
@@ -26,7 +26,7 @@ import { takeTerm } from './take-term.ts';
 /** The breaker of the fleet, at every place that could let somebody sign. */
 
 const remaining = (): number => 100_000;
-const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, remaining));
 const day = 86_400_000;
 const suspect = (

@@ -7,7 +7,7 @@ import { statusOf } from '../../core/view/status.ts';
 import { whyFailed, withNames } from '../../core/view/words.ts';
 import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { conclude as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { closingNotice } from './one-question.ts';
 
@@ -91,7 +91,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
   };
 };
 
-export const handler = handlerOf({ name: 'Conclude', ...contract }, conclude, {
+export const handler = createHandler({ name: 'Conclude', ...contract }, conclude, {
   clock: make.clock,
   records: make.records,
   lease: make.lease,

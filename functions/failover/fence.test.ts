@@ -15,11 +15,11 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import type { Act } from '../middleware/handler.ts';
+import type { Action } from '../middleware/handler.ts';
 import { fence } from './fence.ts';
 
 const remaining = (): number => 100_000;
-const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, remaining));
 const driven = { validator: v, term: t(2), claim: run('one') };
 

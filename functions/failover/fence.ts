@@ -9,9 +9,9 @@ import { nameOf } from '../../core/view/words.ts';
 import { isSameReport } from '../../core/watch/holder-word.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { endAll } from '../../adapters/power/switch.ts';
-import { needConfig, needDriven } from '../queries/validator.ts';
+import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { fence as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { seekProof, type Pass } from './seek-proof.ts';
 
@@ -82,8 +82,8 @@ const runPass: Task<
   const { clock, records } = deps;
   const startedMs = clock.steadyMs();
   const [initialLease, { config }, silence] = await Promise.all([
-    needDriven(deps, input, signal),
-    needConfig(deps, input.validator, signal),
+    requireOwnedLease(deps, input, signal),
+    requireConfig(deps, input.validator, signal),
     records.journal.readSilence(input.validator, homeVantage, signal).catch(() => undefined),
   ]);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());
@@ -98,7 +98,7 @@ const runPass: Task<
   const pass: Pass = { ordered: false, silence };
   const search = { deps, config, attestation, pass, signal };
   for (let poll = 0; poll < maxPolls; poll += 1) {
-    if (poll > 0) lease = await needDriven(deps, input, signal);
+    if (poll > 0) lease = await requireOwnedLease(deps, input, signal);
     if (lease.phase !== 'FENCING') {
       const kind = lease.evidence?.kind ?? 'attested';
       return {
@@ -168,7 +168,7 @@ export const fence: typeof runPass = async (input, deps, ...rest) => {
   }
 };
 
-export const handler = handlerOf({ name: 'Fence', ...contract, warm: 'config' }, fence, {
+export const handler = createHandler({ name: 'Fence', ...contract, warm: 'config' }, fence, {
   clock: make.clock,
   measure: make.measure,
   records: make.records,

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { amber, birch, fencing, proof, reportOf, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import type { Act } from '../middleware/handler.ts';
+import type { Action } from '../middleware/handler.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 
 /** The way of what a fenced holder hands over, to whoever is released after it. */
 
-const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, () => 100_000));
 const driven = { validator: v, term: t(2), claim: run('one') };
 const tower = (signedIn: number, term = 2) =>

@@ -12,14 +12,14 @@ import {
   v,
 } from '../../test/support/core.ts';
 import { never, verdictRequest, World } from '../../test/support/deps.ts';
-import type { Act } from '../middleware/handler.ts';
+import type { Action } from '../middleware/handler.ts';
 import { assess } from './assess.ts';
 import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';
 
 /** A fenced node is no candidate until rejoin or a person has brought it back. */
 
-const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, () => 100_000));
 const driven = { validator: v, term: t(2), claim: run('one') };
 const fenced = (): World => {

@@ -2,12 +2,12 @@ import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { attemptId, nextTerm } from '../../core/safety/ids.ts';
 import { reinstate as reinstateWrite } from '../../core/safety/lease.ts';
-import { needClosedBreaker } from '../queries/breaker.ts';
+import { requireClosedBreaker } from '../queries/breaker.ts';
 import { logVotes } from '../queries/recorded-votes.ts';
-import { needHere } from '../queries/table-identity.ts';
-import { needConfig, needDriven } from '../queries/validator.ts';
+import { requireSameTable } from '../queries/table-identity.ts';
+import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { reinstate as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { getApprovedLowering, withLowering } from './lower-floor.ts';
 import { withHandover, requireStartingWatermark } from './next-floor.ts';
@@ -33,8 +33,8 @@ export const reinstate: Task<
   });
   if (current?.attempt === attempt) return toOutput(current.term);
 
-  const lease = await needDriven(deps, input, signal);
-  const { config } = await needConfig(deps, input.validator, signal);
+  const lease = await requireOwnedLease(deps, input, signal);
+  const { config } = await requireConfig(deps, input.validator, signal);
   const node = config.nodes.find(({ id }) => id === lease.holder);
   const vault = await deps.records.readVault(input.validator, signal);
   if (lease.holder !== input.holder || !node) {
@@ -49,7 +49,7 @@ export const reinstate: Task<
       fix: `baton seal ${config.id} --key-file FILE`,
     });
   }
-  const reports = await needHere(deps, { config, lease, relinquishes: true }, signal);
+  const reports = await requireSameTable(deps, { config, lease, relinquishes: true }, signal);
   await logVotes(deps, { lease, reports }, signal);
 
   const head = await deps.chains.getHead(config, signal);
@@ -63,7 +63,7 @@ export const reinstate: Task<
     (await requireStartingWatermark(deps, { config, lease, head, candidate: undefined }, signal));
 
   // A reinstatement takes a term and releases a key, so the breaker applies.
-  await needClosedBreaker(deps, {}, signal);
+  await requireClosedBreaker(deps, {}, signal);
   const sealed = await deps.keys.releaseTo(
     {
       vault,
@@ -89,7 +89,7 @@ export const reinstate: Task<
   return toOutput(next.term);
 };
 
-export const handler = handlerOf({ name: 'Reinstate', ...contract }, reinstate, {
+export const handler = createHandler({ name: 'Reinstate', ...contract }, reinstate, {
   records: make.records,
   lease: make.lease,
   chains: make.chains,

@@ -6,10 +6,10 @@ import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { encodeWatermark } from '../../core/safety/watermark.ts';
 import { nameOf } from '../../core/view/words.ts';
-import { needConfig, needDriven } from '../queries/validator.ts';
+import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { runDocument } from './run-document.ts';
 
@@ -61,13 +61,13 @@ export const rejoin: Task<
   typeof contract,
   'clock' | 'records' | 'lease' | 'power' | 'rejoinCommand'
 > = async (input, deps, signal, remainingMs) => {
-  const lease = await needDriven(deps, input, signal);
+  const lease = await requireOwnedLease(deps, input, signal);
   const quarantined = (reason: string): z.input<typeof contract.output> => ({
     state: 'quarantined',
     sentence: `${input.node} stays in quarantine: ${reason}. Repair it by hand, then: baton readmit ${input.validator} ${input.node}`,
   });
   if (lease.holder === input.node) return quarantined('it is the holder itself');
-  const { config } = await needConfig(deps, input.validator, signal);
+  const { config } = await requireConfig(deps, input.validator, signal);
   const node = config.nodes.find(({ id }) => id === input.node);
   if (!node) return quarantined('it is not a node of this validator any more');
   const site = siteOf(config, input.node);
@@ -124,7 +124,7 @@ export const rejoin: Task<
   }
 };
 
-export const handler = handlerOf({ name: 'Rejoin', ...contract }, rejoin, {
+export const handler = createHandler({ name: 'Rejoin', ...contract }, rejoin, {
   clock: make.clock,
   records: make.records,
   lease: make.lease,

@@ -6,12 +6,12 @@ import { attemptId } from '../../core/safety/ids.ts';
 import { release, type Lease } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
-import { needClosedBreaker } from '../queries/breaker.ts';
-import { quarantinedOf } from '../queries/quarantine.ts';
-import { needHere } from '../queries/table-identity.ts';
-import { needConfig, needDriven } from '../queries/validator.ts';
+import { requireClosedBreaker } from '../queries/breaker.ts';
+import { findQuarantined } from '../queries/quarantine.ts';
+import { requireSameTable } from '../queries/table-identity.ts';
+import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { releaseKey as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { withHandover, requireStartingWatermark } from './next-floor.ts';
 
@@ -47,7 +47,7 @@ export const releaseKey: Task<
   typeof contract,
   'clock' | 'records' | 'lease' | 'chains' | 'keys' | 'tableCheck'
 > = async (input, deps, signal) => {
-  const lease = await needDriven(deps, input, signal);
+  const lease = await requireOwnedLease(deps, input, signal);
   if (lease.phase === 'RELEASED') {
     return {
       holder: lease.holder,
@@ -56,10 +56,10 @@ export const releaseKey: Task<
     };
   }
   const [{ config }, vault, report, quarantined] = await Promise.all([
-    needConfig(deps, input.validator, signal),
+    requireConfig(deps, input.validator, signal),
     deps.records.readVault(input.validator, signal),
     deps.records.readReport(input.validator, input.candidate, signal),
-    quarantinedOf(deps, input.validator, [input.candidate], signal),
+    findQuarantined(deps, input.validator, [input.candidate], signal),
   ]);
 
   const retryCommand = `baton failover ${input.validator}`;
@@ -77,7 +77,11 @@ export const releaseKey: Task<
       fix: `baton seal ${config.id} --key-file FILE`,
     });
   }
-  await needHere(deps, { config, lease, relinquishes: evidence.kind === 'relinquished' }, signal);
+  await requireSameTable(
+    deps,
+    { config, lease, relinquishes: evidence.kind === 'relinquished' },
+    signal,
+  );
   const head = await deps.chains.getHead(config, signal);
   const reason = notReady({
     config,
@@ -112,7 +116,7 @@ export const releaseKey: Task<
     ),
   ]);
   // Check the breaker as late as possible. The grant alone is useless without the sealed key.
-  await needClosedBreaker(deps, {}, signal);
+  await requireClosedBreaker(deps, {}, signal);
   const sealedWithHandover =
     kind === 'relinquished' ? await withHandover(deps, lease, sealed, signal) : sealed;
   const attempt = attemptId.parse(`${input.claim}/Release/${input.term}`);
@@ -131,12 +135,16 @@ export const releaseKey: Task<
   };
 };
 
-export const handler = handlerOf({ name: 'ReleaseKey', ...contract, warm: 'config' }, releaseKey, {
-  records: make.records,
-  lease: make.lease,
-  chains: make.chains,
-  keys: make.keys,
-  tableCheck: make.tableCheck,
-  clock: make.clock,
-  measure: make.measure,
-});
+export const handler = createHandler(
+  { name: 'ReleaseKey', ...contract, warm: 'config' },
+  releaseKey,
+  {
+    records: make.records,
+    lease: make.lease,
+    chains: make.chains,
+    keys: make.keys,
+    tableCheck: make.tableCheck,
+    clock: make.clock,
+    measure: make.measure,
+  },
+);

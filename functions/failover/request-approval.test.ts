@@ -7,7 +7,7 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { amber, birch, robin, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import type { requestApproval as contract } from '../contract.ts';
-import { linkOf } from '../operators/slack-show.ts';
+import { buildExecutionUrl } from '../operators/slack-show.ts';
 import { requestApproval } from './request-approval.ts';
 
 const plan: Plan = {
@@ -160,7 +160,7 @@ test.each([
 ])('an execution in %s is found in the console of its partition', (partition, region, begin) => {
   const arn = (kind: string) =>
     `arn:${partition}:states:${region}:123456789012:${kind}:baton-failover`;
-  expect(linkOf(arn('stateMachine'), 'hub-1.t1.e')).toBe(
+  expect(buildExecutionUrl(arn('stateMachine'), 'hub-1.t1.e')).toBe(
     `${begin}/v2/executions/details/${arn('execution')}:hub-1.t1.e`,
   );
 });

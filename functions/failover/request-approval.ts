@@ -8,13 +8,13 @@ import { slackMessageOf } from '../../core/slack/message.ts';
 import { questionOf } from '../../core/view/question.ts';
 import { nameOf } from '../../core/view/words.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
-import { readStanding } from '../queries/snapshot.ts';
-import { needConfig } from '../queries/validator.ts';
+import { readStatusLine } from '../queries/snapshot.ts';
+import { requireConfig } from '../queries/validator.ts';
 import { requestApproval as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { lookBefore } from '../operators/require-stopped.ts';
-import { linkOf } from '../operators/slack-show.ts';
+import { recordBaselineProbe } from '../operators/require-stopped.ts';
+import { buildExecutionUrl } from '../operators/slack-show.ts';
 import { openQuestion, type QuestionNeeds } from './one-question.ts';
 
 /** The text that approvers read, without the command to respond with. */
@@ -46,7 +46,7 @@ export const requestApproval: Task<
   QuestionNeeds | 'lease' | 'chains' | 'slack' | 'slackThreads' | 'stateMachine'
 > = async (input, deps, signal) => {
   const { plan, planHash, purpose } = input;
-  const { config } = await needConfig(deps, plan.validator, signal);
+  const { config } = await requireConfig(deps, plan.validator, signal);
   const id = createHash('sha256').update(`${purpose}/${input.token}`).digest('hex').slice(0, 32);
   const approvers = purpose === 'approval' ? plan.approval.approvers : config.policy.approvers;
   if (approvers.length === 0) {
@@ -82,7 +82,7 @@ export const requestApproval: Task<
   };
   const [isOpen, status] = await Promise.all([
     openQuestion(deps, plan, record, signal),
-    readStanding(deps, plan, signal),
+    readStatusLine(deps, plan, signal),
   ]);
   if (!isOpen) return { approvalId: id, sentence: `This ${purpose} is closed already.` };
 
@@ -106,12 +106,12 @@ export const requestApproval: Task<
   const message = slackMessageOf(record, {
     nowMs,
     standing: status,
-    link: linkOf(deps.stateMachine, record.execution),
+    link: buildExecutionUrl(deps.stateMachine, record.execution),
   });
   const [sent, posted] = await Promise.all([
     deps.notify.send(notice, signal),
     deps.slack.post(message, signal),
-    purpose === 'attestation' ? lookBefore(deps, record, signal) : undefined,
+    purpose === 'attestation' ? recordBaselineProbe(deps, record, signal) : undefined,
   ]);
   // The request is already stored and announced. If this write fails, a button click still
   // identifies its own message.
@@ -126,7 +126,7 @@ export const requestApproval: Task<
   };
 };
 
-export const handler = handlerOf(
+export const handler = createHandler(
   { name: 'RequestApproval', ...contract, warm: 'config' },
   requestApproval,
   {

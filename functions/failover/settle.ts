@@ -1,7 +1,7 @@
 import { attemptId } from '../../core/safety/ids.ts';
 import { settle as settleWrite } from '../../core/safety/lease.ts';
 import { settle as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 
 /** RELEASED → HELD, after Verify has seen the new holder sign. */
@@ -20,7 +20,7 @@ export const settle: Task<typeof contract, 'clock' | 'records' | 'lease'> = asyn
   return { sentence: `${lease.holder} holds term ${lease.term} of ${lease.validator}.` };
 };
 
-export const handler = handlerOf({ name: 'Settle', ...contract, warm: 'history' }, settle, {
+export const handler = createHandler({ name: 'Settle', ...contract, warm: 'history' }, settle, {
   clock: make.clock,
   records: make.records,
   lease: make.lease,

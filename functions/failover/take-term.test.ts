@@ -17,13 +17,13 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { never, verdictRequest as request, World } from '../../test/support/deps.ts';
-import type { Act } from '../middleware/handler.ts';
+import type { Action } from '../middleware/handler.ts';
 import { assess } from './assess.ts';
 import { requestApproval } from './request-approval.ts';
 import { takeTerm } from './take-term.ts';
 
 const remaining = (): number => 100_000;
-const call = <In, Out>(world: World, act: Act<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, remaining));
 
 const planned = async (world: World): Promise<{ plan: Plan; planHash: string }> => {

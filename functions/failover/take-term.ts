@@ -10,13 +10,13 @@ import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { withNames } from '../../core/view/words.ts';
-import { needClosedBreaker } from '../queries/breaker.ts';
+import { requireClosedBreaker } from '../queries/breaker.ts';
 import { logVotes } from '../queries/recorded-votes.ts';
-import { needHere } from '../queries/table-identity.ts';
-import { needConfig } from '../queries/validator.ts';
+import { requireSameTable } from '../queries/table-identity.ts';
+import { requireConfig } from '../queries/validator.ts';
 import { takeTerm as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { waitForNextBlock, planQuietWait } from './quiet-time.ts';
 
@@ -71,7 +71,7 @@ const requireUnchangedPlan = async (
       },
     );
   }
-  const { config, hash } = await needConfig(deps, plan.validator, signal);
+  const { config, hash } = await requireConfig(deps, plan.validator, signal);
   if (hash !== plan.config) {
     throw new BatonError(
       'PlanChanged',
@@ -129,9 +129,9 @@ export const takeTerm: Task<
     );
   }
   const isManual = plan.cause.kind === 'operator';
-  await needClosedBreaker(
+  await requireClosedBreaker(
     deps,
-    { may: (frozen) => fenceOnly(frozen, { validator: plan.validator, byHand: isManual }) },
+    { allow: (frozen) => fenceOnly(frozen, { validator: plan.validator, byHand: isManual }) },
     signal,
   );
   if (!lease) {
@@ -140,7 +140,7 @@ export const takeTerm: Task<
     });
   }
   const relinquishes = accepts(config.policy, 'relinquished');
-  const reports = await needHere(deps, { config, lease, relinquishes }, signal);
+  const reports = await requireSameTable(deps, { config, lease, relinquishes }, signal);
   // The write below drops the proof, and with it the last vote of the previous holder.
   await logVotes(deps, { lease, reports }, signal);
 
@@ -160,7 +160,7 @@ export const takeTerm: Task<
   return { state: 'taken', validator, term, claim, holder, candidate, sentence };
 };
 
-export const handler = handlerOf({ name: 'TakeTerm', ...contract, warm: 'config' }, takeTerm, {
+export const handler = createHandler({ name: 'TakeTerm', ...contract, warm: 'config' }, takeTerm, {
   records: make.records,
   lease: make.lease,
   approvals: make.approvals,

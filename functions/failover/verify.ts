@@ -5,10 +5,10 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { covers, dutyOf, heightOf } from '../../core/safety/watermark.ts';
 import { nameOf } from '../../core/view/words.ts';
 import { readLoweringInput } from '../queries/recorded-votes.ts';
-import { needConfig, needDriven } from '../queries/validator.ts';
+import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { verify as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 
 const passMs = durationMs(3_000);
@@ -50,8 +50,8 @@ export const verify: Task<
 > = async (input, deps, signal) => {
   const { clock } = deps;
   const startedMs = clock.steadyMs();
-  const { config } = await needConfig(deps, input.validator, signal);
-  const lease = await needDriven(deps, input, signal);
+  const { config } = await requireConfig(deps, input.validator, signal);
+  const lease = await requireOwnedLease(deps, input, signal);
   const { watermark } = lease;
   const watermarkHeight = watermark === undefined ? 0 : heightOf(watermark);
   const getThreshold = (head: number | null): number | null =>
@@ -99,7 +99,7 @@ export const verify: Task<
   };
 };
 
-export const handler = handlerOf({ name: 'Verify', ...contract, warm: 'config' }, verify, {
+export const handler = createHandler({ name: 'Verify', ...contract, warm: 'config' }, verify, {
   clock: make.clock,
   measure: make.measure,
   records: make.records,

@@ -21,28 +21,28 @@ import type { RemoteSwitches } from '../../adapters/power/switch.ts';
 import type { Hosts, Reach, RelaySettings } from '../../adapters/alerts/index.ts';
 import type { LastHeads } from '../cache/last-heads.ts';
 import type { LastReports } from '../cache/last-reports.ts';
-import type { Measure } from './metrics.ts';
+import type { MetricsRecorder } from './metrics.ts';
 
 /**
- * Everything that handlers work with. Each names in its type which parts it needs; make.ts makes
- * the real ones, tests give their own.
+ * Every dependency that a handler can use. Each handler lists the ones it needs in its type.
+ * make.ts creates the real ones, and tests supply their own.
  */
 export interface Deps {
   readonly clock: Clock;
-  /** `bytes` of randomness, in lower-case hex. */
+  /** Returns `bytes` random bytes as lower-case hex. */
   readonly randomHex: (bytes: number) => string;
   readonly settings: Settings;
-  readonly measure: Measure;
+  readonly measure: MetricsRecorder;
   readonly lease: Pick<LeaseStore, 'read' | 'write' | 'mustWrite' | 'call'>;
   readonly records: Records;
-  /** Failovers that start by themselves, counted by chain. */
+  /** Counts automatic failovers per chain. */
   readonly limits: Limits;
   readonly approvals: Approvals;
   readonly fenceCommand: Pick<Command, 'sendOnce' | 'result'>;
   readonly rejoinCommand: Pick<Command, 'sendOnce' | 'result'>;
   readonly keys: Pick<Keys, 'releaseTo'>;
   readonly power: Pick<Power, 'off' | 'look' | 'state' | 'test'>;
-  /** What cuts the power of machines that are not EC2's. */
+  /** Power switches for machines outside EC2. */
   readonly remotePower: RemoteSwitches;
   readonly inspectCommand: Pick<Command, 'sendOnce' | 'result'>;
   readonly fenceTests: Pick<FenceTests, 'read' | 'write'>;
@@ -50,11 +50,11 @@ export interface Deps {
     Workflow,
     'start' | 'isRunning' | 'describe' | 'history' | 'running' | 'list'
   >;
-  /** What executions did, for people to look at. */
+  /** Read-only access to executions, for display. */
   readonly executions: Pick<Workflow, 'find' | 'history'>;
-  /** Hands an answer to the execution that waits for it. */
+  /** Sends an approval decision to the execution that waits for it. */
   readonly answers: Pick<TaskAnswers, 'sendAnswer'>;
-  /** Ends an execution whose question was replaced. */
+  /** Ends an execution whose approval request was replaced. */
   readonly questions: Pick<TaskQuestions, 'sendReplaced'>;
   readonly notify: Pick<Notify, 'send'>;
   readonly slack: Pick<Slack, 'post' | 'update' | 'reply' | 'open'>;
@@ -64,28 +64,26 @@ export interface Deps {
   readonly stateMachine: string;
   readonly chains: Chains;
 
-  /** What the survey saw in its calls before. */
+  /** The reports that Survey read in earlier invocations. */
   readonly lastReports: LastReports;
   readonly lastHeads: LastHeads;
   readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption'>;
   readonly alertTests: Pick<AlertTests, 'read' | 'begin' | 'noteRelays'>;
   readonly relay: Relay;
   readonly relayLog: Pick<RelayLog, 'takenBy' | 'note'>;
-  /** The name of an alarm that may start a failover is this and the validator's. */
+  /** An alarm that may start a failover is named with this prefix followed by the validator id. */
   readonly alarmPrefix: string;
-  /**
-   * So many validators of the fleet have figures of their own: each is a metric that is paid for.
-   */
+  /** How many validators get their own metrics. Limited because each metric is billed. */
   readonly validatorsMeasured: number;
-  /** So many watchers share the fleet. */
+  /** How many watchers share the fleet. */
   readonly watchShards: number;
-  /** Where the team reads the runbooks; empty when the stack does not know. */
+  /** Base URL of the runbooks. Empty if none is configured. */
   readonly runbooks: string;
 }
 
-/** Where alerts are passed on to. */
+/** The destinations that alerts are forwarded to. */
 export interface Relay {
-  /** Name of the stack, as the keys of alerts begin. */
+  /** The stack name, used as the prefix of alert keys. */
   readonly stack: string;
   readonly hosts: Hosts;
   readonly reach: Reach;
@@ -93,13 +91,13 @@ export interface Relay {
   readonly settings: (signal: AbortSignal) => Promise<RelaySettings>;
 }
 
-/** What the whole stack may do, whatever a validator's policy says. */
+/** Stack-wide settings, which override each validator's policy. */
 export interface Settings {
-  /** Nothing is moved: Assess tells what would be done. */
+  /** Nothing is moved: Assess only reports what it would do. */
   readonly dryRun: boolean;
   /** Policy `auto` counts as `approve`. */
   readonly approvalRequired: boolean;
 }
 
-/** How each needed part is made, at the first call. */
-export type Makers<Need extends keyof Deps> = { readonly [K in Need]: () => Deps[K] };
+/** A factory for each required dependency, called on the first invocation. */
+export type Factories<Need extends keyof Deps> = { readonly [K in Need]: () => Deps[K] };

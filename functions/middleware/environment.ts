@@ -4,16 +4,19 @@ import { parseWith } from '../../core/parse.ts';
 const flag = z.enum(['true', 'false']).transform((text) => text === 'true');
 const arn = z.string().startsWith('arn:');
 
-/** Every variable that template.yaml sets. A function reads only those of what it works with. */
+/**
+ * Every environment variable that template.yaml sets. A function reads only those that its
+ * dependencies need.
+ */
 const variables = {
-  /** Name, or ARN where the table lies in another Region. */
+  /** The table name, or its ARN if the table is in another Region. */
   BATON_TABLE: z.string().min(3),
   BATON_KMS_KEY: z.string().min(1),
   BATON_STATE_MACHINE: arn,
   BATON_FENCE_DOCUMENT: z.string().min(3),
   BATON_REJOIN_DOCUMENT: z.string().min(3),
   BATON_INSPECT_DOCUMENT: z.string().min(3),
-  /** Under it lie the secrets of what cuts power. */
+  /** The Parameter Store path of the power switches' secrets. */
   BATON_POWER_PATH: z.string().regex(/^\/[\w.-]{1,128}\/power\/$/),
   BATON_TOPIC: arn,
   /** Region of the table and the state machine. */
@@ -23,12 +26,12 @@ const variables = {
   BATON_ALARM_PREFIX: z.string().min(1),
   /** Empty when the stack has no Slack. */
   BATON_SLACK_PARAMETER: z.string().regex(/^(\/[\w.-]{1,128}\/slack)?$/),
-  /** Empty when the stack has no relay. The stack's name stands in it. */
+  /** Empty if the stack has no relay. Contains the stack name. */
   BATON_RELAY_PARAMETER: z.string().regex(/^(\/[\w.-]{1,128}\/relay)?$/),
-  /** `loopback` in the local cloud alone: there this machine is all that may be called. */
+  /** `loopback` only in the local cloud, where requests may go only to this machine. */
   BATON_RELAY_REACH: z.enum(['public', 'loopback']),
   BATON_VALIDATORS_MEASURED: z.coerce.number().int().min(0).max(50),
-  /** Failovers of one chain that start by themselves within an hour. */
+  /** The maximum number of automatic failovers per chain and hour. */
   BATON_FAILOVERS_PER_HOUR: z.coerce.number().int().min(1).max(100),
   BATON_RUNBOOKS_URL: z
     .string()
@@ -37,8 +40,11 @@ const variables = {
   BATON_WATCH_SHARDS: z.coerce.number().int().min(1).max(100),
 } as const;
 
-/** One variable of the function's environment. @throws BatonError ConfigInvalid naming it. */
-export const variable = <N extends keyof typeof variables>(
+/**
+ * Reads and validates one environment variable. @throws BatonError ConfigInvalid naming the
+ * variable.
+ */
+export const readEnv = <N extends keyof typeof variables>(
   name: N,
 ): z.output<(typeof variables)[N]> =>
   parseWith(z.object({ [name]: variables[name] }), process.env, {

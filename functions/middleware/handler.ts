@@ -6,56 +6,56 @@ import { parseWritten } from '../../core/other-builds.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import type { Deps, Makers } from './deps.ts';
+import type { Deps, Factories } from './deps.ts';
 import { logger } from './log.ts';
 
 /**
- * The frame of every function: input and output held to contract.ts, a deadline for every call, one
- * sentence in the log.
+ * The middleware around every function: it validates input and output against contract.ts, sets a
+ * deadline for all calls, and logs one line per invocation.
  */
 
-/** Time kept free at the end of the invocation, to answer in. */
+/** Time reserved at the end of the invocation for returning a response. */
 const reserveMs = 500;
 
-/** What a verb does, with those parts of Deps that it names. */
-export type Act<In, Out, Need extends keyof Deps = keyof Deps> = (
+/** A handler's logic, given the subset of `Deps` that it declares. */
+export type Action<In, Out, Need extends keyof Deps = keyof Deps> = (
   input: In,
   deps: Pick<Deps, Need>,
   signal: AbortSignal,
   remainingMs: () => number,
 ) => Promise<Out>;
 
-/** The same, with the input and output of one entry of contract.ts. */
+/** An `Action` whose input and output come from one entry of contract.ts. */
 export type Task<
   Contract extends { input: z.ZodType; output: z.ZodType },
   Need extends keyof Deps,
-> = Act<z.output<Contract['input']>, z.input<Contract['output']>, Need>;
+> = Action<z.output<Contract['input']>, z.input<Contract['output']>, Need>;
 
-/** What the frame itself works with. */
-export type Framed = 'clock' | 'measure';
+/** The dependencies that the middleware itself uses. */
+export type MiddlewareDeps = 'clock' | 'measure';
 
-export interface Verb<I extends z.ZodType, O extends z.ZodType> {
+export interface HandlerSpec<I extends z.ZodType, O extends z.ZodType> {
   readonly name: string;
   readonly input: I;
   readonly output: O;
-  /** What a warm-up reads. */
-  readonly warm?: WarmRead;
+  /** The read that a warm-up performs. */
+  readonly warm?: WarmUpRead;
 }
 
 /**
- * These run every minute and have metrics of their own, so the frame does not count their
+ * These run every minute and have their own metrics, so the middleware does not count their
  * successes.
  */
-const unceasing = ['Watch', 'Survey'];
+const scheduledFunctions = ['Watch', 'Survey'];
 
-const sentenceOf = (value: unknown): string =>
+const getLogMessage = (value: unknown): string =>
   value !== null && typeof value === 'object' && 'sentence' in value ? String(value.sentence) : '';
 
-export const logged = (name: string, { clock, measure }: Pick<Deps, Framed>) => {
+export const loggingMiddleware = (name: string, { clock, measure }: Pick<Deps, MiddlewareDeps>) => {
   let startedMs: SteadyMs | undefined;
-  const ended = (how: 'Done' | 'Failed'): void => {
-    if (how === 'Done' && unceasing.includes(name)) return;
-    measure.split(how, name, 1);
+  const recordOutcome = (outcome: 'Done' | 'Failed'): void => {
+    if (outcome === 'Done' && scheduledFunctions.includes(name)) return;
+    measure.split(outcome, name, 1);
     if (startedMs !== undefined) {
       measure.split('StepMs', name, elapsedMs(startedMs, clock.steadyMs()));
     }
@@ -66,8 +66,8 @@ export const logged = (name: string, { clock, measure }: Pick<Deps, Framed>) => 
       startedMs = clock.steadyMs();
     },
     after: ({ response }: { response: unknown }) => {
-      logger.info(sentenceOf(response), { function: name });
-      ended('Done');
+      logger.info(getLogMessage(response), { function: name });
+      recordOutcome('Done');
     },
     onError: ({ error }: { error: Error | null }) => {
       logger.error(error?.message ?? 'unknown', {
@@ -75,82 +75,86 @@ export const logged = (name: string, { clock, measure }: Pick<Deps, Framed>) => 
         code: error?.name ?? 'Unknown',
         ...(error instanceof BatonError && { reason: error.reason, fix: error.fix }),
       });
-      ended('Failed');
+      recordOutcome('Failed');
     },
   };
 };
 
-// A schedule sends a warm-up so that a function is ready before a failover needs it. The frame
-// makes the clients and does one read; it runs no verb, logs nothing and writes no metric.
+// A schedule sends a warm-up event so that a function is ready before a failover needs it. The
+// middleware creates the clients and performs one read. It does not run the handler, and a
+// successful warm-up writes no log line or metric.
 
-type WarmParts = Partial<Pick<Deps, 'records' | 'slackSettings'>>;
+type WarmUpDeps = Partial<Pick<Deps, 'records' | 'slackSettings'>>;
 
-const mostMs = durationMs(2_000);
+const warmUpTimeoutMs = durationMs(2_000);
 /** Fetching this makes Node load its HTTP client; no request leaves the process. */
-const nowhere = 'data:,';
+const emptyUrl = 'data:,';
 /** No validator can have this name. */
-const nobody = '-' as ValidatorId;
+const unusedValidatorId = '-' as ValidatorId;
 
-/** Reads that change nothing, each for those whose role allows it for their verb. */
-const reads = {
-  config: ({ records }: WarmParts, signal: AbortSignal) => records?.readConfig(nobody, signal),
-  history: ({ records }: WarmParts, signal: AbortSignal) => records?.readHistory(nobody, signal),
-  slack: ({ slackSettings }: WarmParts, signal: AbortSignal) => slackSettings?.read(signal),
+/** Harmless reads. A function uses one that its role already allows. */
+const warmUpReads = {
+  config: ({ records }: WarmUpDeps, signal: AbortSignal) =>
+    records?.readConfig(unusedValidatorId, signal),
+  history: ({ records }: WarmUpDeps, signal: AbortSignal) =>
+    records?.readHistory(unusedValidatorId, signal),
+  slack: ({ slackSettings }: WarmUpDeps, signal: AbortSignal) => slackSettings?.read(signal),
 };
-export type WarmRead = keyof typeof reads;
+export type WarmUpRead = keyof typeof warmUpReads;
 
 const warmUp = z.strictObject({ warm: z.literal(true) });
 export const isWarmUp = (event: unknown): boolean => warmUp.safeParse(event).success;
 
-/** Ahead of all else. A warm-up never fails: what is wrong is told by the event that needs it. */
-export const warmed = (
-  deps: () => WarmParts & Pick<Deps, 'clock'>,
-  read: WarmRead | undefined,
+/**
+ * Runs before all other middleware. A warm-up never fails: a real event reports the same problem
+ * when it matters.
+ */
+export const warmUpMiddleware = (
+  deps: () => WarmUpDeps & Pick<Deps, 'clock'>,
+  read: WarmUpRead | undefined,
 ) => ({
   before: async ({ event }: { event: unknown }): Promise<unknown> => {
     if (!isWarmUp(event)) return undefined;
     try {
-      const made = deps();
+      const instances = deps();
       if (read === undefined) return { warm: true };
-      const signal = made.clock.timeout(mostMs);
-      await Promise.all([reads[read](made, signal), fetch(nowhere, { signal })]);
+      const signal = instances.clock.timeout(warmUpTimeoutMs);
+      await Promise.all([warmUpReads[read](instances, signal), fetch(emptyUrl, { signal })]);
     } catch {
-      // Nothing rests on it.
+      // Nothing depends on the warm-up.
     }
     return { warm: true };
   },
 });
 
-/**
- * The frame itself: what goes in and out is held to the contract, and every call has a deadline.
- */
-export const frameOf =
+/** Wraps an action so that its input and output are validated and every call has a deadline. */
+export const withContract =
   <I extends z.ZodType, O extends z.ZodType, Need extends keyof Deps>(
-    verb: Verb<I, O>,
-    act: Act<z.output<I>, z.input<O>, Need>,
+    spec: HandlerSpec<I, O>,
+    action: Action<z.output<I>, z.input<O>, Need>,
     deps: () => Pick<Deps, Need | 'clock'>,
   ) =>
   async (
     event: unknown,
     context: Pick<Context, 'getRemainingTimeInMillis'>,
   ): Promise<z.output<O>> => {
-    // An execution keeps the definition that it began with, also when the stack was taken back
-    // meanwhile.
-    const input = parseWritten(verb.input, event, {
-      what: `input of ${verb.name}`,
+    // Parse leniently: an execution keeps the definition that it started with, even if the stack
+    // has been rolled back since.
+    const input = parseWritten(spec.input, event, {
+      what: `input of ${spec.name}`,
       code: 'InputInvalid',
       fix: 'Start the failover again: baton failover VALIDATOR',
     });
     const remainingMs = (): number => Math.max(0, context.getRemainingTimeInMillis() - reserveMs);
-    const made = deps();
-    const result = await act(
+    const instances = deps();
+    const result = await action(
       input,
-      made,
-      made.clock.timeout(durationMs(remainingMs())),
+      instances,
+      instances.clock.timeout(durationMs(remainingMs())),
       remainingMs,
     );
-    return parseWith(verb.output, result, {
-      what: `output of ${verb.name}`,
+    return parseWith(spec.output, result, {
+      what: `output of ${spec.name}`,
       code: 'InputInvalid',
       reason: 'OutputInvalid',
       fix: 'This is a defect of Baton: report it with the execution name.',
@@ -158,35 +162,37 @@ export const frameOf =
   };
 
 /**
- * What the frame works with, made at once, and what its verb needs, made at the first call. Both
- * have the same clock and the same figures.
+ * Creates the middleware's dependencies immediately and the handler's on first use. Both share the
+ * same clock and metrics.
  */
-export const partsOf = <Need extends keyof Deps>(
-  makers: Makers<Need> & Makers<Framed>,
-): { readonly framed: Pick<Deps, Framed>; readonly deps: () => Pick<Deps, Need | Framed> } => {
-  const framed = { clock: makers.clock(), measure: makers.measure() };
-  const all: Record<string, () => unknown> = {
-    ...makers,
-    clock: () => framed.clock,
-    measure: () => framed.measure,
+export const createDeps = <Need extends keyof Deps>(
+  factories: Factories<Need> & Factories<MiddlewareDeps>,
+): {
+  readonly framed: Pick<Deps, MiddlewareDeps>;
+  readonly deps: () => Pick<Deps, Need | MiddlewareDeps>;
+} => {
+  const middlewareDeps = { clock: factories.clock(), measure: factories.measure() };
+  const allFactories: Record<string, () => unknown> = {
+    ...factories,
+    clock: () => middlewareDeps.clock,
+    measure: () => middlewareDeps.measure,
   };
-  let made: Pick<Deps, Need | Framed> | undefined;
-  const deps = (): Pick<Deps, Need | Framed> =>
-    (made ??= Object.fromEntries(Object.entries(all).map(([name, make]) => [name, make()])) as Pick<
-      Deps,
-      Need | Framed
-    >);
-  return { framed, deps };
+  let instances: Pick<Deps, Need | MiddlewareDeps> | undefined;
+  const deps = (): Pick<Deps, Need | MiddlewareDeps> =>
+    (instances ??= Object.fromEntries(
+      Object.entries(allFactories).map(([name, make]) => [name, make()]),
+    ) as Pick<Deps, Need | MiddlewareDeps>);
+  return { framed: middlewareDeps, deps };
 };
 
-/** A handler around one verb. */
-export const handlerOf = <I extends z.ZodType, O extends z.ZodType, Need extends keyof Deps>(
-  verb: Verb<I, O>,
-  act: Act<z.output<I>, z.input<O>, Need>,
-  makers: Makers<Need> & Makers<Framed>,
+/** Builds a Lambda handler from an action. */
+export const createHandler = <I extends z.ZodType, O extends z.ZodType, Need extends keyof Deps>(
+  spec: HandlerSpec<I, O>,
+  action: Action<z.output<I>, z.input<O>, Need>,
+  factories: Factories<Need> & Factories<MiddlewareDeps>,
 ) => {
-  const { framed, deps } = partsOf<Need>(makers);
-  return middy<unknown, z.output<O>>(frameOf(verb, act, deps))
-    .use(warmed(deps, verb.warm))
-    .use(logged(verb.name, framed));
+  const { framed: middlewareDeps, deps } = createDeps<Need>(factories);
+  return middy<unknown, z.output<O>>(withContract(spec, action, deps))
+    .use(warmUpMiddleware(deps, spec.warm))
+    .use(loggingMiddleware(spec.name, middlewareDeps));
 };

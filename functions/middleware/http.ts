@@ -3,23 +3,31 @@ import type { Context } from 'aws-lambda';
 import * as z from 'zod';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
-import type { Deps, Makers } from './deps.ts';
-import { frameOf, logged, partsOf, type Act, type Framed, type Verb, warmed } from './handler.ts';
+import type { Deps, Factories } from './deps.ts';
+import {
+  withContract,
+  loggingMiddleware,
+  createDeps,
+  type Action,
+  type MiddlewareDeps,
+  type HandlerSpec,
+  warmUpMiddleware,
+} from './handler.ts';
 
 /**
- * The frame of a function behind an HTTP API with IAM: who called, what they sent, and an HTTP
- * response also for every error.
+ * Middleware for a function behind an HTTP API with IAM authorization. It identifies the caller,
+ * parses the body, and turns every result or error into an HTTP response.
  */
 
-/** Far above the longest answer. */
+/** Far larger than the longest valid request. */
 const maxBodyBytes = 16_384;
 
-/** Nobody stands behind the request: it came past the authorizer. */
-class Unidentified extends BatonError {}
-export const unidentified = (message: string, fix: string): BatonError =>
-  new Unidentified('ApproverNotAllowed', message, { fix });
+/** The request has no caller identity, so it bypassed the authorizer. */
+class UnauthenticatedError extends BatonError {}
+export const unauthenticated = (message: string, fix: string): BatonError =>
+  new UnauthenticatedError('ApproverNotAllowed', message, { fix });
 
-const statuses: Partial<Readonly<Record<ErrorCode, number>>> = {
+const statusByCode: Partial<Readonly<Record<ErrorCode, number>>> = {
   InputInvalid: 400,
   ApproverNotAllowed: 403,
   ApprovalUnknown: 404,
@@ -34,10 +42,10 @@ const statuses: Partial<Readonly<Record<ErrorCode, number>>> = {
 };
 
 /**
- * A failure of which the caller is told within an answer of their own form: the function has
- * failed, the request has not.
+ * A failure that is reported to the caller as a 200 response in the caller's own format. The
+ * invocation is still logged as failed.
  */
-export class EarlyReply extends BatonError {
+export class ErrorWithReply extends BatonError {
   readonly reply: unknown;
 
   constructor(failure: BatonError, reply: unknown) {
@@ -52,31 +60,31 @@ export interface HttpResponse {
   readonly body: string;
 }
 
-const always = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' };
+const commonHeaders = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' };
 
-/** Nothing is an empty body. */
-const responseOf = (statusCode: number, body: unknown): HttpResponse =>
+/** An undefined body becomes an empty response. */
+const toResponse = (statusCode: number, body: unknown): HttpResponse =>
   body === undefined
-    ? { statusCode, headers: always, body: '' }
+    ? { statusCode, headers: commonHeaders, body: '' }
     : {
         statusCode,
-        headers: { 'content-type': 'application/json', ...always },
+        headers: { 'content-type': 'application/json', ...commonHeaders },
         body: JSON.stringify(body),
       };
 
-const failureOf = (error: unknown): HttpResponse => {
-  if (error instanceof Unidentified) return responseOf(401, error);
-  if (error instanceof EarlyReply) return responseOf(200, error.reply);
-  if (error instanceof BatonError) return responseOf(statuses[error.code] ?? 500, error);
-  // What else went wrong may hold anything; the log has it.
-  return responseOf(500, {
+const toErrorResponse = (error: unknown): HttpResponse => {
+  if (error instanceof UnauthenticatedError) return toResponse(401, error);
+  if (error instanceof ErrorWithReply) return toResponse(200, error.reply);
+  if (error instanceof BatonError) return toResponse(statusByCode[error.code] ?? 500, error);
+  // Other errors may contain sensitive details, so they go only to the log.
+  return toResponse(500, {
     code: 'Unexpected',
     message: 'an unexpected failure',
     fix: 'Try again. If it still fails, read the log of this function.',
   });
 };
 
-const identified = z.looseObject({
+const iamRequest = z.looseObject({
   requestContext: z.looseObject({
     authorizer: z.looseObject({
       iam: z.looseObject({
@@ -90,20 +98,20 @@ const identified = z.looseObject({
 });
 
 /**
- * The caller's ARN as the IAM authorizer tells it. Headers and body are the caller's own words and
- * are never asked.
- * @throws Unidentified
+ * The caller's ARN according to the IAM authorizer. Headers and body are controlled by the caller
+ * and are never used for this.
+ * @throws UnauthenticatedError
  */
-export const callerOf = (event: unknown): string => {
-  const found = identified.safeParse(event);
-  if (found.success) return found.data.requestContext.authorizer.iam.userArn;
-  throw unidentified(
+export const getCaller = (event: unknown): string => {
+  const parsed = iamRequest.safeParse(event);
+  if (parsed.success) return parsed.data.requestContext.authorizer.iam.userArn;
+  throw unauthenticated(
     'the request is not signed',
     'Sign it with AWS Signature Version 4, as baton does.',
   );
 };
 
-const refused = (message: string, cause?: unknown): BatonError =>
+const invalidBody = (message: string, cause?: unknown): BatonError =>
   new BatonError('InputInvalid', message, {
     field: 'body',
     fix: 'Send one JSON object of at most 16 KB.',
@@ -112,66 +120,74 @@ const refused = (message: string, cause?: unknown): BatonError =>
 
 const withBody = z.looseObject({ body: z.string(), isBase64Encoded: z.boolean().optional() });
 
-/** The bytes that were sent, as they came. @throws BatonError InputInvalid. */
-export const bytesOf = (event: unknown, maxBytes: number): Uint8Array<ArrayBuffer> => {
-  const found = withBody.safeParse(event);
-  if (!found.success) throw refused('the request has no body');
-  const { body, isBase64Encoded } = found.data;
-  // As text in base64.
-  if (body.length > Math.ceil(maxBytes / 3) * 4) throw refused('the body is too long');
+/** The raw bytes of the request body. @throws BatonError InputInvalid. */
+export const readBodyBytes = (event: unknown, maxBytes: number): Uint8Array<ArrayBuffer> => {
+  const parsed = withBody.safeParse(event);
+  if (!parsed.success) throw invalidBody('the request has no body');
+  const { body, isBase64Encoded } = parsed.data;
+  // Check the encoded length first, assuming base64.
+  if (body.length > Math.ceil(maxBytes / 3) * 4) throw invalidBody('the body is too long');
   const bytes = Buffer.from(body, isBase64Encoded === true ? 'base64' : 'utf8');
-  if (bytes.length > maxBytes) throw refused('the body is too long');
+  if (bytes.length > maxBytes) throw invalidBody('the body is too long');
   return bytes;
 };
 
-/** The JSON that was sent. @throws BatonError InputInvalid. */
-export const jsonOf = (event: unknown): unknown => {
-  const bytes = bytesOf(event, maxBodyBytes);
+/** @throws BatonError InputInvalid. */
+export const parseJsonBody = (event: unknown): unknown => {
+  const bytes = readBodyBytes(event, maxBodyBytes);
   try {
     return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
   } catch (cause) {
-    throw refused('the body is not JSON', cause);
+    throw invalidBody('the body is not JSON', cause);
   }
 };
 
-/** The whole body held to `schema`. @throws BatonError InputInvalid naming the field. */
-export const bodyOf = <S extends z.ZodType>(event: unknown, schema: S): z.output<S> =>
-  parseWith(schema, jsonOf(event), { what: 'body', code: 'InputInvalid' });
+/**
+ * Parses the body and validates it against `schema`. @throws BatonError InputInvalid naming the
+ * field.
+ */
+export const parseBody = <S extends z.ZodType>(event: unknown, schema: S): z.output<S> =>
+  parseWith(schema, parseJsonBody(event), { what: 'body', code: 'InputInvalid' });
 
-/** What of a result is answered: all but the sentence, which is for the log alone. */
-const wholeOf = (result: unknown): unknown => {
-  const { sentence: _sentence, ...told } = result as { sentence?: unknown };
-  return told;
+/** The default response body: the result without `sentence`, which is only for the log. */
+const omitSentence = (result: unknown): unknown => {
+  const { sentence: _sentence, ...body } = result as { sentence?: unknown };
+  return body;
 };
 
-const asResponse = (answerOf: (result: unknown) => unknown) => ({
+const responseMiddleware = (toBody: (result: unknown) => unknown) => ({
   after: (request: { response: unknown }): void => {
-    request.response = responseOf(200, answerOf(request.response));
+    request.response = toResponse(200, toBody(request.response));
   },
   onError: (request: { error: Error | null; response: unknown }): void => {
-    request.response = failureOf(request.error);
+    request.response = toErrorResponse(request.error);
   },
 });
 
 /**
- * A handler around one verb; `read` takes its input from the event. What is answered for an error
- * is no failure of the function to Lambda.
- * @param answerOf the body of an answer, nothing for an empty one.
+ * Builds an HTTP handler from an action. Errors become responses, so Lambda does not count them as
+ * function errors.
+ * @param parseEvent extracts the action's input from the event.
+ * @param toBody builds the response body, or returns undefined for an empty one.
  */
-export const httpHandlerOf = <I extends z.ZodType, O extends z.ZodType, Need extends keyof Deps>(
-  verb: Verb<I, O>,
-  read: (event: unknown) => z.input<I>,
-  act: Act<z.output<I>, z.input<O>, Need>,
-  makers: Makers<Need> & Makers<Framed>,
-  answerOf: (result: z.output<O>) => unknown = wholeOf,
+export const createHttpHandler = <
+  I extends z.ZodType,
+  O extends z.ZodType,
+  Need extends keyof Deps,
+>(
+  spec: HandlerSpec<I, O>,
+  parseEvent: (event: unknown) => z.input<I>,
+  action: Action<z.output<I>, z.input<O>, Need>,
+  factories: Factories<Need> & Factories<MiddlewareDeps>,
+  toBody: (result: z.output<O>) => unknown = omitSentence,
 ) => {
-  const { framed, deps } = partsOf<Need>(makers);
-  const frame = frameOf(verb, act, deps);
-  // Hooks run from the last to the first: the log sees the result, then it becomes a response.
+  const { framed: middlewareDeps, deps } = createDeps<Need>(factories);
+  const run = withContract(spec, action, deps);
+  // `after` hooks run in reverse order, so the result is logged before it becomes a response.
   return middy(async (event: unknown, context: Context): Promise<unknown> =>
-    frame(read(event), context),
+    run(parseEvent(event), context),
   )
-    .use(warmed(deps, verb.warm))
-    .use(asResponse(answerOf as (result: unknown) => unknown))
-    .use(logged(verb.name, framed));
+    .use(warmUpMiddleware(deps, spec.warm))
+    .use(responseMiddleware(toBody as (result: unknown) => unknown))
+    .use(loggingMiddleware(spec.name, middlewareDeps));
 };

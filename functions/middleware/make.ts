@@ -31,48 +31,49 @@ import { WebhookSwitch, webhookPowerSecret } from '../../adapters/power/webhook.
 import * as destinations from '../../adapters/alerts/index.ts';
 import * as runtime from '../../adapters/os/clock.ts';
 import type { Relay, Settings } from './deps.ts';
-import { variable } from './environment.ts';
+import { readEnv } from './environment.ts';
 import { logFailure } from './log.ts';
-import { emf, sparing, type Measure } from './metrics.ts';
+import { createEmfRecorder, suppressZeros, type MetricsRecorder } from './metrics.ts';
 
 /**
- * Makes the real parts from the environment. Each is a function of its own, named by the handler
- * that needs it, so that a bundle holds the SDK clients of its own parts and no other.
+ * Creates the real dependencies from the environment. Each has its own function, which a handler
+ * refers to by name, so that a bundle includes only the SDK clients that it uses.
  */
 
 const deliverySeconds = 30;
-/** Secrets of power that are kept for a minute. */
-const mostSecrets = 100;
-let known: Table | undefined;
+/** How many power switch secrets are cached, each for a minute. */
+const maxCachedSecrets = 100;
+let cachedTable: Table | undefined;
 const table = (): Table =>
-  (known ??= {
-    client: clients.dynamo({ region: variable('BATON_HOME_REGION') }),
-    table: variable('BATON_TABLE'),
+  (cachedTable ??= {
+    client: clients.dynamo({ region: readEnv('BATON_HOME_REGION') }),
+    table: readEnv('BATON_TABLE'),
   });
 
 export const clock = (): Clock => runtime.systemClock;
 export const randomHex = (): ((bytes: number) => string) => runtime.randomHex;
 export const settings = (): Settings => ({
-  dryRun: variable('BATON_DRY_RUN'),
-  approvalRequired: variable('BATON_APPROVAL_REQUIRED'),
+  dryRun: readEnv('BATON_DRY_RUN'),
+  approvalRequired: readEnv('BATON_APPROVAL_REQUIRED'),
 });
-export const measure = (): Measure => sparing(emf());
+export const measure = (): MetricsRecorder => suppressZeros(createEmfRecorder());
 export const lease = (): LeaseStore => new LeaseStore(table(), logFailure);
 export const records = (): Records => createRecords(table());
-const lagging = (): Table => ({ ...table(), mayLag: surveyMayLag });
-export const surveyRecords = (): Records => createRecords(lagging());
-export const surveyFenceTests = (): FenceTests => new FenceTests(lagging());
-let many: Table | undefined;
-const batched = (): Table => (many ??= { ...table(), batch: new BatchReads(table()) });
-/** For whoever reads the items of the whole fleet again and again. */
-export const fleetRecords = (): Records => createRecords(batched());
-export const fleetLease = (): LeaseStore => new LeaseStore(batched(), logFailure);
-export const limits = (): Limits => new Limits(table(), variable('BATON_FAILOVERS_PER_HOUR'));
+const eventuallyConsistentTable = (): Table => ({ ...table(), mayLag: surveyMayLag });
+export const surveyRecords = (): Records => createRecords(eventuallyConsistentTable());
+export const surveyFenceTests = (): FenceTests => new FenceTests(eventuallyConsistentTable());
+let cachedBatchedTable: Table | undefined;
+const batchedTable = (): Table =>
+  (cachedBatchedTable ??= { ...table(), batch: new BatchReads(table()) });
+/** For functions that repeatedly read the items of the whole fleet. */
+export const fleetRecords = (): Records => createRecords(batchedTable());
+export const fleetLease = (): LeaseStore => new LeaseStore(batchedTable(), logFailure);
+export const limits = (): Limits => new Limits(table(), readEnv('BATON_FAILOVERS_PER_HOUR'));
 export const fleetLimits = (): Limits =>
-  new Limits(batched(), variable('BATON_FAILOVERS_PER_HOUR'));
+  new Limits(batchedTable(), readEnv('BATON_FAILOVERS_PER_HOUR'));
 export const approvals = (): Approvals => new Approvals(table());
 const reach = (purpose: ReachPurpose): Parameters<typeof elsewhere>[0] => ({
-  home: homeBy(variable('BATON_STATE_MACHINE'), variable('BATON_KMS_KEY')),
+  home: homeBy(readEnv('BATON_STATE_MACHINE'), readEnv('BATON_KMS_KEY')),
   sts: clients.sts(),
   purpose,
 });
@@ -83,72 +84,77 @@ const command = (document: string, purpose: ReachPurpose): Command =>
     document,
     deliverySeconds,
   });
-export const fenceCommand = (): Command => command(variable('BATON_FENCE_DOCUMENT'), 'fence');
-export const rejoinCommand = (): Command => command(variable('BATON_REJOIN_DOCUMENT'), 'rejoin');
+export const fenceCommand = (): Command => command(readEnv('BATON_FENCE_DOCUMENT'), 'fence');
+export const rejoinCommand = (): Command => command(readEnv('BATON_REJOIN_DOCUMENT'), 'rejoin');
 export const keys = (): Keys =>
-  new Keys({ client: clients.kms(), keyId: variable('BATON_KMS_KEY') });
+  new Keys({ client: clients.kms(), keyId: readEnv('BATON_KMS_KEY') });
 export const power = (purpose: ReachPurpose): Power =>
   new Power({ client: clients.ec2(), elsewhere: elsewhere(reach(purpose), clients.ec2) });
 export const remotePower = (): RemoteSwitches => {
-  const path = variable('BATON_POWER_PATH');
-  const loopback = variable('BATON_RELAY_REACH') === 'loopback';
+  const path = readEnv('BATON_POWER_PATH');
+  const loopback = readEnv('BATON_RELAY_REACH') === 'loopback';
   const sightings = new PowerSightings(table());
   const ssm = clients.ssm();
-  const secretOf = <S extends z.ZodType>(schema: S): ReadSecret<z.output<S>> => {
+  const createSecretReader = <S extends z.ZodType>(schema: S): ReadSecret<z.output<S>> => {
     const fix = 'Put the parameter as docs/fences.md says.';
-    const known = new Map<string, SecretParameter<S>>();
+    const cache = new Map<string, SecretParameter<S>>();
     return (name, signal) => {
-      const found =
-        known.get(name) ??
+      const secret =
+        cache.get(name) ??
         new SecretParameter({ client: ssm, name: `${path}${name}`, schema, clock: clock(), fix });
-      if (known.size < mostSecrets) known.set(name, found);
-      return found.read(signal);
+      if (cache.size < maxCachedSecrets) cache.set(name, secret);
+      return secret.read(signal);
     };
   };
   return {
-    redfish: new Redfish({ clock: clock(), secret: secretOf(redfishSecret), sightings, loopback }),
+    redfish: new Redfish({
+      clock: clock(),
+      secret: createSecretReader(redfishSecret),
+      sightings,
+      loopback,
+    }),
     webhook: new WebhookSwitch({
       clock: clock(),
       randomHex: runtime.randomHex,
-      secret: secretOf(webhookPowerSecret),
+      secret: createSecretReader(webhookPowerSecret),
       sightings,
       loopback,
     }),
   };
 };
 export const inspectCommand = (): Command =>
-  command(variable('BATON_INSPECT_DOCUMENT'), 'fence-test');
+  command(readEnv('BATON_INSPECT_DOCUMENT'), 'fence-test');
 export const fenceTests = (): FenceTests => new FenceTests(table());
-let failovers: Workflow | undefined;
+let cachedWorkflow: Workflow | undefined;
 export const workflow = (): Workflow =>
-  (failovers ??= new Workflow({
-    client: clients.sfn({ region: variable('BATON_HOME_REGION') }),
-    stateMachine: variable('BATON_STATE_MACHINE'),
+  (cachedWorkflow ??= new Workflow({
+    client: clients.sfn({ region: readEnv('BATON_HOME_REGION') }),
+    stateMachine: readEnv('BATON_STATE_MACHINE'),
   }));
 export const executions = (): Workflow => workflow();
 export const answers = (): TaskAnswers =>
-  new TaskAnswers(clients.sfn({ region: variable('BATON_HOME_REGION') }));
+  new TaskAnswers(clients.sfn({ region: readEnv('BATON_HOME_REGION') }));
 export const questions = (): TaskQuestions => new TaskQuestions(clients.sfn());
 export const notify = (): Notify =>
-  new Notify({ client: clients.sns(), topic: variable('BATON_TOPIC') });
-let parameter: SlackParameter | undefined;
+  new Notify({ client: clients.sns(), topic: readEnv('BATON_TOPIC') });
+let cachedSlackParameter: SlackParameter | undefined;
 export const slackSettings = (): SlackParameter =>
-  (parameter ??= new SlackParameter({
+  (cachedSlackParameter ??= new SlackParameter({
     client: clients.ssm(),
-    name: variable('BATON_SLACK_PARAMETER'),
+    name: readEnv('BATON_SLACK_PARAMETER'),
     clock: clock(),
   }));
 export const slack = (): Slack => new Slack({ settings: slackSettings(), clock: clock() });
 export const slackThreads = (): SlackThreads =>
   new SlackThreads({ table: table(), randomHex: runtime.randomHex });
-export const stateMachine = (): string => variable('BATON_STATE_MACHINE');
+export const stateMachine = (): string => readEnv('BATON_STATE_MACHINE');
 export const chains = (): everyChain.Chains => everyChain.chains;
 export const tableCheck = (): TableCheck => new TableCheck(table(), clock());
 export const alertTests = (): AlertTests => new AlertTests(table());
 export const relayLog = (): RelayLog => new RelayLog(table());
 export const relay = (): Relay => {
-  const name = variable('BATON_RELAY_PARAMETER');
-  const reach = variable('BATON_RELAY_REACH');
+  const name = readEnv('BATON_RELAY_PARAMETER');
+  const reach = readEnv('BATON_RELAY_REACH');
   const fix = 'Put the parameter again as docs/alerts.md says.';
   const secrets = new SecretParameter({
     client: clients.ssm(),
@@ -164,7 +170,7 @@ export const relay = (): Relay => {
     settings: (signal) => secrets.read(signal),
   };
 };
-export const validatorsMeasured = (): number => variable('BATON_VALIDATORS_MEASURED');
-export const watchShards = (): number => variable('BATON_WATCH_SHARDS');
-export const runbooks = (): string => variable('BATON_RUNBOOKS_URL');
-export const alarmPrefix = (): string => variable('BATON_ALARM_PREFIX');
+export const validatorsMeasured = (): number => readEnv('BATON_VALIDATORS_MEASURED');
+export const watchShards = (): number => readEnv('BATON_WATCH_SHARDS');
+export const runbooks = (): string => readEnv('BATON_RUNBOOKS_URL');
+export const alarmPrefix = (): string => readEnv('BATON_ALARM_PREFIX');

@@ -1,11 +1,14 @@
 import { Metrics, MetricUnit } from '@aws-lambda-powertools/metrics';
 
 /**
- * Every metric that Baton writes, by EMF into the namespace `Baton`. All have the dimension
- * `service`, which is the stack's name; one with `by` is split by that dimension too, whose values
- * are few: steps of the workflow, kinds of evidence and of destinations, the first validators of
- * the fleet. One that is `calm` is 0 while all is well, and is paid for only in the hours in which
- * it is told.
+ * Every metric that Baton writes, as EMF in the namespace `Baton`. All have the dimension
+ * `service`, which is the stack name.
+ *
+ * `by` adds a second dimension with few values: a workflow step, a kind of evidence or destination,
+ * or one of the first validators of the fleet.
+ *
+ * `calm` marks a metric that is 0 while all is well. Its zeros are suppressed, because a metric is
+ * billed only for the hours in which it is written.
  */
 export const metricTable = {
   Done: { unit: MetricUnit.Count, by: 'Step' },
@@ -58,37 +61,37 @@ export type SplitMetric = {
 }[MetricName];
 export type PlainMetric = Exclude<MetricName, SplitMetric>;
 
-/** Notes figures; they leave with `flush`. */
-export interface Measure {
+/** Buffers metrics until `flush` is called. */
+export interface MetricsRecorder {
   add(name: PlainMetric, value: number): void;
-  /** @param by which step, evidence, validator or kind of destination. */
-  split(name: SplitMetric, by: string, value: number): void;
+  /** @param dimension the step, kind of evidence, validator or kind of destination. */
+  split(name: SplitMetric, dimension: string, value: number): void;
   flush(): void;
 }
 
-/** So many zeros end what was not well. */
-const zerosTold = 5;
+/** How many zeros are written after a non-zero value, to clear the alarm. */
+const maxConsecutiveZeros = 5;
 
 /**
- * Leaves out the zeros of what is calm, but for the first ones of a process and those after
- * something else: its alarms keep their state when it is silent, and whether anybody looks is told
- * by WatchRounds and SurveyDone.
+ * Drops the zeros of `calm` metrics, except for the first few in a process and after a non-zero
+ * value. Their alarms keep their state when data is missing, and WatchRounds and SurveyDone show
+ * that monitoring still runs.
  */
-export const sparing = (measure: Measure): Measure => {
+export const suppressZeros = (measure: MetricsRecorder): MetricsRecorder => {
   const zeros = new Map<string, number>();
-  const isTold = (name: MetricName, by: string, value: number): boolean => {
+  const shouldEmit = (name: MetricName, dimension: string, value: number): boolean => {
     if (!('calm' in metricTable[name])) return true;
-    const key = `${name} ${by}`;
+    const key = `${name} ${dimension}`;
     const count = value === 0 ? (zeros.get(key) ?? 0) + 1 : 0;
     zeros.set(key, count);
-    return count <= zerosTold;
+    return count <= maxConsecutiveZeros;
   };
   return {
     add: (name, value) => {
-      if (isTold(name, '', value)) measure.add(name, value);
+      if (shouldEmit(name, '', value)) measure.add(name, value);
     },
-    split: (name, by, value) => {
-      if (isTold(name, by, value)) measure.split(name, by, value);
+    split: (name, dimension, value) => {
+      if (shouldEmit(name, dimension, value)) measure.split(name, dimension, value);
     },
     flush: () => {
       measure.flush();
@@ -97,18 +100,18 @@ export const sparing = (measure: Measure): Measure => {
 };
 
 /**
- * Figures as EMF lines in the function's log. Namespace and service come from the environment that
- * the template sets.
+ * Writes metrics as EMF lines to the function's log. The service name comes from the environment
+ * that the template sets.
  */
-export const emf = (): Measure => {
+export const createEmfRecorder = (): MetricsRecorder => {
   const metrics = new Metrics({ namespace: 'Baton' });
   return {
     add: (name, value) => {
       metrics.addMetric(name, metricTable[name].unit, value);
     },
-    split: (name, by, value) => {
+    split: (name, dimension, value) => {
       const single = metrics.singleMetric();
-      single.addDimension(metricTable[name].by, by);
+      single.addDimension(metricTable[name].by, dimension);
       single.addMetric(name, metricTable[name].unit, value);
     },
     flush: () => {

@@ -8,8 +8,8 @@ import { run, t, v } from '../../test/support/core.ts';
 import { makersOf, World } from '../../test/support/deps.ts';
 import * as contract from '../contract.ts';
 import type { Deps } from './deps.ts';
-import { handlerOf } from './handler.ts';
-import { httpHandlerOf } from './http.ts';
+import { createHandler } from './handler.ts';
+import { createHttpHandler } from './http.ts';
 
 /** A warm-up of each function as it is deployed, and what all of AWS is asked for by it. */
 
@@ -136,7 +136,7 @@ const settleIn = (change: (world: World, deps: Deps) => void = () => undefined) 
     acts.push(input);
     return { sentence: 'Settled.' };
   };
-  const handler = handlerOf(
+  const handler = createHandler(
     { name: 'Settle', ...contract.settle, warm: 'config' },
     act,
     makersOf(deps),
@@ -154,7 +154,7 @@ describe('what goes wrong in a warm-up is nobody’s concern', () => {
       throw new Error('no variable');
     };
     const makers = { ...makersOf(new World().deps()), records };
-    const handler = handlerOf(
+    const handler = createHandler(
       { name: 'Settle', ...contract.settle, warm: 'config' },
       async () => ({ sentence: 'Settled.' }),
       makers,
@@ -197,7 +197,7 @@ describe('nothing but the schedule’s event is one', () => {
   });
   test('the body of a request is none', async () => {
     const read = vi.fn(() => driven);
-    const handler = httpHandlerOf(
+    const handler = createHttpHandler(
       { name: 'Slack', ...contract.settle },
       read,
       async () => ({ sentence: 'Settled.' }),

@@ -2,48 +2,54 @@ import * as z from 'zod';
 import { jsonBy } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import type { EndedEvent } from '../contract.ts';
-import type { Announced } from './announce-notice.ts';
-import { endText } from './announce-text.ts';
-import { refresh, sayOnce, threadOf, type AnnounceDeps } from './announce-thread.ts';
-import { linkOf } from './slack-show.ts';
+import type { AnnounceResult } from './announce-notice.ts';
+import { buildEndMessage } from './announce-text.ts';
+import {
+  refreshMessages,
+  postOnce,
+  findExecutionThread,
+  type AnnounceDeps,
+} from './announce-thread.ts';
+import { buildExecutionUrl } from './slack-show.ts';
 
-/** A failover ended: its messages show it, and how it ended stands under them. */
+/** When a failover ends, updates its Slack messages and posts the result in their thread. */
 
-const started = z.looseObject({ validator: validatorId });
+const executionInput = z.looseObject({ validator: validatorId });
 
 /**
- * Of the execution's own input; its name begins with it where the input was too long for the event.
+ * Taken from the execution's input, or from the prefix of its name if the input was too large for
+ * the event.
  */
-const validatorOf = ({ input, name }: EndedEvent['detail']): string =>
-  jsonBy(started, input ?? undefined)?.validator ?? name.replace(/\.t\d+\..*$/, '');
+const getValidator = ({ input, name }: EndedEvent['detail']): string =>
+  jsonBy(executionInput, input ?? undefined)?.validator ?? name.replace(/\.t\d+\..*$/, '');
 
 export const announceEnd = async (
   { detail }: EndedEvent,
   deps: AnnounceDeps,
   signal: AbortSignal,
-): Promise<Announced> => {
+): Promise<AnnounceResult> => {
   const { name, status } = detail;
-  const edited = await refresh(name, deps, signal, true);
-  const under = await threadOf(name, deps, signal);
-  // Who must know of such an end is called by a notice, which is posted too.
-  if (under === undefined && status === 'FAILED') {
+  const edited = await refreshMessages(name, deps, signal, true);
+  const thread = await findExecutionThread(name, deps, signal);
+  // A failure that needs attention also sends a notice, which is posted separately.
+  if (thread === undefined && status === 'FAILED') {
     return {
       posted: 0,
       edited,
       sentence: `${name} ended ${status}; no Slack message belongs to it.`,
     };
   }
-  const found = await deps.workflow.describe(name, signal);
+  const execution = await deps.workflow.describe(name, signal);
   const events = await deps.workflow.history(name, signal);
-  const message = endText({
-    validator: validatorOf(detail),
-    execution: { name, link: linkOf(deps.stateMachine, name) },
-    found,
+  const message = buildEndMessage({
+    validator: getValidator(detail),
+    execution: { name, link: buildExecutionUrl(deps.stateMachine, name) },
+    found: execution,
     events,
   });
-  // A redriven execution ends again, at another time.
-  const how = await sayOnce(
-    { execution: name, mark: `end/${status}/${detail.stopDate ?? ''}`, message, under },
+  // The key includes the stop time, because a redriven execution ends again.
+  const outcome = await postOnce(
+    { execution: name, dedupeKey: `end/${status}/${detail.stopDate ?? ''}`, message, thread },
     deps,
     signal,
   );
@@ -51,9 +57,9 @@ export const announceEnd = async (
     said: 'the result is posted.',
     before: 'the result was already posted.',
     lost: 'Slack did not accept the result.',
-  }[how];
+  }[outcome];
   return {
-    posted: how === 'said' ? 1 : 0,
+    posted: outcome === 'said' ? 1 : 0,
     edited,
     sentence: `${name} ended ${status}: ${sentence}`,
   };

@@ -5,11 +5,16 @@ import { noticeKinds } from '../../core/approvals/notice.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { isOpen } from '../../core/slack/message.ts';
 import type { NoticeEvent } from '../contract.ts';
-import { noticeText, type Said } from './announce-text.ts';
-import { refresh, sayOnce, threadOf, type AnnounceDeps } from './announce-thread.ts';
-import { linkOf } from './slack-show.ts';
+import { buildNoticeMessage, type NoticeContent } from './announce-text.ts';
+import {
+  refreshMessages,
+  postOnce,
+  findExecutionThread,
+  type AnnounceDeps,
+} from './announce-thread.ts';
+import { buildExecutionUrl } from './slack-show.ts';
 
-/** What was published to the topic, in Slack: notices of Baton, and alarms of CloudWatch. */
+/** Posts to Slack what was published to the topic: Baton's notices and CloudWatch alarms. */
 
 type Sns = NoticeEvent['Records'][number]['Sns'];
 
@@ -20,31 +25,34 @@ const alarm = z.looseObject({
   AlarmDescription: z.string().nullish(),
 });
 
-const alarmIn = (text: string): Said | undefined => {
-  const found = jsonBy(alarm, text);
+const parseAlarm = (text: string): NoticeContent | undefined => {
+  const parsed = jsonBy(alarm, text);
   return (
-    found && {
-      subject: `${found.NewStateValue}: ${found.AlarmName}`,
-      text: found.AlarmDescription ?? found.NewStateReason,
+    parsed && {
+      subject: `${parsed.NewStateValue}: ${parsed.AlarmName}`,
+      text: parsed.AlarmDescription ?? parsed.NewStateReason,
     }
   );
 };
 
-/** Under the message of its execution; without one, under what waits for this validator now. */
-const placeOf = async (
-  of: { readonly execution: string | undefined; readonly validator: string | undefined },
+/**
+ * The thread of the notice's execution. Without an execution, the thread of the validator's open
+ * approval request.
+ */
+const findThread = async (
+  subject: { readonly execution: string | undefined; readonly validator: string | undefined },
   deps: AnnounceDeps,
   signal: AbortSignal,
 ): Promise<SlackMessageAt | undefined> => {
-  if (of.execution !== undefined) return threadOf(of.execution, deps, signal);
-  const validator = validatorId.safeParse(of.validator).data;
+  if (subject.execution !== undefined) return findExecutionThread(subject.execution, deps, signal);
+  const validator = validatorId.safeParse(subject.validator).data;
   const waiting = validator && (await deps.approvals.waiting(validator, signal));
   return waiting && isOpen(waiting, { nowMs: deps.clock.epochMs() })
-    ? threadOf(waiting.execution, deps, signal)
+    ? findExecutionThread(waiting.execution, deps, signal)
     : undefined;
 };
 
-export interface Announced {
+export interface AnnounceResult {
   readonly posted: number;
   readonly edited: number;
   readonly sentence: string;
@@ -54,7 +62,7 @@ export const announceNotice = async (
   sns: Sns,
   deps: AnnounceDeps,
   signal: AbortSignal,
-): Promise<Announced> => {
+): Promise<AnnounceResult> => {
   const kind = z.enum(noticeKinds).safeParse(sns.MessageAttributes['kind']?.Value).data;
   const execution = executionName.safeParse(sns.MessageAttributes['execution']?.Value).data;
   const validator = sns.MessageAttributes['validator']?.Value;
@@ -62,35 +70,35 @@ export const announceNotice = async (
     return { posted: 0, edited: 0, sentence: 'RequestApproval posts open questions.' };
   }
   if (kind === 'answered') {
-    const edited = execution === undefined ? 0 : await refresh(execution, deps, signal);
+    const edited = execution === undefined ? 0 : await refreshMessages(execution, deps, signal);
     return { posted: 0, edited, sentence: `Answered: ${edited} messages show it.` };
   }
-  const said = (kind === undefined ? alarmIn(sns.Message) : undefined) ?? {
+  const content = (kind === undefined ? parseAlarm(sns.Message) : undefined) ?? {
     subject: sns.Subject ?? 'Baton',
     text: sns.Message,
   };
-  const about =
+  const executionLink =
     execution === undefined
       ? {}
-      : { execution: { name: execution, link: linkOf(deps.stateMachine, execution) } };
-  const how = await sayOnce(
+      : { execution: { name: execution, link: buildExecutionUrl(deps.stateMachine, execution) } };
+  const outcome = await postOnce(
     {
       execution: execution ?? '',
-      mark: `sns/${sns.MessageId}`,
-      message: noticeText({ ...said, ...about }),
-      under: await placeOf({ execution, validator }, deps, signal),
+      dedupeKey: `sns/${sns.MessageId}`,
+      message: buildNoticeMessage({ ...content, ...executionLink }),
+      thread: await findThread({ execution, validator }, deps, signal),
     },
     deps,
     signal,
   );
   return {
-    posted: how === 'said' ? 1 : 0,
+    posted: outcome === 'said' ? 1 : 0,
     edited: 0,
-    sentence: `${said.subject.slice(0, 200)}: ${sentences[how]}`,
+    sentence: `${content.subject.slice(0, 200)}: ${outcomeMessages[outcome]}`,
   };
 };
 
-const sentences = {
+const outcomeMessages = {
   said: 'posted.',
   before: 'it was posted before.',
   lost: 'Slack did not accept it.',

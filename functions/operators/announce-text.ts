@@ -3,67 +3,70 @@ import { evidenceOf, signingAfterMs } from '../../core/failover/history.ts';
 import { escaped, plain, section, type SlackMessage } from '../../core/slack/message.ts';
 import { endingIn, signerLabel } from '../../core/view/standing.ts';
 
-/**
- * What is written under a message in Slack: notices as they were sent, alarms in short, and how a
- * failover ended.
- */
+/** Builds the Slack thread replies: notices, alarm summaries, and the result of a failover. */
 
-const longestHead = 150;
-const longestText = 3_000;
+const maxHeaderLength = 150;
+const maxTextLength = 3_000;
 
-const messageOf = (
-  head: string,
+const buildMessage = (
+  header: string,
   text: string,
   lines: readonly string[],
-  about: string | undefined,
+  footer: string | undefined,
 ): SlackMessage => ({
-  text: escaped(head, longestHead),
+  text: escaped(header, maxHeaderLength),
   blocks: [
-    { type: 'header', text: plain(head, longestHead) },
-    ...(text.trim() === '' ? [] : [{ type: 'section', text: plain(text, longestText) }]),
+    { type: 'header', text: plain(header, maxHeaderLength) },
+    ...(text.trim() === '' ? [] : [{ type: 'section', text: plain(text, maxTextLength) }]),
     ...(lines.length === 0 ? [] : [section(lines.join('\n'))]),
-    ...(about === undefined ? [] : [{ type: 'context', elements: [section(about).text] }]),
+    ...(footer === undefined ? [] : [{ type: 'context', elements: [section(footer).text] }]),
   ],
 });
 
-const linked = (execution: string, link: string): string => `<${link}|${escaped(execution, 100)}>`;
+const formatLink = (execution: string, link: string): string =>
+  `<${link}|${escaped(execution, 100)}>`;
 
-export interface Said {
+export interface NoticeContent {
   readonly subject: string;
   readonly text: string;
   readonly execution?: { readonly name: string; readonly link: string };
 }
 
-export const noticeText = ({ subject, text, execution }: Said): SlackMessage =>
-  messageOf(subject, text, [], execution && linked(execution.name, execution.link));
+export const buildNoticeMessage = ({ subject, text, execution }: NoticeContent): SlackMessage =>
+  buildMessage(subject, text, [], execution && formatLink(execution.name, execution.link));
 
-const secondsOf = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
-export interface Ended {
+export interface EndedExecution {
   readonly validator: string;
   readonly execution: { readonly name: string; readonly link: string };
   readonly found: Execution;
   readonly events: readonly WorkflowEvent[];
 }
 
-/** Who signs now, what proved the fence, how long it took, and what to type next. */
-export const endText = ({ validator, execution, found, events }: Ended): SlackMessage => {
+/** Shows who signs now, what proved the fence, how long it took, and which command to run next. */
+export const buildEndMessage = ({
+  validator,
+  execution,
+  found,
+  events,
+}: EndedExecution): SlackMessage => {
   const { what, who, next } = endingIn(found.cause ?? found.sentence ?? '');
   const evidence = evidenceOf(events);
   const tookMs = signingAfterMs(events);
-  const asked = `baton status ${validator}`;
+  const statusCommand = `baton status ${validator}`;
   const line = (name: string, value: string): string => `*${name}* ${escaped(value, 500)}`;
   const isDone = found.status === 'SUCCEEDED';
   const done = events.some(({ state }) => state === 'Cancelled') ? 'cancelled' : 'failed over';
-  return messageOf(
+  return buildMessage(
     `${validator}: ${isDone ? done : `${found.status} ${found.error ?? ''}`.trim()}`,
     what,
     [
-      line(signerLabel, who ?? `ask: ${asked}`),
+      line(signerLabel, who ?? `ask: ${statusCommand}`),
       line('What proved the fence', evidence ?? (isDone ? 'not in its history' : 'nothing')),
-      ...(tookMs === null ? [] : [line('From start to signature', secondsOf(tookMs))]),
-      line('Next', next ?? asked),
+      ...(tookMs === null ? [] : [line('From start to signature', formatSeconds(tookMs))]),
+      line('Next', next ?? statusCommand),
     ],
-    linked(execution.name, execution.link),
+    formatLink(execution.name, execution.link),
   );
 };

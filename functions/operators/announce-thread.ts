@@ -3,12 +3,13 @@ import { validatorOf } from '../../core/failover/execution-names.ts';
 import { isPending } from '../../core/approvals/answer.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { type SlackMessage, slackMessageOf } from '../../core/slack/message.ts';
-import { readStanding } from '../queries/snapshot.ts';
+import { readStatusLine } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { show, linkOf } from './slack-show.ts';
+import { updateMessages, buildExecutionUrl } from './slack-show.ts';
 
 /**
- * What every part of Announce does: say something once, and edit what is shown about an execution.
+ * Shared by all parts of Announce: posts a message exactly once, and updates an execution's
+ * messages.
  */
 
 export type AnnounceDeps = Pick<
@@ -23,8 +24,8 @@ export type AnnounceDeps = Pick<
   | 'lease'
 >;
 
-/** Where the messages of an execution stand; the first is the one that its thread hangs under. */
-export const threadOf = async (
+/** The first Slack message of an execution, which is the root of its thread. */
+export const findExecutionThread = async (
   execution: string,
   { slackThreads }: AnnounceDeps,
   signal: AbortSignal,
@@ -34,31 +35,32 @@ export const threadOf = async (
 };
 
 /**
- * Says it once, however often the event is delivered: whoever claims the mark may say it. What
- * Slack does not take is not said later, unless it is delivered again: it went to the topic too.
- * @param of.execution its name, or empty for what is about none.
+ * Posts a message once, however often the event is delivered: only the invocation that claims the
+ * key posts it. If Slack rejects the message, it is retried only when the event is redelivered.
+ * That is acceptable because it also went to the topic.
+ * @param post.execution the execution name, or empty if the message is not about an execution.
  */
-export const sayOnce = async (
-  of: {
+export const postOnce = async (
+  post: {
     readonly execution: string;
-    readonly mark: string;
+    readonly dedupeKey: string;
     readonly message: SlackMessage;
-    readonly under: SlackMessageAt | undefined;
+    readonly thread: SlackMessageAt | undefined;
   },
   { slack, slackThreads }: AnnounceDeps,
   signal: AbortSignal,
 ): Promise<'said' | 'before' | 'lost'> => {
-  if (!(await slackThreads.claim(of.execution, of.mark, signal))) return 'before';
-  if ((await slack.post(of.message, signal, of.under)) !== null) return 'said';
-  await slackThreads.forget(of.execution, of.mark, signal);
+  if (!(await slackThreads.claim(post.execution, post.dedupeKey, signal))) return 'before';
+  if ((await slack.post(post.message, signal, post.thread)) !== null) return 'said';
+  await slackThreads.forget(post.execution, post.dedupeKey, signal);
   return 'lost';
 };
 
 /**
- * Edits every message of an execution that does not yet show how it ended.
- * @returns how many Slack took.
+ * Updates every message of an execution that does not yet show its final state.
+ * @returns the number of edits that Slack accepted.
  */
-export const refresh = async (
+export const refreshMessages = async (
   execution: string,
   deps: AnnounceDeps,
   signal: AbortSignal,
@@ -66,23 +68,29 @@ export const refresh = async (
 ): Promise<number> => {
   const { messages } = await deps.slackThreads.read(execution, signal);
   const validator = validatorId.safeParse(validatorOf(execution)).data;
-  const isShown = validator && !over && messages.some(({ closed }) => !closed);
-  const standing = isShown ? await readStanding(deps, { validator, execution }, signal) : undefined;
+  const needsStatus = validator && !over && messages.some(({ closed }) => !closed);
+  const status = needsStatus
+    ? await readStatusLine(deps, { validator, execution }, signal)
+    : undefined;
   let edits = 0;
   for (const { approval, channel, ts, closed } of messages) {
     if (closed) continue;
-    const edited = await show({ approval, at: [{ channel, ts }], over, standing }, deps, signal);
-    if (edited?.taken !== true) continue;
+    const edited = await updateMessages(
+      { approval, at: [{ channel, ts }], over, status },
+      deps,
+      signal,
+    );
+    if (edited?.accepted !== true) continue;
     edits += 1;
     if (!edited.open) await deps.slackThreads.close(execution, ts, signal);
   }
   return edits;
 };
 
-/** RequestApproval has given up on Slack by then. */
+/** RequestApproval has stopped trying to post after this time. */
 const postedWithinMs = 20_000;
 
-/** Posts the question of a running execution that Slack did not take when it was asked. */
+/** Posts the approval request of a running execution if Slack did not accept it the first time. */
 export const postMissing = async (
   execution: string,
   deps: AnnounceDeps,
@@ -97,9 +105,12 @@ export const postMissing = async (
   const { messages } = await deps.slackThreads.read(execution, signal);
   if (messages.some(({ approval }) => approval === record.id)) return false;
 
-  const standing = await readStanding(deps, record, signal);
-  const link = linkOf(deps.stateMachine, execution);
-  const posted = await deps.slack.post(slackMessageOf(record, { nowMs, link, standing }), signal);
+  const status = await readStatusLine(deps, record, signal);
+  const link = buildExecutionUrl(deps.stateMachine, execution);
+  const posted = await deps.slack.post(
+    slackMessageOf(record, { nowMs, link, standing: status }),
+    signal,
+  );
   if (posted) await deps.slackThreads.add(execution, { ...posted, approval: record.id }, signal);
   return posted !== null;
 };

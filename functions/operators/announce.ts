@@ -1,44 +1,44 @@
 import type { z } from 'zod';
 import { announce as contract, type EndedEvent } from '../contract.ts';
-import { handlerOf, type Act } from '../middleware/handler.ts';
+import { createHandler, type Action } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { announceEnd } from './announce-end.ts';
-import { announceNotice, type Announced } from './announce-notice.ts';
-import { refresh, type AnnounceDeps, postMissing } from './announce-thread.ts';
+import { announceNotice, type AnnounceResult } from './announce-notice.ts';
+import { refreshMessages, type AnnounceDeps, postMissing } from './announce-thread.ts';
 
 /**
- * Time that one more edit may need when Slack asks for patience: three tries of two seconds, two
- * pauses of three.
+ * The time that one more edit may need when Slack rate-limits: three attempts of 2 s and two pauses
+ * of 3 s.
  */
-const leastMs = 13_000;
+const minRemainingMs = 13_000;
 
 /**
- * Keeps what is shown in Slack true for every execution that runs: the time that is left, and what
- * is over.
+ * Keeps the Slack messages of all running executions current: the remaining time, and whether a
+ * request is closed.
  */
-const everyMinute = async (
+const refreshRunning = async (
   deps: AnnounceDeps,
   signal: AbortSignal,
   remainingMs: () => number,
-): Promise<Announced> => {
+): Promise<AnnounceResult> => {
   const running = await deps.workflow.running(signal);
-  // A question that nobody sees comes before any edit.
+  // Posting a missing approval request is more important than any edit.
   let posted = 0;
   for (const execution of running) {
-    if (remainingMs() < leastMs) break;
+    if (remainingMs() < minRemainingMs) break;
     if (await postMissing(execution, deps, signal)) posted += 1;
   }
   let edited = 0;
-  let looked = 0;
+  let checked = 0;
   for (const execution of running) {
-    if (remainingMs() < leastMs) break;
-    edited += await refresh(execution, deps, signal);
-    looked += 1;
+    if (remainingMs() < minRemainingMs) break;
+    edited += await refreshMessages(execution, deps, signal);
+    checked += 1;
   }
   return {
     posted,
     edited,
-    sentence: `Checked ${looked} of ${running.length} running executions. Messages edited: ${edited}.`,
+    sentence: `Checked ${checked} of ${running.length} running executions. Messages edited: ${edited}.`,
   };
 };
 
@@ -48,29 +48,29 @@ const isEnded = (input: AnnounceInput): input is EndedEvent =>
   'detail' in input && 'source' in input;
 
 /**
- * Tells in Slack what happens: what is published to the topic, how failovers end, and each minute
- * how much time is left.
+ * Reports to Slack: messages published to the topic, the results of failovers, and every minute the
+ * time left to approve.
  */
-export const announce: Act<
+export const announce: Action<
   AnnounceInput,
   z.input<typeof contract.output>,
   keyof AnnounceDeps
 > = async (input, deps, signal, remainingMs) => {
-  if (isRefresh(input)) return everyMinute(deps, signal, remainingMs);
+  if (isRefresh(input)) return refreshRunning(deps, signal, remainingMs);
   if (isEnded(input)) return announceEnd(input, deps, signal);
-  const all: Announced[] = [];
-  for (const { Sns: sns } of input.Records) all.push(await announceNotice(sns, deps, signal));
+  const results: AnnounceResult[] = [];
+  for (const { Sns: sns } of input.Records) results.push(await announceNotice(sns, deps, signal));
   return {
-    posted: all.reduce((sum, { posted }) => sum + posted, 0),
-    edited: all.reduce((sum, { edited }) => sum + edited, 0),
-    sentence: all
+    posted: results.reduce((sum, { posted }) => sum + posted, 0),
+    edited: results.reduce((sum, { edited }) => sum + edited, 0),
+    sentence: results
       .map(({ sentence }) => sentence)
       .join(' ')
       .slice(0, 2_000),
   };
 };
 
-export const handler = handlerOf({ name: 'Announce', ...contract }, announce, {
+export const handler = createHandler({ name: 'Announce', ...contract }, announce, {
   clock: make.clock,
   approvals: make.approvals,
   records: make.records,

@@ -3,8 +3,8 @@ import { BatonError } from '../../core/errors.ts';
 import { alex, recordOf, robin, v } from '../../test/support/core.ts';
 import { makersOf, World } from '../../test/support/deps.ts';
 import { answer as contract } from '../contract.ts';
-import { httpHandlerOf, type HttpResponse } from '../middleware/http.ts';
-import { answer, read } from './answer.ts';
+import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
+import { answer, parseEvent } from './answer.ts';
 
 const id = 'a'.repeat(32);
 const secret = 'task-token-7f3a';
@@ -38,9 +38,9 @@ const call = async (
   world: World,
   event: unknown,
 ): Promise<HttpResponse & { told: Record<string, unknown> }> => {
-  const handler = httpHandlerOf(
+  const handler = createHttpHandler(
     { name: 'Answer', ...contract },
-    read,
+    parseEvent,
     answer,
     makersOf(world.deps()),
   );
@@ -278,9 +278,9 @@ describe('every refusal has its status', () => {
 
 test('a second invocation of the same container measures its own time', async () => {
   const world = waiting({ quorum: 2 });
-  const handler = httpHandlerOf(
+  const handler = createHttpHandler(
     { name: 'Answer', ...contract },
-    read,
+    parseEvent,
     answer,
     makersOf(world.deps()),
   );

@@ -2,19 +2,17 @@ import type { z } from 'zod';
 import { answerRequest } from '../../core/approvals/answer.ts';
 import { answer as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
-import { bodyOf, callerOf, httpHandlerOf } from '../middleware/http.ts';
+import { parseBody, getCaller, createHttpHandler } from '../middleware/http.ts';
 import * as make from '../middleware/make.ts';
-import { giveAnswer } from './give-answer.ts';
+import { recordDecision } from './give-answer.ts';
 
-/**
- * Counts the answer of a person whom API Gateway has identified by the signature of the request.
- */
+/** Records the decision of an approver whom API Gateway identified by the request's signature. */
 export const answer: Task<
   typeof contract,
   'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
-> = (input, deps, signal) => giveAnswer(input, deps, signal);
+> = (input, deps, signal) => recordDecision(input, deps, signal);
 
-const makers = {
+const factories = {
   clock: make.clock,
   records: make.records,
   chains: make.chains,
@@ -24,10 +22,15 @@ const makers = {
   notify: make.notify,
 };
 
-/** Identity first: what an unidentified caller sent is not even read. */
-export const read = (event: unknown): z.input<typeof contract.input> => ({
-  by: callerOf(event),
-  request: bodyOf(event, answerRequest),
+/** Checks the identity first, so that the body of an unauthenticated request is never parsed. */
+export const parseEvent = (event: unknown): z.input<typeof contract.input> => ({
+  by: getCaller(event),
+  request: parseBody(event, answerRequest),
 });
 
-export const handler = httpHandlerOf({ name: 'Answer', ...contract }, read, answer, makers);
+export const handler = createHttpHandler(
+  { name: 'Answer', ...contract },
+  parseEvent,
+  answer,
+  factories,
+);

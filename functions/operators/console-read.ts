@@ -1,7 +1,7 @@
-import { failoverView } from '../console/failover-view.ts';
-import { fleetView } from '../console/fleet-view.ts';
+import { buildFailoverView } from '../console/failover-view.ts';
+import { buildFleetView } from '../console/fleet-view.ts';
 import type { PageView } from '../console/page.ts';
-import { validatorView } from '../console/validator-view.ts';
+import { buildValidatorView } from '../console/validator-view.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorOf } from '../../core/failover/execution-names.ts';
@@ -9,78 +9,77 @@ import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { statusOf } from '../../core/view/status.ts';
 import { readSnapshot, readSnapshots } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { mostAtOnce, type SurveyNeeds } from '../watch/survey-read.ts';
+import { maxConcurrentValidators, type SurveyDeps } from '../watch/survey-read.ts';
 
 /**
- * What the console shows, as it is read: by its function in the cloud, and by the page of a drill.
- * Writes nothing.
+ * Reads the data for a console page, for both the Lambda function and the drill's page. Read-only.
  */
 
-export type ConsoleNeeds = SurveyNeeds | 'executions' | 'settings' | 'watchShards' | 'tableCheck';
+export type ConsoleDeps = SurveyDeps | 'executions' | 'settings' | 'watchShards' | 'tableCheck';
 
-export type WantedPage =
+export type PageRequest =
   | { readonly page: 'fleet'; readonly asked: FleetFilter }
   | { readonly page: 'validator'; readonly validator: ValidatorId }
   | { readonly page: 'failover'; readonly execution: ExecutionName };
 
 /** @throws BatonError ValidatorUnknown, LeaseUnreachable, LeaseInvalid or WorkflowFailed. */
 export const readPage = async (
-  deps: Pick<Deps, ConsoleNeeds>,
-  wanted: WantedPage,
+  deps: Pick<Deps, ConsoleDeps>,
+  request: PageRequest,
   signal: AbortSignal,
 ): Promise<PageView> => {
   const { clock, records, executions, settings } = deps;
   const fleet = await records.readFleet(signal);
-  if (wanted.page === 'failover') {
-    const found = await executions.find(wanted.execution, signal);
-    const events = found ? await executions.history(wanted.execution, signal) : [];
-    const validator = fleet.find((one) => one === validatorOf(wanted.execution));
-    const now = validator ? statusOf(await readSnapshot(deps, validator, signal)) : null;
+  if (request.page === 'failover') {
+    const execution = await executions.find(request.execution, signal);
+    const events = execution ? await executions.history(request.execution, signal) : [];
+    const validator = fleet.find((id) => id === validatorOf(request.execution));
+    const status = validator ? statusOf(await readSnapshot(deps, validator, signal)) : null;
     return {
       page: 'failover',
-      view: failoverView(wanted.execution, found, events, clock.epochMs(), now),
+      view: buildFailoverView(request.execution, execution, events, clock.epochMs(), status),
     };
   }
-  if (wanted.page === 'fleet') {
+  if (request.page === 'fleet') {
     const { all, watchAlive, silentWatchers } = await readSnapshots(
       deps,
-      { validators: fleet, atOnce: mostAtOnce },
+      { validators: fleet, concurrency: maxConcurrentValidators },
       signal,
     );
-    const view = fleetView(all, {
+    const view = buildFleetView(all, {
       watchAlive,
       silentWatchers,
       atMs: clock.epochMs(),
       dryRun: settings.dryRun,
     });
-    return { page: 'fleet', view, asked: wanted.asked };
+    return { page: 'fleet', view, asked: request.asked };
   }
-  const { validator } = wanted;
+  const { validator } = request;
   if (!fleet.includes(validator)) {
     throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
       fix: 'baton status',
     });
   }
-  const seen = await readSnapshot(deps, validator, signal);
+  const snapshot = await readSnapshot(deps, validator, signal);
   return {
     page: 'validator',
-    view: validatorView(seen, {
+    view: buildValidatorView(snapshot, {
       atMs: clock.epochMs(),
       dryRun: settings.dryRun,
     }),
   };
 };
 
-/** Why there is no page, without what an unexpected failure may hold. */
-export const troubleOf = (error: unknown, atMs: number): PageView => {
-  const known = error instanceof BatonError;
+/** The error page. It omits the details of an unexpected error, which may be sensitive. */
+export const toErrorPage = (error: unknown, atMs: number): PageView => {
+  const isKnown = error instanceof BatonError;
   return {
     page: 'trouble',
     view: {
       atMs,
-      code: known ? error.code : 'Unexpected',
-      message: known ? error.message : 'An unexpected failure; the log of the function has it.',
-      next: known ? error.fix : 'baton status',
+      code: isKnown ? error.code : 'Unexpected',
+      message: isKnown ? error.message : 'An unexpected failure; the log of the function has it.',
+      next: isKnown ? error.fix : 'baton status',
     },
   };
 };

@@ -1,62 +1,70 @@
 import middy from '@middy/core';
 import type { Context } from 'aws-lambda';
 import type { z } from 'zod';
-import { widget, type PageView } from '../console/page.ts';
+import { renderWidget, type PageView } from '../console/page.ts';
 import { parseWith } from '../../core/parse.ts';
-import type { Deps, Makers } from '../middleware/deps.ts';
+import type { Deps, Factories } from '../middleware/deps.ts';
 import {
-  frameOf,
-  logged,
-  partsOf,
-  type Act,
-  type Framed,
-  type Verb,
+  withContract,
+  loggingMiddleware,
+  createDeps,
+  type Action,
+  type MiddlewareDeps,
+  type HandlerSpec,
 } from '../middleware/handler.ts';
-import { troubleOf } from './console-read.ts';
+import { toErrorPage } from './console-read.ts';
 
 /**
- * The frame of a custom widget of CloudWatch: what is shown is a page also for every error, for the
- * dashboard shows no more of one than that it was.
+ * Middleware for a CloudWatch custom widget. Errors are rendered as a page too, because the
+ * dashboard shows no details of a failed invocation.
  */
 
 type Theme = 'light' | 'dark';
 
-const themeIn = (event: unknown): Theme =>
+const getTheme = (event: unknown): Theme =>
   (event as { widgetContext?: { theme?: unknown } | null } | null | undefined)?.widgetContext
     ?.theme === 'dark'
     ? 'dark'
     : 'light';
 
-export const pageIn = (view: PageView, event: unknown, endpoint: string, runbooks = ''): string =>
-  widget(view, { kind: 'widget', endpoint, runbooks, theme: themeIn(event) });
+export const renderWidgetPage = (
+  view: PageView,
+  event: unknown,
+  endpoint: string,
+  runbooks = '',
+): string => renderWidget(view, { kind: 'widget', endpoint, runbooks, theme: getTheme(event) });
 
-/** @param act its result is what is shown, and a sentence for the log. */
-export const widgetHandlerOf = <I extends z.ZodType, O extends z.ZodType, Need extends keyof Deps>(
-  verb: Verb<I, O>,
-  act: (endpoint: string) => Act<z.output<I>, z.input<O>, Need>,
-  makers: Makers<Need> & Makers<Framed>,
+/** @param createAction its action returns the content to show and a message for the log. */
+export const createWidgetHandler = <
+  I extends z.ZodType,
+  O extends z.ZodType,
+  Need extends keyof Deps,
+>(
+  spec: HandlerSpec<I, O>,
+  createAction: (endpoint: string) => Action<z.output<I>, z.input<O>, Need>,
+  factories: Factories<Need> & Factories<MiddlewareDeps>,
 ) => {
-  const { framed, deps } = partsOf<Need>(makers);
-  const answer = async (event: unknown, context: Context): Promise<unknown> => {
-    parseWith(verb.input, event, {
+  const { framed: middlewareDeps, deps } = createDeps<Need>(factories);
+  const run = async (event: unknown, context: Context): Promise<unknown> => {
+    parseWith(spec.input, event, {
       what: 'parameters of the widget',
       code: 'InputInvalid',
       fix: 'Correct the parameters of the widget; see docs/console.md.',
     });
-    return frameOf(verb, act(context.invokedFunctionArn), deps)(event, context);
+    return withContract(spec, createAction(context.invokedFunctionArn), deps)(event, context);
   };
-  return middy(answer)
+  return middy(run)
     .use({
       after: (request) => {
         request.response = (request.response as { shown: unknown }).shown;
       },
       onError: (request) => {
-        request.response = pageIn(
-          troubleOf(request.error, framed.clock.epochMs()),
+        request.response = renderWidgetPage(
+          toErrorPage(request.error, middlewareDeps.clock.epochMs()),
           request.event,
           (request.context as Context).invokedFunctionArn,
         );
       },
     })
-    .use(logged(verb.name, framed));
+    .use(loggingMiddleware(spec.name, middlewareDeps));
 };

@@ -7,7 +7,7 @@ import { fleetOf, wellWorld } from '../../test/support/survey.ts';
 import { console as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { consolePage } from './console.ts';
-import { widgetHandlerOf } from './console-widget.ts';
+import { createWidgetHandler } from './console-widget.ts';
 
 const endpoint = 'arn:aws:lambda:us-east-1:123456789012:function:baton-console';
 const context = (remainingMs = 25_000) =>
@@ -34,7 +34,7 @@ const show = async (
   { world, deps }: { world: World; deps: Deps } = watched(),
   remainingMs?: number,
 ): Promise<string> => {
-  const handler = widgetHandlerOf(
+  const handler = createWidgetHandler(
     { name: 'Console', ...contract },
     consolePage,
     makersOf(deps),

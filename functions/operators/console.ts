@@ -1,14 +1,14 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { console as contract } from '../contract.ts';
-import type { Act } from '../middleware/handler.ts';
+import type { Action } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { readPage, type ConsoleNeeds, type WantedPage } from './console-read.ts';
-import { pageIn, widgetHandlerOf } from './console-widget.ts';
+import { readPage, type ConsoleDeps, type PageRequest } from './console-read.ts';
+import { renderWidgetPage, createWidgetHandler } from './console-widget.ts';
 
 type ConsoleInput = z.output<typeof contract.input>;
 
-const described = `# Baton: signers, health, failover readiness and open approvals
+const parameterHelp = `# Baton: signers, health, failover readiness and open approvals
 
 | parameter | meaning |
 |---|---|
@@ -21,52 +21,52 @@ const described = `# Baton: signers, health, failover readiness and open approva
 
 The widget is read-only.`;
 
-const missing = (field: 'validator' | 'execution'): BatonError =>
+const missingParameter = (field: 'validator' | 'execution'): BatonError =>
   new BatonError('InputInvalid', `${field} is missing: this page needs it`, {
     field,
     fix: `Give the widget the parameter ${field}.`,
   });
 
 /**
- * What somebody typed into the page counts before the widget's own parameters.
+ * Values entered in the page's form take precedence over the widget's parameters.
  * @throws BatonError InputInvalid.
  */
-const wantedBy = (input: ConsoleInput): WantedPage => {
+const toPageRequest = (input: ConsoleInput): PageRequest => {
   if (input.page === 'validator') {
-    if (input.validator === undefined) throw missing('validator');
+    if (input.validator === undefined) throw missingParameter('validator');
     return { page: 'validator', validator: input.validator };
   }
   if (input.page === 'failover') {
-    if (input.execution === undefined) throw missing('execution');
+    if (input.execution === undefined) throw missingParameter('execution');
     return { page: 'failover', execution: input.execution };
   }
-  const typed = input.widgetContext?.forms?.all;
+  const form = input.widgetContext?.forms?.all;
   return {
     page: 'fleet',
     asked: {
-      find: typed?.find ?? input.find,
-      show: typed?.show ?? input.show,
-      sort: typed?.sort ?? input.sort,
+      find: form?.find ?? input.find,
+      show: form?.show ?? input.show,
+      sort: form?.sort ?? input.sort,
     },
   };
 };
 
-/** A page of the console for a dashboard of CloudWatch. Reads only. */
+/** Renders a console page for a CloudWatch dashboard. Read-only. */
 export const consolePage =
   (
     endpoint: string,
-  ): Act<ConsoleInput, z.input<typeof contract.output>, ConsoleNeeds | 'runbooks'> =>
+  ): Action<ConsoleInput, z.input<typeof contract.output>, ConsoleDeps | 'runbooks'> =>
   async (input, deps, signal) => {
     if (input.describe)
-      return { shown: { markdown: described }, sentence: 'Described its parameters.' };
-    const view = await readPage(deps, wantedBy(input), signal);
+      return { shown: { markdown: parameterHelp }, sentence: 'Described its parameters.' };
+    const view = await readPage(deps, toPageRequest(input), signal);
     return {
-      shown: pageIn(view, input, endpoint, deps.runbooks),
+      shown: renderWidgetPage(view, input, endpoint, deps.runbooks),
       sentence: `Showed ${input.page}.`,
     };
   };
 
-export const handler = widgetHandlerOf({ name: 'Console', ...contract }, consolePage, {
+export const handler = createWidgetHandler({ name: 'Console', ...contract }, consolePage, {
   clock: make.clock,
   measure: make.measure,
   settings: make.settings,

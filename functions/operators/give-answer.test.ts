@@ -7,7 +7,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { alex, amber, recordOf, robin, run, sam, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { stopped } from '../../test/support/stopped.ts';
-import { giveAnswer } from './give-answer.ts';
+import { recordDecision } from './give-answer.ts';
 
 const id = 'a'.repeat(32);
 const later = 2_000_000_000_000;
@@ -24,7 +24,7 @@ const waiting = (of: Parameters<typeof recordOf>[0] = {}): World => {
   return world;
 };
 const give = (world: World, by: string, of: Partial<AnswerRequest> = {}) =>
-  giveAnswer({ by, request: { ...yes, ...of } }, world.deps(), never);
+  recordDecision({ by, request: { ...yes, ...of } }, world.deps(), never);
 /** As RequestApproval writes it. */
 const attestation = {
   purpose: 'attestation',
@@ -212,12 +212,14 @@ describe('what does not count', () => {
   test('an answer to another record than the one that waits is refused, whatever its plan', async () => {
     const world = waiting();
     await expect(
-      giveAnswer({ by: alex, request: yes, id: 'b'.repeat(32) }, world.deps(), never),
+      recordDecision({ by: alex, request: yes, id: 'b'.repeat(32) }, world.deps(), never),
     ).rejects.toMatchObject({ code: 'ApprovalUnknown', message: 'this question is closed' });
     expect(world.approvals.get(id)?.decisions).toEqual([]);
-    expect(await giveAnswer({ by: alex, request: yes, id }, world.deps(), never)).toMatchObject({
-      state: 'approved',
-    });
+    expect(await recordDecision({ by: alex, request: yes, id }, world.deps(), never)).toMatchObject(
+      {
+        state: 'approved',
+      },
+    );
   });
   test('an answer where nothing was ever asked is refused', async () => {
     await expect(give(new World(), alex)).rejects.toMatchObject({ code: 'ApprovalUnknown' });
@@ -231,7 +233,7 @@ describe('what does not count', () => {
       },
     }) as typeof deps.approvals;
     await expect(
-      giveAnswer({ by: alex, request: yes }, { ...deps, approvals }, never),
+      recordDecision({ by: alex, request: yes }, { ...deps, approvals }, never),
     ).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(world.handed).toEqual([]);
   });
@@ -283,7 +285,7 @@ describe('people are told that somebody has answered', () => {
     const notices: Notice[] = [];
     const send = async (notice: Notice): Promise<boolean> => notices.push(notice) > 0;
     const giving = (by: string, request: Partial<AnswerRequest> = {}) =>
-      giveAnswer(
+      recordDecision(
         { by, request: { ...yes, ...request } },
         { ...world.deps(), notify: { send } },
         never,
@@ -322,7 +324,7 @@ describe('people are told that somebody has answered', () => {
   test('and an answer counts when they cannot be told', async () => {
     const world = waiting();
     const mute = { ...world.deps(), notify: { send: async () => false } };
-    expect(await giveAnswer({ by: alex, request: yes }, mute, never)).toMatchObject({
+    expect(await recordDecision({ by: alex, request: yes }, mute, never)).toMatchObject({
       state: 'approved',
     });
     expect(world.handed.length).toBe(1);
@@ -439,8 +441,8 @@ describe('an attestation is held against what the chain shows', () => {
     const request = { ...yes, ...asked, statement: `${asked.statement} Chain not seen.` };
     const given = (lookMs: number) =>
       world.clock.run(
-        giveAnswer(
-          { by: alex, request, lookMs: durationMs(lookMs) },
+        recordDecision(
+          { by: alex, request, probeMs: durationMs(lookMs) },
           { ...deps, chains: { ...deps.chains, probe: look } },
           never,
         ),

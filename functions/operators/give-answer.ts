@@ -9,61 +9,61 @@ import type { Deps } from '../middleware/deps.ts';
 import { requireStopped } from './require-stopped.ts';
 
 /**
- * One person's answer to what waits: one conditional write; when it completes the quorum or denies,
- * the execution is told.
+ * Records one approver's decision with a single conditional write. If it completes the quorum or is
+ * a denial, the execution is resumed.
  */
 
-type Given = z.input<typeof answer.output>;
-type AnswerDeps = Pick<
+type DecisionResult = z.input<typeof answer.output>;
+type DecisionDeps = Pick<
   Deps,
   'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
 >;
 
-/** Who answered waits for it. */
-const noticeMs = durationMs(800);
-/** Of the fifteen seconds of the function behind the endpoint. */
-const lookMs = durationMs(10_000);
+/** Short, because the approver is waiting for the response. */
+const noticeTimeoutMs = durationMs(800);
+/** The function behind the endpoint has 15 s in total. */
+const defaultProbeMs = durationMs(10_000);
 
-const openRecord = async (
-  { approvals, clock }: AnswerDeps,
-  asked: AnswerRequest,
+const requireOpenRecord = async (
+  { approvals, clock }: DecisionDeps,
+  request: AnswerRequest,
   id: string | undefined,
   signal: AbortSignal,
 ): Promise<ApprovalRecord> => {
-  const record = await approvals.findOpen(asked.validator, signal);
+  const record = await approvals.findOpen(request.validator, signal);
   if (record && id !== undefined && record.id !== id) {
-    const open = isPending(record, clock.epochMs()) ? 'The open one is below. Or type: ' : '';
+    const hint = isPending(record, clock.epochMs()) ? 'The open one is below. Or type: ' : '';
     throw new BatonError('ApprovalUnknown', 'this question is closed', {
-      fix: `${open}baton status ${asked.validator}`,
+      fix: `${hint}baton status ${request.validator}`,
     });
   }
-  if (record?.purpose !== asked.purpose) {
+  if (record?.purpose !== request.purpose) {
     throw new BatonError(
       'ApprovalUnknown',
-      `${asked.validator} is not waiting for an ${asked.purpose}`,
+      `${request.validator} is not waiting for an ${request.purpose}`,
       {
-        fix: `baton status ${asked.validator}`,
+        fix: `baton status ${request.validator}`,
       },
     );
   }
-  if (!record.planHash.startsWith(asked.plan)) {
+  if (!record.planHash.startsWith(request.plan)) {
     if (!isPending(record, clock.epochMs())) {
       throw new BatonError(
         'PlanChanged',
-        `neither plan ${asked.plan} nor any other is waiting for an answer`,
+        `neither plan ${request.plan} nor any other is waiting for an answer`,
         {
           field: 'plan',
-          fix: `baton status ${asked.validator}`,
+          fix: `baton status ${request.validator}`,
         },
       );
     }
     const plan = record.planHash.slice(0, shownDigits);
     throw new BatonError(
       'PlanChanged',
-      `plan ${asked.plan} is not the pending plan, which is ${plan}`,
+      `plan ${request.plan} is not the pending plan, which is ${plan}`,
       {
         field: 'plan',
-        fix: `Read the pending plan (baton status ${asked.validator}), then type: baton ${asked.answer} ${asked.validator} --plan ${plan}`,
+        fix: `Read the pending plan (baton status ${request.validator}), then type: baton ${request.answer} ${request.validator} --plan ${plan}`,
       },
     );
   }
@@ -73,52 +73,63 @@ const openRecord = async (
 const isClosed = ({ state }: ApprovalRecord): boolean => state === 'approved' || state === 'denied';
 
 /**
- * The record, when this very answer of this very person is what closed it: then only the message to
- * the execution may be missing.
+ * Returns the record if this same decision by this same approver closed it. In that case only the
+ * message to the execution may still be missing.
  */
-const alreadyGiven = (record: ApprovalRecord, given: Decision): ApprovalRecord | null => {
+const findClosingDuplicate = (
+  record: ApprovalRecord,
+  decision: Decision,
+): ApprovalRecord | null => {
   const last = record.decisions.at(-1);
-  return isClosed(record) && last?.by === given.by && last.answer === given.answer ? record : null;
+  return isClosed(record) && last?.by === decision.by && last.answer === decision.answer
+    ? record
+    : null;
 };
 
 /**
- * The record, when it waits for others and holds this very answer: its reply may have been lost, so
- * it is told again and counted once.
+ * Returns the record if it is still pending and already contains this decision. The earlier
+ * response may have been lost, so it is repeated without counting the decision twice.
  */
-const stillCounted = (record: ApprovalRecord, given: Decision): ApprovalRecord | null => {
-  const same = (one: Decision): boolean =>
-    one.by === given.by && one.answer === given.answer && one.statement === given.statement;
-  return record.state === 'pending' && record.decisions.some(same) ? record : null;
+const findPendingDuplicate = (
+  record: ApprovalRecord,
+  decision: Decision,
+): ApprovalRecord | null => {
+  const isSame = (other: Decision): boolean =>
+    other.by === decision.by &&
+    other.answer === decision.answer &&
+    other.statement === decision.statement;
+  return record.state === 'pending' && record.decisions.some(isSame) ? record : null;
 };
 
-const tellExecution = async (
-  { answers }: AnswerDeps,
+const resumeExecution = async (
+  { answers }: DecisionDeps,
   record: ApprovalRecord,
   signal: AbortSignal,
 ): Promise<void> => {
   const approved = record.state === 'approved';
-  const people = record.decisions.map(({ by }) => by);
+  const approvers = record.decisions.map(({ by }) => by);
   await answers.sendAnswer(
     record.token,
     {
       answer: approved ? 'approved' : 'denied',
       approvalId: record.id,
-      by: people,
-      sentence: `${approved ? 'Approved' : 'Denied'} by ${people.map(personOf).join(', ')}.`.slice(
-        0,
-        2_000,
-      ),
+      by: approvers,
+      sentence:
+        `${approved ? 'Approved' : 'Denied'} by ${approvers.map(personOf).join(', ')}.`.slice(
+          0,
+          2_000,
+        ),
     },
     signal,
   );
 };
 
 /**
- * Whoever was asked learns that somebody has answered, wherever that was. It was counted before: a
- * notice that is lost changes nothing.
+ * Notifies the approvers that a decision was made, through whichever channel. The decision is
+ * already recorded, so a lost notice changes nothing.
  */
-const tellPeople = async (
-  deps: AnswerDeps,
+const notifyApprovers = async (
+  deps: DecisionDeps,
   record: ApprovalRecord,
   sentence: string,
   signal: AbortSignal,
@@ -135,80 +146,93 @@ const tellPeople = async (
       subject,
       message: sentence,
     },
-    AbortSignal.any([signal, deps.clock.timeout(noticeMs)]),
+    AbortSignal.any([signal, deps.clock.timeout(noticeTimeoutMs)]),
   );
 };
 
-/** What could be refused without the chain is refused first: a stranger makes nobody look at it. */
-const requireSound = async (
-  deps: AnswerDeps,
-  of: { readonly record: ApprovalRecord; readonly given: Decision; readonly lookMs: DurationMs },
+/**
+ * Runs the checks that do not need the chain first, so that an unauthorized caller cannot trigger a
+ * probe.
+ */
+const validateAttestation = async (
+  deps: DecisionDeps,
+  options: {
+    readonly record: ApprovalRecord;
+    readonly given: Decision;
+    readonly probeMs: DurationMs;
+  },
   signal: AbortSignal,
 ): Promise<void> => {
-  const { record, given } = of;
-  if (record.purpose !== 'attestation' || given.answer !== 'approve') return;
-  const judged = decide(record, given);
-  if (judged.outcome === 'refused') {
-    // Other words may count where the person may answer at all.
-    const next = refusalOf(record, given) === null ? 'attest' : 'status';
-    throw new BatonError(judged.code, judged.reason, { fix: `baton ${next} ${record.validator}` });
+  const { record, given: decision } = options;
+  if (record.purpose !== 'attestation' || decision.answer !== 'approve') return;
+  const result = decide(record, decision);
+  if (result.outcome === 'refused') {
+    // If this approver may respond at all, a different statement may be accepted.
+    const next = refusalOf(record, decision) === null ? 'attest' : 'status';
+    throw new BatonError(result.code, result.reason, { fix: `baton ${next} ${record.validator}` });
   }
   await requireStopped(
     deps,
-    { record, statement: given.statement ?? '', lookMs: of.lookMs },
+    { record, statement: decision.statement ?? '', probeMs: options.probeMs },
     signal,
   );
 };
 
 /**
- * @param of.by the caller as whoever checked the signature tells it.
- * @param of.id the one record that it is an answer to; whichever waits when absent.
- * @param of.lookMs how long the chain may be looked at before an attestation counts.
+ * @param options.by the caller, as identified by whatever verified the signature.
+ * @param options.id the record that this decision is for. If absent, the pending one.
+ * @param options.probeMs how long the chain may be probed before an attestation is accepted.
  */
-export const giveAnswer = async (
-  of: { by: string; request: AnswerRequest; id?: string; lookMs?: DurationMs },
-  deps: AnswerDeps,
+export const recordDecision = async (
+  options: { by: string; request: AnswerRequest; id?: string; probeMs?: DurationMs },
+  deps: DecisionDeps,
   signal: AbortSignal,
-): Promise<Given> => {
-  const { by, request } = of;
-  const record = await openRecord(deps, request, of.id, signal);
-  const given: Decision = {
+): Promise<DecisionResult> => {
+  const { by, request } = options;
+  const record = await requireOpenRecord(deps, request, options.id, signal);
+  const decision: Decision = {
     by,
     answer: request.answer,
     atMs: deps.clock.epochMs(),
     ...(request.statement === undefined ? {} : { statement: request.statement }),
   };
-  const before = alreadyGiven(record, given) ?? stillCounted(record, given);
-  if (before === null) {
-    await requireSound(deps, { record, given, lookMs: of.lookMs ?? lookMs }, signal);
+  const duplicate =
+    findClosingDuplicate(record, decision) ?? findPendingDuplicate(record, decision);
+  if (duplicate === null) {
+    await validateAttestation(
+      deps,
+      { record, given: decision, probeMs: options.probeMs ?? defaultProbeMs },
+      signal,
+    );
   }
-  // The chain was looked at meanwhile: an answer counts by when it is written.
+  // Probing took time, and a decision counts as of the moment it is written.
   const stored =
-    before ??
-    (await deps.approvals.decide(record.id, { ...given, atMs: deps.clock.epochMs() }, signal));
+    duplicate ??
+    (await deps.approvals.decide(record.id, { ...decision, atMs: deps.clock.epochMs() }, signal));
   const counted = stored.decisions.filter(({ answer }) => answer === 'approve').length;
   const sentence =
     `${by} answers ${request.answer} to the ${stored.purpose} of ${stored.validator}: ${counted} of ${stored.quorum}, ${stored.state}.`.slice(
       0,
       2_000,
     );
-  const told = before === null ? tellPeople(deps, stored, sentence, signal) : undefined;
+  const notification =
+    duplicate === null ? notifyApprovers(deps, stored, sentence, signal) : undefined;
   if (isClosed(stored)) {
-    // A figure for people: two machines' wall clocks may differ by a little.
-    if (before === null && stored.createdAtMs !== undefined) {
-      deps.measure.add('ApprovalWaitMs', Math.max(0, given.atMs - stored.createdAtMs));
+    // Only a metric: the wall clocks of two machines may differ slightly.
+    if (duplicate === null && stored.createdAtMs !== undefined) {
+      deps.measure.add('ApprovalWaitMs', Math.max(0, decision.atMs - stored.createdAtMs));
     }
-    // Counted it is, also when the execution gives no answer.
-    await tellExecution(deps, stored, signal)
+    // The decision stays recorded even if the execution cannot be reached.
+    await resumeExecution(deps, stored, signal)
       .catch((error: unknown) => {
-        // The first time that this answer was given has closed the task.
+        // The first delivery of this decision already completed the task.
         const isRepeated =
-          before !== null && error instanceof BatonError && error.code === 'ApprovalExpired';
+          duplicate !== null && error instanceof BatonError && error.code === 'ApprovalExpired';
         if (!isRepeated) throw error;
       })
-      .finally(() => told);
+      .finally(() => notification);
   }
-  await told;
+  await notification;
   return {
     state: stored.state,
     counted,

@@ -4,7 +4,7 @@ import { makersOf, World } from '../../test/support/deps.ts';
 import { everySecret, Receivers } from '../../test/support/relay.ts';
 import { alarmOf, eventOf, snsOf } from '../../test/support/sns.ts';
 import { relay as contract } from '../contract.ts';
-import { handlerOf } from '../middleware/handler.ts';
+import { createHandler } from '../middleware/handler.ts';
 import { relay } from './relay.ts';
 
 /**
@@ -43,7 +43,7 @@ interface Ended {
   readonly code?: string;
 }
 const deliver = async (event: unknown, remainingMs = 28_000): Promise<Ended> => {
-  const handler = handlerOf({ name: 'Relay', ...contract }, relay, makersOf(world.deps()));
+  const handler = createHandler({ name: 'Relay', ...contract }, relay, makersOf(world.deps()));
   const work = Promise.resolve(
     handler(event, { getRemainingTimeInMillis: () => remainingMs }, undefined as never),
   );

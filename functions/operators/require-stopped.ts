@@ -5,36 +5,36 @@ import { saysUnseen, unseenWords } from '../../core/approvals/statement.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
-import { lookForSigns } from '../queries/still-signing.ts';
-import { needConfig } from '../queries/validator.ts';
+import { probeForSignatures } from '../queries/still-signing.ts';
+import { requireConfig } from '../queries/validator.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
- * A person states that a node cannot sign: what the chain shows is asked first, whatever way the
- * statement comes.
+ * Checks an attestation that a node cannot sign against the chain, whichever channel the
+ * attestation came through.
  */
 
 type StoppedDeps = Pick<Deps, 'clock' | 'records' | 'chains' | 'approvals'>;
 
-/** A look that has begun may take so much of the time that is given. */
-const oneLookMs = 2_000;
-const firstLookMs = durationMs(3_000);
+/** How much of the time budget a probe that has already started may use. */
+const singleProbeMs = 2_000;
+const baselineTimeoutMs = durationMs(3_000);
 
 /**
- * The first look, when people are asked: whoever answers then has the second one at once. Trouble
- * with it only makes the answer take longer.
+ * Takes the first probe when the attestation is requested, so that a later response needs only one
+ * more. If it fails, the response only takes longer.
  */
-export const lookBefore = async (
+export const recordBaselineProbe = async (
   deps: StoppedDeps,
   record: ApprovalRecord,
   signal: AbortSignal,
 ): Promise<void> => {
   try {
-    const { config } = await needConfig(deps, record.validator, signal);
-    const { compared } = await lookForSigns(
+    const { config } = await requireConfig(deps, record.validator, signal);
+    const { compared } = await probeForSignatures(
       deps,
       { config, forMs: durationMs(0) },
-      AbortSignal.any([signal, deps.clock.timeout(firstLookMs)]),
+      AbortSignal.any([signal, deps.clock.timeout(baselineTimeoutMs)]),
     );
     await deps.approvals.keepLooks(record.id, compared, signal);
   } catch (error) {
@@ -43,45 +43,54 @@ export const lookBefore = async (
 };
 
 /**
- * @throws BatonError HolderSigns while the chain shows its signatures, or has not gone on without
- * them; ProbeFailed where the chain clears nobody and the person does not say to know it.
+ * @throws BatonError HolderSigns if the chain shows the validator's signatures, or has not yet
+ * advanced without them. ProbeFailed if the chain cannot confirm the stop and the statement does
+ * not acknowledge that.
  */
 export const requireStopped = async (
   deps: StoppedDeps,
-  of: { readonly record: ApprovalRecord; readonly statement: string; readonly lookMs: DurationMs },
+  options: {
+    readonly record: ApprovalRecord;
+    readonly statement: string;
+    readonly probeMs: DurationMs;
+  },
   signal: AbortSignal,
 ): Promise<void> => {
-  const { record } = of;
-  const [{ config }, before] = await Promise.all([
-    needConfig(deps, record.validator, signal),
+  const { record } = options;
+  const [{ config }, baseline] = await Promise.all([
+    requireConfig(deps, record.validator, signal),
     deps.approvals.looks(record.id, signal),
   ]);
-  const until = AbortSignal.any([signal, deps.clock.timeout(of.lookMs)]);
-  const forMs = durationMs(Math.max(0, of.lookMs - oneLookMs));
-  const { signs, compared } = await lookForSigns(deps, { config, compared: before, forMs }, until);
+  const probeSignal = AbortSignal.any([signal, deps.clock.timeout(options.probeMs)]);
+  const forMs = durationMs(Math.max(0, options.probeMs - singleProbeMs));
+  const { signs, compared } = await probeForSignatures(
+    deps,
+    { config, compared: baseline, forMs },
+    probeSignal,
+  );
   if (signs.state === 'stopped') return;
-  // Without them the next look only takes longer.
+  // Without the saved probes, the next attempt only takes longer.
   await deps.approvals.keepLooks(record.id, compared, signal).catch(() => undefined);
   const [name = 'the node'] = nodeNamesOf(record);
   const command = `baton attest ${record.validator}`;
   if (signs.state === 'signs' || signs.state === 'open') {
-    const what =
+    const problem =
       signs.state === 'signs'
         ? `${record.validator} is still signing, so ${name} may be running`
         : `Baton cannot tell yet whether ${name} has stopped`;
-    throw new BatonError('HolderSigns', `${what}. ${signs.sentence} ${atStake}`, {
+    throw new BatonError('HolderSigns', `${problem}. ${signs.sentence} ${atStake}`, {
       fix: `Make sure that ${name} is off. Answer again in ${Math.ceil(getRecheckDelay(config) / 1_000)} s: ${command}`,
     });
   }
-  // A vantage that was still answering may be one that sees: Slack leaves no time for it, the
-  // terminal does.
-  const isHurried = until.aborted && of.lookMs <= oneLookMs;
-  if (saysUnseen(of.statement) && !isHurried) return;
+  // A vantage that had not responded yet might have shown signatures. Slack leaves no time to wait
+  // for it, but the terminal does.
+  const ranOutOfTime = probeSignal.aborted && options.probeMs <= singleProbeMs;
+  if (saysUnseen(options.statement) && !ranOutOfTime) return;
   throw new BatonError(
     'ProbeFailed',
     `the chain cannot confirm that ${name} has stopped. ${signs.sentence} ${atStake}`,
     {
-      fix: isHurried
+      fix: ranOutOfTime
         ? `Slack leaves too little time for this check. Answer at a terminal: ${command}`
         : `Only if you have seen yourself that it is off: ${command}, and add the words "${unseenWords}" to what you did.`,
     },

@@ -11,31 +11,31 @@ import {
   type SlackClick,
 } from '../../core/slack/request.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
-import { nameOf, toldOf } from './slack-person.ts';
+import { formatApprover, formatFailure } from './slack-person.ts';
 
-/** The dialog in which a person attests, and what it becomes when nothing was counted. */
+/** The Slack dialog for an attestation, and the dialog that replaces it after a refusal. */
 
-/** The name of the node is put before it. */
-const longestTyped = longestStatement - 60;
+/** Leaves room for the node name, which is prepended to the statement. */
+const maxTypedLength = longestStatement - 60;
 
 type SlackDialog = Readonly<Record<string, unknown>>;
 
-const inputOf = (
+const buildInput = (
   name: string,
-  of: { readonly label: string; readonly hint: string; readonly element: SlackDialog },
+  options: { readonly label: string; readonly hint: string; readonly element: SlackDialog },
 ): SlackDialog => ({
   type: 'input',
   block_id: name,
-  label: plain(of.label, 2_000),
-  hint: plain(of.hint, 2_000),
-  element: { type: 'plain_text_input', action_id: name, ...of.element },
+  label: plain(options.label, 2_000),
+  hint: plain(options.hint, 2_000),
+  element: { type: 'plain_text_input', action_id: name, ...options.element },
 });
 
 /**
- * What is asked, about which node, and two fields; the message that it was opened from comes back
- * with it.
+ * Shows the request and the node, with two input fields. Slack returns the originating message with
+ * the submission.
  */
-export const dialogOf = (
+export const buildAttestDialog = (
   record: ApprovalRecord,
   click: Pick<SlackClick, 'approvalId' | 'plan' | 'message'>,
 ): SlackDialog => ({
@@ -49,15 +49,15 @@ export const dialogOf = (
     { type: 'section', text: plain(record.sentence, 3_000) },
     section(
       `*Node* ${escaped(nodeNamesOf(record).join(', ') || 'not known', 100)}\n*Validator* ${escaped(record.validator, 100)}\n` +
-        `*Asked by* ${nameOf(record.requester)}\n*Until* ${momentOf(record.expiresAtMs)}`,
+        `*Asked by* ${formatApprover(record.requester)}\n*Until* ${momentOf(record.expiresAtMs)}`,
     ),
     section(`${atStake} Attest only what you did and checked yourself.`),
-    inputOf(statementField, {
+    buildInput(statementField, {
       label: 'What did you do?',
-      hint: `Say what you did and how you checked it, in ${shortestStatement} to ${longestTyped} letters. Baton keeps this as proof, with your name.`,
-      element: { multiline: true, min_length: shortestStatement, max_length: longestTyped },
+      hint: `Say what you did and how you checked it, in ${shortestStatement} to ${maxTypedLength} letters. Baton keeps this as proof, with your name.`,
+      element: { multiline: true, min_length: shortestStatement, max_length: maxTypedLength },
     }),
-    inputOf(nodeField, {
+    buildInput(nodeField, {
       label: 'Type the name of the node',
       hint: 'Exactly as shown above.',
       element: { max_length: 40 },
@@ -65,10 +65,10 @@ export const dialogOf = (
   ],
 });
 
-/** In place of the dialog, without a field and without a way to send it. */
-export const notCounted = (failure: BatonError): SlackDialog => ({
+/** Replaces the dialog. It has no fields and no submit button. */
+export const buildRefusalDialog = (failure: BatonError): SlackDialog => ({
   type: 'modal',
   title: plain('Not counted', 24),
   close: plain('Close', 24),
-  blocks: [section(toldOf(failure))],
+  blocks: [section(formatFailure(failure))],
 });

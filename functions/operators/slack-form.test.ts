@@ -17,8 +17,8 @@ import {
 } from '../../test/support/slack.ts';
 import { stopped } from '../../test/support/stopped.ts';
 import { slack as contract } from '../contract.ts';
-import { httpHandlerOf, type HttpResponse } from '../middleware/http.ts';
-import { read, replyOf, slack } from './slack.ts';
+import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
+import { parseEvent, getReply, slack } from './slack.ts';
 
 /** The dialog of an attestation: opened by a press, sent with a person's own words. */
 
@@ -53,12 +53,12 @@ const waiting = (of: Partial<ApprovalRecord> = {}): World => {
   return stopped(world);
 };
 const send = async (world: World, payload: Record<string, unknown>) => {
-  const handler = httpHandlerOf(
+  const handler = createHttpHandler(
     { name: 'Slack', ...contract },
-    read,
+    parseEvent,
     slack,
     makersOf(world.deps()),
-    replyOf,
+    getReply,
   );
   const response = (await handler(
     eventOf(formOf(payload), nowMs),
@@ -176,12 +176,12 @@ describe('a press of Attest', () => {
       read: () => Promise.reject(new BatonError('LeaseUnreachable', 'no answer', { fix: 'Wait.' })),
     };
     const deps = { ...world.deps(), approvals: down as never };
-    const handler = httpHandlerOf(
+    const handler = createHttpHandler(
       { name: 'Slack', ...contract },
-      read,
+      parseEvent,
       slack,
       makersOf(deps),
-      replyOf,
+      getReply,
     );
     const body = formOf(payloadOf({ actions: [{ ...button, action_id: 'baton_attest' }] }));
     expect(

@@ -3,26 +3,29 @@ import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { statementField, statementOf, wrongIn, type SlackForm } from '../../core/slack/request.ts';
-import { EarlyReply } from '../middleware/http.ts';
-import { giveAnswer } from './give-answer.ts';
-import { notCounted } from './slack-dialog.ts';
-import { askedBy, failureOf, isRefusal, toldOf } from './slack-person.ts';
-import { showAfter, untilTold, type PressDeps } from './slack-press.ts';
+import { ErrorWithReply } from '../middleware/http.ts';
+import { recordDecision } from './give-answer.ts';
+import { buildRefusalDialog } from './slack-dialog.ts';
+import { identifyApprover, requireBatonError, isRefusal, formatFailure } from './slack-person.ts';
+import { tryUpdateMessages, withReplyTimeout, type SlackActionDeps } from './slack-press.ts';
 
 /**
- * Our dialog, sent: an attestation in a person's own words, counted by the same rules as every
- * answer.
+ * Handles a submitted attestation dialog. It is recorded under the same rules as any other
+ * decision.
  */
 
 /**
- * Slack waits three seconds: there is time for one look, and the first was taken when people were
- * asked.
+ * Slack waits three seconds, which allows one probe. The first probe was taken when the attestation
+ * was requested.
  */
-const lookMs = durationMs(1_800);
-/** The same words may count a little later, or with a few more. */
-const keepsWords: readonly ErrorCode[] = ['HolderSigns', 'ProbeFailed'];
+const probeMs = durationMs(1_800);
+/**
+ * After these errors the same statement may be accepted later or with an addition, so the dialog
+ * keeps it.
+ */
+const retryableCodes: readonly ErrorCode[] = ['HolderSigns', 'ProbeFailed'];
 
-interface Submitted {
+interface SubmitResult {
   readonly sentence: string;
   readonly reply: {
     readonly response_action: 'errors' | 'update' | 'clear';
@@ -30,13 +33,13 @@ interface Submitted {
   };
 }
 
-const count = async (
+const recordAttestation = async (
   form: SlackForm,
   settings: SlackSettings,
-  deps: PressDeps,
+  deps: SlackActionDeps,
   signal: AbortSignal,
-): Promise<Submitted> => {
-  const { record, by } = await askedBy(form, settings, deps, signal);
+): Promise<SubmitResult> => {
+  const { record, by } = await identifyApprover(form, settings, deps, signal);
   if (record.purpose !== 'attestation') {
     throw new BatonError(
       'ApprovalUnknown',
@@ -45,21 +48,21 @@ const count = async (
     );
   }
   const errors = wrongIn(form, nodeNamesOf(record));
-  const wrong = Object.keys(errors);
-  if (wrong.length > 0) {
+  const invalidFields = Object.keys(errors);
+  if (invalidFields.length > 0) {
     return {
-      sentence: `The dialog was sent with a wrong ${wrong.join(' and ')}.`,
+      sentence: `The dialog was sent with a wrong ${invalidFields.join(' and ')}.`,
       reply: { response_action: 'errors', errors },
     };
   }
-  const asked = {
+  const request = {
     validator: record.validator,
     purpose: 'attestation',
     answer: 'approve',
     plan: form.plan,
   } as const;
-  const { sentence } = await giveAnswer(
-    { by, request: { ...asked, statement: statementOf(form) }, id: form.approvalId, lookMs },
+  const { sentence } = await recordDecision(
+    { by, request: { ...request, statement: statementOf(form) }, id: form.approvalId, probeMs },
     deps,
     signal,
   );
@@ -67,32 +70,33 @@ const count = async (
 };
 
 /**
- * What is refused stands in the dialog. Where nobody knows, the dialog stays as it is, so that the
- * same words can be sent again.
- * @throws Told when nobody can say whether it was counted.
+ * Shows a refusal in the dialog. If the outcome is unknown, the dialog stays open so that the same
+ * statement can be sent again.
+ * @throws ErrorWithReply if it is unknown whether the attestation was recorded.
  */
-export const submit = async (
+export const handleSubmit = async (
   form: SlackForm,
   settings: SlackSettings,
-  deps: PressDeps,
+  deps: SlackActionDeps,
   signal: AbortSignal,
-): Promise<Submitted> => {
+): Promise<SubmitResult> => {
   try {
-    const submitted = await count(form, settings, deps, signal);
+    const submitted = await recordAttestation(form, settings, deps, signal);
     if (submitted.reply.response_action === 'clear') {
-      await showAfter(form, deps, untilTold(deps, signal));
+      await tryUpdateMessages(form, deps, withReplyTimeout(deps, signal));
     }
     return submitted;
   } catch (error) {
-    const failure = failureOf(error);
-    const errors = { [statementField]: toldOf(failure) };
-    if (keepsWords.includes(failure.code)) {
+    const failure = requireBatonError(error);
+    const errors = { [statementField]: formatFailure(failure) };
+    if (retryableCodes.includes(failure.code)) {
       return { sentence: failure.message, reply: { response_action: 'errors', errors } };
     }
-    if (!isRefusal(failure)) throw new EarlyReply(failure, { response_action: 'errors', errors });
+    if (!isRefusal(failure))
+      throw new ErrorWithReply(failure, { response_action: 'errors', errors });
     return {
       sentence: failure.message,
-      reply: { response_action: 'update', view: notCounted(failure) },
+      reply: { response_action: 'update', view: buildRefusalDialog(failure) },
     };
   }
 };

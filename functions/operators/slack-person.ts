@@ -6,15 +6,12 @@ import { escaped } from '../../core/slack/message.ts';
 import type { FromSlack } from '../../core/slack/request.ts';
 import type { Deps } from '../middleware/deps.ts';
 
-/**
- * Who it is that Slack vouches for, what that person asks about, and how a failure is told to
- * people.
- */
+/** Maps a Slack user to an approver, and formats failures for that user. */
 
-const longestReply = 1_000;
+const maxReplyLength = 1_000;
 
-/** These say that nothing was counted; after any other failure nobody knows. */
-const refusals: readonly ErrorCode[] = [
+/** These codes mean that nothing was recorded. After any other failure the outcome is unknown. */
+const refusalCodes: readonly ErrorCode[] = [
   'ApprovalUnknown',
   'ApproverNotAllowed',
   'PlanChanged',
@@ -23,46 +20,48 @@ const refusals: readonly ErrorCode[] = [
   'HolderSigns',
   'ProbeFailed',
 ];
-export const isRefusal = ({ code }: BatonError): boolean => refusals.includes(code);
+export const isRefusal = ({ code }: BatonError): boolean => refusalCodes.includes(code);
 
-/** For Slack, escaped. */
-export const toldOf = (failure: BatonError): string => {
-  const what = isRefusal(failure)
+/** Escaped for Slack. */
+export const formatFailure = (failure: BatonError): string => {
+  const prefix = isRefusal(failure)
     ? 'Not counted'
     : 'Your answer may not have been counted. Send it again; it counts only once';
-  return escaped(`${what}: ${failure.message}. ${failure.fix}`, longestReply);
+  return escaped(`${prefix}: ${failure.message}. ${failure.fix}`, maxReplyLength);
 };
 
-/** Gives back a BatonError, and throws everything else. */
-export const failureOf = (error: unknown): BatonError => {
+/** Returns a BatonError and rethrows anything else. */
+export const requireBatonError = (error: unknown): BatonError => {
   if (error instanceof BatonError) return error;
   throw error;
 };
 
 /**
- * The record that is asked about, and the whole entry of whoever asks.
+ * Returns the approval record, and the user's full entry in its list of approvers.
  * @throws BatonError ApprovalUnknown or ApproverNotAllowed.
  */
-export const askedBy = async (
-  asked: FromSlack,
+export const identifyApprover = async (
+  request: FromSlack,
   settings: SlackSettings,
   { approvals }: Pick<Deps, 'approvals'>,
   signal: AbortSignal,
 ): Promise<{ record: ApprovalRecord; by: string }> => {
-  const record = await approvals.read(asked.approvalId, signal);
+  const record = await approvals.read(request.approvalId, signal);
   if (record === undefined) {
     throw new BatonError('ApprovalUnknown', 'there is no such approval', { fix: 'baton status' });
   }
   const by =
-    asked.guest || asked.team !== settings.team ? undefined : slackEntryOf(record.approvers, asked);
+    request.guest || request.team !== settings.team
+      ? undefined
+      : slackEntryOf(record.approvers, request);
   if (by !== undefined) return { record, by };
   throw new BatonError(
     'ApproverNotAllowed',
-    `${asked.team}/${asked.user} is not among the approvers`,
+    `${request.team}/${request.user} is not among the approvers`,
     {
       fix: 'List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.',
     },
   );
 };
 
-export const nameOf = (arn: string): string => escaped(personOf(arn), 100);
+export const formatApprover = (arn: string): string => escaped(personOf(arn), 100);

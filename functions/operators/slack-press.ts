@@ -5,17 +5,17 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { FromSlack, SlackClick } from '../../core/slack/request.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { giveAnswer } from './give-answer.ts';
-import { dialogOf } from './slack-dialog.ts';
-import { askedBy, failureOf, isRefusal, toldOf } from './slack-person.ts';
-import { show } from './slack-show.ts';
+import { recordDecision } from './give-answer.ts';
+import { buildAttestDialog } from './slack-dialog.ts';
+import { identifyApprover, requireBatonError, isRefusal, formatFailure } from './slack-person.ts';
+import { updateMessages } from './slack-show.ts';
 
 /**
- * One press of a button in Slack: counted by the same rules as every answer, then told to whoever
- * pressed and shown in the message.
+ * Handles a button click in Slack: records the decision under the usual rules, replies to the user,
+ * and updates the message.
  */
 
-export type PressDeps = Pick<
+export type SlackActionDeps = Pick<
   Deps,
   | 'clock'
   | 'records'
@@ -29,20 +29,21 @@ export type PressDeps = Pick<
   | 'stateMachine'
 >;
 
-/** Slack waits three seconds for us; the answer itself is counted before. */
-const tellingMs = durationMs(1_500);
+/** Slack waits three seconds for a response, and the decision is recorded first. */
+const replyTimeoutMs = durationMs(1_500);
 
-const count = async (
+const recordClick = async (
   click: SlackClick,
   settings: SlackSettings,
-  deps: PressDeps,
+  deps: SlackActionDeps,
   signal: AbortSignal,
 ): Promise<string> => {
-  const { record, by } = await askedBy(click, settings, deps, signal);
+  const { record, by } = await identifyApprover(click, settings, deps, signal);
   const answer = click.asks === 'deny' ? 'deny' : 'approve';
-  // A denial is one whatever was asked for. A yes without words is none to an attestation.
+  // A denial applies to any kind of request. An approval without a statement does not count as an
+  // attestation.
   const purpose = answer === 'deny' ? record.purpose : 'approval';
-  const { sentence } = await giveAnswer(
+  const { sentence } = await recordDecision(
     {
       by,
       request: { validator: record.validator, purpose, answer, plan: click.plan },
@@ -54,8 +55,16 @@ const count = async (
   return sentence;
 };
 
-/** Judged as it would be counted now, before anybody writes a word. @throws BatonError */
-const mayAttest = (record: ApprovalRecord, by: string, click: SlackClick, nowMs: number): void => {
+/**
+ * Applies the checks for recording an attestation before the user types a statement. @throws
+ * BatonError
+ */
+const requireMayAttest = (
+  record: ApprovalRecord,
+  by: string,
+  click: SlackClick,
+  nowMs: number,
+): void => {
   const fix = `baton status ${record.validator}`;
   if (record.purpose !== 'attestation') {
     throw new BatonError(
@@ -73,20 +82,20 @@ const mayAttest = (record: ApprovalRecord, by: string, click: SlackClick, nowMs:
   if (refusal) throw new BatonError(refusal.code, refusal.reason, { fix });
 };
 
-/** Opens the dialog: nothing is counted by it. */
-const ask = async (
+/** Opens the attestation dialog. Nothing is recorded yet. */
+const openDialog = async (
   click: SlackClick,
   settings: SlackSettings,
-  deps: PressDeps,
+  deps: SlackActionDeps,
   signal: AbortSignal,
 ): Promise<string> => {
-  const { record, by } = await askedBy(click, settings, deps, signal);
-  mayAttest(record, by, click, deps.clock.epochMs());
+  const { record, by } = await identifyApprover(click, settings, deps, signal);
+  requireMayAttest(record, by, click, deps.clock.epochMs());
   if (
     await deps.slack.open(
       click.trigger,
-      dialogOf(record, click),
-      AbortSignal.any([signal, deps.clock.timeout(tellingMs)]),
+      buildAttestDialog(record, click),
+      AbortSignal.any([signal, deps.clock.timeout(replyTimeoutMs)]),
     )
   ) {
     return `The dialog for the attestation of ${record.validator} is open for ${by}.`;
@@ -98,67 +107,72 @@ const ask = async (
 };
 
 /**
- * The message that was pressed, and those that are known, where a try was repeated and there are
- * two. A message that is lost stops nothing.
+ * Updates the clicked message and any duplicates that a retry posted. A failed update does not stop
+ * the others.
  */
-export const showAll = async (
-  asked: FromSlack,
+export const updateAllMessages = async (
+  request: FromSlack,
   execution: string | undefined,
-  deps: PressDeps,
+  deps: SlackActionDeps,
   signal: AbortSignal,
 ): Promise<void> => {
   const { messages } =
     execution === undefined ? { messages: [] } : await deps.slackThreads.read(execution, signal);
   const others = messages.filter(
-    ({ approval, ts }) => approval === asked.approvalId && ts !== asked.message.ts,
+    ({ approval, ts }) => approval === request.approvalId && ts !== request.message.ts,
   );
-  const at = [asked.message, ...others.map(({ channel, ts }) => ({ channel, ts }))];
-  await show({ approval: asked.approvalId, at }, deps, signal);
+  const at = [request.message, ...others.map(({ channel, ts }) => ({ channel, ts }))];
+  await updateMessages({ approval: request.approvalId, at }, deps, signal);
 };
 
-/** Shown as far as there is time for it. */
-export const showAfter = async (
-  asked: FromSlack,
-  deps: PressDeps,
+/** Best effort, within the remaining time. */
+export const tryUpdateMessages = async (
+  request: FromSlack,
+  deps: SlackActionDeps,
   signal: AbortSignal,
 ): Promise<void> => {
   try {
-    const record = await deps.approvals.shown(asked.approvalId, signal);
-    if (record !== undefined) await showAll(asked, record.execution, deps, signal);
+    const record = await deps.approvals.shown(request.approvalId, signal);
+    if (record !== undefined) await updateAllMessages(request, record.execution, deps, signal);
   } catch (error) {
-    // The table gives no answer: the next press, or the next minute, shows it.
-    failureOf(error);
+    // The table is unreachable. The next click or the next scheduled refresh updates the message.
+    requireBatonError(error);
   }
 };
 
-export const untilTold = (deps: Pick<Deps, 'clock'>, signal: AbortSignal): AbortSignal =>
-  AbortSignal.any([signal, deps.clock.timeout(tellingMs)]);
+export const withReplyTimeout = (deps: Pick<Deps, 'clock'>, signal: AbortSignal): AbortSignal =>
+  AbortSignal.any([signal, deps.clock.timeout(replyTimeoutMs)]);
 
 /**
- * @throws BatonError when nobody can say whether it was counted: the person is told, and the
- * function has failed.
+ * @throws BatonError if it is unknown whether the decision was recorded. The user is notified and
+ * the invocation fails.
  */
-export const press = async (
+export const handleClick = async (
   click: SlackClick,
   settings: SlackSettings,
-  deps: PressDeps,
+  deps: SlackActionDeps,
   signal: AbortSignal,
 ): Promise<string> => {
   let sentence: string;
   let failure: BatonError | undefined;
   try {
-    sentence = await (click.asks === 'attest' ? ask : count)(click, settings, deps, signal);
+    sentence = await (click.asks === 'attest' ? openDialog : recordClick)(
+      click,
+      settings,
+      deps,
+      signal,
+    );
   } catch (error) {
-    failure = failureOf(error);
+    failure = requireBatonError(error);
     sentence = failure.message;
   }
-  const until = untilTold(deps, signal);
+  const replySignal = withReplyTimeout(deps, signal);
   const changesNothing = failure
     ? failure.code === 'ApproverNotAllowed' || failure.code === 'ApprovalUnknown'
     : click.asks === 'attest';
   await Promise.all([
-    ...(failure ? [deps.slack.reply(click.responseUrl, toldOf(failure), until)] : []),
-    ...(changesNothing ? [] : [showAfter(click, deps, until)]),
+    ...(failure ? [deps.slack.reply(click.responseUrl, formatFailure(failure), replySignal)] : []),
+    ...(changesNothing ? [] : [tryUpdateMessages(click, deps, replySignal)]),
   ]);
   if (failure && !isRefusal(failure)) throw failure;
   return sentence;

@@ -2,61 +2,63 @@ import type { SlackMessageAt } from '../../core/config/slack-names.ts';
 import { isOpen, slackMessageOf } from '../../core/slack/message.ts';
 import type { Deps } from '../middleware/deps.ts';
 
-/** Edits messages into what their record says now. */
+/** Updates Slack messages to match the current approval record. */
 
-type ShowDeps = Pick<Deps, 'clock' | 'approvals' | 'slack' | 'stateMachine'>;
+type UpdateDeps = Pick<Deps, 'clock' | 'approvals' | 'slack' | 'stateMachine'>;
 
-/** So often somebody may answer while we edit. */
+/** How many concurrent decisions are tolerated while the messages are being updated. */
 const maxRounds = 4;
 
-export interface Edited {
-  /** Slack took every edit. */
-  readonly taken: boolean;
-  /** An answer could still count. */
+export interface UpdateResult {
+  /** Slack accepted every edit. */
+  readonly accepted: boolean;
+  /** The request still accepts decisions. */
   readonly open: boolean;
 }
 
 /**
- * Whoever edits looks at the record again afterwards: of two edits that overtake each other, the
- * one that lands last is followed by the newest. Undefined when there is no such record.
+ * Re-reads the record after each edit, so that when two edits race, the one that lands last is
+ * followed by the newest state. Returns undefined if the record does not exist.
  */
-export const show = async (
-  of: {
+export const updateMessages = async (
+  options: {
     readonly approval: string;
     readonly at: readonly SlackMessageAt[];
     readonly over?: boolean;
-    readonly standing?: string | undefined;
+    readonly status?: string | undefined;
   },
-  deps: ShowDeps,
+  deps: UpdateDeps,
   signal: AbortSignal,
-): Promise<Edited | undefined> => {
-  let edited: Edited | undefined;
+): Promise<UpdateResult | undefined> => {
+  let edited: UpdateResult | undefined;
   let shownVersion = 0;
   for (let round = 0; round < maxRounds; round += 1) {
-    const record = await deps.approvals.shown(of.approval, signal);
+    const record = await deps.approvals.shown(options.approval, signal);
     if (record === undefined || record.version === shownVersion) return edited;
-    const shown = {
+    const display = {
       nowMs: deps.clock.epochMs(),
-      link: linkOf(deps.stateMachine, record.execution),
-      over: of.over === true,
-      standing: of.standing,
+      link: buildExecutionUrl(deps.stateMachine, record.execution),
+      over: options.over === true,
+      standing: options.status,
     };
-    const message = slackMessageOf(record, shown);
-    const taken = await Promise.all(of.at.map((at) => deps.slack.update(at, message, signal)));
+    const message = slackMessageOf(record, display);
+    const accepted = await Promise.all(
+      options.at.map((at) => deps.slack.update(at, message, signal)),
+    );
     shownVersion = record.version;
-    edited = { taken: !taken.includes(false), open: isOpen(record, shown) };
+    edited = { accepted: !accepted.includes(false), open: isOpen(record, display) };
   }
   return edited;
 };
 
-const hosts: Readonly<Record<string, string>> = {
+const consoleHosts: Readonly<Record<string, string>> = {
   'aws-cn': 'console.amazonaws.cn',
   'aws-us-gov': 'console.amazonaws-us-gov.com',
 };
 
-/** @param stateMachine its ARN: the partition and Region in it say which console. */
-export const linkOf = (stateMachine: string, execution: string): string => {
+/** @param stateMachine the state machine's ARN. Its partition and Region select the AWS console. */
+export const buildExecutionUrl = (stateMachine: string, execution: string): string => {
   const [, partition = '', , region = ''] = stateMachine.split(':');
   const arn = `${stateMachine.replace(':stateMachine:', ':execution:')}:${execution}`;
-  return `https://${region}.${hosts[partition] ?? 'console.aws.amazon.com'}/states/home?region=${region}#/v2/executions/details/${arn}`;
+  return `https://${region}.${consoleHosts[partition] ?? 'console.aws.amazon.com'}/states/home?region=${region}#/v2/executions/details/${arn}`;
 };

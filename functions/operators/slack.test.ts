@@ -15,8 +15,8 @@ import {
   team,
 } from '../../test/support/slack.ts';
 import { slack as contract } from '../contract.ts';
-import { httpHandlerOf, type HttpResponse } from '../middleware/http.ts';
-import { read, replyOf, slack } from './slack.ts';
+import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
+import { parseEvent, getReply, slack } from './slack.ts';
 
 const id = 'a'.repeat(32);
 const plan = 'f'.repeat(64);
@@ -63,7 +63,13 @@ const pressed = (
     }),
   );
 const handlerOf = (world: World) =>
-  httpHandlerOf({ name: 'Slack', ...contract }, read, slack, makersOf(world.deps()), replyOf);
+  createHttpHandler(
+    { name: 'Slack', ...contract },
+    parseEvent,
+    slack,
+    makersOf(world.deps()),
+    getReply,
+  );
 const send = async (
   world: World,
   event: unknown,

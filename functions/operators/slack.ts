@@ -2,23 +2,23 @@ import * as z from 'zod';
 import { isFromSlack, requestOf } from '../../core/slack/request.ts';
 import { slack as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
-import { bytesOf, httpHandlerOf, unidentified } from '../middleware/http.ts';
+import { readBodyBytes, createHttpHandler, unauthenticated } from '../middleware/http.ts';
 import * as make from '../middleware/make.ts';
-import { submit } from './slack-form.ts';
-import { press } from './slack-press.ts';
+import { handleSubmit } from './slack-form.ts';
+import { handleClick } from './slack-press.ts';
 
-/** A message of ours comes back with the press; it is far smaller. */
+/** A click includes Baton's original message, which is far smaller than this. */
 const maxBodyBytes = 131_072;
 
-const notSlack = () =>
-  unidentified(
+const invalidSignature = () =>
+  unauthenticated(
     'the request is not signed by Slack',
     'Check the signing secret in the parameter and the clock.',
   );
 
 /**
- * Counts the answer of a person who pressed a button in Slack, or who sent our dialog. Slack's
- * signature is the only authority: nothing is read before it is checked.
+ * Records the decision of a user who clicked a button or submitted the dialog in Slack. Slack's
+ * signature is the only authentication, so nothing is parsed before it is verified.
  */
 export const slack: Task<
   typeof contract,
@@ -35,37 +35,37 @@ export const slack: Task<
   | 'stateMachine'
 > = async (input, deps, signal) => {
   const settings = await deps.slackSettings.read(signal);
-  const of = { secrets: settings?.signingSecrets ?? [], nowMs: deps.clock.epochMs() };
-  if (settings === null || !isFromSlack(input, of)) throw notSlack();
-  const asked = requestOf(input.body);
-  const told =
-    asked.kind === 'click'
-      ? { sentence: await press(asked, settings, deps, signal) }
-      : await submit(asked, settings, deps, signal);
-  return { ...told, sentence: told.sentence.slice(0, 2_000) };
+  const verification = { secrets: settings?.signingSecrets ?? [], nowMs: deps.clock.epochMs() };
+  if (settings === null || !isFromSlack(input, verification)) throw invalidSignature();
+  const request = requestOf(input.body);
+  const result =
+    request.kind === 'click'
+      ? { sentence: await handleClick(request, settings, deps, signal) }
+      : await handleSubmit(request, settings, deps, signal);
+  return { ...result, sentence: result.sentence.slice(0, 2_000) };
 };
 
-const signed = z.looseObject({
+const signedRequest = z.looseObject({
   headers: z.looseObject({
     'x-slack-request-timestamp': z.string(),
     'x-slack-signature': z.string(),
   }),
 });
 
-/** API Gateway gives names of headers in small letters. */
-export const read = (event: unknown): z.input<typeof contract.input> => {
-  const found = signed.safeParse(event);
-  if (!found.success) throw notSlack();
+/** API Gateway lower-cases header names. */
+export const parseEvent = (event: unknown): z.input<typeof contract.input> => {
+  const parsed = signedRequest.safeParse(event);
+  if (!parsed.success) throw invalidSignature();
   const { 'x-slack-request-timestamp': timestamp, 'x-slack-signature': signature } =
-    found.data.headers;
+    parsed.data.headers;
   return {
     timestamp: timestamp.slice(0, 20),
     signature: signature.slice(0, 100),
-    body: bytesOf(event, maxBodyBytes),
+    body: readBodyBytes(event, maxBodyBytes),
   };
 };
 
-const makers = {
+const factories = {
   clock: make.clock,
   records: make.records,
   chains: make.chains,
@@ -79,13 +79,13 @@ const makers = {
   stateMachine: make.stateMachine,
 };
 
-/** Slack takes an empty answer as one that it need not show. */
-export const replyOf = ({ reply }: z.output<typeof contract.output>): unknown => reply;
+/** Slack shows nothing for an empty response. */
+export const getReply = ({ reply }: z.output<typeof contract.output>): unknown => reply;
 
-export const handler = httpHandlerOf(
+export const handler = createHttpHandler(
   { name: 'Slack', ...contract, warm: 'slack' },
-  read,
+  parseEvent,
   slack,
-  makers,
-  replyOf,
+  factories,
+  getReply,
 );

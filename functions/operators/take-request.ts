@@ -3,12 +3,12 @@ import { carryOut } from '../../adapters/aws/carry-out.ts';
 import { personRequest } from '../../core/failover/request.ts';
 import { takeRequest as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
-import { bodyOf, callerOf, httpHandlerOf } from '../middleware/http.ts';
+import { parseBody, getCaller, createHttpHandler } from '../middleware/http.ts';
 import * as make from '../middleware/make.ts';
 
 /**
- * Acts for a requester whom API Gateway has identified. People neither start executions nor
- * publish.
+ * Acts on behalf of a requester whom API Gateway identified. Operators cannot start executions or
+ * publish to the topic themselves.
  */
 export const takeRequest: Task<
   typeof contract,
@@ -18,17 +18,22 @@ export const takeRequest: Task<
   sentence: `${by} asked for ${request.want === 'move' ? request.execution : request.want}.`,
 });
 
-export const read = (event: unknown): z.input<typeof contract.input> => ({
-  by: callerOf(event),
-  request: bodyOf(event, personRequest),
+export const parseEvent = (event: unknown): z.input<typeof contract.input> => ({
+  by: getCaller(event),
+  request: parseBody(event, personRequest),
 });
 
-export const handler = httpHandlerOf({ name: 'TakeRequest', ...contract }, read, takeRequest, {
-  clock: make.clock,
-  randomHex: make.randomHex,
-  records: make.records,
-  workflow: make.workflow,
-  alertTests: make.alertTests,
-  notify: make.notify,
-  measure: make.measure,
-});
+export const handler = createHttpHandler(
+  { name: 'TakeRequest', ...contract },
+  parseEvent,
+  takeRequest,
+  {
+    clock: make.clock,
+    randomHex: make.randomHex,
+    records: make.records,
+    workflow: make.workflow,
+    alertTests: make.alertTests,
+    notify: make.notify,
+    measure: make.measure,
+  },
+);

@@ -3,10 +3,10 @@ import { frozenBy, unreadable, type Frozen } from '../../core/failover/breaker.t
 import type { Sources } from './sources.ts';
 
 /**
- * What freezes the fleet now, or null.
- * @throws BatonError LeaseUnreachable: whoever cannot read it goes on with nothing.
+ * Why the fleet is frozen, or null if it is not.
+ * @throws BatonError LeaseUnreachable. A caller that cannot read the breaker must not proceed.
  */
-export const frozenNow = async (
+export const readFreeze = async (
   { records }: Pick<Sources, 'records'>,
   signal?: AbortSignal,
 ): Promise<Frozen | null> => {
@@ -20,14 +20,14 @@ export const frozenNow = async (
   }
 };
 
-/** @throws BatonError FleetFrozen, or LeaseUnreachable when nobody can tell. */
-export const needClosedBreaker = async (
+/** @throws BatonError FleetFrozen, or LeaseUnreachable if the breaker cannot be read. */
+export const requireClosedBreaker = async (
   deps: Pick<Sources, 'records'>,
-  of: { readonly may?: (frozen: Frozen) => boolean },
+  options: { readonly allow?: (frozen: Frozen) => boolean },
   signal: AbortSignal,
 ): Promise<void> => {
-  const frozen = await frozenNow(deps, signal);
-  if (frozen && of.may?.(frozen) !== true) {
+  const frozen = await readFreeze(deps, signal);
+  if (frozen && options.allow?.(frozen) !== true) {
     throw new BatonError('FleetFrozen', frozen.sentence, { fix: 'baton breaker' });
   }
 };

@@ -4,16 +4,16 @@ import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Sources } from './sources.ts';
 
 /**
- * Which of these nodes were fenced and not brought back. An unreadable record counts as quarantine.
+ * The nodes that were fenced and have not rejoined. A malformed record counts as quarantined.
  * @throws BatonError LeaseUnreachable.
  */
-export const quarantinedOf = async (
+export const findQuarantined = async (
   { records }: Pick<Sources, 'records'>,
   validator: ValidatorId,
   nodes: readonly NodeId[],
   signal: AbortSignal,
 ): Promise<readonly NodeId[]> => {
-  const held = await Promise.all(
+  const flags = await Promise.all(
     nodes.map(async (node) => {
       try {
         return isQuarantined(await records.readQuarantine(validator, node, signal));
@@ -23,5 +23,5 @@ export const quarantinedOf = async (
       }
     }),
   );
-  return nodes.filter((_, index) => held[index]);
+  return nodes.filter((_, index) => flags[index]);
 };

@@ -6,116 +6,119 @@ import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
-import { quarantinedOf } from './quarantine.ts';
+import { findQuarantined } from './quarantine.ts';
 import { readReports } from './reports.ts';
 import type { Sources } from './sources.ts';
-import { isDriven } from './validator.ts';
+import { isClaimActive } from './validator.ts';
 
-/** The items of one validator. A failed read is noted as its trouble, and stops no other. */
+/**
+ * The stored items of one validator. A failed read is recorded here and does not stop the other
+ * reads.
+ */
 
 export interface Reading {
   readonly validator: ValidatorId;
   /** When the reports were first read. */
   readonly atMs: number;
   readonly paused: boolean;
-  /** As it was noted, whether or not it holds. */
+  /** The stored pause, even if it has expired. */
   readonly pause: Pause | undefined;
   readonly config: ValidatorConfig | undefined;
   readonly lease: Lease | undefined;
   readonly claimRunning: boolean;
   readonly open: WaitingRecord | undefined;
   readonly history: readonly { readonly execution: string; readonly atMs: number }[];
-  /** As the watcher last stored it: it stores none while the validator is healthy. */
+  /** The verdict that Watch stored last. It stores none while the validator is healthy. */
   readonly verdict: VerdictState;
-  /** The watch has paged about this outage. */
+  /** Watch has paged about this outage. */
   readonly paged: boolean;
   readonly before: ReportSnapshot | undefined;
   readonly looks: ReportSnapshot[];
-  /** Nodes that were fenced and not brought back. */
+  /** Nodes that were fenced and have not rejoined. */
   readonly quarantined: readonly NodeId[];
-  readonly trouble: ReadTrouble;
+  readonly trouble: ReadErrors;
 }
 
-interface ReadTrouble {
-  /** What cannot be used, in words: only a person can mend it. */
+interface ReadErrors {
+  /** Describes an item that is malformed or missing. Only an operator can fix it. */
   broken: string | null;
-  /** Something gave no answer: the next survey may see it. */
+  /** A read failed, and may succeed in the next survey. */
   unseen: boolean;
-  /** The first failure of the table. */
+  /** The first error from the table. */
   error?: BatonError;
 }
 
-/** What was read, or undefined and the trouble noted. */
-const part = async <T>(trouble: ReadTrouble, read: Promise<T>): Promise<T | undefined> => {
+/** Returns the result of the read, or records the error and returns undefined. */
+const tryRead = async <T>(errors: ReadErrors, read: Promise<T>): Promise<T | undefined> => {
   try {
     return await read;
   } catch (error) {
-    if (error instanceof BatonError && error.code !== 'WorkflowFailed') trouble.error ??= error;
+    if (error instanceof BatonError && error.code !== 'WorkflowFailed') errors.error ??= error;
     if (error instanceof BatonError && error.code === 'LeaseInvalid') {
-      trouble.broken ??= error.message;
+      errors.broken ??= error.message;
     } else {
-      trouble.unseen = true;
+      errors.unseen = true;
     }
     return undefined;
   }
 };
 
-export const nodesOf = ({ config }: Pick<Reading, 'config'>): readonly NodeId[] =>
+export const getNodeIds = ({ config }: Pick<Reading, 'config'>): readonly NodeId[] =>
   config?.nodes.map(({ id }) => id) ?? [];
 
-/** Reads the reports of its nodes once more. */
-export const lookOnce = async (
+/** Reads the nodes' reports again and appends them to the reading. */
+export const pollReports = async (
   deps: Pick<Sources, 'records'>,
   reading: Reading,
   signal: AbortSignal,
 ): Promise<void> => {
-  const look = await part(
+  const reports = await tryRead(
     reading.trouble,
-    readReports(deps, reading.validator, nodesOf(reading), signal),
+    readReports(deps, reading.validator, getNodeIds(reading), signal),
   );
-  if (look) reading.looks.push(look);
+  if (reports) reading.looks.push(reports);
 };
 
-export const readOne = async (
+export const readValidator = async (
   deps: Pick<Sources, 'clock' | 'records' | 'lease' | 'approvals' | 'workflow'>,
-  of: {
+  options: {
     readonly validator: ValidatorId;
     readonly vantage: string;
     readonly before?: ReportSnapshot | undefined;
   },
   signal: AbortSignal,
 ): Promise<Reading> => {
-  const { validator } = of;
-  const trouble: ReadTrouble = { broken: null, unseen: false };
-  // This read goes singly. The others do not wait for it, so those of a fleet stay in their
-  // batches.
-  const asking = part(trouble, deps.approvals.waiting(validator, signal));
-  const [pause, found, lease, history, watch] = await Promise.all([
-    part(trouble, deps.records.readPause(validator, signal)),
-    part(trouble, deps.records.readConfig(validator, signal)),
-    part(trouble, deps.lease.read(validator, signal)),
+  const { validator } = options;
+  const errors: ReadErrors = { broken: null, unseen: false };
+  // This read is not batched. The others do not wait for it, so that the reads of a whole fleet
+  // stay in the same batches.
+  const openRequest = tryRead(errors, deps.approvals.waiting(validator, signal));
+  const [pause, stored, lease, history, watch] = await Promise.all([
+    tryRead(errors, deps.records.readPause(validator, signal)),
+    tryRead(errors, deps.records.readConfig(validator, signal)),
+    tryRead(errors, deps.lease.read(validator, signal)),
 
-    part(trouble, deps.records.readHistory(validator, signal)),
-    part(trouble, deps.records.readWatch(validator, of.vantage, signal)),
+    tryRead(errors, deps.records.readHistory(validator, signal)),
+    tryRead(errors, deps.records.readWatch(validator, options.vantage, signal)),
   ]);
-  // The fleet names it, so it was enrolled.
-  const leased = found?.config.custody !== 'gate';
-  if (!trouble.unseen && (!found || (leased && !lease))) {
-    trouble.broken ??= found ? 'it has no lease' : 'it has no configuration';
+  // The validator is listed in the fleet, so it was enrolled and these items should exist.
+  const needsLease = stored?.config.custody !== 'gate';
+  if (!errors.unseen && (!stored || (needsLease && !lease))) {
+    errors.broken ??= stored ? 'it has no lease' : 'it has no configuration';
   }
-  const nodes = nodesOf({ config: found?.config });
+  const nodes = getNodeIds({ config: stored?.config });
   const atMs = deps.clock.epochMs();
-  const [open, look, driven, quarantined] = await Promise.all([
-    asking,
-    part(trouble, readReports(deps, validator, nodes, signal)),
-    lease && part(trouble, isDriven(deps, lease, signal)),
-    part(trouble, quarantinedOf(deps, validator, nodes, signal)),
+  const [open, reports, driven, quarantined] = await Promise.all([
+    openRequest,
+    tryRead(errors, readReports(deps, validator, nodes, signal)),
+    lease && tryRead(errors, isClaimActive(deps, lease, signal)),
+    tryRead(errors, findQuarantined(deps, validator, nodes, signal)),
   ]);
   return {
     validator,
     paused: holding(pause, deps.clock.epochMs()) !== undefined,
     pause,
-    config: found?.config,
+    config: stored?.config,
     lease,
     claimRunning: driven !== false,
     open,
@@ -123,9 +126,9 @@ export const readOne = async (
     verdict: watch?.state ?? 'healthy',
     paged: watch?.paged ?? false,
     atMs,
-    before: of.before,
-    looks: look ? [look] : [],
+    before: options.before,
+    looks: reports ? [reports] : [],
     quarantined: quarantined ?? [],
-    trouble,
+    trouble: errors,
   };
 };

@@ -78,7 +78,7 @@ export const readEarlierVotes = async (
   return found.flat();
 };
 
-/** Everything that decides whether the floor of this lease may fall. */
+/** Everything that decides whether this lease's starting watermark may be lowered. */
 export const readLoweringInput = async (
   deps: Pick<Sources, 'records' | 'chains'>,
   { config, lease }: { readonly config: ValidatorConfig; readonly lease: Lease },

@@ -8,22 +8,22 @@ import type { Timing } from '../../core/safety/timing.ts';
 import type { Sources } from './sources.ts';
 
 /**
- * The nodes' reports, and which of them stand still. A guard that does not write its own is not
- * there to take over.
+ * Reads the nodes' reports and finds the silent ones. A guard that does not report is not available
+ * to take over.
  */
 
 export type Reports = Readonly<Record<string, NodeReport | undefined>>;
 
-const seldomMs = durationMs(250);
+const defaultPollMs = durationMs(250);
 
-/** How long guards that nobody has called are waited for. */
-export const uncalledMs = durationMs(longestReportMs + 2_000);
+/** How long to wait for a report from a guard that was not sent a wake-up signal. */
+export const idleReportTimeoutMs = durationMs(longestReportMs + 2_000);
 
 /**
- * How long a guard is waited for that was called: it sees the call at its next read, and its report
- * takes its way.
+ * How long to wait for a report after a wake-up signal: the guard sees the signal on its next read,
+ * and then has to write the report.
  */
-export const calledMs = (timing: Pick<Timing, 'pollMs'>): DurationMs =>
+export const getWakeTimeoutMs = (timing: Pick<Timing, 'pollMs'>): DurationMs =>
   durationMs(timing.pollMs + 3_000);
 
 export const readReports = async (
@@ -41,32 +41,30 @@ export const readReports = async (
   );
 
 /**
- * Looks until the report of each of these nodes has risen above the one before, for at most
- * `withinMs`.
- * @returns the newest reports, and the nodes whose report did not rise.
+ * Polls until each watched node has written a newer report, for at most `withinMs`.
+ * @returns the newest reports, and the nodes that wrote none.
  */
-export const untilRisen = async (
+export const waitForNewReports = async (
   deps: Pick<Sources, 'records' | 'clock'>,
-  of: {
+  options: {
     validator: ValidatorId;
     nodes: readonly NodeId[];
     watched: readonly NodeId[];
     before: Reports;
     withinMs: DurationMs;
-    /** Time between two looks. */
     pollMs?: DurationMs;
   },
   signal: AbortSignal,
 ): Promise<{ reports: Reports; silent: readonly NodeId[] }> => {
-  const { pollMs = seldomMs } = of;
+  const { pollMs = defaultPollMs } = options;
   const startedMs = deps.clock.steadyMs();
-  for (let look = 1; ; look += 1) {
-    const reports = await readReports(deps, of.validator, of.nodes, signal);
-    const silent = silentIn(of.watched, [of.before, reports]);
+  for (let poll = 1; ; poll += 1) {
+    const reports = await readReports(deps, options.validator, options.nodes, signal);
+    const silent = silentIn(options.watched, [options.before, reports]);
     if (
       silent.length === 0 ||
-      look * pollMs > of.withinMs ||
-      elapsedMs(startedMs, deps.clock.steadyMs()) >= of.withinMs
+      poll * pollMs > options.withinMs ||
+      elapsedMs(startedMs, deps.clock.steadyMs()) >= options.withinMs
     ) {
       return { reports, silent };
     }
@@ -74,25 +72,26 @@ export const untilRisen = async (
   }
 };
 
-/** Calls the guards, and waits for the reports of those that could take over. */
-export const callAndWait = async (
+/** Wakes the guards, and waits for reports from the nodes that could take over. */
+export const wakeAndWaitForReports = async (
   deps: Pick<Sources, 'clock' | 'randomHex' | 'records' | 'lease'>,
-  of: {
+  options: {
     readonly config: ValidatorConfig;
     readonly nodes: readonly NodeId[];
     readonly watched: readonly NodeId[];
   },
   signal: AbortSignal,
 ): Promise<{ reports: Reports; silent: readonly NodeId[] }> => {
-  const { id: validator, timing } = of.config;
-  const { nodes, watched } = of;
+  const { id: validator, timing } = options.config;
+  const { nodes, watched } = options;
   const before = await readReports(deps, validator, nodes, signal);
-  // Read first, then call: a higher sequence then shows a live guard. A lost call only costs time.
+  // Read the reports before sending the wake-up signal, so that a higher sequence number proves
+  // that a guard is alive. A lost signal only costs time.
   await deps.lease.call(validator, deps.randomHex(8), signal);
   const pollMs = durationMs(Math.min(timing.fencePollMs, Math.ceil(timing.movingPollMs / 2)));
-  return untilRisen(
+  return waitForNewReports(
     deps,
-    { validator, nodes, watched, before, withinMs: calledMs(timing), pollMs },
+    { validator, nodes, watched, before, withinMs: getWakeTimeoutMs(timing), pollMs },
     signal,
   );
 };

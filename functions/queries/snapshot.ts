@@ -8,13 +8,11 @@ import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { standingOf } from '../../core/view/standing.ts';
 import { homeVantage, watcherName } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { frozenNow } from './breaker.ts';
-import { type Reading, readOne } from './reading.ts';
+import { readFreeze } from './breaker.ts';
+import { type Reading, readValidator } from './reading.ts';
 import type { Sources } from './sources.ts';
 
-/**
- * Reads the facts of core/view/: for the terminal, the page, the survey and the workflow's ends.
- */
+/** Reads the inputs of core/view/, for the command line, the console, Survey and Conclude. */
 
 export type SnapshotSources = Pick<
   Sources,
@@ -24,18 +22,18 @@ export type SnapshotSources = Pick<
   readonly watchShards: number;
 };
 
-/** What holds for every validator. */
+/** The state shared by all validators. */
 export interface FleetFacts {
   readonly frozen: Frozen | null;
   readonly table: TableSafety;
   readonly watchAlive: boolean | null;
-  /** Watchers that take no round while others do, which then look at their validators too. */
+  /** Watchers that have stopped while others still run. The others take over their validators. */
   readonly silentWatchers: readonly string[];
-  /** Null when they could not be read. */
+  /** Null if they could not be read. */
   readonly notes: ReadonlyMap<string, SurveyNote> | null;
 }
 
-/** Six rounds, which leaves room for the reader's clock. */
+/** Six rounds, which allows for skew in the reader's clock. */
 const watchSilentMs = 30_000;
 
 const readWatchers = async (
@@ -45,9 +43,9 @@ const readWatchers = async (
   const names = Array.from({ length: watchShards }, (_, shard) => watcherName(homeVantage, shard));
   const alive = await Promise.all(
     names.map(async (name) => {
-      const found = await records.readWatcher(name, signal).catch(() => null);
-      if (found === undefined) return false;
-      return found?.atMs === undefined ? null : clock.epochMs() - found.atMs < watchSilentMs;
+      const watcher = await records.readWatcher(name, signal).catch(() => null);
+      if (watcher === undefined) return false;
+      return watcher?.atMs === undefined ? null : clock.epochMs() - watcher.atMs < watchSilentMs;
     }),
   );
   if (!alive.includes(true)) {
@@ -63,7 +61,7 @@ export const readFleetFacts = async (
   signal: AbortSignal,
 ): Promise<FleetFacts> => {
   const [frozen, table, watchers, notes] = await Promise.all([
-    frozenNow(sources, signal),
+    readFreeze(sources, signal),
     sources.tableCheck.safety(signal),
     readWatchers(sources, signal),
     sources.records.journal.readSurvey(validators, signal).catch(() => null),
@@ -71,36 +69,36 @@ export const readFleetFacts = async (
   return { frozen, table, ...watchers, notes };
 };
 
-/** An execution counts as running unless the service says that it has ended. */
-const runningOf = async (
+/** An execution counts as running unless Step Functions reports that it has ended. */
+const findRunningExecutions = async (
   { workflow, clock }: SnapshotSources,
   { lease, open, claimRunning }: Reading,
   attempts: readonly Attempt[],
   signal: AbortSignal,
 ): Promise<ExecutionName[]> => {
   const driving = lease && lease.phase !== 'HELD' && claimRunning ? [lease.claim] : [];
-  const asking = open && isPending(open, clock.epochMs()) ? [open.execution] : [];
-  // One that has settled its term only waits out the quarantine.
+  const awaitingApproval = open && isPending(open, clock.epochMs()) ? [open.execution] : [];
+  // An execution that has settled its term is only waiting for the quarantine to end.
   const planned = attempts
     .filter(({ move, end, execution }) => move && !end && execution !== lease?.claim)
     .slice(0, 1);
-  const others = [...new Set([...asking, ...planned.map(({ execution }) => execution)])].filter(
-    (name) => !driving.includes(name),
-  );
-  const runs = await Promise.all(
+  const others = [
+    ...new Set([...awaitingApproval, ...planned.map(({ execution }) => execution)]),
+  ].filter((name) => !driving.includes(name));
+  const isRunning = await Promise.all(
     others.map((name) => workflow.isRunning(name, signal).catch(() => true)),
   );
-  return [...driving, ...others.filter((_, index) => runs[index])];
+  return [...driving, ...others.filter((_, index) => isRunning[index])];
 };
 
-/** @param of.whole read attempts and outage also where nothing is wrong. */
-export const snapshotOf = async (
+/** @param options.withHistory read the attempts and the outage even if nothing is wrong. */
+export const buildSnapshot = async (
   sources: SnapshotSources,
   {
     reading,
     facts,
-    whole,
-  }: { readonly reading: Reading; readonly facts: FleetFacts; readonly whole: boolean },
+    withHistory,
+  }: { readonly reading: Reading; readonly facts: FleetFacts; readonly withHistory: boolean },
   signal: AbortSignal,
 ): Promise<ValidatorSnapshot> => {
   const { validator, lease, verdict, quarantined } = reading;
@@ -108,7 +106,7 @@ export const snapshotOf = async (
   const isQuiet =
     verdict === 'healthy' && (lease?.phase ?? 'HELD') === 'HELD' && quarantined.length === 0;
   const [attempts, outage] =
-    isQuiet && !whole
+    isQuiet && !withHistory
       ? [[], undefined]
       : await Promise.all([
           journal.readAttempts(validator, signal).catch(() => []),
@@ -123,24 +121,26 @@ export const snapshotOf = async (
     restored: facts.table.next !== undefined,
     attempts,
     outage,
-    running: await runningOf(sources, reading, attempts, signal),
+    running: await findRunningExecutions(sources, reading, attempts, signal),
     reports: reading.looks[0] ?? {},
-    notes: [note?.reports, outage?.reports].filter((one) => one !== undefined),
+    notes: [note?.reports, outage?.reports].filter((reports) => reports !== undefined),
     head: note?.heads[1] ?? null,
     atMs: reading.atMs,
   };
 };
 
-/** @param of.atOnce how many validators are read concurrently. */
 export const readSnapshots = async (
   sources: SnapshotSources,
-  { validators, atOnce }: { readonly validators: readonly ValidatorId[]; readonly atOnce: number },
+  {
+    validators,
+    concurrency,
+  }: { readonly validators: readonly ValidatorId[]; readonly concurrency: number },
   signal: AbortSignal,
 ): Promise<FleetFacts & { readonly all: ValidatorSnapshot[] }> => {
   const facts = await readFleetFacts(sources, validators, signal);
-  const all = await mapConcurrently(validators, atOnce, async (validator) => {
-    const reading = await readOne(sources, { validator, vantage: homeVantage }, signal);
-    return snapshotOf(sources, { reading, facts, whole: validators.length === 1 }, signal);
+  const all = await mapConcurrently(validators, concurrency, async (validator) => {
+    const reading = await readValidator(sources, { validator, vantage: homeVantage }, signal);
+    return buildSnapshot(sources, { reading, facts, withHistory: validators.length === 1 }, signal);
   });
   return { ...facts, all };
 };
@@ -150,12 +150,15 @@ export const readSnapshot = async (
   validator: ValidatorId,
   signal: AbortSignal,
 ): Promise<ValidatorSnapshot> => {
-  const { all } = await readSnapshots(sources, { validators: [validator], atOnce: 1 }, signal);
+  const { all } = await readSnapshots(sources, { validators: [validator], concurrency: 1 }, signal);
   return all[0] as ValidatorSnapshot;
 };
 
-/** What stands above a question; undefined when it cannot be read, which holds no question back. */
-export const readStanding = (
+/**
+ * The status text shown above an approval request. Returns undefined if it cannot be read, so that
+ * the request is still sent.
+ */
+export const readStatusLine = (
   { records, lease: leases, clock }: Pick<Sources, 'records' | 'lease' | 'clock'>,
   { validator, execution }: { readonly validator: ValidatorId; readonly execution?: string },
   signal: AbortSignal,
@@ -165,11 +168,11 @@ export const readStanding = (
     leases.read(validator, signal),
     records.journal.readOutage(validator, homeVantage, signal),
   ]).then(
-    ([found, lease, outage]) => {
-      // Assess lets an execution ask only when no other one drives the term.
+    ([stored, lease, outage]) => {
+      // Assess lets an execution request approval only if no other execution owns the term.
       const claimRunning = execution === undefined || execution === lease?.claim;
       return standingOf(
-        { validator, config: found?.config, lease, outage, claimRunning },
+        { validator, config: stored?.config, lease, outage, claimRunning },
         clock.epochMs(),
       );
     },

@@ -6,7 +6,9 @@ import type { Workflow } from '../../adapters/aws/workflow.ts';
 import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
 
-/** What the readers read from. A function's `Deps` and a command's `Context` both provide it. */
+/**
+ * The dependencies of the queries. Both a function's `Deps` and a command's `Context` provide them.
+ */
 export interface Sources {
   readonly clock: Clock;
   readonly randomHex: (bytes: number) => string;

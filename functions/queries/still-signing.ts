@@ -5,25 +5,25 @@ import { signsBy, type Compared, type Sight, type Signs } from '../../core/watch
 import type { Sources } from './sources.ts';
 
 /**
- * Looks until the chain tells whether a validator signs now. One look cannot clear it: the chain
- * must go on without its signature. What is compared with is the look after which nothing of it was
- * seen, which may have been taken minutes ago by another function.
+ * Probes until the chain shows whether a validator is still signing. One probe cannot show that it
+ * has stopped: the chain must advance without its signature. The baseline for that is the probe
+ * after which no signature was seen, which another function may have taken minutes earlier.
  */
 
-const betweenLooksMs = durationMs(1_000);
-/** A vantage that gave no answer once may give one yet. */
-const looksAtNothing = 2;
-/** The first may have been on its way when the node was stopped. */
-const signaturesOfLife = 2;
-/** More looks would tell nothing else. */
-const ends: readonly Signs['state'][] = ['stopped', 'still'];
+const probeIntervalMs = durationMs(1_000);
+/** A vantage that failed once may still respond. */
+const maxBlindProbes = 2;
+/** The first signature may have been in flight when the node was stopped. */
+const minSignatures = 2;
+/** More probes would not change these states. */
+const finalStates: readonly Signs['state'][] = ['stopped', 'still'];
 
-const lookOnce = async (
+const probeOnce = async (
   { chains, clock }: Pick<Sources, 'chains' | 'clock'>,
   { config, compared }: { readonly config: ValidatorConfig; readonly compared: Compared },
   signal: AbortSignal,
 ): Promise<{ signs: Signs; compared: Compared; signed: boolean }> => {
-  const seen = await Promise.all(
+  const probes = await Promise.all(
     config.vantages.map(async (vantage) => {
       const last = compared[vantage.name];
       const atMs = clock.epochMs();
@@ -39,7 +39,7 @@ const lookOnce = async (
           ? null
           : { blocks: result.head - before, ms: agoMs };
       const sight: Sight = { vantage: vantage.name, ...result, since };
-      // Silence is counted anew from each signature, and from the first look that told anything.
+      // The silence is measured from the latest signature, or else from the first successful probe.
       const signed =
         before !== null &&
         memory.head !== null &&
@@ -51,48 +51,56 @@ const lookOnce = async (
   );
   return {
     signs: signsBy(
-      seen.map(({ sight }) => sight),
+      probes.map(({ sight }) => sight),
       getRequiredSilence(config),
     ),
-    signed: seen.some(({ signed }) => signed),
+    signed: probes.some(({ signed }) => signed),
     compared: Object.fromEntries(
-      seen.flatMap(({ sight, kept }) => (kept === undefined ? [] : [[sight.vantage, kept]])),
+      probes.flatMap(({ sight, kept: baseline }) =>
+        baseline === undefined ? [] : [[sight.vantage, baseline]],
+      ),
     ),
   };
 };
 
 /**
- * @param of.compared what an earlier call gave back; nothing at first.
- * @param of.forMs how long it may look; 0 for one look.
- * @returns `alive` when it was seen to sign again and again meanwhile.
+ * @param options.compared the baseline that an earlier call returned, if any.
+ * @param options.forMs how long to probe. 0 means a single probe.
+ * @returns `alive` is true if the validator signed repeatedly during that time.
  */
-export const lookForSigns = async (
+export const probeForSignatures = async (
   deps: Pick<Sources, 'chains' | 'clock'>,
-  of: {
+  options: {
     readonly config: ValidatorConfig;
     readonly compared?: Compared | undefined;
     readonly forMs: DurationMs;
   },
   signal: AbortSignal,
 ): Promise<{ signs: Signs; compared: Compared; alive: boolean }> => {
-  const looks = Math.floor(of.forMs / betweenLooksMs);
+  const maxProbes = Math.floor(options.forMs / probeIntervalMs);
   const startedMs = deps.clock.steadyMs();
-  const isOver = (): boolean => elapsedMs(startedMs, deps.clock.steadyMs()) >= of.forMs;
-  const first = await lookOnce(deps, { config: of.config, compared: of.compared ?? {} }, signal);
+  const isOver = (): boolean => elapsedMs(startedMs, deps.clock.steadyMs()) >= options.forMs;
+  const first = await probeOnce(
+    deps,
+    { config: options.config, compared: options.compared ?? {} },
+    signal,
+  );
   let { signs, compared } = first;
-  let blind = signs.state === 'unseen' ? 1 : 0;
-  let alive = 0;
-  const isTold = (): boolean =>
-    ends.includes(signs.state) || blind >= looksAtNothing || alive >= signaturesOfLife;
-  for (let look = 0; look < looks && !isOver() && !isTold(); look += 1) {
-    await deps.clock.sleep(betweenLooksMs, signal);
-    const next = await lookOnce(deps, { config: of.config, compared }, signal);
+  let blindProbes = signs.state === 'unseen' ? 1 : 0;
+  let signatures = 0;
+  const isConclusive = (): boolean =>
+    finalStates.includes(signs.state) ||
+    blindProbes >= maxBlindProbes ||
+    signatures >= minSignatures;
+  for (let probe = 0; probe < maxProbes && !isOver() && !isConclusive(); probe += 1) {
+    await deps.clock.sleep(probeIntervalMs, signal);
+    const next = await probeOnce(deps, { config: options.config, compared }, signal);
     compared = next.compared;
-    alive += next.signed ? 1 : 0;
-    const unseen = next.signs.state === 'unseen';
-    blind = unseen ? blind + 1 : 0;
-    // A vantage that falls silent takes nothing back of what it has shown.
-    if (!unseen) signs = next.signs;
+    signatures += next.signed ? 1 : 0;
+    const isBlind = next.signs.state === 'unseen';
+    blindProbes = isBlind ? blindProbes + 1 : 0;
+    // A vantage that stops responding does not invalidate what it has already shown.
+    if (!isBlind) signs = next.signs;
   }
-  return { signs, compared, alive: alive >= signaturesOfLife };
+  return { signs, compared, alive: signatures >= minSignatures };
 };

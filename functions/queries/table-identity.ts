@@ -10,13 +10,14 @@ import {
 import type { Sources } from './sources.ts';
 
 /**
- * Whether every node of a validator rests on this very table: before that nobody is released in it.
+ * Checks that every node of a validator uses this exact table. Until they do, no key is released
+ * through it.
  */
 
 type TableSources = Pick<Sources, 'records' | 'tableCheck'>;
 
-/** A report that cannot be read says nothing. @throws BatonError LeaseUnreachable. */
-export const readPlaced = async (
+/** A malformed report counts as missing. @throws BatonError LeaseUnreachable. */
+export const readPlacedReports = async (
   { records }: Pick<TableSources, 'records'>,
   { id, nodes }: ValidatorConfig,
   signal: AbortSignal,
@@ -34,18 +35,22 @@ export const readPlaced = async (
   );
 
 /**
- * @param of.relinquishes as `TableStanding` of core/safety/table-identity.ts says.
- * @throws BatonError LeaseUnreachable when nobody can tell.
+ * @param options.relinquishes see the field of the same name in core/safety/table-identity.ts.
+ * @throws BatonError LeaseUnreachable if the table's identity cannot be determined.
  */
 export const lookHere = async (
   deps: TableSources,
-  of: { readonly config: ValidatorConfig; readonly lease: Lease; readonly relinquishes: boolean },
+  options: {
+    readonly config: ValidatorConfig;
+    readonly lease: Lease;
+    readonly relinquishes: boolean;
+  },
   signal: AbortSignal,
 ): Promise<TableCheck> => {
-  const { config, lease, relinquishes } = of;
+  const { config, lease, relinquishes } = options;
   const [table, reports] = await Promise.all([
     deps.tableCheck.identity(signal),
-    readPlaced(deps, config, signal),
+    readPlacedReports(deps, config, signal),
   ]);
   if (table === null) {
     throw new BatonError(
@@ -56,7 +61,7 @@ export const lookHere = async (
       },
     );
   }
-  const standing = {
+  const status = {
     validator: config.id,
     nodes: config.nodes,
     table,
@@ -64,32 +69,36 @@ export const lookHere = async (
     lease,
     relinquishes,
   };
-  const first = checkTableIdentity({ ...standing, adoption: undefined });
-  // Only where something is in the way can an adoption say more.
-  const adoption = first === null ? undefined : await deps.tableCheck.adoption(signal);
+  const initialProblem = checkTableIdentity({ ...status, adoption: undefined });
+  // The adoption record matters only if there is a problem without it.
+  const adoption = initialProblem === null ? undefined : await deps.tableCheck.adoption(signal);
   return {
-    problem: adoption === undefined ? first : checkTableIdentity({ ...standing, adoption }),
-    reports: listCountedNodes({ ...standing, adoption }).map(({ id }) => reports[id]),
+    problem: adoption === undefined ? initialProblem : checkTableIdentity({ ...status, adoption }),
+    reports: listCountedNodes({ ...status, adoption }).map(({ id }) => reports[id]),
   };
 };
 
 /**
- * @throws BatonError TableReplaced, StaleTerm when the lease has moved on meanwhile, or
+ * @throws BatonError TableReplaced, StaleTerm if the term has changed meanwhile, or
  * LeaseUnreachable.
  */
-export const needHere = async (
+export const requireSameTable = async (
   deps: TableSources & Pick<Sources, 'lease'>,
-  of: Parameters<typeof lookHere>[1],
+  options: Parameters<typeof lookHere>[1],
   signal: AbortSignal,
 ): Promise<TableCheck['reports']> => {
-  const { problem: why, reports } = await lookHere(deps, of, signal);
-  if (why === null) return reports;
-  const now = await deps.lease.read(of.config.id, signal);
-  // The reports were of a later term than the lease that was judged.
-  if (now?.term !== of.lease.term) {
-    throw new BatonError('StaleTerm', `term ${of.lease.term} of ${of.config.id} is over`, {
-      fix: `baton status ${of.config.id}`,
-    });
+  const { problem, reports } = await lookHere(deps, options, signal);
+  if (problem === null) return reports;
+  const currentLease = await deps.lease.read(options.config.id, signal);
+  // The reports came from a later term than the lease that was checked.
+  if (currentLease?.term !== options.lease.term) {
+    throw new BatonError(
+      'StaleTerm',
+      `term ${options.lease.term} of ${options.config.id} is over`,
+      {
+        fix: `baton status ${options.config.id}`,
+      },
+    );
   }
-  throw new BatonError('TableReplaced', why.sentence, { fix: why.next });
+  throw new BatonError('TableReplaced', problem.sentence, { fix: problem.next });
 };

@@ -4,39 +4,41 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { TermOwner, Lease } from '../../core/safety/lease.ts';
 import type { Sources } from './sources.ts';
 
-/** The configuration and the lease of one validator, and whether an execution drives its term. */
+/** Reads a validator's configuration and lease, and checks which execution owns its term. */
 
 /** @throws BatonError ValidatorUnknown. */
-export const needConfig = async (
+export const requireConfig = async (
   deps: Pick<Sources, 'records'>,
   validator: ValidatorId,
   signal: AbortSignal,
 ): Promise<{ config: ValidatorConfig; hash: string }> => {
-  const found = await deps.records.readConfig(validator, signal);
-  if (!found) {
+  const stored = await deps.records.readConfig(validator, signal);
+  if (!stored) {
     throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
       fix: 'baton apply validators.yaml',
     });
   }
-  return found;
+  return stored;
 };
 
-/** The lease, if this execution drives its term. @throws BatonError StaleTerm or LeaseMissing. */
-export const needDriven = async (
+/**
+ * Returns the lease if this execution owns its term. @throws BatonError StaleTerm or LeaseMissing.
+ */
+export const requireOwnedLease = async (
   deps: Pick<Sources, 'lease'>,
-  driven: TermOwner,
+  owner: TermOwner,
   signal: AbortSignal,
 ): Promise<Lease> => {
-  const lease = await deps.lease.read(driven.validator, signal);
+  const lease = await deps.lease.read(owner.validator, signal);
   if (!lease) {
-    throw new BatonError('LeaseMissing', `${driven.validator} has no lease`, {
+    throw new BatonError('LeaseMissing', `${owner.validator} has no lease`, {
       fix: 'baton apply validators.yaml',
     });
   }
-  if (lease.term !== driven.term || lease.claim !== driven.claim) {
+  if (lease.term !== owner.term || lease.claim !== owner.claim) {
     throw new BatonError(
       'StaleTerm',
-      `term ${driven.term} of ${driven.claim} is over: term ${lease.term} is driven by ${lease.claim}`,
+      `term ${owner.term} of ${owner.claim} is over: term ${lease.term} is driven by ${lease.claim}`,
       {
         fix: `baton explain ${lease.claim}`,
       },
@@ -46,10 +48,10 @@ export const needDriven = async (
 };
 
 /**
- * False only when the execution of the claim has ended and the lease still stands as it was: it may
- * have been settled in between.
+ * False only if the claiming execution has ended and the lease is unchanged. The lease is read
+ * again because it may have been settled in between.
  */
-export const isDriven = async (
+export const isClaimActive = async (
   deps: Pick<Sources, 'workflow' | 'lease'>,
   lease: Lease,
   signal: AbortSignal,

@@ -12,7 +12,7 @@ import { never, verdictRequest, World } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { assess } from '../failover/assess.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { calling, tellHeld } from './hourly-limit.ts';
+import { pagingRefusals, notifyHeldBack } from './hourly-limit.ts';
 import { startOnAlarm } from './start-on-alarm.ts';
 import { watch } from './watch.ts';
 
@@ -168,7 +168,7 @@ test('the state machine calls a person of exactly those refusals that keep a pla
     .exec(machine)?.[1]
     ?.split(', ')
     .map((one) => one.slice(1, -1));
-  expect(listed?.toSorted()).toEqual(calling.toSorted());
+  expect(listed?.toSorted()).toEqual(pagingRefusals.toSorted());
 });
 
 describe('as many as fail', () => {
@@ -383,9 +383,9 @@ test('what could not be told is told by the next who tries', async () => {
     },
   };
   const tell = () =>
-    tellHeld(
+    notifyHeldBack(
       { ...deps, notify },
-      { held: { by: 'limit', sentence: '' }, config: configOf(), seen: null },
+      { held: { by: 'limit', sentence: '' }, config: configOf(), share: null },
       never,
     );
   await tell();

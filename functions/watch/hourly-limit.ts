@@ -10,40 +10,44 @@ import {
 import type { Cause } from '../../core/failover/plan.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { frozenNow } from '../queries/breaker.ts';
+import { readFreeze } from '../queries/breaker.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
- * Failovers that start by themselves: no more than a few of one chain within an hour, and none
- * while the fleet is frozen.
+ * Limits automatic failovers: only a few per chain and hour, and none while the fleet is frozen.
  */
 
 /**
- * Whoever counted an execution starts it at once. Who finds it counted and not started after this
- * time does it instead.
+ * The watcher that takes a slot starts the execution immediately. If it has not done so after this
+ * time, another watcher starts it instead.
  */
 const takeOverMs = durationMs(10_000);
-/** Names in a message. */
-const mostNamed = 20;
+/** The most validators listed in one message. */
+const maxListed = 20;
 
-/** What keeps a failover from starting. */
-export interface HeldBackBy {
+/** Why a failover was not started. */
+export interface HoldReason {
   readonly by: Telling['by'];
-  /** What freezes the fleet; empty when the limit holds. */
+  /** Why the fleet is frozen. Empty if the hourly limit is the reason. */
   readonly sentence: string;
 }
 
 /**
- * Starts it, unless it is held back.
- * @returns `before`: it runs, or ran; `later`: another watcher starts it at this moment.
- * @throws BatonError when nobody knows how many were started: then none is.
+ * Starts a failover unless it is held back.
+ * @returns `before` if the execution already exists, or `later` if another watcher is starting it
+ * right now.
+ * @throws BatonError if the count cannot be read, in which case nothing is started.
  */
-export const startByItself = async (
+export const startAutomaticFailover = async (
   deps: Pick<Deps, 'clock' | 'records' | 'limits' | 'workflow'>,
-  of: { readonly config: ValidatorConfig; readonly name: ExecutionName; readonly cause: Cause },
+  request: {
+    readonly config: ValidatorConfig;
+    readonly name: ExecutionName;
+    readonly cause: Cause;
+  },
   signal: AbortSignal,
-): Promise<'started' | 'before' | 'later' | HeldBackBy> => {
-  const { config, name, cause } = of;
+): Promise<'started' | 'before' | 'later' | HoldReason> => {
+  const { config, name, cause } = request;
   const { limits } = deps;
   const start = async () =>
     (await deps.workflow.start(
@@ -54,57 +58,57 @@ export const startByItself = async (
       : 'before';
   const chain = chainLabel(config.chain);
   const [frozen, lifted] = await Promise.all([
-    frozenNow(deps, signal),
+    readFreeze(deps, signal),
     limits.readLifted(chain, signal),
   ]);
   const nowMs = deps.clock.epochMs();
   if (frozen) return { by: 'freeze', sentence: frozen.sentence };
   if (liftedUntil(lifted, nowMs) !== null) return start();
-  const place = await limits.count(chain, { execution: name, nowMs }, signal);
-  if (place === null) return { by: 'limit', sentence: '' };
-  if (!place.isNew && nowMs - place.atMs < takeOverMs) return 'later';
-  const how = await start();
-  // It was started before this hour: nothing new moves.
-  if (how === 'before' && place.isNew) {
+  const slot = await limits.count(chain, { execution: name, nowMs }, signal);
+  if (slot === null) return { by: 'limit', sentence: '' };
+  if (!slot.isNew && nowMs - slot.atMs < takeOverMs) return 'later';
+  const outcome = await start();
+  // The execution was started before this hour, so it needs no slot.
+  if (outcome === 'before' && slot.isNew) {
     await limits.giveBack(chain, { execution: name, calls: false, nowMs }, signal);
   }
-  return how;
+  return outcome;
 };
 
-/** How many validators of the chain the teller looks at, and how many of them fail. */
+/** How many of the chain's validators this watcher probes, and how many of those are failing. */
 export interface FailingShare {
   readonly failing: number;
   readonly all: number;
 }
 
-/** Tells people once for the whole chain, whoever finds it first. */
-export const tellHeld = async (
+/** Notifies operators once per chain, from whichever watcher is first. */
+export const notifyHeldBack = async (
   deps: Pick<Deps, 'clock' | 'randomHex' | 'limits' | 'notify'>,
-  of: {
-    readonly held: HeldBackBy;
+  options: {
+    readonly held: HoldReason;
     readonly config: ValidatorConfig;
-    readonly seen: FailingShare | null;
+    readonly share: FailingShare | null;
   },
   signal: AbortSignal,
 ): Promise<void> => {
-  const { held, config, seen } = of;
+  const { held, config, share } = options;
   const { limits } = deps;
   const chain = chainLabel(config.chain);
   const nowMs = deps.clock.epochMs();
-  const telling = { id: deps.randomHex(8), by: held.by };
-  if (!(await limits.beginTelling(chain, { telling, nowMs }, signal))) return;
+  const notification = { id: deps.randomHex(8), by: held.by };
+  if (!(await limits.beginTelling(chain, { telling: notification, nowMs }, signal))) return;
   const record = await limits.read(chain, signal);
   const started = startedNow(record, nowMs);
-  const moved = started.filter((one) => !one.refused);
+  const moved = started.filter((entry) => !entry.refused);
   const others =
     started.length > moved.length
       ? ` It refused ${started.length - moved.length} others, and a person was told of each.`
       : '';
-  const names = moved.slice(0, mostNamed).map(({ execution }) => validatorOf(execution));
+  const names = moved.slice(0, maxListed).map(({ execution }) => validatorOf(execution));
   const failing =
-    seen === null
+    share === null
       ? `An alarm fired for ${config.id} on ${chain}.`
-      : `${seen.failing} of ${seen.all} validators of ${chain} fail at once.`;
+      : `${share.failing} of ${share.all} validators of ${chain} fail at once.`;
   const message =
     held.by === 'freeze'
       ? [`${failing} Baton moves none of them.`, held.sentence, 'Next: baton breaker']
@@ -124,12 +128,12 @@ export const tellHeld = async (
   if (
     !(await deps.notify.send({ kind: 'trouble', subject, message: message.join('\n') }, signal))
   ) {
-    await limits.forgetTelling(chain, { telling, nowMs }, signal);
+    await limits.forgetTelling(chain, { telling: notification, nowMs }, signal);
   }
 };
 
-/** Refusals of which the state machine tells a person. */
-export const calling: readonly RefusalCode[] = [
+/** The refusals for which the state machine pages an operator. */
+export const pagingRefusals: readonly RefusalCode[] = [
   'CandidateNotReady',
   'NoCandidate',
   'CircuitBreaker',
@@ -149,41 +153,44 @@ interface StartRequest {
   readonly cause: Cause;
 }
 
-/** What a person asks for is never held up, and of drills one runs at a time. */
+/** Operator requests are never limited. Drills need no limit, because only one runs at a time. */
 const isLimited = ({ cause }: StartRequest): boolean =>
   cause.kind !== 'operator' && cause.kind !== 'drill';
 
-/** Assess refused it: it moved nothing, and another one may start in its place. */
-export const giveBack = async (
+/** Frees the slot of an execution that Assess refused, so that another failover may start. */
+export const releaseLimitSlot = async (
   deps: Pick<Deps, 'clock' | 'limits'>,
-  asked: StartRequest,
+  request: StartRequest,
   code: RefusalCode,
   signal: AbortSignal,
 ): Promise<void> => {
-  if (!isLimited(asked)) return;
-  const of = {
-    execution: asked.execution,
-    calls: calling.includes(code),
+  if (!isLimited(request)) return;
+  const release = {
+    execution: request.execution,
+    calls: pagingRefusals.includes(code),
     nowMs: deps.clock.epochMs(),
   };
-  // A place that is not given back is free within the hour.
-  await deps.limits.giveBack(chainLabel(asked.config.chain), of, signal).catch(() => undefined);
+  // If this fails, the slot still expires within the hour.
+  await deps.limits
+    .giveBack(chainLabel(request.config.chain), release, signal)
+    .catch(() => undefined);
 };
 
 /**
- * The last word on the limit, whoever started it: a watcher of an earlier release counts nothing.
- * @returns why it is held back, or null.
+ * The final check of the limit, regardless of what started the execution. A watcher of an earlier
+ * release does not count its starts.
+ * @returns the reason for holding the failover back, or null.
  */
-export const overLimit = async (
+export const checkHourlyLimit = async (
   deps: Pick<Deps, 'clock' | 'limits'>,
-  asked: StartRequest,
+  request: StartRequest,
   signal: AbortSignal,
 ): Promise<string | null> => {
-  if (!isLimited(asked)) return null;
-  const chain = chainLabel(asked.config.chain);
+  if (!isLimited(request)) return null;
+  const chain = chainLabel(request.config.chain);
   const nowMs = deps.clock.epochMs();
   if (liftedUntil(await deps.limits.readLifted(chain, signal), nowMs) !== null) return null;
-  if ((await deps.limits.count(chain, { execution: asked.execution, nowMs }, signal)) !== null) {
+  if ((await deps.limits.count(chain, { execution: request.execution, nowMs }, signal)) !== null) {
     return null;
   }
   return `The hourly limit on automatic failovers of ${chain} is reached.`;

@@ -5,107 +5,124 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { holderWord, type HolderWord } from '../../core/watch/holder-word.ts';
 import { judgeSample, verdict } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { lookAgain, noLooks, type JudgedLook, type LastLook } from './look-again.ts';
+import {
+  probeAgain,
+  emptyProbeHistory,
+  type ProbeVerdict,
+  type LatestProbe,
+} from './look-again.ts';
 import type { ProbeRound } from './probe-vantages.ts';
 
 /**
- * At the first doubt the watch calls the guards, and looks at each new block. These looks count
- * only when the holder's guard is in distress or silent. So a validator that stalls for a few
- * blocks is judged at the usual pace.
+ * At the first sign of a failure, Watch wakes the guards and probes every new block. These fast
+ * probes count only if the holder's guard reports distress or is silent, so a validator that stalls
+ * for a few blocks is still evaluated at the normal pace.
  */
 
-type CloseNeeds = Pick<Deps, 'clock' | 'randomHex' | 'records' | 'lease' | 'chains'>;
+type FastProbeDeps = Pick<Deps, 'clock' | 'randomHex' | 'records' | 'lease' | 'chains'>;
 
-/** A later doubt begins anew. */
-const longestMs = 30_000;
-const looksInProbe = 10;
-const shortestMs = 100;
+/** After this time the fast probe ends. A later suspicion starts a new one. */
+const maxDurationMs = 30_000;
+const speedUpFactor = 10;
+const minIntervalMs = 100;
 
-/** The looks at the chain, which go on by themselves: a slow vantage delays no report. */
-class CloseLooks {
-  last: LastLook | null = null;
+/**
+ * Probes the chain in the background, so that a slow vantage does not delay reading the holder's
+ * report.
+ */
+class FastProbeLoop {
+  last: LatestProbe | null = null;
 
-  async run(deps: CloseNeeds, config: ValidatorConfig, signal: AbortSignal): Promise<void> {
-    const everyMs = durationMs(Math.max(shortestMs, config.timing.probeMs / looksInProbe));
-    const most = config.policy.verdict.window;
+  async run(deps: FastProbeDeps, config: ValidatorConfig, signal: AbortSignal): Promise<void> {
+    const everyMs = durationMs(Math.max(minIntervalMs, config.timing.probeMs / speedUpFactor));
+    const maxSamples = config.policy.verdict.window;
     for (;;) {
-      this.last = await lookAgain(deps, { config, before: this.last ?? noLooks, most }, signal);
+      this.last = await probeAgain(
+        deps,
+        { config, before: this.last ?? emptyProbeHistory, maxSamples },
+        signal,
+      );
       await deps.clock.sleep(everyMs, signal);
     }
   }
 }
 
 /**
- * A probe waits until a commit is final, which takes one more block. What the probe cannot judge,
- * such as a validator outside the set, lacks nothing.
+ * A probe waits until a commit is final, which takes one more block, so check the newest block
+ * directly. Returns false for what the probe cannot evaluate, such as a validator outside the
+ * active set.
  */
-const lacksNewest = async (
-  { chains }: CloseNeeds,
+const missedNewestBlock = async (
+  { chains }: FastProbeDeps,
   config: ValidatorConfig,
   { head, sample }: ProbeRound,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const shown = judgeSample(sample, config.policy.verdict);
-  if (shown !== 'signing' || head === null) return shown === 'failing';
+  const observation = judgeSample(sample, config.policy.verdict);
+  if (observation !== 'signing' || head === null) return observation === 'failing';
   return (await chains.hasSignedAbove(config, head - 1, signal)) === false;
 };
 
-const sayWord = (word: HolderWord, { distress }: NodeReport): string =>
-  word === 'silent'
+const describeHolder = (holderState: HolderWord, { distress }: NodeReport): string =>
+  holderState === 'silent'
     ? "The holder's guard does not answer."
     : `The holder's guard reports: ${distress ?? 'it does not sign.'}`;
 
-/** A failing verdict. Null when the holder is well, and when the chain shows no failure in time. */
-export const lookCloser = async (
-  deps: CloseNeeds,
+/**
+ * Returns a failing verdict, or null if the holder is healthy or the chain shows no failure in
+ * time.
+ */
+export const runFastProbe = async (
+  deps: FastProbeDeps,
   { validator, vantage }: { readonly validator: ValidatorId; readonly vantage: string },
   signal: AbortSignal,
-): Promise<JudgedLook | null> => {
+): Promise<ProbeVerdict | null> => {
   const { clock, records } = deps;
-  const [found, lease] = await Promise.all([
+  const [stored, lease] = await Promise.all([
     records.readConfig(validator, signal),
     deps.lease.read(validator, signal),
   ]);
-  if (!found || lease?.phase !== 'HELD') return null;
-  const { config } = found;
-  // Read first, then call: a higher sequence then shows a live guard.
+  if (!stored || lease?.phase !== 'HELD') return null;
+  const { config } = stored;
+  // Read the report before sending the wake-up signal, so that a higher sequence number proves that
+  // the guard is alive.
   const before = await records.readReport(config.id, lease.holder, signal);
   if (!before || !(await deps.lease.call(config.id, deps.randomHex(8), signal))) return null;
-  const calledMs = clock.steadyMs();
-  const enough = new AbortController();
-  const looks = new CloseLooks();
-  looks.run(deps, config, AbortSignal.any([signal, enough.signal])).catch(() => undefined);
-  let isNoted = false;
-  let asked: CloseLooks['last'] = null;
+  const wokenMs = clock.steadyMs();
+  const controller = new AbortController();
+  const loop = new FastProbeLoop();
+  loop.run(deps, config, AbortSignal.any([signal, controller.signal])).catch(() => undefined);
+  let isSilenceRecorded = false;
+  let lastChecked: FastProbeLoop['last'] = null;
   try {
     for (;;) {
-      await clock.sleep(durationMs(shortestMs), signal);
-      const sinceCallMs = elapsedMs(calledMs, clock.steadyMs());
-      const now = await records.readReport(config.id, lease.holder, signal);
-      if (!now || sinceCallMs > longestMs || now.floor > lease.term) return null;
-      const word = holderWord({ before, now, sinceCallMs }, config.timing);
-      if (word === 'well') return null;
-      if (word === 'silent' && !isNoted) {
-        await records.journal.noteSilence(now, vantage, signal);
-        isNoted = true;
+      await clock.sleep(durationMs(minIntervalMs), signal);
+      const sinceCallMs = elapsedMs(wokenMs, clock.steadyMs());
+      const report = await records.readReport(config.id, lease.holder, signal);
+      if (!report || sinceCallMs > maxDurationMs || report.floor > lease.term) return null;
+      const holderState = holderWord({ before, now: report, sinceCallMs }, config.timing);
+      if (holderState === 'well') return null;
+      if (holderState === 'silent' && !isSilenceRecorded) {
+        await records.journal.noteSilence(report, vantage, signal);
+        isSilenceRecorded = true;
       }
-      if (word === 'unknown' || looks.last === null) continue;
-      const { last } = looks;
+      if (holderState === 'unknown' || loop.last === null) continue;
+      const { last } = loop;
       const { state, sentence } = verdict(last.samples, config.policy.verdict, 'suspect');
-      const says = sayWord(word, now);
-      const judged = { ...last, uncounted: [] };
+      const holderMessage = describeHolder(holderState, report);
+      const result = { ...last, uncounted: [] };
       if (state === 'failing') {
-        return { ...judged, verdict: { state, sentence: `${sentence} ${says}` } };
+        return { ...result, verdict: { state, sentence: `${sentence} ${holderMessage}` } };
       }
-      if (word === 'dead' && last !== asked) {
-        asked = last;
-        if (await lacksNewest(deps, config, last.seen, signal)) {
-          const early = `Failing: the newest block lacks its signature. ${says}`;
-          return { ...judged, samples: [], verdict: { state: 'failing', sentence: early } };
+      if (holderState === 'dead' && last !== lastChecked) {
+        lastChecked = last;
+        if (await missedNewestBlock(deps, config, last.result, signal)) {
+          const message = `Failing: the newest block lacks its signature. ${holderMessage}`;
+          return { ...result, samples: [], verdict: { state: 'failing', sentence: message } };
         }
       }
     }
   } finally {
-    enough.abort();
+    controller.abort();
   }
 };

@@ -4,31 +4,34 @@ import type { Outage } from '../../core/watch/outage.ts';
 import { readReports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
 
-/** An outage as a watcher carries it from round to round. */
-export interface NotedOutage {
+/** An outage that a watcher tracks from round to round. */
+export interface TrackedOutage {
   readonly record: Outage;
-  /** What the table holds of it; null before the first write. */
+  /** What was last written to the table, or null before the first write. */
   readonly stored: { readonly state: Outage['state']; readonly atMs: number } | null;
 }
 
-/** While duties are missed. A chain that is halted or out of sight is noted once. */
-const everyMs = 9_000;
+/**
+ * How often the record is rewritten while duties are missed. A halted or unobservable chain is
+ * recorded once.
+ */
+const writeIntervalMs = 9_000;
 
-/** Stores it when that is due. A failed write is tried again in the next round. */
-export const noteOutage = async (
+/** Writes the outage if a write is due. A failed write is retried in the next round. */
+export const recordOutage = async (
   deps: Pick<Deps, 'records' | 'clock'>,
   {
     config,
     vantage,
     record,
     stored,
-  }: NotedOutage & { readonly config: ValidatorConfig; readonly vantage: string },
+  }: TrackedOutage & { readonly config: ValidatorConfig; readonly vantage: string },
   signal: AbortSignal,
-): Promise<NotedOutage | null> => {
+): Promise<TrackedOutage | null> => {
   const { state } = record;
   const atMs = deps.clock.epochMs();
-  const misses = state === 'failing' || state === 'suspect';
-  if (stored?.state === state && (!misses || atMs - stored.atMs < everyMs)) {
+  const isMissingDuties = state === 'failing' || state === 'suspect';
+  if (stored?.state === state && (!isMissingDuties || atMs - stored.atMs < writeIntervalMs)) {
     return { record, stored };
   }
   try {

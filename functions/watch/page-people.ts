@@ -6,19 +6,19 @@ import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
- * What the watch tells people of a validator. What many of one chain meet in the same round is one
- * message.
+ * Pages operators about a validator. Validators of one chain that reach the same state in the same
+ * round share one message.
  */
 
-/** So long the first waits for others: looks of one round end close together. */
-const gatherMs = durationMs(1_000);
+/** How long the first page waits for others. The probes of one round finish close together. */
+const batchWindowMs = durationMs(1_000);
 
 interface PageReason {
   readonly config: ValidatorConfig;
   readonly state: VerdictState;
-  readonly why: string;
-  /** What the view says of it, where that could be read. */
-  readonly standing?: string | undefined;
+  readonly details: string;
+  /** The validator's status text, if it could be read. */
+  readonly status?: string | undefined;
 }
 
 interface PageBatch {
@@ -26,10 +26,15 @@ interface PageBatch {
   readonly sent: Promise<boolean>;
 }
 
-/** Messages that are being gathered, by whatever sends them. */
-const gathering = new WeakMap<Deps['notify'], Map<string, PageBatch>>();
+/** The batches that are still open, per notifier. */
+const pendingBatches = new WeakMap<Deps['notify'], Map<string, PageBatch>>();
 
-const aboutOne = ({ config, state, why, standing }: PageReason): Notice => {
+const buildSingleNotice = ({
+  config,
+  state,
+  details: why,
+  status: standing,
+}: PageReason): Notice => {
   const { id, custody } = config;
   const move = custody === 'gate' ? `baton gate show ${id}` : `baton failover ${id}`;
   const next = state === 'failing' ? move : `baton status ${id}`;
@@ -41,13 +46,16 @@ const aboutOne = ({ config, state, why, standing }: PageReason): Notice => {
   };
 };
 
-const aboutMany = (all: readonly PageReason[], { config, state, why }: PageReason): Notice => {
-  const many = `${all.length} validators of ${chainLabel(config.chain)} are ${state}`;
-  const names = listOf(all.map((one) => one.config.id));
+const buildGroupNotice = (
+  all: readonly PageReason[],
+  { config, state, details: why }: PageReason,
+): Notice => {
+  const summary = `${all.length} validators of ${chainLabel(config.chain)} are ${state}`;
+  const names = listOf(all.map((reason) => reason.config.id));
   return {
     kind: 'trouble',
-    subject: `Baton: ${many}`,
-    message: [`${many}: ${names}.`, `Seen of ${config.id}: ${why}`, 'Next: baton status'].join(
+    subject: `Baton: ${summary}`,
+    message: [`${summary}: ${names}.`, `Seen of ${config.id}: ${why}`, 'Next: baton status'].join(
       '\n',
     ),
   };
@@ -59,26 +67,29 @@ const send = (
   signal: AbortSignal,
 ): Promise<boolean> => {
   const [first] = all as readonly [PageReason];
-  return notify.send(all.length === 1 ? aboutOne(first) : aboutMany(all, first), signal);
+  return notify.send(
+    all.length === 1 ? buildSingleNotice(first) : buildGroupNotice(all, first),
+    signal,
+  );
 };
 
-/** @returns whether the message left. */
-export const page = (
+/** @returns whether the message was sent. */
+export const pageOperators = (
   deps: Pick<Deps, 'clock' | 'notify'>,
-  one: PageReason,
+  reason: PageReason,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const groups = gathering.get(deps.notify) ?? new Map<string, PageBatch>();
-  gathering.set(deps.notify, groups);
-  const key = `${chainLabel(one.config.chain)} ${one.state}`;
-  const found = groups.get(key);
-  if (found) {
-    found.all.push(one);
-    return found.sent;
+  const groups = pendingBatches.get(deps.notify) ?? new Map<string, PageBatch>();
+  pendingBatches.set(deps.notify, groups);
+  const key = `${chainLabel(reason.config.chain)} ${reason.state}`;
+  const batch = groups.get(key);
+  if (batch) {
+    batch.all.push(reason);
+    return batch.sent;
   }
-  const all = [one];
-  const gathered = deps.clock.sleep(gatherMs, signal).finally(() => groups.delete(key));
-  const sent = gathered.then(() => send(deps, all, signal));
+  const all = [reason];
+  const windowClosed = deps.clock.sleep(batchWindowMs, signal).finally(() => groups.delete(key));
+  const sent = windowClosed.then(() => send(deps, all, signal));
   groups.set(key, { all, sent });
   return sent;
 };

@@ -10,35 +10,35 @@ import {
   type Sample,
   type VerdictState,
 } from '../../core/watch/verdict.ts';
-import type { Memories } from '../cache/last-heads.ts';
+import type { ProbeMemories } from '../cache/last-heads.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 export interface ProbeRound {
   readonly sample: Sample;
-  /** Vantages that can tell nothing only because they have no new block. */
+  /** Vantages that are unobservable only because they have no new block. */
   readonly idle: readonly string[];
-  readonly memories: Memories;
+  readonly memories: ProbeMemories;
   readonly head: number | null;
   readonly lastSigned: number | null;
-  readonly sentences: readonly string[];
-  /** Of a chain that stands still: whose duty it waits for, as the vantages agree. */
+  readonly messages: readonly string[];
+  /** On a halted chain: whose duty it is waiting for, if the vantages agree. */
   readonly waitsFor: WaitsFor;
-  /** What a vantage says of a double signature of this validator, or null. */
+  /** A vantage's report that this validator double-signed, or null. */
   readonly slashed: string | null;
 }
 
 /**
- * One look from every vantage at once. A probe never throws: what it cannot tell is `unobservable`.
- * @param round of the looks at the whole fleet, when this is one of them.
+ * Probes from every vantage concurrently. A probe never throws: a failure becomes `unobservable`.
+ * @param round the shared cache, if this probe is part of a round over the whole fleet.
  */
 export const probeAll = async (
   chains: Chains,
   config: ValidatorConfig,
-  before: { readonly memories: Memories; readonly agoMs: number },
+  before: { readonly memories: ProbeMemories; readonly agoMs: number },
   signal: AbortSignal,
   round?: RoundCache,
 ): Promise<ProbeRound> => {
-  const looks = await Promise.all(
+  const probes = await Promise.all(
     config.vantages.map(async ({ name }) => {
       const memory = before.memories[name];
       return {
@@ -55,16 +55,16 @@ export const probeAll = async (
   );
   const observations: Record<string, Observation> = {};
   const memories: Record<string, ProbeMemory | undefined> = {};
-  for (const { name, result, memory } of looks) {
+  for (const { name, result, memory } of probes) {
     observations[name] = result.observation;
     memories[name] = memory;
   }
-  const heads = looks.flatMap(({ result }) => (result.head === null ? [] : [result.head]));
-  const signed = looks.flatMap(({ result }) => result.lastSigned ?? []);
+  const heads = probes.flatMap(({ result }) => (result.head === null ? [] : [result.head]));
+  const signed = probes.flatMap(({ result }) => result.lastSigned ?? []);
   return {
     lastSigned: signed.length === 0 ? null : Math.max(...signed),
     sample: { observations },
-    idle: looks
+    idle: probes
       .filter(
         ({ result, memory }) =>
           result.observation === 'unobservable' && result.head !== null && memory.stillMs > 0,
@@ -73,25 +73,27 @@ export const probeAll = async (
     memories,
     head: heads.length === 0 ? null : Math.max(...heads),
     waitsFor: agreedOn(
-      looks.map(({ result }) => result.waitsFor ?? null),
+      probes.map(({ result }) => result.waitsFor ?? null),
       config.policy.verdict.vantages,
     ),
     slashed:
-      looks.flatMap(({ name, result }) =>
+      probes.flatMap(({ name, result }) =>
         result.slashed === undefined ? [] : [`${name}: ${result.slashed}`],
       )[0] ?? null,
-    sentences: looks.map(({ name, result }) => `${name}: ${oneLine(result.sentence)}`),
+    messages: probes.map(({ name, result }) => `${name}: ${oneLine(result.sentence)}`),
   };
 };
 
 /**
- * Between two looks; where the watch looks more often than that, half of its time: nobody signs
- * until it is told.
+ * The interval is half of `timing.probeMs` if that is shorter, because the validator is down until
+ * there is a verdict.
  */
-const betweenLooksMs = durationMs(500);
-const longestMs = durationMs(20_000);
-/** Of a chain that has halted already: a new block would have come by then. */
-const standsMs = durationMs(10_000);
+const maxProbeIntervalMs = durationMs(500);
+const maxVerdictMs = durationMs(20_000);
+/**
+ * Confirms a halt that Watch has already seen: a running chain would have produced a block by then.
+ */
+const haltConfirmMs = durationMs(10_000);
 
 export interface FreshVerdict {
   readonly state: VerdictState;
@@ -100,62 +102,69 @@ export interface FreshVerdict {
 }
 
 /**
- * Looks until something can be told: only a new block shows whether a signature landed in it.
- * @param of.anew a validator that signed before it was looked at is said to sign only when it does
- * so in a block that came since.
- * @param of.halted the watch has seen the whole chain stand still: what stands on has halted,
- * however long that takes to show.
- * @param of.confirms which states of the first look confirm a failure without the next block.
+ * Probes until there is a verdict. That needs a new block, which shows whether the validator's
+ * signature landed.
+ * @param options.requireNewBlock count the validator as signing only if it signs a block produced
+ * after the first probe.
+ * @param options.halted Watch has seen the chain halt, so an unchanged head confirms the halt
+ * without the usual wait.
+ * @param options.confirms the states of the first probe that confirm a failure without waiting for
+ * the next block.
  */
 export const probeUntilVerdict = async (
   deps: Pick<Deps, 'chains' | 'clock'>,
   {
     config,
-    anew,
+    requireNewBlock,
     halted = false,
     confirms = [],
   }: {
     readonly config: ValidatorConfig;
-    readonly anew: boolean;
+    readonly requireNewBlock: boolean;
     readonly halted?: boolean;
     readonly confirms?: readonly VerdictState[];
   },
   signal: AbortSignal,
 ): Promise<FreshVerdict> => {
-  let memories: Memories = {};
+  let memories: ProbeMemories = {};
   let gathered: Gathered = { sample: null, uncounted: [] };
-  let first: number | null = null;
-  let told: FreshVerdict = { state: 'unobservable', head: null, waitsFor: null };
-  const betweenMs = durationMs(Math.min(betweenLooksMs, Math.ceil(config.timing.probeMs / 2)));
-  const maxLooks = Math.ceil(longestMs / betweenMs);
+  let firstHead: number | null = null;
+  let latest: FreshVerdict = { state: 'unobservable', head: null, waitsFor: null };
+  const intervalMs = durationMs(Math.min(maxProbeIntervalMs, Math.ceil(config.timing.probeMs / 2)));
+  const maxProbes = Math.ceil(maxVerdictMs / intervalMs);
   const startedMs = deps.clock.steadyMs();
-  let lookedMs = startedMs;
+  let probedMs = startedMs;
   for (
-    let look = 0;
-    look < maxLooks && elapsedMs(startedMs, deps.clock.steadyMs()) < longestMs;
-    look += 1
+    let probe = 0;
+    probe < maxProbes && elapsedMs(startedMs, deps.clock.steadyMs()) < maxVerdictMs;
+    probe += 1
   ) {
-    const agoMs = elapsedMs(lookedMs, deps.clock.steadyMs());
-    lookedMs = deps.clock.steadyMs();
-    const seen = await probeAll(deps.chains, config, { memories, agoMs }, signal);
-    memories = seen.memories;
-    gathered = gather(seen, gathered.uncounted, config.policy.verdict);
+    const agoMs = elapsedMs(probedMs, deps.clock.steadyMs());
+    probedMs = deps.clock.steadyMs();
+    const result = await probeAll(deps.chains, config, { memories, agoMs }, signal);
+    memories = result.memories;
+    gathered = gather(result, gathered.uncounted, config.policy.verdict);
     const { state } = verdict(
-      [gathered.sample ?? seen.sample],
+      [gathered.sample ?? result.sample],
       { ...config.policy.verdict, failing: 1, window: 1, healthy: 1 },
       'suspect',
     );
-    told = { state, head: seen.head, waitsFor: seen.waitsFor };
-    if (look === 0 && confirms.includes(state)) return { ...told, state: 'failing' };
-    first ??= seen.head;
-    const stands = first !== null && seen.head === first;
-    if (halted && stands && state !== 'failing' && elapsedMs(startedMs, lookedMs) >= standsMs) {
-      return { ...told, state: 'halted' };
+    latest = { state, head: result.head, waitsFor: result.waitsFor };
+    if (probe === 0 && confirms.includes(state)) return { ...latest, state: 'failing' };
+    firstHead ??= result.head;
+    const isHeadUnchanged = firstHead !== null && result.head === firstHead;
+    if (
+      halted &&
+      isHeadUnchanged &&
+      state !== 'failing' &&
+      elapsedMs(startedMs, probedMs) >= haltConfirmMs
+    ) {
+      return { ...latest, state: 'halted' };
     }
-    const stale = (anew || halted) && state === 'healthy' && stands;
-    // The first look alone may show what was signed before the failure.
-    if (look > 0 && state !== 'unobservable' && !stale) return told;
-    await deps.clock.sleep(betweenMs, signal);
+    const stale = (requireNewBlock || halted) && state === 'healthy' && isHeadUnchanged;
+    // The first probe alone may show signatures from before the failure.
+    if (probe > 0 && state !== 'unobservable' && !stale) return latest;
+    await deps.clock.sleep(intervalMs, signal);
   }
-  return told;
+  return latest;
 };

@@ -9,28 +9,31 @@ import {
   type ShardPlan,
   watcherName,
 } from '../../core/watch/shard.ts';
-import { Pulse, sequenceOf } from '../cache/pulse.ts';
+import { HeartbeatTracker, getSequence } from '../cache/pulse.ts';
 
 /**
- * Several watchers of one vantage share the fleet. Each sees by the others' round counters who
- * lives, and looks at what falls to it among those. Whom it has not seen alive does not count: two
- * that look at the same validator are harmless, for the execution that both start is judged by the
- * same lease, and one that nobody looks at is not. Each tells the digest of its plan beside its
- * rounds; beside one whose plan is another, it looks at what falls to it by name too.
+ * Divides the fleet among the watchers of one vantage. Each watcher sees from the others' round
+ * counters which are alive, and probes its share among those.
+ *
+ * A watcher not seen alive is ignored. Two watchers probing one validator is harmless, because the
+ * same lease decides on any execution that they start, whereas an unwatched validator is not.
+ *
+ * Each watcher publishes the digest of its plan with its round counter. If a peer's plan differs,
+ * the watcher also probes the validators that hash to it by name.
  */
 
-/** A watcher makes a round every few seconds. */
+/** A watcher completes a round every few seconds. */
 const aliveMs = 15_000;
 /**
- * Two rounds: so long a watcher looks who is there before it takes its own part over. Whoever
- * watches it meanwhile goes on.
+ * A new watcher observes its peers for two rounds before it takes over its shard. The previous
+ * watcher continues meanwhile.
  */
 const observeMs = durationMs(10_000);
 
-/** Configurations that are in memory at once while a plan is made. */
-const mostAtOnce = 200;
+/** How many configurations are in memory at a time while the plan is built. */
+const maxConcurrency = 200;
 
-export interface Part {
+export interface ShardPosition {
   readonly vantage: string;
   readonly shard: number;
   readonly shards: number;
@@ -43,93 +46,98 @@ interface ShardDeps {
 
 export class Shards {
   readonly #deps: ShardDeps;
-  readonly #part: Part;
+  readonly #position: ShardPosition;
   readonly #others: readonly number[];
-  readonly #pulse = new Pulse<{ readonly sequence: number }>(aliveMs);
-  /** Digests of the others' plans, as they were told last. */
+  readonly #heartbeats = new HeartbeatTracker<{ readonly sequence: number }>(aliveMs);
+  /** The plan digests that the other watchers last published. */
   readonly #plans = new Map<number, string>();
   #plan: ShardPlan = planOf([], 1);
 
-  constructor(deps: ShardDeps, part: Part) {
+  constructor(deps: ShardDeps, position: ShardPosition) {
     this.#deps = deps;
-    this.#part = part;
-    this.#others = Array.from({ length: part.shards }, (_, shard) => shard).filter(
-      (shard) => shard !== part.shard,
+    this.#position = position;
+    this.#others = Array.from({ length: position.shards }, (_, shard) => shard).filter(
+      (shard) => shard !== position.shard,
     );
   }
 
-  /** Before the watch is taken over. */
+  /** Call this before taking over the shard. */
   async begin(signal: AbortSignal): Promise<void> {
     if (this.#others.length === 0) return;
-    await this.look(signal);
+    await this.pollPeers(signal);
     await this.#deps.clock.sleep(observeMs, signal);
   }
 
-  async look(signal: AbortSignal): Promise<void> {
+  async pollPeers(signal: AbortSignal): Promise<void> {
     const { records, clock } = this.#deps;
-    const note = async (shard: number): Promise<void> => {
-      // Who cannot be read is not seen alive.
-      const found = await records
-        .readWatcher(watcherName(this.#part.vantage, shard), signal)
+    const readPeer = async (shard: number): Promise<void> => {
+      // A watcher whose item cannot be read is not seen alive.
+      const watcher = await records
+        .readWatcher(watcherName(this.#position.vantage, shard), signal)
         .catch(() => null);
-      if (found === null) return;
-      this.#plans.set(shard, found?.plan ?? '');
-      // A new owner counts from 0 again: that it is another one shows life too, and so does one
-      // where none was.
-      this.#pulse.note(String(shard), { sequence: sequenceOf(found) }, clock.steadyMs());
+      if (watcher === null) return;
+      this.#plans.set(shard, watcher?.plan ?? '');
+      // A new owner restarts its count at 0, but a new generation or a newly created item also
+      // shows life.
+      this.#heartbeats.record(String(shard), { sequence: getSequence(watcher) }, clock.steadyMs());
     };
-    await Promise.all(this.#others.map(note));
+    await Promise.all(this.#others.map(readPeer));
   }
 
-  #live(): number[] {
+  #liveShards(): number[] {
     const nowMs = this.#deps.clock.steadyMs();
     return [
-      this.#part.shard,
-      ...this.#others.filter((shard) => this.#pulse.of(String(shard), nowMs) === 'alive'),
+      this.#position.shard,
+      ...this.#others.filter(
+        (shard) => this.#heartbeats.getState(String(shard), nowMs) === 'alive',
+      ),
     ].toSorted((a, b) => a - b);
   }
 
   /**
-   * How this fleet is shared.
-   * @returns the shortest time between two looks at any of it; null of none.
+   * Plans how the fleet is divided.
+   * @returns the shortest probe interval in the fleet, or null if there is none.
    */
-  async share(fleet: readonly ValidatorId[], signal: AbortSignal): Promise<DurationMs | null> {
-    const asking: VantageQueries[] = [];
-    let shortestMs: DurationMs | null = null;
+  async buildPlan(fleet: readonly ValidatorId[], signal: AbortSignal): Promise<DurationMs | null> {
+    const queries: VantageQueries[] = [];
+    let minProbeMs: DurationMs | null = null;
     const read = async (validator: ValidatorId): Promise<VantageQueries> => {
-      // Whose configuration cannot be read is looked at all the same, alone.
-      const found = await this.#deps.records.readShardKey(validator, signal).catch(() => undefined);
-      if (found) shortestMs = durationMs(Math.min(shortestMs ?? found.probeMs, found.probeMs));
-      return { validator, asks: found?.asks ?? null };
+      // A validator whose configuration cannot be read is still probed, in a group of its own.
+      const shardKey = await this.#deps.records
+        .readShardKey(validator, signal)
+        .catch(() => undefined);
+      if (shardKey)
+        minProbeMs = durationMs(Math.min(minProbeMs ?? shardKey.probeMs, shardKey.probeMs));
+      return { validator, asks: shardKey?.asks ?? null };
     };
-    for (let from = 0; from < fleet.length; from += mostAtOnce) {
-      asking.push(...(await Promise.all(fleet.slice(from, from + mostAtOnce).map(read))));
+    for (let from = 0; from < fleet.length; from += maxConcurrency) {
+      queries.push(...(await Promise.all(fleet.slice(from, from + maxConcurrency).map(read))));
     }
-    this.#plan = planOf(asking, this.#part.shards);
-    return shortestMs;
+    this.#plan = planOf(queries, this.#position.shards);
+    return minProbeMs;
   }
 
-  /** Told beside the rounds of this watcher. */
-  plan(): string {
+  /** Published with this watcher's round counter. */
+  getPlanDigest(): string {
     return this.#plan.digest;
   }
 
-  /** Those of the fleet that fall to this watcher. */
-  mine(fleet: readonly ValidatorId[]): readonly ValidatorId[] {
-    const live = this.#live();
-    const own = this.#part.shard;
+  /** The validators that this watcher is responsible for. */
+  selectOwn(fleet: readonly ValidatorId[]): readonly ValidatorId[] {
+    const live = this.#liveShards();
+    const ownShard = this.#position.shard;
     if (live.length === 1) return fleet;
-    const alike = live.every(
-      (shard) => shard === own || this.#plans.get(shard) === this.#plan.digest,
+    const samePlan = live.every(
+      (shard) => shard === ownShard || this.#plans.get(shard) === this.#plan.digest,
     );
     return fleet.filter(
-      (one) =>
-        plannedShard(this.#plan, one, live) === own || (!alike && shardOf(one, live) === own),
+      (validator) =>
+        plannedShard(this.#plan, validator, live) === ownShard ||
+        (!samePlan && shardOf(validator, live) === ownShard),
     );
   }
 
-  /** Every watcher is there. */
-  whole(): boolean {
-    return this.#live().length === this.#part.shards;
+  allAlive(): boolean {
+    return this.#liveShards().length === this.#position.shards;
   }
 }

@@ -3,31 +3,31 @@ import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import { holderIsDown, type WaitsFor } from '../../core/watch/standstill.ts';
-import { calledMs, type Reports } from '../queries/reports.ts';
+import { getWakeTimeoutMs, type Reports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { FreshVerdict } from './probe-vantages.ts';
 
 /**
- * What the watch sees of the holder while the whole chain stands still: the vantages of most chains
- * cannot tell for whom it waits.
+ * Tracks the holder while the whole chain is halted, because on most chains the vantages cannot
+ * show which validator the chain is waiting for.
  */
-export interface HolderSeen {
+export interface HolderStatus {
   readonly report: NodeReport | undefined;
-  /** When this report was first seen, on the watcher's steady clock. */
+  /** When this report was first seen, on the watcher's monotonic clock. */
   readonly sinceMs: SteadyMs;
   readonly down: boolean;
 }
 
-/** Longer than a holder's guard takes between two reports. */
+/** Longer than the interval between two reports of a holder's guard. */
 const silentMs = durationMs(15_000);
 
-export const seeHolder = async (
+export const readHolderStatus = async (
   { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  { lease, before }: { readonly lease: Lease; readonly before: HolderSeen | null },
+  { lease, before }: { readonly lease: Lease; readonly before: HolderStatus | null },
   signal: AbortSignal,
-): Promise<HolderSeen> => {
+): Promise<HolderStatus> => {
   const nowMs = clock.steadyMs();
-  // What cannot be read shows nothing.
+  // An unreadable report is no evidence either way.
   const report = await records
     .readReport(lease.validator, lease.holder, signal)
     .catch(() => undefined);
@@ -44,35 +44,35 @@ export const seeHolder = async (
   };
 };
 
-/** Of a holder that is down, for people. */
-export const wordOf = ({ report }: HolderSeen): string =>
+/** Explains to operators why the holder is considered down. */
+export const describeDownHolder = ({ report }: HolderStatus): string =>
   report?.distress
     ? `The guard of the recorded active reports: ${report.distress}`
     : 'The guard of the recorded active is silent, or reports that it does not sign.';
 
 /**
- * What the vantages do not show of a chain that has halted, the holder's guard may. It was called,
- * and reports soon if it lives. A validator that is started again and again is up at one moment and
- * down at the next: it is looked at for as long as a guard may take.
+ * Determines whom a halted chain is waiting for. If the vantages cannot tell, the holder's guard
+ * may: it has been sent a wake-up signal and reports soon if it is alive. A validator in a restart
+ * loop alternates between up and down, so the report is polled for as long as a guard may take.
  */
-export const waitsForOf = async (
+export const findHaltCause = async (
   { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  of: {
+  options: {
     readonly config: ValidatorConfig;
-    readonly told: FreshVerdict;
+    readonly verdict: FreshVerdict;
     readonly lease: Lease | undefined;
     readonly reports: Reports;
   },
   signal: AbortSignal,
 ): Promise<WaitsFor> => {
-  const { config, told, lease, reports } = of;
-  if (told.state !== 'halted' || told.waitsFor !== null || !lease) return told.waitsFor;
+  const { config, verdict, lease, reports } = options;
+  if (verdict.state !== 'halted' || verdict.waitsFor !== null || !lease) return verdict.waitsFor;
   const startedMs = clock.steadyMs();
   for (;;) {
-    const now = await records.readReport(lease.validator, lease.holder, signal);
-    if (holderIsDown({ before: undefined, now })) return 'validator';
-    if (elapsedMs(startedMs, clock.steadyMs()) >= calledMs(config.timing)) {
-      return holderIsDown({ before: reports[lease.holder], now }) ? 'validator' : null;
+    const report = await records.readReport(lease.validator, lease.holder, signal);
+    if (holderIsDown({ before: undefined, now: report })) return 'validator';
+    if (elapsedMs(startedMs, clock.steadyMs()) >= getWakeTimeoutMs(config.timing)) {
+      return holderIsDown({ before: reports[lease.holder], now: report }) ? 'validator' : null;
     }
     await clock.sleep(config.timing.fencePollMs, signal);
   }

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { configOf, fencing, leaseOf, run, t } from '../../test/support/core.ts';
 import { makersOf, never, World } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
-import { handlerOf } from '../middleware/handler.ts';
+import { createHandler } from '../middleware/handler.ts';
 import { startOnAlarm } from './start-on-alarm.ts';
 
 const reason = 'Threshold Crossed: 3 datapoints were greater than the threshold (0.0).';
@@ -154,7 +154,7 @@ test('the policy is not judged here', async () => {
 });
 
 describe('an event', () => {
-  const handler = handlerOf(
+  const handler = createHandler(
     { name: 'StartOnAlarm', ...contract },
     startOnAlarm,
     makersOf(new World().deps()),

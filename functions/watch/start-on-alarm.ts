@@ -3,17 +3,17 @@ import { chainLabel } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
-import { needConfig } from '../queries/validator.ts';
+import { requireConfig } from '../queries/validator.ts';
 import { startOnAlarm as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { startByItself, tellHeld } from './hourly-limit.ts';
+import { startAutomaticFailover, notifyHeldBack } from './hourly-limit.ts';
 
-const longestReason = 1_000;
+const maxReasonLength = 1_000;
 
-const validatorIn = (alarm: string, prefix: string): ValidatorId => {
-  const found = validatorId.safeParse(alarm.startsWith(prefix) ? alarm.slice(prefix.length) : '');
-  if (found.success) return found.data;
+const parseValidatorId = (alarm: string, prefix: string): ValidatorId => {
+  const parsed = validatorId.safeParse(alarm.startsWith(prefix) ? alarm.slice(prefix.length) : '');
+  if (parsed.success) return parsed.data;
   throw new BatonError('ValidatorUnknown', `the alarm ${alarm} names no validator`, {
     field: 'detail.alarmName',
     fix: `Name the alarm ${prefix} and then the validator, as baton status shows it.`,
@@ -21,8 +21,8 @@ const validatorIn = (alarm: string, prefix: string): ValidatorId => {
 };
 
 /**
- * One event starts one execution, however often it is delivered. Whether anything may be moved,
- * Assess decides.
+ * Starts one execution per event, however often the event is delivered. Assess decides whether
+ * anything may be moved.
  */
 export const startOnAlarm: Task<
   typeof contract,
@@ -35,7 +35,11 @@ export const startOnAlarm: Task<
       sentence: `The alarm ${alarmName} is ${state.value}: nothing to do.`,
     };
   }
-  const { config } = await needConfig(deps, validatorIn(alarmName, deps.alarmPrefix), signal);
+  const { config } = await requireConfig(
+    deps,
+    parseValidatorId(alarmName, deps.alarmPrefix),
+    signal,
+  );
   if (config.custody === 'gate') {
     return {
       execution: null,
@@ -49,34 +53,37 @@ export const startOnAlarm: Task<
     });
   }
   const episode = `alarm-${createHash('sha256').update(input.id).digest('hex').slice(0, 12)}`;
-  // It may be delivered again after its own execution has taken the next term, under which it would
-  // have another name.
+  // The event may be redelivered after its own execution has taken the next term, which would give
+  // it a different execution name.
   if (lease.claim.endsWith(`.${episode}`)) {
     return { execution: lease.claim, sentence: `This event has started ${lease.claim} before.` };
   }
   const name = failoverName({ validator: config.id, term: lease.term, episode });
   const reason =
-    (state.reason ?? '').slice(0, longestReason).toWellFormed() || 'The alarm gave no reason.';
-  const how = await startByItself(
+    (state.reason ?? '').slice(0, maxReasonLength).toWellFormed() || 'The alarm gave no reason.';
+  const outcome = await startAutomaticFailover(
     deps,
     { config, name, cause: { kind: 'alarm', by: alarmName, reason } },
     signal,
   );
-  if (how === 'started') {
+  if (outcome === 'started') {
     return { execution: name, sentence: `Started ${name} because ${alarmName} fired.` };
   }
-  if (how === 'before' || how === 'later') {
+  if (outcome === 'before' || outcome === 'later') {
     return { execution: name, sentence: `This event has started ${name} before.` };
   }
-  await tellHeld(deps, { held: how, config, seen: null }, signal);
-  const why =
-    how.by === 'limit'
+  await notifyHeldBack(deps, { held: outcome, config, share: null }, signal);
+  const holdReason =
+    outcome.by === 'limit'
       ? `the hourly limit on automatic failovers of ${chainLabel(config.chain)} is reached.`
-      : how.sentence;
-  return { execution: null, sentence: `${alarmName} fired, but ${config.id} is not moved: ${why}` };
+      : outcome.sentence;
+  return {
+    execution: null,
+    sentence: `${alarmName} fired, but ${config.id} is not moved: ${holdReason}`,
+  };
 };
 
-export const handler = handlerOf({ name: 'StartOnAlarm', ...contract }, startOnAlarm, {
+export const handler = createHandler({ name: 'StartOnAlarm', ...contract }, startOnAlarm, {
   clock: make.clock,
   randomHex: make.randomHex,
   records: make.records,

@@ -4,35 +4,41 @@ import { duePages, problemsOf } from '../../core/view/pages.ts';
 import { statusOf } from '../../core/view/status.ts';
 import { listOf } from '../../core/view/words.ts';
 import type { Reading } from '../queries/reading.ts';
-import { type FleetFacts, snapshotOf, type SnapshotSources } from '../queries/snapshot.ts';
+import { type FleetFacts, buildSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { mostAtOnce } from './survey-read.ts';
+import { maxConcurrentValidators } from './survey-read.ts';
 
-/** The survey notes which reports it saw, pages about each new problem, and closes what is over. */
+/**
+ * Records which reports the survey saw, pages about each new problem, and resolves the pages of
+ * problems that have ended.
+ */
 
 type Notes = ReadonlyMap<string, SurveyNote>;
 
-const pagesIn = (notes: Notes) =>
+const listPages = (notes: Notes) =>
   [...notes].flatMap(([validator, { problems }]) =>
     Object.entries(problems).flatMap(([concern, { page, sinceMs }]) =>
       page === undefined ? [] : [{ validator, concern, page, sinceMs }],
     ),
   );
 
-/** A page of many closes with the last of them. One that cannot be closed stays noted. */
+/**
+ * A page about several validators is resolved when the last of them recovers. A page that cannot be
+ * resolved stays recorded.
+ */
 const closePages = async (
   { notify }: Pick<Deps, 'notify'>,
   before: Notes,
   after: Notes,
   signal: AbortSignal,
 ): Promise<void> => {
-  const open = new Set(pagesIn(after).map(({ page }) => page));
-  const over = Map.groupBy(
-    pagesIn(before).filter(({ page }) => !open.has(page)),
+  const open = new Set(listPages(after).map(({ page }) => page));
+  const resolved = Map.groupBy(
+    listPages(before).filter(({ page }) => !open.has(page)),
     ({ page }) => page,
   );
-  await mapConcurrently([...over], mostAtOnce, async ([page, members]) => {
+  await mapConcurrently([...resolved], maxConcurrentValidators, async ([page, members]) => {
     const message = `No longer ${members[0]?.concern}: ${listOf(members.map(({ validator }) => validator))}`;
     if (
       await notify.send(
@@ -49,8 +55,8 @@ const closePages = async (
   });
 };
 
-/** It sends before it notes: a page that comes twice is better than none. */
-export const noteAndPage = async (
+/** Pages before it records, because a duplicate page is better than a lost one. */
+export const recordAndPage = async (
   deps: SnapshotSources & Pick<Deps, 'notify'>,
   { readings, facts }: { readonly readings: readonly Reading[]; readonly facts: FleetFacts },
   signal: AbortSignal,
@@ -59,21 +65,21 @@ export const noteAndPage = async (
   if (before === null) return;
   const nowMs = deps.clock.epochMs();
   const after = new Map(before);
-  // A retired validator has no problems any more.
+  // Clear the problems of retired validators.
   const fleet = new Set<string>(readings.map(({ validator }) => validator));
   for (const [validator, note] of before) {
     if (!fleet.has(validator)) after.set(validator, { ...note, problems: {} });
   }
-  const seen = readings.filter(({ trouble }) => !trouble.unseen);
-  const all = await mapConcurrently(seen, mostAtOnce, async (reading) => {
-    const snapshot = await snapshotOf(deps, { reading, facts, whole: false }, signal);
+  const reachable = readings.filter(({ trouble }) => !trouble.unseen);
+  const results = await mapConcurrently(reachable, maxConcurrentValidators, async (reading) => {
+    const snapshot = await buildSnapshot(deps, { reading, facts, withHistory: false }, signal);
     const { validator, reports, lease, atMs } = snapshot;
     const status = statusOf(snapshot);
     const note = before.get(validator);
     const problems = problemsOf(status, note?.problems ?? {}, nowMs);
-    // Where no failover can start, the watch has paged at its verdict.
-    const isTold = reading.paged && (!lease || snapshot.config?.policy.mode === 'watch');
-    if (isTold && problems['down']?.page === undefined) delete problems['down'];
+    // If no failover can start, Watch has already paged on its verdict.
+    const isAlreadyPaged = reading.paged && (!lease || snapshot.config?.policy.mode === 'watch');
+    if (isAlreadyPaged && problems['down']?.page === undefined) delete problems['down'];
     const head = (lease && reports[lease.holder]?.height) ?? null;
     after.set(validator, {
       reports: noteReports(note?.reports, reports, atMs),
@@ -83,12 +89,16 @@ export const noteAndPage = async (
     return { status, problems };
   });
 
-  await mapConcurrently(duePages(all, nowMs), mostAtOnce, async ({ concern, members, notice }) => {
-    if (!(await deps.notify.send(notice, signal))) return;
-    for (const { problems } of members) {
-      problems[concern] = { sinceMs: nowMs, ...problems[concern], page: notice.page };
-    }
-  });
+  await mapConcurrently(
+    duePages(results, nowMs),
+    maxConcurrentValidators,
+    async ({ concern, members, notice }) => {
+      if (!(await deps.notify.send(notice, signal))) return;
+      for (const { problems } of members) {
+        problems[concern] = { sinceMs: nowMs, ...problems[concern], page: notice.page };
+      }
+    },
+  );
   await closePages(deps, before, after, signal);
   await deps.records.journal.writeSurvey(after, signal);
 };

@@ -13,104 +13,111 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import { phases } from '../../core/safety/lease.ts';
 import type { DurationMs, EpochMs } from '../../core/safety/time.ts';
 import { verdictStates } from '../../core/watch/verdict.ts';
-import { type Reading, nodesOf, lookOnce, readOne } from '../queries/reading.ts';
+import { type Reading, getNodeIds, pollReports, readValidator } from '../queries/reading.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
- * One validator as `survey` reads it. Nothing here rejects: one validator's trouble never stops the
+ * Reads and evaluates validators for `survey`. A failed read of one validator never stops the
  * others.
  */
 
-/** Validators read concurrently. */
-export const mostAtOnce = 20;
+export const maxConcurrentValidators = 20;
 
-export type SurveyNeeds = 'clock' | 'records' | 'lease' | 'approvals' | 'workflow';
+export type SurveyDeps = 'clock' | 'records' | 'lease' | 'approvals' | 'workflow';
 
 /**
- * @returns readings in the order of the fleet, each with what the survey before saw, which is kept
- * for the next.
+ * Reads every validator, and caches its reports for the next survey.
+ * @returns readings in fleet order, each with the reports from the previous survey.
  */
 export const readAll = (
-  deps: Pick<Deps, SurveyNeeds | 'lastReports'>,
+  deps: Pick<Deps, SurveyDeps | 'lastReports'>,
   { fleet, vantage }: { readonly fleet: readonly ValidatorId[]; readonly vantage: string },
   signal: AbortSignal,
 ): Promise<Reading[]> =>
-  mapConcurrently(fleet, mostAtOnce, async (validator) => {
-    const one = await readOne(
+  mapConcurrently(fleet, maxConcurrentValidators, async (validator) => {
+    const reading = await readValidator(
       deps,
-      { validator, vantage, before: deps.lastReports.before(validator, deps.clock.steadyMs()) },
+      {
+        validator,
+        vantage,
+        before: deps.lastReports.getPrevious(validator, deps.clock.steadyMs()),
+      },
       signal,
     );
-    const [first] = one.looks;
-    if (first) deps.lastReports.keep(validator, first, deps.clock.steadyMs());
-    return one;
+    const [first] = reading.looks;
+    if (first) deps.lastReports.save(validator, first, deps.clock.steadyMs());
+    return reading;
   });
 
-const wantsLook = (one: Reading): boolean =>
-  one.looks.length > 0 && looksOn(nodesOf(one), one, one.config?.custody === 'gate');
+const needsAnotherPoll = (reading: Reading): boolean =>
+  reading.looks.length > 0 &&
+  looksOn(getNodeIds(reading), reading, reading.config?.custody === 'gate');
 
-/**
- * Looks at the reports again and again, until each guard was seen to live, or no more than
- * `spareMs` are left.
- */
-export const lookOn = async (
+/** Polls the reports until every guard has been seen alive, or only `spareMs` remain. */
+export const pollGuards = async (
   deps: Pick<Deps, 'clock' | 'records'>,
-  of: {
+  options: {
     readonly readings: readonly Reading[];
     readonly remainingMs: () => number;
     readonly spareMs: DurationMs;
   },
   signal: AbortSignal,
 ): Promise<void> => {
-  for (let look = 1; look < surveyLooks; look += 1) {
-    const watched = of.readings.filter(wantsLook);
-    if (watched.length === 0 || of.remainingMs() < betweenLooksMs + of.spareMs) return;
+  for (let poll = 1; poll < surveyLooks; poll += 1) {
+    const pending = options.readings.filter(needsAnotherPoll);
+    if (pending.length === 0 || options.remainingMs() < betweenLooksMs + options.spareMs) return;
     await deps.clock.sleep(betweenLooksMs, signal);
-    await mapConcurrently(watched, mostAtOnce, (one) => lookOnce(deps, one, signal));
+    await mapConcurrently(pending, maxConcurrentValidators, (reading) =>
+      pollReports(deps, reading, signal),
+    );
   }
 };
 
-/** What is to be known of it, or null when it was not seen, or not watched long enough to tell. */
-export const judgementOf = (one: Reading, nowMs: EpochMs): Judgement | null => {
-  const { validator, paused, config, lease, before, looks, trouble } = one;
+/** Returns null if the validator could not be read, or has not been observed for long enough. */
+export const evaluateReading = (reading: Reading, nowMs: EpochMs): Judgement | null => {
+  const { validator, paused, config, lease, before, looks, trouble } = reading;
   if (trouble.broken !== null) {
-    return judgeBroken({ validator, paused, why: trouble.broken, nodes: nodesOf(one), looks });
+    return judgeBroken({
+      validator,
+      paused,
+      why: trouble.broken,
+      nodes: getNodeIds(reading),
+      looks,
+    });
   }
-  if (trouble.unseen || !config || looks.length === 0 || isUnknown(nodesOf(one), one)) return null;
+  if (trouble.unseen || !config || looks.length === 0 || isUnknown(getNodeIds(reading), reading))
+    return null;
   if (config.custody === 'gate') return judgeMembers({ config, before, looks }, { paused });
   if (!lease) return null;
-  return judge({ ...one, config, lease }, { paused, nowMs });
+  return judge({ ...reading, config, lease }, { paused, nowMs });
 };
 
-/** The figures of one validator. */
-export const measureOne = (
+export const emitValidatorMetrics = (
   measure: Deps['measure'],
   { validator, lease, verdict, trouble }: Reading,
 ): void => {
   if (!lease) return;
   measure.split('LeaseTerm', validator, lease.term);
   measure.split('LeasePhase', validator, phases.indexOf(lease.phase));
-  // None stored means healthy; none read means nothing.
+  // No stored verdict means healthy, but a failed read means unknown.
   if (trouble.broken === null && !trouble.unseen) {
     measure.split('Verdict', validator, verdictStates.indexOf(verdict));
   }
 };
 
-/** Freezes the fleet for each validator of which two nodes seem to sign. */
-export const suspectTwo = async (
+/** Freezes the fleet if two nodes of any validator appear to be signing. */
+export const freezeOnTwoSigners = async (
   { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  judged: readonly Pick<Judgement, 'validator' | 'signers'>[],
+  results: readonly Pick<Judgement, 'validator' | 'signers'>[],
   signal: AbortSignal,
 ): Promise<void> => {
-  for (const { validator, signers } of judged) {
+  for (const { validator, signers } of results) {
     if (signers.length < 2) continue;
-    const what = `${signers.join(', ')} reported an open gate in ${surveyLooks} checks.`.slice(
-      0,
-      longestWhat,
-    );
+    const description =
+      `${signers.join(', ')} reported an open gate in ${surveyLooks} checks.`.slice(0, longestWhat);
     await records.suspect(
-      { kind: 'two-signers', validator, what, by: 'survey', atMs: clock.epochMs() },
+      { kind: 'two-signers', validator, what: description, by: 'survey', atMs: clock.epochMs() },
       signal,
     );
   }

@@ -16,7 +16,7 @@ import { figureOf, look, remaining, wellWorld } from '../../test/support/survey.
 import * as contract from '../contract.ts';
 import { fenceTest } from '../drills/fence-test.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { handlerOf } from '../middleware/handler.ts';
+import { createHandler } from '../middleware/handler.ts';
 import { survey } from './survey.ts';
 
 const dayMs = 86_400_000;
@@ -303,7 +303,11 @@ test('it changes nothing', async () => {
 
 test('the schedule’s event is taken, and a vantage without end is not', async () => {
   const world = wellWorld();
-  const handler = handlerOf({ name: 'Survey', ...contract.survey }, survey, makersOf(world.deps()));
+  const handler = createHandler(
+    { name: 'Survey', ...contract.survey },
+    survey,
+    makersOf(world.deps()),
+  );
   const context = { getRemainingTimeInMillis: remaining } as never;
   const invoked = Promise.resolve(handler({}, context, undefined as never)) as Promise<unknown>;
   expect(await world.clock.run(invoked)).toEqual({

@@ -3,33 +3,33 @@ import { durationMs } from '../../core/safety/time.ts';
 import { readFleetFacts } from '../queries/snapshot.ts';
 import { LastReports } from '../cache/last-reports.ts';
 import { survey as contract } from '../contract.ts';
-import { handlerOf, type Task } from '../middleware/handler.ts';
+import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { noteAndPage } from './survey-pages.ts';
+import { recordAndPage } from './survey-pages.ts';
 import {
-  suspectTwo,
-  judgementOf,
-  lookOn,
-  measureOne,
+  freezeOnTwoSigners,
+  evaluateReading,
+  pollGuards,
+  emitValidatorMetrics,
   readAll,
-  type SurveyNeeds,
+  type SurveyDeps,
 } from './survey-read.ts';
-import { alertTestOf, measureFences } from './survey-tests.ts';
+import { readAlertTestAge, emitFenceMetrics } from './survey-tests.ts';
 
-/** Time kept free after the last look. */
+/** Time reserved after the last poll. */
 const spareMs = durationMs(5_000);
 
-/** Kept over the calls of one process. */
-const seenHere = new LastReports();
+/** Cached across invocations of one process. */
+const lastReports = new LastReports();
 
 /**
- * Once a minute: reads what stands in the table, sees whose guard has reported since the minute
- * before, and says what a person should know. Two signers freeze the fleet; it changes nothing
- * else.
+ * Runs once a minute: reads the table, checks which guards have reported since the last run, and
+ * reports what operators should know. It freezes the fleet if it finds two signers, and otherwise
+ * does not affect signing.
  */
 export const survey: Task<
   typeof contract,
-  | SurveyNeeds
+  | SurveyDeps
   | 'measure'
   | 'tableCheck'
   | 'alertTests'
@@ -40,50 +40,54 @@ export const survey: Task<
   | 'watchShards'
 > = async (input, deps, signal, remainingMs) => {
   const { clock, measure, records } = deps;
-  const [fleet, tested] = await Promise.all([records.readFleet(signal), alertTestOf(deps, signal)]);
+  const [fleet, alertTestAge] = await Promise.all([
+    records.readFleet(signal),
+    readAlertTestAge(deps, signal),
+  ]);
   const facts = await readFleetFacts(deps, fleet, signal);
   const { table, frozen } = facts;
   const readings = await readAll(deps, { fleet, vantage: input.vantage ?? 'home' }, signal);
-  const paging = AbortSignal.any([
+  const pagingSignal = AbortSignal.any([
     signal,
     clock.timeout(durationMs(Math.max(0, remainingMs() - spareMs))),
   ]);
-  // The metrics and their alarms do not depend on these notes.
-  const noting = noteAndPage(deps, { readings, facts }, paging).then(
+  // The metrics and their alarms do not depend on these records.
+  const recording = recordAndPage(deps, { readings, facts }, pagingSignal).then(
     () => '',
     (error: Error) => `Its notes were not stored: ${error.message}. `,
   );
-  const [unnoted] = await Promise.all([
-    noting,
-    lookOn(deps, { readings, remainingMs, spareMs }, signal),
+  const [recordingError] = await Promise.all([
+    recording,
+    pollGuards(deps, { readings, remainingMs, spareMs }, signal),
   ]);
   const nowMs = clock.epochMs();
-  const judged = readings.map((one) => judgementOf(one, nowMs));
-  const seen = judged.filter((one) => one !== null);
-  const whole = {
-    unseen: fleet.filter((_, index) => judged[index] === null),
-    alertTestAgeDays: tested.ageDays,
+  const evaluations = readings.map((reading) => evaluateReading(reading, nowMs));
+  const evaluated = evaluations.filter((evaluation) => evaluation !== null);
+  const fleetStatus = {
+    unseen: fleet.filter((_, index) => evaluations[index] === null),
+    alertTestAgeDays: alertTestAge.ageDays,
     table:
       table.next === undefined
         ? table
         : { ...table, sentence: `${table.sentence} Next: ${table.next}.` },
     frozen: frozen?.sentence ?? null,
   };
-  for (const [name, value] of Object.entries(totalsOf(seen, whole))) {
+  for (const [name, value] of Object.entries(totalsOf(evaluated, fleetStatus))) {
     measure.add(name as keyof Totals, value as number);
   }
-  measure.add('AlertTestUnansweredHours', tested.unansweredHours);
-  await measureFences(deps, readings, signal);
-  for (const one of readings.slice(0, deps.validatorsMeasured)) measureOne(measure, one);
+  measure.add('AlertTestUnansweredHours', alertTestAge.unansweredHours);
+  await emitFenceMetrics(deps, readings, signal);
+  for (const reading of readings.slice(0, deps.validatorsMeasured))
+    emitValidatorMetrics(measure, reading);
   measure.flush();
-  await suspectTwo(deps, seen, signal);
+  await freezeOnTwoSigners(deps, evaluated, signal);
   return {
     validators: fleet.length,
-    sentence: `${unnoted}${sentenceOf(seen, whole)}`.slice(0, 2_000),
+    sentence: `${recordingError}${sentenceOf(evaluated, fleetStatus)}`.slice(0, 2_000),
   };
 };
 
-export const handler = handlerOf({ name: 'Survey', ...contract }, survey, {
+export const handler = createHandler({ name: 'Survey', ...contract }, survey, {
   clock: make.clock,
   records: make.surveyRecords,
   lease: make.lease,
@@ -95,6 +99,6 @@ export const handler = handlerOf({ name: 'Survey', ...contract }, survey, {
   validatorsMeasured: make.validatorsMeasured,
   notify: make.notify,
   watchShards: make.watchShards,
-  lastReports: () => seenHere,
+  lastReports: () => lastReports,
   measure: make.measure,
 });

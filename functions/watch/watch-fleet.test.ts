@@ -6,7 +6,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { watch } from './watch.ts';
-import { Watching } from './watch-fleet.ts';
+import { FleetWatcher } from './watch-fleet.ts';
 
 /** Many validators in one watch: none waits for another. */
 
@@ -58,13 +58,17 @@ test('who hangs for ever is unobservable, and all others are seen in each round'
 test('a look that ends after the watch does has no effect', async () => {
   const { world, deps } = slowWorld(new Set(['v-3']), 60_000);
   world.observe = () => 'failing';
-  const watching = new Watching(deps, { vantage: 'home', isOurs: async () => true }, never);
+  const watching = new FleetWatcher(
+    deps,
+    { vantage: 'home', stillOwnsShard: async () => true },
+    never,
+  );
   await world.clock.run(watching.round(fleet.slice(3, 4), roundMs));
-  const over = watching.end();
+  const over = watching.stop();
   await world.clock.run(over);
   expect(world.clock.steadyMs()).toBe(60_000);
   expect([...world.watched.keys()]).toEqual([]);
-  expect(watching.all()).toMatchObject([{ unseen: true }]);
+  expect(watching.getStates()).toMatchObject([{ unseen: true }]);
 });
 
 test('of many that fail at once, ten are looked at more closely at a time', async () => {

@@ -4,154 +4,171 @@ import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
 import { judgeSample } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
-import type { JudgedLook } from './look-again.ts';
-import { lookCloser } from './look-closer.ts';
-import { resume, unwatched, watchOne, type Watched, type WatchNeeds } from './watch-round.ts';
+import type { ProbeVerdict } from './look-again.ts';
+import { runFastProbe } from './look-closer.ts';
+import {
+  loadWatchState,
+  initialWatchState,
+  watchValidator,
+  type WatchState,
+  type WatchDeps,
+} from './watch-round.ts';
 
-const listenMs = 250;
-/** Closer looks share no answers, so more of them would crowd the rounds out at the vantages. */
-const mostDoubts = 10;
+const wakeUpPollMs = 250;
+/**
+ * Fast probes share no cached responses, so more of them would crowd out the regular rounds at the
+ * vantages.
+ */
+const maxFastProbes = 10;
 
-const hasMissed = ({ state, samples, kept }: Watched): boolean => {
+const missedLastDuty = ({ state, samples, cachedConfig: kept }: WatchState): boolean => {
   const last = samples.at(-1);
   if (state !== 'suspect' || !last || !kept) return false;
   return judgeSample(last, kept.config.policy.verdict) === 'failing';
 };
 
-interface WatchingOptions {
+interface FleetWatcherOptions {
   readonly vantage: string;
-  /** False when the next watcher has taken over. */
-  readonly isOurs: () => Promise<boolean>;
-  /** Configurations that were read already. */
-  readonly kept?: ReadonlyMap<ValidatorId, Watched['kept']>;
+  /** False once the next watcher has taken over. */
+  readonly stillOwnsShard: () => Promise<boolean>;
+  /** Configurations that have already been read. */
+  readonly configs?: ReadonlyMap<ValidatorId, WatchState['cachedConfig']>;
 }
 
 /**
- * All validators of one watcher, round after round. None waits for another: whose look takes longer
- * than a round is left out of the next.
+ * Probes all validators of one watcher, round after round. No validator waits for another: one
+ * whose probe outlasts a round is skipped in the next.
  */
-export class Watching {
+export class FleetWatcher {
   readonly started: ExecutionName[] = [];
-  readonly #deps: Pick<Deps, WatchNeeds>;
-  readonly #options: WatchingOptions;
+  readonly #deps: Pick<Deps, WatchDeps>;
+  readonly #options: FleetWatcherOptions;
   #fleet: readonly ValidatorId[] = [];
-  readonly #known = new Map<ValidatorId, Watched>();
+  readonly #states = new Map<ValidatorId, WatchState>();
   readonly #busy = new Map<ValidatorId, Promise<void>>();
-  readonly #doubted = new Map<ValidatorId, Promise<void>>();
-  /** Null until the bell was read once: an older ring is no news. */
-  #rung: ReportName | undefined | null = null;
-  #hearing = false;
-  readonly #over = new AbortController();
+  readonly #fastProbes = new Map<ValidatorId, Promise<void>>();
+  /**
+   * Null until the wake-up item has been read once, so that an old signal is not mistaken for a new
+   * one.
+   */
+  #lastWakeUp: ReportName | undefined | null = null;
+  #isPollingWakeUp = false;
+  readonly #stopController = new AbortController();
   readonly #signal: AbortSignal;
 
-  constructor(deps: Pick<Deps, WatchNeeds>, options: WatchingOptions, signal: AbortSignal) {
+  constructor(deps: Pick<Deps, WatchDeps>, options: FleetWatcherOptions, signal: AbortSignal) {
     this.#deps = deps;
     this.#options = options;
-    this.#signal = AbortSignal.any([signal, this.#over.signal]);
+    this.#signal = AbortSignal.any([signal, this.#stopController.signal]);
   }
 
   /**
-   * Ends when all have been looked at, and after `mostMs` at the latest. Then those that have not
-   * ended go on beside the next.
-   * @param fleet those that this watcher looks at now; what it knew of another is forgotten, for
-   * somebody else looks at it.
+   * Resolves when every validator has been probed, or after `timeoutMs`. Unfinished probes continue
+   * during the next round.
+   * @param fleet the validators currently assigned to this watcher. The state of any other is
+   * dropped, because another watcher has it now.
    */
-  async round(fleet: readonly ValidatorId[], mostMs: DurationMs): Promise<void> {
+  async round(fleet: readonly ValidatorId[], timeoutMs: DurationMs): Promise<void> {
     const round = new RoundCache();
     this.#fleet = fleet;
-    const wanted = new Set(fleet);
-    for (const validator of this.#known.keys()) {
-      if (!wanted.has(validator)) this.#known.delete(validator);
+    const assigned = new Set(fleet);
+    for (const validator of this.#states.keys()) {
+      if (!assigned.has(validator)) this.#states.delete(validator);
     }
-    for (const validator of fleet) if (!this.#busy.has(validator)) this.#begin(validator, round);
-    const enough = new AbortController();
-    const longest = this.#deps.clock.sleep(mostMs, enough.signal).catch(() => undefined);
-    await Promise.race([Promise.all(this.#busy.values()), longest]);
-    enough.abort();
+    for (const validator of fleet)
+      if (!this.#busy.has(validator)) this.#startProbe(validator, round);
+    const controller = new AbortController();
+    const timeout = this.#deps.clock.sleep(timeoutMs, controller.signal).catch(() => undefined);
+    await Promise.race([Promise.all(this.#busy.values()), timeout]);
+    controller.abort();
   }
 
-  /** Listens to the guards' bell until no time is left. */
+  /** Polls for the guards' wake-up signal until no time is left. */
   async listen(leftMs: () => DurationMs): Promise<void> {
     while (leftMs() > 0) {
-      void this.#hear();
+      void this.#pollWakeUp();
       await this.#deps.clock.sleep(
-        durationMs(Math.min(listenMs, Math.ceil(leftMs()))),
+        durationMs(Math.min(wakeUpPollMs, Math.ceil(leftMs()))),
         this.#signal,
       );
     }
   }
 
-  /** What is known of each. */
-  all(): Watched[] {
+  getStates(): WatchState[] {
     return this.#fleet.map(
-      (validator) => this.#known.get(validator) ?? { ...unwatched, unseen: true },
+      (validator) => this.#states.get(validator) ?? { ...initialWatchState, probeFailed: true },
     );
   }
 
-  /** Nothing that is still under way has an effect after this. */
-  async end(): Promise<void> {
-    this.#over.abort();
-    await Promise.all([...this.#doubted.values(), ...this.#busy.values()]);
+  /** Cancels all pending work. Nothing has an effect after this resolves. */
+  async stop(): Promise<void> {
+    this.#stopController.abort();
+    await Promise.all([...this.#fastProbes.values(), ...this.#busy.values()]);
   }
 
-  async #hear(): Promise<void> {
-    if (this.#hearing) return;
-    this.#hearing = true;
+  async #pollWakeUp(): Promise<void> {
+    if (this.#isPollingWakeUp) return;
+    this.#isPollingWakeUp = true;
     try {
-      const before = this.#rung;
-      const rung = await this.#deps.records.journal.readBell(this.#signal);
-      this.#rung = rung;
-      if (rung && before !== null && !isSameReport(rung, before)) this.#doubt(rung.validator);
+      const before = this.#lastWakeUp;
+      const wakeUp = await this.#deps.records.journal.readBell(this.#signal);
+      this.#lastWakeUp = wakeUp;
+      if (wakeUp && before !== null && !isSameReport(wakeUp, before))
+        this.#startFastProbe(wakeUp.validator);
     } catch {
-      // The rounds find the failure too, only later.
+      // The regular rounds also detect the failure, only later.
     } finally {
-      this.#hearing = false;
+      this.#isPollingWakeUp = false;
     }
   }
 
-  #doubt(validator: ValidatorId): void {
-    const known = this.#known.get(validator);
-    if (known?.kept?.config.custody !== 'release' || this.#doubted.has(validator)) return;
-    if (known.state === 'failing' || known.paused || this.#signal.aborted) return;
-    if (this.#doubted.size >= mostDoubts) return;
-    const { vantage, isOurs } = this.#options;
-    const closer = async (): Promise<void> => {
-      const found = await lookCloser(this.#deps, { validator, vantage }, this.#signal);
-      if (!found || !(await isOurs())) return;
+  #startFastProbe(validator: ValidatorId): void {
+    const state = this.#states.get(validator);
+    if (state?.cachedConfig?.config.custody !== 'release' || this.#fastProbes.has(validator))
+      return;
+    if (state.state === 'failing' || state.paused || this.#signal.aborted) return;
+    if (this.#fastProbes.size >= maxFastProbes) return;
+    const { vantage, stillOwnsShard: isOurs } = this.#options;
+    const run = async (): Promise<void> => {
+      const result = await runFastProbe(this.#deps, { validator, vantage }, this.#signal);
+      if (!result || !(await isOurs())) return;
       while (this.#busy.has(validator)) await this.#busy.get(validator);
-      if (this.#known.has(validator) && !this.#signal.aborted) this.#begin(validator, found);
+      if (this.#states.has(validator) && !this.#signal.aborted) this.#startProbe(validator, result);
     };
-    const ended = closer()
+    const done = run()
       .catch(() => undefined)
-      .finally(() => this.#doubted.delete(validator));
-    this.#doubted.set(validator, ended);
+      .finally(() => this.#fastProbes.delete(validator));
+    this.#fastProbes.set(validator, done);
   }
 
-  #begin(validator: ValidatorId, by: RoundCache | JudgedLook): void {
+  #startProbe(validator: ValidatorId, source: RoundCache | ProbeVerdict): void {
     this.#busy.set(
       validator,
-      this.#look(validator, by).finally(() => this.#busy.delete(validator)),
+      this.#probe(validator, source).finally(() => this.#busy.delete(validator)),
     );
   }
 
-  /** One validator's trouble never stops the others. */
-  async #look(validator: ValidatorId, by: RoundCache | JudgedLook): Promise<void> {
-    const { vantage, kept } = this.#options;
+  /** An error for one validator never stops the others. */
+  async #probe(validator: ValidatorId, source: RoundCache | ProbeVerdict): Promise<void> {
+    const { vantage, configs } = this.#options;
     try {
-      const before = this.#known.get(validator) ?? {
-        ...(await resume(this.#deps, validator, vantage, this.#signal)),
-        kept: kept?.get(validator) ?? null,
+      const before = this.#states.get(validator) ?? {
+        ...(await loadWatchState(this.#deps, validator, vantage, this.#signal)),
+        cachedConfig: configs?.get(validator) ?? null,
       };
-      const { after, started } = await watchOne(
+      const { after, started } = await watchValidator(
         this.#deps,
-        { validator, vantage, before, by },
+        { validator, vantage, before, source },
         this.#signal,
       );
-      this.#known.set(validator, after);
+      this.#states.set(validator, after);
       if (started) this.started.push(started);
-      if (hasMissed(after)) this.#doubt(validator);
+      if (missedLastDuty(after)) this.#startFastProbe(validator);
     } catch {
-      this.#known.set(validator, { ...(this.#known.get(validator) ?? unwatched), unseen: true });
+      this.#states.set(validator, {
+        ...(this.#states.get(validator) ?? initialWatchState),
+        probeFailed: true,
+      });
     }
   }
 }

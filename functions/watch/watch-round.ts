@@ -18,106 +18,120 @@ import {
   type VerdictState,
   judgeSample,
 } from '../../core/watch/verdict.ts';
-import { readStanding } from '../queries/snapshot.ts';
+import { readStatusLine } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { startByItself, type HeldBackBy } from './hourly-limit.ts';
-import { lookAgain, noLooks, type JudgedLook, type Looks } from './look-again.ts';
-import { noteOutage, type NotedOutage } from './note-outage.ts';
-import { page } from './page-people.ts';
-import { seeHolder, wordOf, type HolderSeen } from './standstill.ts';
+import { startAutomaticFailover, type HoldReason } from './hourly-limit.ts';
+import {
+  probeAgain,
+  emptyProbeHistory,
+  type ProbeVerdict,
+  type ProbeHistory,
+} from './look-again.ts';
+import { recordOutage, type TrackedOutage } from './note-outage.ts';
+import { pageOperators } from './page-people.ts';
+import { readHolderStatus, describeDownHolder, type HolderStatus } from './standstill.ts';
 
 /**
- * One validator in one round of `watch`: look, judge, and start a failover when the verdict says
- * so.
+ * One round of `watch` for one validator: probe, evaluate, and start a failover if the verdict
+ * calls for one.
  */
 
-/** What a watcher remembers of one validator between its rounds. */
-export interface Watched extends Looks {
+/** A watcher's state for one validator between rounds. */
+export interface WatchState extends ProbeHistory {
   readonly state: VerdictState;
-  /** Names this streak of bad rounds; empty while healthy. */
+  /** Identifies the current streak of unhealthy rounds. Empty while healthy. */
   readonly episode: string;
   readonly paged: boolean;
-  /** Paused when it was looked at last; asked for only while it is not healthy. */
+  /** Whether it was paused at the last probe. Read only while it is unhealthy. */
   readonly paused: boolean;
-  /** The last look at it failed as a whole: nothing is known of it, whatever its state was. */
-  readonly unseen: boolean;
+  /** The last probe failed entirely, so `state` is stale. */
+  readonly probeFailed: boolean;
   /**
-   * The execution that was asked for last: whoever asks for it again is only told that it is there.
+   * The execution requested most recently. Requesting it again would only report that it exists.
    */
-  readonly asked: ExecutionName | null;
-  /** What kept its failover from starting in the last round; null when nothing did. */
-  readonly held: HeldBackBy | null;
-  /** When its guards were called last, on this watcher's steady clock; null while it is well. */
-  readonly calledMs: SteadyMs | null;
-  /** What its holder's guard said last while the whole chain stood still; null while it moves. */
-  readonly holder: HolderSeen | null;
-  /** What is stored of it, as text; null while nothing is. */
+  readonly lastRequested: ExecutionName | null;
+  /** Why its failover was not started in the last round, or null. */
+  readonly held: HoldReason | null;
+  /**
+   * When its guards were last sent a wake-up signal, on this watcher's monotonic clock. Null while
+   * healthy.
+   */
+  readonly wokenMs: SteadyMs | null;
+  /** The holder's last report while the chain is halted. Null while the chain advances. */
+  readonly holder: HolderStatus | null;
+  /** The serialized record that is in the table, or null if there is none. */
   readonly stored: string | null;
-  /** What people are told of this streak; null while it is well. */
-  readonly outage: NotedOutage | null;
-  /** Its configuration, and when it was read, on this watcher's steady clock. */
-  readonly kept: { readonly config: ValidatorConfig; readonly atMs: SteadyMs } | null;
+  /** The outage shown to operators for this streak. Null while healthy. */
+  readonly outage: TrackedOutage | null;
+  /** The configuration and when it was read, on this watcher's monotonic clock. */
+  readonly cachedConfig: { readonly config: ValidatorConfig; readonly atMs: SteadyMs } | null;
 }
 
-export const unwatched: Watched = {
-  ...noLooks,
+export const initialWatchState: WatchState = {
+  ...emptyProbeHistory,
   state: 'healthy',
   episode: '',
   paged: false,
   paused: false,
-  unseen: false,
-  asked: null,
+  probeFailed: false,
+  lastRequested: null,
   held: null,
-  calledMs: null,
+  wokenMs: null,
   holder: null,
   stored: null,
   outage: null,
-  kept: null,
+  cachedConfig: null,
 };
 
 /**
- * How long a configuration is looked by while all is well: a change of it is followed after this
- * time at the latest.
+ * How long the configuration of a healthy validator is cached, and so the longest that a change
+ * takes to apply.
  */
-const keptMs = durationMs(55_000);
+const configTtlMs = durationMs(55_000);
 
 /**
- * What is not well is judged by what is configured now. Assess and TakeTerm read it for themselves.
+ * An unhealthy validator is always evaluated with the current configuration. Assess and TakeTerm
+ * read it again themselves.
  */
-const configOf = async (
+const loadConfig = async (
   { records, clock }: Pick<Deps, 'records' | 'clock'>,
   validator: ValidatorId,
-  before: Watched,
+  before: WatchState,
   signal: AbortSignal,
 ) => {
   const nowMs = clock.steadyMs();
-  const { kept, state } = before;
-  if (kept !== null && state === 'healthy' && elapsedMs(kept.atMs, nowMs) < keptMs) return kept;
-  const found = await records.readConfig(validator, signal);
-  return found && { config: found.config, atMs: nowMs };
+  const { cachedConfig, state } = before;
+  if (
+    cachedConfig !== null &&
+    state === 'healthy' &&
+    elapsedMs(cachedConfig.atMs, nowMs) < configTtlMs
+  )
+    return cachedConfig;
+  const stored = await records.readConfig(validator, signal);
+  return stored && { config: stored.config, atMs: nowMs };
 };
 
-/** Well before a call is old. */
-const callEveryMs = durationMs(alertMs / 2);
-/** Rounds in a row without a view until people are told. */
-const blindRounds = 6;
+/** Repeat the wake-up signal well before it expires. */
+const wakeIntervalMs = durationMs(alertMs / 2);
+/** How many consecutive unobservable rounds trigger a page. */
+const unobservableRounds = 6;
 /**
- * As many samples as anything is judged by: a state that stays is then stored once, and not in each
- * round.
+ * Keep only as many samples as any rule uses, so that a steady state is stored once instead of
+ * every round.
  */
-const keptSamples = ({ window, healthy }: ValidatorConfig['policy']['verdict']): number =>
-  Math.max(window, healthy, blindRounds);
+const getMaxSamples = ({ window, healthy }: ValidatorConfig['policy']['verdict']): number =>
+  Math.max(window, healthy, unobservableRounds);
 
-/** A chain that stopped together with the validator may wait for it. */
+/** A chain that halted together with the validator may be waiting for it. */
 const shouldAct = (
   config: ValidatorConfig,
   state: VerdictState,
-  holder: HolderSeen | null,
+  holder: HolderStatus | null,
 ): boolean =>
   (state === 'failing' || (state === 'halted' && holder?.down === true)) &&
   config.policy.mode !== 'watch';
 
-export type WatchNeeds =
+export type WatchDeps =
   | 'clock'
   | 'randomHex'
   | 'records'
@@ -129,51 +143,51 @@ export type WatchNeeds =
   | 'measure'
   | 'lastHeads';
 
-const blind = (samples: readonly Sample[]): boolean =>
-  samples.length >= blindRounds &&
+const isUnobservable = (samples: readonly Sample[]): boolean =>
+  samples.length >= unobservableRounds &&
   samples
-    .slice(-blindRounds)
+    .slice(-unobservableRounds)
     .every(({ observations }) =>
-      Object.values(observations).every((one) => one === 'unobservable'),
+      Object.values(observations).every((observation) => observation === 'unobservable'),
     );
 
 /**
- * Two watchers that see the same failure start one execution: another vantage takes the name that
- * home gave to the streak, if it sees one.
+ * Makes two watchers that see the same failure start the same execution: another vantage adopts the
+ * home watcher's episode, if there is one.
  */
-const sharedEpisode = async (
+const getSharedEpisode = async (
   { records }: Pick<Deps, 'records'>,
   { validator, vantage }: { validator: ValidatorId; vantage: string },
-  own: string,
+  ownEpisode: string,
   signal: AbortSignal,
 ): Promise<string> => {
-  if (vantage === homeVantage) return own;
+  if (vantage === homeVantage) return ownEpisode;
   const home = await records.readWatch(validator, homeVantage, signal);
-  return home && home.episode !== '' ? home.episode : own;
+  return home && home.episode !== '' ? home.episode : ownEpisode;
 };
 
 /**
- * The whole fleet, before anything else is done about this validator: what made it sign twice may
- * be common to all.
+ * Freezes the whole fleet before anything else is done about this validator, because the cause of a
+ * double signature may affect all of them.
  */
-const freeze = async (
-  deps: Pick<Deps, WatchNeeds>,
+const freezeFleet = async (
+  deps: Pick<Deps, WatchDeps>,
   {
     validator,
     vantage,
-    what,
-  }: { readonly validator: ValidatorId; readonly vantage: string; readonly what: string },
+    evidence,
+  }: { readonly validator: ValidatorId; readonly vantage: string; readonly evidence: string },
   signal: AbortSignal,
 ): Promise<void> => {
-  const one = {
+  const suspicion = {
     kind: 'slashed',
     validator,
-    what: what.slice(0, longestWhat),
+    what: evidence.slice(0, longestWhat),
     by: `watch ${vantage}`,
     atMs: deps.clock.epochMs(),
   } as const;
-  if (!(await deps.records.suspect(one, signal))) return;
-  const message = `${what} No failover starts and no key is released for any validator until a person has looked. Next: baton breaker`;
+  if (!(await deps.records.suspect(suspicion, signal))) return;
+  const message = `${evidence} No failover starts and no key is released for any validator until a person has looked. Next: baton breaker`;
   await deps.notify.send(
     {
       kind: 'trouble',
@@ -185,186 +199,244 @@ const freeze = async (
   );
 };
 
-/** The execution to start now; null while a question is open, was denied, or is not due again. */
-const dueExecution = async (
-  deps: Pick<Deps, WatchNeeds>,
-  of: { config: ValidatorConfig; lease: Lease; vantage: string; episode: string; beganMs: number },
+/**
+ * The execution to start now. Null while an approval request is open, was denied, or is not yet due
+ * to be repeated.
+ */
+const findDueExecution = async (
+  deps: Pick<Deps, WatchDeps>,
+  options: {
+    config: ValidatorConfig;
+    lease: Lease;
+    vantage: string;
+    episode: string;
+    beganMs: number;
+  },
   signal: AbortSignal,
 ): Promise<ExecutionName | null> => {
-  const { validator, term, phase, claim } = of.lease;
+  const { validator, term, phase, claim } = options.lease;
   const nowMs = deps.clock.epochMs();
   const attempts = await deps.records.journal.readAttempts(validator, signal).catch(() => []);
-  // The execution that took this term has had its answer.
-  const others = attempts.map((one) =>
-    one.execution === claim && one.move ? { ...one, move: { ...one.move, answerByMs: 0 } } : one,
+  // The execution that took this term has already been approved.
+  const others = attempts.map((attempt) =>
+    attempt.execution === claim && attempt.move
+      ? { ...attempt, move: { ...attempt.move, answerByMs: 0 } }
+      : attempt,
   );
-  const asking = askingOf(others, { beganMs: of.beganMs, nowMs });
-  if (asking.state === 'again' && nowMs >= asking.atMs) {
-    // The repeat takes the place of the unanswered one in the hourly limit.
+  const approvalState = askingOf(others, { beganMs: options.beganMs, nowMs });
+  if (approvalState.state === 'again' && nowMs >= approvalState.atMs) {
+    // The repeated request takes over the unanswered one's slot in the hourly limit.
     await deps.limits.giveBack(
-      chainLabel(of.config.chain),
-      { execution: asking.after, calls: false, nowMs },
+      chainLabel(options.config.chain),
+      { execution: approvalState.after, calls: false, nowMs },
       signal,
     );
-    return failoverName({ validator, term, episode: episodeAfter(asking.after) });
+    return failoverName({ validator, term, episode: episodeAfter(approvalState.after) });
   }
-  if (asking.state !== 'first' || phase !== 'HELD') return null;
-  const episode = await sharedEpisode(deps, { validator, vantage: of.vantage }, of.episode, signal);
+  if (approvalState.state !== 'first' || phase !== 'HELD') return null;
+  const episode = await getSharedEpisode(
+    deps,
+    { validator, vantage: options.vantage },
+    options.episode,
+    signal,
+  );
   return failoverName({ validator, term, episode });
 };
 
-const textOf = ({ samples, state, episode, paged }: WatchRecord): string =>
+const serializeRecord = ({ samples, state, episode, paged }: WatchRecord): string =>
   JSON.stringify([samples, state, episode, paged]);
 
 /**
- * Before there is a verdict, and until it is well or a person has answered: the guards are awake
- * when something moves.
+ * Keeps the guards polling fast from the first suspicion until recovery or an approver's decision,
+ * so that they react quickly when a failover starts.
  */
-const callAgain = async (
+const wakeGuardsIfDue = async (
   { lease, clock, randomHex }: Pick<Deps, 'lease' | 'clock' | 'randomHex'>,
   {
     validator,
     before,
     changed,
-  }: { readonly validator: ValidatorId; readonly before: Watched; readonly changed: boolean },
+  }: { readonly validator: ValidatorId; readonly before: WatchState; readonly changed: boolean },
   signal: AbortSignal,
 ): Promise<SteadyMs> => {
   const nowMs = clock.steadyMs();
-  if (!changed && before.calledMs !== null && elapsedMs(before.calledMs, nowMs) < callEveryMs) {
-    return before.calledMs;
+  if (!changed && before.wokenMs !== null && elapsedMs(before.wokenMs, nowMs) < wakeIntervalMs) {
+    return before.wokenMs;
   }
   await lease.call(validator, randomHex(8), signal);
   return nowMs;
 };
 
-/** One look, and the verdict with the looks before. */
-const judgeRound = async (
-  deps: Pick<Deps, WatchNeeds>,
-  { config, before, round }: { config: ValidatorConfig; before: Watched; round: RoundCache },
+/** Probes once, and computes the verdict from the whole history. */
+const probeAndEvaluate = async (
+  deps: Pick<Deps, WatchDeps>,
+  { config, before, round }: { config: ValidatorConfig; before: WatchState; round: RoundCache },
   signal: AbortSignal,
-): Promise<JudgedLook> => {
+): Promise<ProbeVerdict> => {
   const rule = config.policy.verdict;
-  const looked = await lookAgain(deps, { config, before, most: keptSamples(rule), round }, signal);
-  // The watch may have been taken over meanwhile: then this is another's to tell.
+  const history = await probeAgain(
+    deps,
+    { config, before, maxSamples: getMaxSamples(rule), round },
+    signal,
+  );
+  // If another watcher has taken over meanwhile, the result is no longer ours to report.
   signal.throwIfAborted();
-  deps.measure.add('ProbeMs', elapsedMs(looked.lookedMs, deps.clock.steadyMs()));
-  return { ...looked, verdict: verdict(looked.samples, rule, before.state) };
+  deps.measure.add('ProbeMs', elapsedMs(history.probedMs, deps.clock.steadyMs()));
+  return { ...history, verdict: verdict(history.samples, rule, before.state) };
 };
 
-/** @param of.by the round to look in, or what a closer look has found already. */
-export const watchOne = async (
-  deps: Pick<Deps, WatchNeeds>,
-  of: { validator: ValidatorId; vantage: string; before: Watched; by: RoundCache | JudgedLook },
+/** @param options.source the round to probe in, or the result of a fast probe. */
+export const watchValidator = async (
+  deps: Pick<Deps, WatchDeps>,
+  options: {
+    validator: ValidatorId;
+    vantage: string;
+    before: WatchState;
+    source: RoundCache | ProbeVerdict;
+  },
   signal: AbortSignal,
-): Promise<{ after: Watched; started: ExecutionName | null }> => {
-  const { before, validator, by } = of;
-  const isClose = 'verdict' in by;
-  const kept = await configOf(deps, validator, isClose ? unwatched : before, signal);
-  if (!kept) return { after: { ...before, kept: null }, started: null };
-  const { config } = kept;
-  const judged = isClose ? by : await judgeRound(deps, { config, before, round: by }, signal);
-  const { verdict: now, samples, seen, lookedMs, uncounted } = judged;
-  const heads = `${validator} ${of.vantage}`;
+): Promise<{ after: WatchState; started: ExecutionName | null }> => {
+  const { before, validator, source } = options;
+  const isFastProbe = 'verdict' in source;
+  const cachedConfig = await loadConfig(
+    deps,
+    validator,
+    isFastProbe ? initialWatchState : before,
+    signal,
+  );
+  if (!cachedConfig) return { after: { ...before, cachedConfig: null }, started: null };
+  const { config } = cachedConfig;
+  const evaluated = isFastProbe
+    ? source
+    : await probeAndEvaluate(deps, { config, before, round: source }, signal);
+  const { verdict: current, samples, result, probedMs, uncounted } = evaluated;
+  const headsKey = `${validator} ${options.vantage}`;
   const memories =
-    before.lookedMs === null
-      ? deps.lastHeads.carriedOn(heads, seen.memories, lookedMs)
-      : seen.memories;
-  deps.lastHeads.keep(heads, memories, lookedMs);
-  const episode = now.state === 'healthy' ? '' : before.episode || deps.randomHex(4);
-  // Custody gate has no lease, and nothing that moves.
-  const bad = config.custody === 'release' && (now.state === 'suspect' || now.state === 'failing');
-  const stands = config.custody === 'release' && now.state === 'halted';
-  if (seen.slashed !== null) {
-    await freeze(deps, { validator, vantage: of.vantage, what: seen.slashed }, signal);
+    before.probedMs === null
+      ? deps.lastHeads.restore(headsKey, result.memories, probedMs)
+      : result.memories;
+  deps.lastHeads.save(headsKey, memories, probedMs);
+  const episode = current.state === 'healthy' ? '' : before.episode || deps.randomHex(4);
+  // An active-active validator (`custody: gate`) has no lease and nothing to move.
+  const isUnhealthy =
+    config.custody === 'release' && (current.state === 'suspect' || current.state === 'failing');
+  const isHalted = config.custody === 'release' && current.state === 'halted';
+  if (result.slashed !== null) {
+    await freezeFleet(
+      deps,
+      { validator, vantage: options.vantage, evidence: result.slashed },
+      signal,
+    );
   }
-  // Side by side: nobody signs meanwhile.
-  const [calledMs, lease, pause] = await Promise.all([
-    bad
-      ? callAgain(deps, { validator, before, changed: now.state !== before.state }, signal)
+  // In parallel, because the validator is down while we wait.
+  const [wokenMs, lease, pause] = await Promise.all([
+    isUnhealthy
+      ? wakeGuardsIfDue(
+          deps,
+          { validator, before, changed: current.state !== before.state },
+          signal,
+        )
       : null,
-    (bad && now.state === 'failing') || stands ? deps.lease.read(validator, signal) : undefined,
-    now.state === 'healthy' ? undefined : deps.records.readPause(validator, signal),
+    (isUnhealthy && current.state === 'failing') || isHalted
+      ? deps.lease.read(validator, signal)
+      : undefined,
+    current.state === 'healthy' ? undefined : deps.records.readPause(validator, signal),
   ]);
   const holder =
-    stands && lease ? await seeHolder(deps, { lease, before: before.holder }, signal) : null;
-  const why = [
-    now.sentence,
-    ...(holder?.down === true ? [wordOf(holder)] : []),
-    ...seen.sentences,
+    isHalted && lease
+      ? await readHolderStatus(deps, { lease, before: before.holder }, signal)
+      : null;
+  const details = [
+    current.sentence,
+    ...(holder?.down === true ? [describeDownHolder(holder)] : []),
+    ...result.messages,
   ].join(' ');
   const round = {
-    ...seen,
-    state: now.state,
-    checks: samples.map((one) => judgeSample(one, config.policy.verdict)),
+    ...result,
+    state: current.state,
+    checks: samples.map((sample) => judgeSample(sample, config.policy.verdict)),
     nowMs: deps.clock.epochMs(),
   };
-  const known = now.state === 'healthy' ? before.outage?.record : ongoing(before.outage?.record);
-  // Beside the start of a failover, which does not wait for it.
-  const noting =
-    now.state === 'healthy' && !known
+  const knownOutage =
+    current.state === 'healthy' ? before.outage?.record : ongoing(before.outage?.record);
+  // Runs in the background, so that starting a failover does not wait for it.
+  const outageWrite =
+    current.state === 'healthy' && !knownOutage
       ? null
-      : noteOutage(
+      : recordOutage(
           deps,
           {
             config,
-            vantage: of.vantage,
-            record: withRound(known, round),
+            vantage: options.vantage,
+            record: withRound(knownOutage, round),
             stored: before.outage?.stored ?? null,
           },
           signal,
         );
-  let { paged, asked } = before;
+  let { paged, lastRequested } = before;
   let paused = false;
   let started: ExecutionName | null = null;
-  let held: HeldBackBy | null = null;
-  if (now.state === 'healthy') paged = false;
+  let held: HoldReason | null = null;
+  if (current.state === 'healthy') paged = false;
   else {
     paused = holding(pause, deps.clock.epochMs()) !== undefined;
-    const streak = { config, vantage: of.vantage, episode, beganMs: known?.beganMs ?? round.nowMs };
+    const streak = {
+      config,
+      vantage: options.vantage,
+      episode,
+      beganMs: knownOutage?.beganMs ?? round.nowMs,
+    };
     const name =
-      !paused && lease && shouldAct(config, now.state, holder)
-        ? await dueExecution(deps, { ...streak, lease }, signal)
+      !paused && lease && shouldAct(config, current.state, holder)
+        ? await findDueExecution(deps, { ...streak, lease }, signal)
         : null;
     if (name) {
-      const cause = { kind: 'verdict', by: 'watch', reason: why.slice(0, 1_000) } as const;
-      const how =
-        asked === name ? 'before' : await startByItself(deps, { config, name, cause }, signal);
-      if (how === 'started') started = name;
-      if (how === 'started' || how === 'before') asked = name;
-      else if (how !== 'later') held = how;
+      const cause = { kind: 'verdict', by: 'watch', reason: details.slice(0, 1_000) } as const;
+      const outcome =
+        lastRequested === name
+          ? 'before'
+          : await startAutomaticFailover(deps, { config, name, cause }, signal);
+      if (outcome === 'started') started = name;
+      if (outcome === 'started' || outcome === 'before') lastRequested = name;
+      else if (outcome !== 'later') held = outcome;
     }
-    // Where nothing is moved, people are told.
-    const onlyTold = config.policy.mode === 'watch' || config.custody === 'gate';
-    const tell = (now.state === 'failing' && onlyTold) || now.state === 'halted' || blind(samples);
-    if (tell && !paged && !paused) {
-      await noting;
-      const standing = await readStanding(deps, { validator }, signal);
-      paged = await page(deps, { config, state: now.state, why, standing }, signal);
+    // If Baton will not fail over, page the operators instead.
+    const isNotifyOnly = config.policy.mode === 'watch' || config.custody === 'gate';
+    const shouldPage =
+      (current.state === 'failing' && isNotifyOnly) ||
+      current.state === 'halted' ||
+      isUnobservable(samples);
+    if (shouldPage && !paged && !paused) {
+      await outageWrite;
+      const status = await readStatusLine(deps, { validator }, signal);
+      paged = await pageOperators(deps, { config, state: current.state, details, status }, signal);
     }
   }
   const record =
-    now.state === 'healthy' ? null : { samples: [...samples], state: now.state, episode, paged };
-  const stored = record && textOf(record);
+    current.state === 'healthy'
+      ? null
+      : { samples: [...samples], state: current.state, episode, paged };
+  const stored = record && serializeRecord(record);
   if (stored !== before.stored) {
-    await deps.records.writeWatch(validator, of.vantage, record, signal);
+    await deps.records.writeWatch(validator, options.vantage, record, signal);
   }
   const after = {
     samples,
     uncounted,
     memories,
-    lookedMs,
-    state: now.state,
+    lookedMs: probedMs,
+    state: current.state,
     episode,
     paged,
     paused,
     unseen: false,
-    asked,
+    asked: lastRequested,
     held,
-    calledMs,
+    calledMs: wokenMs,
     holder,
     stored,
-    kept,
-    outage: await noting,
+    kept: cachedConfig,
+    outage: await outageWrite,
   };
   return { after, started };
 };
@@ -378,38 +450,47 @@ const fleetMetrics = {
 } as const;
 
 /**
- * One round in figures.
- * @param whole every watcher of this vantage is there. Rounds beside a silent one do not count, so
- * that its silence pages although others look on.
+ * Writes the metrics of one round.
+ * @param allShardsAlive whether every watcher of this vantage is alive. If not, the round is not
+ * counted, so that a silent watcher raises the alarm even though the others cover for it.
  */
-export const measureRound = (
+export const emitRoundMetrics = (
   measure: Deps['measure'],
-  watched: readonly Watched[],
-  whole = true,
+  watched: readonly WatchState[],
+  allShardsAlive = true,
 ): void => {
-  if (whole) measure.add('WatchRounds', 1);
-  // Of a paused validator somebody knows already.
+  if (allShardsAlive) measure.add('WatchRounds', 1);
+  // An operator already knows about a paused validator.
   const counted = watched.filter(({ paused }) => !paused);
   for (const state of verdictStates) {
     measure.add(
       fleetMetrics[state],
-      counted.filter((one) => (one.unseen ? 'unobservable' : one.state) === state).length,
+      counted.filter((entry) => (entry.probeFailed ? 'unobservable' : entry.state) === state)
+        .length,
     );
   }
   measure.flush();
 };
 
-/** What the watcher before knew: only streaks that are not healthy are stored. */
-export const resume = async (
+/** Restores the previous watcher's state. Only unhealthy streaks are stored. */
+export const loadWatchState = async (
   deps: Pick<Deps, 'records'>,
   validator: ValidatorId,
   vantage: string,
   signal: AbortSignal,
-): Promise<Watched> => {
-  const known = await deps.records.readWatch(validator, vantage, signal);
-  if (!known) return unwatched;
-  const { samples, state, episode, paged } = known;
+): Promise<WatchState> => {
+  const stored = await deps.records.readWatch(validator, vantage, signal);
+  if (!stored) return initialWatchState;
+  const { samples, state, episode, paged } = stored;
   const record = ongoing(await deps.records.journal.readOutage(validator, vantage, signal));
   const outage = record ? { record, stored: { state: record.state, atMs: 0 } } : null;
-  return { ...unwatched, samples, state, episode, paged, outage, stored: textOf(known) };
+  return {
+    ...initialWatchState,
+    samples,
+    state,
+    episode,
+    paged,
+    outage,
+    stored: serializeRecord(stored),
+  };
 };

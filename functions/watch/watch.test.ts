@@ -6,7 +6,7 @@ import { makersOf, never, World } from '../../test/support/deps.ts';
 import { measuring, type Measured } from '../../test/support/measure.ts';
 import * as contract from '../contract.ts';
 import { settle } from '../failover/settle.ts';
-import { handlerOf, type Act } from '../middleware/handler.ts';
+import { createHandler, type Action } from '../middleware/handler.ts';
 import { logger } from '../middleware/log.ts';
 import { watch } from './watch.ts';
 
@@ -259,7 +259,7 @@ describe('the frame of every function', () => {
   const invoke = async (event: unknown): Promise<unknown> => {
     const world = new World();
     world.lease = fencing({ phase: 'RELEASED', holder: birch });
-    const handler = handlerOf(
+    const handler = createHandler(
       { name: 'Settle', ...contract.settle },
       settle,
       makersOf(world.deps()),
@@ -298,20 +298,20 @@ describe('the frame of every function', () => {
       return one;
     };
     const { clock } = new World().deps();
-    const act: Act<unknown, { sentence: string }, 'measure'> = async (_, deps) => {
+    const act: Action<unknown, { sentence: string }, 'measure'> = async (_, deps) => {
       deps.measure.add('ReleaseToSignatureMs', 7);
       return { sentence: 'Seen.' };
     };
-    await handlerOf({ name: 'Settle', ...contract.settle }, act, { clock: () => clock, measure })(
-      driven,
-      context,
-    );
+    await createHandler({ name: 'Settle', ...contract.settle }, act, {
+      clock: () => clock,
+      measure,
+    })(driven, context);
     expect(made.map(({ figures }) => figures)).toEqual([
       ['ReleaseToSignatureMs 7', 'Done/Settle 1', 'StepMs/Settle 0'],
     ]);
   });
   test('an output that is not of the contract is a defect, not an answer', async () => {
-    const handler = handlerOf(
+    const handler = createHandler(
       { name: 'Settle', ...contract.settle },
       async () => ({ sentence: '' }),
       makersOf(new World().deps()),

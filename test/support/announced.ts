@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { announce as contract } from '../../functions/contract.ts';
-import { handlerOf } from '../../functions/middleware/handler.ts';
+import { createHandler } from '../../functions/middleware/handler.ts';
 import { announce } from '../../functions/operators/announce.ts';
 import { recordOf, run } from './core.ts';
 import { makersOf, World } from './deps.ts';
@@ -27,7 +27,11 @@ export const waiting = (of: Partial<ApprovalRecord> = {}): World => {
 };
 /** By the real frame: what comes in and goes out is held to the contract. */
 export const tell = (world: World, event: unknown) => {
-  const handler = handlerOf({ name: 'Announce', ...contract }, announce, makersOf(world.deps()));
+  const handler = createHandler(
+    { name: 'Announce', ...contract },
+    announce,
+    makersOf(world.deps()),
+  );
   return handler(event, { getRemainingTimeInMillis: () => 45_000 }, undefined as never) as Promise<{
     posted: number;
     edited: number;

@@ -1,6 +1,6 @@
 import { answerReply, answerRequest, type Answers } from '../../core/approvals/answer.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
-import { giveAnswer } from '../../functions/operators/give-answer.ts';
+import { recordDecision } from '../../functions/operators/give-answer.ts';
 
 /** The endpoint in this process: what the Answer function does, for whoever `whoAmI` says. */
 type Needs = Pick<
@@ -10,7 +10,7 @@ type Needs = Pick<
 
 export const answersOf = (deps: Needs, whoAmI: () => Promise<string>): Answers => ({
   give: async (request) => {
-    const { sentence: _sentence, ...told } = await giveAnswer(
+    const { sentence: _sentence, ...told } = await recordDecision(
       { by: await whoAmI(), request: answerRequest.parse(request) },
       deps,
       new AbortController().signal,

@@ -28,7 +28,7 @@ import type { Compared } from '../../core/watch/still-signing.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
 import { LastHeads } from '../../functions/cache/last-heads.ts';
 import { LastReports } from '../../functions/cache/last-reports.ts';
-import type { Deps, Makers } from '../../functions/middleware/deps.ts';
+import type { Deps, Factories } from '../../functions/middleware/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
 import { approvalsIn } from './approvals-world.ts';
 import { amber, birch, configOf, leaseOf, reportOf, run, v } from './core.ts';
@@ -355,10 +355,10 @@ export class World {
 }
 
 /** As handlers take them. */
-export const makersOf = (deps: Deps): Makers<keyof Deps> =>
+export const makersOf = (deps: Deps): Factories<keyof Deps> =>
   Object.fromEntries(
     Object.entries(deps).map(([name, value]) => [name, () => value as unknown]),
-  ) as unknown as Makers<keyof Deps>;
+  ) as unknown as Factories<keyof Deps>;
 
 /** What the watch asks Assess for. */
 export const verdictRequest = {

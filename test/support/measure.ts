@@ -1,13 +1,13 @@
-import type { Measure } from '../../functions/middleware/metrics.ts';
+import type { MetricsRecorder } from '../../functions/middleware/metrics.ts';
 
 /** Figures go nowhere. */
-export const unmeasured: Measure = {
+export const unmeasured: MetricsRecorder = {
   add: () => undefined,
   split: () => undefined,
   flush: () => undefined,
 };
 
-export interface Measured extends Measure {
+export interface Measured extends MetricsRecorder {
   /** `name value`, or `name/by value`, in order. */
   readonly figures: string[];
 }

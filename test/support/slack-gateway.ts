@@ -7,8 +7,8 @@ import { SlackThreads } from '../../adapters/aws/slack-threads.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { slack as contract } from '../../functions/contract.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
-import { httpHandlerOf } from '../../functions/middleware/http.ts';
-import { read, replyOf, slack } from '../../functions/operators/slack.ts';
+import { createHttpHandler } from '../../functions/middleware/http.ts';
+import { parseEvent, getReply, slack } from '../../functions/operators/slack.ts';
 import { startApprovalsApi, type ApprovalsApi } from '../../local/aws/approvals-api.ts';
 import { startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { randomHex, systemClock } from '../../adapters/os/clock.ts';
@@ -117,12 +117,12 @@ export class SlackGateway {
         reply: (_, text, signal) => real.reply(`${this.standIn.url}/actions`, text, signal),
       },
     };
-    const handler = httpHandlerOf(
+    const handler = createHttpHandler(
       { name: 'Slack', ...contract },
-      read,
+      parseEvent,
       slack,
       makersOf(this.#deps),
-      replyOf,
+      getReply,
     );
     this.#api = await startApprovalsApi({
       region: 'us-east-1',

@@ -1,13 +1,13 @@
 import type { Context } from '../../context.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
-import type { ConsoleNeeds } from '../../../functions/operators/console-read.ts';
+import type { ConsoleDeps } from '../../../functions/operators/console-read.ts';
 import type { Deployment } from '../../../local/deployment.ts';
 
 /** What the console reads with, as a person who may read: the same adapters as the function's. */
 export const consoleDeps = (
   context: Context,
   { functions }: Pick<Deployment, 'functions'>,
-): Pick<Deps, ConsoleNeeds> => ({
+): Pick<Deps, ConsoleDeps> => ({
   clock: context.clock,
   records: context.records,
   lease: context.lease,

@@ -2,8 +2,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
-  pageDocument,
-  pageInside,
+  renderDocument,
+  renderPageContent,
   styleSheet,
   type PageView,
 } from '../../../functions/console/page.ts';
@@ -16,9 +16,9 @@ import { console as contract } from '../../../functions/contract.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
 import {
   readPage,
-  troubleOf,
-  type ConsoleNeeds,
-  type WantedPage,
+  toErrorPage,
+  type ConsoleDeps,
+  type PageRequest,
 } from '../../../functions/operators/console-read.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 
@@ -63,7 +63,7 @@ const invalid = (what: string) => ({
 });
 
 /** @throws BatonError InputInvalid. */
-export const wantedAt = (address: URL): WantedPage => {
+export const wantedAt = (address: URL): PageRequest => {
   const [, kind = '', name = '', ...more] = address.pathname.split('/');
   if (address.pathname === '/') {
     return {
@@ -89,29 +89,29 @@ export interface WebPage {
 }
 
 interface Reader {
-  readonly wanted: WantedPage;
+  readonly wanted: PageRequest;
   readonly response: ServerResponse;
 }
 
 class Web {
-  readonly #deps: Pick<Deps, ConsoleNeeds>;
+  readonly #deps: Pick<Deps, ConsoleDeps>;
 
   readonly #readers = new Set<Reader>();
   readonly #closed = new AbortController();
 
-  constructor(deps: Pick<Deps, ConsoleNeeds>) {
+  constructor(deps: Pick<Deps, ConsoleDeps>) {
     this.#deps = deps;
   }
 
-  async #view(wanted: WantedPage): Promise<PageView> {
+  async #view(wanted: PageRequest): Promise<PageView> {
     const { clock } = this.#deps;
     const signal = AbortSignal.any([this.#closed.signal, clock.timeout(readMs)]);
     return readPage(this.#deps, wanted, signal).catch((error: unknown) =>
-      troubleOf(error, clock.epochMs()),
+      toErrorPage(error, clock.epochMs()),
     );
   }
 
-  async #follow(wanted: WantedPage, response: ServerResponse): Promise<void> {
+  async #follow(wanted: PageRequest, response: ServerResponse): Promise<void> {
     if (this.#readers.size >= maxReaders) {
       response.writeHead(503, headers).end();
       return;
@@ -125,7 +125,7 @@ class Web {
     while (this.#readers.has(reader)) {
       const view = await this.#view(wanted);
       if (!this.#readers.has(reader)) return;
-      const inside = pageInside(view);
+      const inside = renderPageContent(view);
       const told = inside.replace(moment, '');
       // Seconds that count up are renewed now and then, not with each look.
       const onlyTime =
@@ -171,10 +171,10 @@ class Web {
       send(
         view.page === 'trouble' ? 502 : 200,
         'text/html',
-        pageDocument(view, `/events?of=${encodeURIComponent(address.pathname + address.search)}`),
+        renderDocument(view, `/events?of=${encodeURIComponent(address.pathname + address.search)}`),
       );
     } catch (error) {
-      send(404, 'text/html', pageDocument(troubleOf(error, this.#deps.clock.epochMs()), null));
+      send(404, 'text/html', renderDocument(toErrorPage(error, this.#deps.clock.epochMs()), null));
     }
   }
 
@@ -191,7 +191,7 @@ class Web {
 }
 
 /** Starts the page. */
-export const startWeb = async (deps: Pick<Deps, ConsoleNeeds>): Promise<WebPage> => {
+export const startWeb = async (deps: Pick<Deps, ConsoleDeps>): Promise<WebPage> => {
   const web = new Web(deps);
   let own = '';
   const server = createServer((request, response) => {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   metricTable,
-  sparing,
+  suppressZeros,
   type MetricName,
   type PlainMetric,
 } from '../../../functions/middleware/metrics.ts';
@@ -26,7 +26,7 @@ const alarms = [...alarmsOf(home)].flatMap(([id, alarm]) =>
 
 const toldOf = (name: PlainMetric, data: readonly (number | null)[]): Datum[] => {
   const measured = measuring();
-  const measure = sparing(measured);
+  const measure = suppressZeros(measured);
   return data.map((value) => {
     if (value === null) return null;
     measured.figures.length = 0;
@@ -51,7 +51,7 @@ test('zeros are left out, but for the first ones and those after something else'
 
 test('each validator has zeros of its own, and what is left out of one is told of another', () => {
   const measured = measuring();
-  const measure = sparing(measured);
+  const measure = suppressZeros(measured);
   for (let minute = 0; minute < 7; minute += 1) measure.split('Verdict', 'hub-1', 0);
   measure.split('Verdict', 'hub-2', 0);
   measure.split('LeasePhase', 'hub-1', 0);

@@ -4,8 +4,8 @@ import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
-import { everything } from '../../../functions/console/fleet.ts';
-import { readPage, type WantedPage } from '../../../functions/operators/console-read.ts';
+import { defaultFilter } from '../../../functions/console/fleet.ts';
+import { readPage, type PageRequest } from '../../../functions/operators/console-read.ts';
 import { clientsFor, observed, type OnCall } from '../../safety/sim/clients.ts';
 import { validator } from '../../safety/sim/enrolment.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
@@ -52,8 +52,8 @@ export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
     watchShards: 1,
     tableCheck: new TableCheck(table),
   };
-  const pages: readonly WantedPage[] = [
-    { page: 'fleet', asked: everything },
+  const pages: readonly PageRequest[] = [
+    { page: 'fleet', asked: defaultFilter },
     { page: 'validator', validator },
     { page: 'failover', execution: run('hub-1.t1.by-hand-1') },
   ];

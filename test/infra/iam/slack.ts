@@ -13,7 +13,7 @@ import type { Plan } from '../../../core/failover/plan.ts';
 import { announce as contract } from '../../../functions/contract.ts';
 import { requestApproval } from '../../../functions/failover/request-approval.ts';
 import { announce } from '../../../functions/operators/announce.ts';
-import { read, slack } from '../../../functions/operators/slack.ts';
+import { parseEvent, slack } from '../../../functions/operators/slack.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
 import { clientsFor, observed, type OnCall, type Services } from '../../safety/sim/clients.ts';
 import { validator } from '../../safety/sim/enrolment.ts';
@@ -135,7 +135,7 @@ export const callsOfSlack = async (onCall: OnCall): Promise<void> => {
     }),
   );
   const parts = partsOf(world, onCall, 'Slack', api);
-  await slack(read(eventOf(body, systemClock.epochMs())), parts, never, () => 10_000);
+  await slack(parseEvent(eventOf(body, systemClock.epochMs())), parts, never, () => 10_000);
   const announcing = partsOf(world, onCall, 'Announce', api);
   const told = async (event: unknown) =>
     announce(contract.input.parse(event), announcing, never, () => 45_000);

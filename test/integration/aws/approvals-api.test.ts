@@ -6,8 +6,8 @@ import { ApprovalsEndpoint } from '../../../adapters/aws/approvals-endpoint.ts';
 import type { AnswerRequest } from '../../../core/approvals/answer.ts';
 import { epochMs, type Clock } from '../../../core/safety/time.ts';
 import { answer as contract } from '../../../functions/contract.ts';
-import { httpHandlerOf } from '../../../functions/middleware/http.ts';
-import { answer, read } from '../../../functions/operators/answer.ts';
+import { createHttpHandler } from '../../../functions/middleware/http.ts';
+import { answer, parseEvent } from '../../../functions/operators/answer.ts';
 import {
   defaultThrottle,
   startApprovalsApi,
@@ -47,9 +47,9 @@ const open = async (of: Partial<ApprovalsApiOptions> = {}): Promise<void> => {
     recordOf({ expiresAtMs: 2_000_000_000_000, quorum: 2, token: 'task-token' }),
   );
   events = [];
-  const handler = httpHandlerOf(
+  const handler = createHttpHandler(
     { name: 'Answer', ...contract },
-    read,
+    parseEvent,
     answer,
     makersOf(world.deps()),
   );

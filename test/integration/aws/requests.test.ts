@@ -2,8 +2,8 @@ import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { contextFromEnvironment } from '../../../cli/context.ts';
 import { outputFor } from '../../../cli/output.ts';
 import { takeRequest as contract } from '../../../functions/contract.ts';
-import { httpHandlerOf } from '../../../functions/middleware/http.ts';
-import { read, takeRequest } from '../../../functions/operators/take-request.ts';
+import { createHttpHandler } from '../../../functions/middleware/http.ts';
+import { parseEvent, takeRequest } from '../../../functions/operators/take-request.ts';
 import { deployedHere } from '../../../infra/build/artifacts.ts';
 import { startApprovalsApi } from '../../../local/aws/approvals-api.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
@@ -17,7 +17,7 @@ import { unmeasured } from '../../support/measure.ts';
 const alice = 'arn:aws:sts::123456789012:assumed-role/baton-requester/alice';
 const start = vi.fn();
 const send = vi.fn();
-const handler = httpHandlerOf({ name: 'TakeRequest', ...contract }, read, takeRequest, {
+const handler = createHttpHandler({ name: 'TakeRequest', ...contract }, parseEvent, takeRequest, {
   clock: () => clock,
   measure: () => unmeasured,
   workflow: () => ({ start }),

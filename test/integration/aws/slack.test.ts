@@ -5,8 +5,8 @@ import { hashOf } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import { slack as contract } from '../../../functions/contract.ts';
 import { requestApproval } from '../../../functions/failover/request-approval.ts';
-import { httpHandlerOf } from '../../../functions/middleware/http.ts';
-import { read, replyOf, slack } from '../../../functions/operators/slack.ts';
+import { createHttpHandler } from '../../../functions/middleware/http.ts';
+import { parseEvent, getReply, slack } from '../../../functions/operators/slack.ts';
 import { startApprovalsApi, type ApprovalsApi } from '../../../local/aws/approvals-api.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { amber, birch, robin, run, t, v } from '../../support/core.ts';
@@ -88,12 +88,12 @@ beforeEach(async () => {
       reply,
     },
   };
-  const handler = httpHandlerOf(
+  const handler = createHttpHandler(
     { name: 'Slack', ...contract },
-    read,
+    parseEvent,
     slack,
     makersOf(deps),
-    replyOf,
+    getReply,
   );
   api = await startApprovalsApi({
     region: 'us-east-1',

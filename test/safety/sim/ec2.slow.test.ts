@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Ec2InstanceState } from '../../../core/safety/power-proof.ts';
-import type { Act } from '../../../functions/middleware/handler.ts';
+import type { Action } from '../../../functions/middleware/handler.ts';
 import { live } from './life.ts';
 import { scenarioNamed } from './scenarios.ts';
 import type { Scenario } from './world.ts';
@@ -22,7 +22,7 @@ type Change = (of: { shown: Ec2InstanceState; answer: string }) => {
 /** Fence with another idea of what EC2 says. */
 const believing =
   (change: Change) =>
-  (name: string, act: Act<unknown, unknown>): Act<unknown, unknown> =>
+  (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
     name !== 'Fence'
       ? act
       : async (input, deps, ...rest) => {

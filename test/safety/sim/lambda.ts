@@ -27,7 +27,7 @@ import { settle } from '../../../functions/failover/settle.ts';
 import { LastReports } from '../../../functions/cache/last-reports.ts';
 import { LastHeads } from '../../../functions/cache/last-heads.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
-import { frameOf, type Act } from '../../../functions/middleware/handler.ts';
+import { withContract, type Action } from '../../../functions/middleware/handler.ts';
 import { unmeasured } from '../../support/measure.ts';
 import { noRemotePower } from '../../support/remote-power.ts';
 import { drill } from '../../../functions/drills/drill.ts';
@@ -55,7 +55,7 @@ import { conclude } from '../../../functions/failover/conclude.ts';
 export const stateMachine = 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover';
 export const topic = 'arn:aws:sns:us-east-1:123456789012:baton';
 
-type AnyAct = Act<unknown, unknown>;
+type AnyAct = Action<unknown, unknown>;
 interface Verb {
   readonly name: string;
   readonly input: z.ZodType;
@@ -261,11 +261,11 @@ export class Lambda {
     }
   }
 
-  #handler(name: string, proc: Proc): ReturnType<typeof frameOf> {
+  #handler(name: string, proc: Proc): ReturnType<typeof withContract> {
     const found = verbs[name];
     if (!found) throw new Error(`there is no function ${name}`);
     const act = this.#options.plant ? this.#options.plant(name, found.act) : found.act;
-    return frameOf({ name, input: found.input, output: found.output }, act, () =>
+    return withContract({ name, input: found.input, output: found.output }, act, () =>
       this.#deps(proc, name),
     );
   }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Act } from '../../../functions/middleware/handler.ts';
+import type { Action } from '../../../functions/middleware/handler.ts';
 import { live, replayFlags } from './life.ts';
 import { readPlanned, writePlanned } from './faults.ts';
 import { Prng } from './prng.ts';
@@ -112,7 +112,7 @@ const findWith = async (
 
 const skipProof =
   (change: (output: Record<string, unknown>) => Record<string, unknown>) =>
-  (act: Act<unknown, unknown>): Act<unknown, unknown> =>
+  (act: Action<unknown, unknown>): Action<unknown, unknown> =>
   async (...args) =>
     change((await act(...args)) as Record<string, unknown>);
 
@@ -151,7 +151,7 @@ describe('the circuit breaker', () => {
 
 describe('a planted bug is found', () => {
   test('nobody looks at the breaker', async () => {
-    const plant = (name: string, act: Act<unknown, unknown>): Act<unknown, unknown> =>
+    const plant = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
       name === 'Survey'
         ? act
         : async (input, deps, ...rest) => {
@@ -169,7 +169,7 @@ describe('a planted bug is found', () => {
     expect(await findWith('frozen', { plant })).toMatch(/the fleet is frozen for/);
   });
   test('Fence takes the first pass for proof', async () => {
-    const plant = (name: string, act: Act<unknown, unknown>): Act<unknown, unknown> =>
+    const plant = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
       name === 'Fence'
         ? skipProof((output) => ({ ...output, state: 'fenced', kind: 'stopped' }))(act)
         : act;
@@ -177,7 +177,7 @@ describe('a planted bug is found', () => {
     expect(await findWith('freeze', { plant }, 2)).toBe('nothing');
   });
   test('Fence records a proof that nobody gave', async () => {
-    const plant = (name: string, act: Act<unknown, unknown>): Act<unknown, unknown> =>
+    const plant = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
       name !== 'Fence'
         ? act
         : async (input, deps, ...rest) =>
@@ -206,7 +206,7 @@ describe('a planted bug is found', () => {
     ).toMatch(/can sign|same instant/);
   });
   test('Verify sees a signature that is not there', async () => {
-    const plant = (name: string, act: Act<unknown, unknown>): Act<unknown, unknown> =>
+    const plant = (name: string, act: Action<unknown, unknown>): Action<unknown, unknown> =>
       name === 'Verify' ? skipProof((output) => ({ ...output, state: 'signing' }))(act) : act;
     expect(
       await findWith('switchover', {

@@ -2,10 +2,10 @@ import axe from 'axe-core';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
-import { failoverView } from '../../../functions/console/failover-view.ts';
-import { fleetView } from '../../../functions/console/fleet-view.ts';
-import { pageDocument, styleSheet, type PageView } from '../../../functions/console/page.ts';
-import { validatorView } from '../../../functions/console/validator-view.ts';
+import { buildFailoverView } from '../../../functions/console/failover-view.ts';
+import { buildFleetView } from '../../../functions/console/fleet-view.ts';
+import { renderDocument, styleSheet, type PageView } from '../../../functions/console/page.ts';
+import { buildValidatorView } from '../../../functions/console/validator-view.ts';
 import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
 import { headers, wantedAt } from '../../../cli/local/web/server.ts';
 import { eventsOf, nowMs } from '../../support/console.ts';
@@ -25,7 +25,7 @@ const of = { watchAlive: true, atMs: nowMs, dryRun: false };
 
 export const failoverOf = (running: boolean): PageView => ({
   page: 'failover',
-  view: failoverView(
+  view: buildFailoverView(
     'hub-1.t1.9c2e',
     running
       ? { status: 'RUNNING' }
@@ -39,7 +39,7 @@ export const failoverOf = (running: boolean): PageView => ({
 export const viewAt = (seen: readonly ValidatorSnapshot[], address: URL): PageView => {
   const wanted = wantedAt(address);
   if (wanted.page === 'fleet') {
-    return { page: 'fleet', view: fleetView(seen, of), asked: wanted.asked };
+    return { page: 'fleet', view: buildFleetView(seen, of), asked: wanted.asked };
   }
   if (wanted.page === 'failover') return failoverOf(wanted.execution.endsWith('9c2e'));
   const [found] = seen.filter(({ validator }) => validator === wanted.validator);
@@ -54,7 +54,7 @@ export const viewAt = (seen: readonly ValidatorSnapshot[], address: URL): PageVi
       },
     };
   }
-  return { page: 'validator', view: validatorView(found, of) };
+  return { page: 'validator', view: buildValidatorView(found, of) };
 };
 
 export interface Look {
@@ -87,7 +87,7 @@ export const tabOf = async (
     if (address.origin !== origin) return route.abort();
     if (address.pathname === '/console.css') return give('text/css', styleSheet());
     if (address.pathname === '/console.js') return give('text/javascript', client);
-    return give('text/html', pageDocument(viewAt(seen, address), null));
+    return give('text/html', renderDocument(viewAt(seen, address), null));
   });
   return { page, trouble, context };
 };

@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { widget } from '../../../functions/console/page.ts';
+import { renderWidget } from '../../../functions/console/page.ts';
 import { fleetOf, nowMs, seenOf, states } from '../../support/console.ts';
 import { configOf } from '../../support/core.ts';
 import { launch, shoot } from './chromium.ts';
@@ -191,7 +191,7 @@ test.each(['light', 'dark'] as const)(
       [900, '/validator/hub-10'],
       [588, '/failover/hub-1.t1.9c2e'],
     ] as const) {
-      const inside = widget(viewAt(fleetOf(12), new URL(origin + path)), mode);
+      const inside = renderWidget(viewAt(fleetOf(12), new URL(origin + path)), mode);
       await page.setContent(
         `<!doctype html><html lang="en"><title>Dashboard</title><body><div id="w" style="width:${width}px;overflow:auto">${inside}</div></body></html>`,
       );

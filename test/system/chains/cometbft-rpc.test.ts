@@ -7,7 +7,7 @@ import { chains } from '../../../chains/index.ts';
 import { RoundCache } from '../../../chains/round-cache.ts';
 import { type Clock, epochMs, steadyMs, durationMs } from '../../../core/safety/time.ts';
 import { probeUntilVerdict } from '../../../functions/watch/probe-vantages.ts';
-import { unwatched, watchOne } from '../../../functions/watch/watch-round.ts';
+import { initialWatchState, watchValidator } from '../../../functions/watch/watch-round.ts';
 import { closeServer, freePort, listen } from '../../../local/loopback.ts';
 import { blockOf, commitOf, statusOf, validatorsOf } from '../../support/cometbft-rpc.ts';
 import { configOf, v } from '../../support/core.ts';
@@ -70,10 +70,10 @@ const chainOf = async (
   const deps = { ...world.deps(), chains, clock };
   /** When the watch starts a failover within three minutes, or null. */
   const foundAtMs = async () => {
-    for (let before = unwatched; nowMs < 180_000; nowMs += 5_000) {
-      const { after, started } = await watchOne(
+    for (let before = initialWatchState; nowMs < 180_000; nowMs += 5_000) {
+      const { after, started } = await watchValidator(
         deps,
-        { validator: v, vantage: 'home', before, by: new RoundCache() },
+        { validator: v, vantage: 'home', before, source: new RoundCache() },
         never,
       );
       if (started) return nowMs;
@@ -104,7 +104,7 @@ test.each(cases)(
     // Not before three blocks without its signature are final.
     expect(atMs).toBeGreaterThanOrEqual(4 * blockMs);
     expect(atMs).toBeLessThanOrEqual(75_000);
-    expect(await probeUntilVerdict(deps, { config, anew: false }, never)).toMatchObject({
+    expect(await probeUntilVerdict(deps, { config, requireNewBlock: false }, never)).toMatchObject({
       state: 'failing',
     });
   },

@@ -1,6 +1,6 @@
 import { TableCheck } from '../../../../adapters/aws/table.ts';
 import { startOnAlarm as contract } from '../../../../functions/contract.ts';
-import { handlerOf } from '../../../../functions/middleware/handler.ts';
+import { createHandler } from '../../../../functions/middleware/handler.ts';
 import { startOnAlarm } from '../../../../functions/watch/start-on-alarm.ts';
 import { makersOf, World } from '../../../support/deps.ts';
 import * as check from '../check.ts';
@@ -48,7 +48,11 @@ const event = target<{ event: unknown }>({
     const deps = world.deps();
     deps.records.readConfig = async (id) =>
       id === world.config.id ? { config: world.config, hash: '' } : undefined;
-    const handler = handlerOf({ name: 'StartOnAlarm', ...contract }, startOnAlarm, makersOf(deps));
+    const handler = createHandler(
+      { name: 'StartOnAlarm', ...contract },
+      startOnAlarm,
+      makersOf(deps),
+    );
     const { execution } = (await handler(given, context, undefined as never)) as {
       execution: string | null;
     };

@@ -2,9 +2,9 @@ import { ApprovalsEndpoint } from '../../../../adapters/aws/approvals-endpoint.t
 import type { AnswerRequest } from '../../../../core/approvals/answer.ts';
 import { errorCodes } from '../../../../core/errors.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
-import { answer, read } from '../../../../functions/operators/answer.ts';
+import { answer, parseEvent } from '../../../../functions/operators/answer.ts';
 import { answer as contract } from '../../../../functions/contract.ts';
-import { httpHandlerOf, type HttpResponse } from '../../../../functions/middleware/http.ts';
+import { createHttpHandler, type HttpResponse } from '../../../../functions/middleware/http.ts';
 import { alex, recordOf, v } from '../../../support/core.ts';
 import { makersOf, World } from '../../../support/deps.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
@@ -101,9 +101,9 @@ const event = target<Event>({
       id,
       recordOf({ validator: v, expiresAtMs: 2_000_000_000_000, token: canary }),
     );
-    const handler = httpHandlerOf(
+    const handler = createHttpHandler(
       { name: 'Answer', ...contract },
-      read,
+      parseEvent,
       answer,
       makersOf(world.deps()),
     );

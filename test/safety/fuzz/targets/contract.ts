@@ -1,6 +1,6 @@
 import * as contract from '../../../../functions/contract.ts';
-import { variable } from '../../../../functions/middleware/environment.ts';
-import { handlerOf } from '../../../../functions/middleware/handler.ts';
+import { readEnv } from '../../../../functions/middleware/environment.ts';
+import { createHandler } from '../../../../functions/middleware/handler.ts';
 import type { Deps } from '../../../../functions/middleware/deps.ts';
 import { withUnread } from '../../../../core/other-builds.ts';
 import { parseWith } from '../../../../core/parse.ts';
@@ -33,7 +33,7 @@ const context = { getRemainingTimeInMillis: () => 10_000 } as never;
 /** The real frame around an act that tells what it was given. */
 const framed = (name: string, input: Parameters<typeof parseWith>[0]): Verb['call'] => {
   let given: unknown;
-  const handler = handlerOf(
+  const handler = createHandler(
     { name, input, output: contract.settle.output },
     async (found) => {
       given = found;
@@ -268,10 +268,10 @@ const env = target<{ values: Record<string, string> }>({
     for (const name of [...names, ...flags]) delete process.env[name];
     Object.assign(process.env, values);
     const found: Record<string, unknown> = Object.fromEntries(
-      names.map((name) => [name, variable(name)]),
+      names.map((name) => [name, readEnv(name)]),
     );
     for (const name of flags) {
-      hold(variable(name) === (process.env[name] === 'true'), `${name} is another`);
+      hold(readEnv(name) === (process.env[name] === 'true'), `${name} is another`);
     }
     for (const name of names) {
       const least = name === 'BATON_KMS_KEY' ? 1 : 3;

@@ -3,8 +3,8 @@ import type { SlackSettings } from '../../../../adapters/aws/slack-settings.ts';
 import { slackMessageOf } from '../../../../core/slack/message.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import { slack as contract } from '../../../../functions/contract.ts';
-import { httpHandlerOf, type HttpResponse } from '../../../../functions/middleware/http.ts';
-import { read, replyOf, slack } from '../../../../functions/operators/slack.ts';
+import { createHttpHandler, type HttpResponse } from '../../../../functions/middleware/http.ts';
+import { parseEvent, getReply, slack } from '../../../../functions/operators/slack.ts';
 import { amber, recordOf, robin, t } from '../../../support/core.ts';
 import { makersOf, World } from '../../../support/deps.ts';
 import {
@@ -100,12 +100,12 @@ const event = target<Press>({
     world.slack.up = true;
     world.slack.settings = settings;
     world.approvals.set(id, recordOf({ expiresAtMs: nowMs + 60_000, token: canary, approvers }));
-    const handler = httpHandlerOf(
+    const handler = createHttpHandler(
       { name: 'Slack', ...contract },
-      read,
+      parseEvent,
       slack,
       makersOf(world.deps()),
-      replyOf,
+      getReply,
     );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
     hold(statuses.includes(response.statusCode), `status ${response.statusCode}`);
@@ -238,12 +238,12 @@ const dialog = target<Press>({
       sentence,
     };
     world.approvals.set(id, recordOf({ ...asked, expiresAtMs: nowMs + 60_000, token: canary }));
-    const handler = httpHandlerOf(
+    const handler = createHttpHandler(
       { name: 'Slack', ...contract },
-      read,
+      parseEvent,
       slack,
       makersOf(world.deps()),
-      replyOf,
+      getReply,
     );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
     hold([200, 400].includes(response.statusCode), `status ${response.statusCode}`);
