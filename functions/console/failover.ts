@@ -3,7 +3,7 @@ import { signerLabel } from '../../core/view/standing.ts';
 import { html, type Html } from './html.ts';
 import { link, type Mode } from './links.ts';
 import { columns, command, formatSeconds, tag } from './parts.ts';
-import { renderFinding } from './remark.ts';
+import { renderFinding } from './card.ts';
 import { buildLanes, renderTimeline } from './timeline.ts';
 import type { FailoverView, ShownStep } from '../../core/view/failover.ts';
 

@@ -23,7 +23,7 @@ import {
   tag,
   relativeTime,
 } from './parts.ts';
-import { renderFinding, renderOutage } from './remark.ts';
+import { renderFinding, renderOutage } from './card.ts';
 import type { FleetFilter, FleetView } from '../../core/view/failover.ts';
 
 /**

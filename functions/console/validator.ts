@@ -16,7 +16,7 @@ import {
   relativeTime,
   levelSigns,
 } from './parts.ts';
-import { renderFinding, renderOutage } from './remark.ts';
+import { renderFinding, renderOutage } from './card.ts';
 import type { Supposed, ValidatorView } from '../../core/view/failover.ts';
 
 /** Renders the page of one validator. */

@@ -5,7 +5,7 @@ import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { fenceTest as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { testFences, type FenceTestDeps } from './try-fences.ts';
+import { testFences, type FenceTestDeps } from './test-fences.ts';
 
 const idBytes = 8;
 const maxConcurrency = 10;

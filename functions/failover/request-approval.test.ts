@@ -7,7 +7,7 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { amber, birch, robin, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import type { requestApproval as contract } from '../contract.ts';
-import { buildExecutionUrl } from '../operators/slack-show.ts';
+import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { requestApproval } from './request-approval.ts';
 
 const plan: Plan = {

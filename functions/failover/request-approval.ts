@@ -14,7 +14,7 @@ import { requestApproval as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { recordBaselineProbe } from '../operators/require-stopped.ts';
-import { buildExecutionUrl } from '../operators/slack-show.ts';
+import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { openQuestion, type QuestionNeeds } from './one-question.ts';
 
 /** The text that approvers read, without the command to respond with. */

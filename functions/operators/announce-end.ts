@@ -10,7 +10,7 @@ import {
   findExecutionThread,
   type AnnounceDeps,
 } from './announce-thread.ts';
-import { buildExecutionUrl } from './slack-show.ts';
+import { buildExecutionUrl } from './slack-update.ts';
 
 /** When a failover ends, updates its Slack messages and posts the result in their thread. */
 

@@ -12,7 +12,7 @@ import {
   findExecutionThread,
   type AnnounceDeps,
 } from './announce-thread.ts';
-import { buildExecutionUrl } from './slack-show.ts';
+import { buildExecutionUrl } from './slack-update.ts';
 
 /** Posts to Slack what was published to the topic: Baton's notices and CloudWatch alarms. */
 

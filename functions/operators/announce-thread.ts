@@ -5,7 +5,7 @@ import { validatorId } from '../../core/safety/ids.ts';
 import { type SlackMessage, slackMessageOf } from '../../core/slack/message.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { updateMessages, buildExecutionUrl } from './slack-show.ts';
+import { updateMessages, buildExecutionUrl } from './slack-update.ts';
 
 /**
  * Shared by all parts of Announce: posts a message exactly once, and updates an execution's

@@ -4,7 +4,7 @@ import { answer as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import { parseBody, getCaller, createHttpHandler } from '../middleware/http.ts';
 import * as make from '../middleware/make.ts';
-import { recordDecision } from './give-answer.ts';
+import { recordDecision } from './record-decision.ts';
 
 /** Records the decision of an approver whom API Gateway identified by the request's signature. */
 export const answer: Task<

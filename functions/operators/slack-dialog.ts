@@ -11,7 +11,7 @@ import {
   type SlackClick,
 } from '../../core/slack/request.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
-import { formatApprover, formatFailure } from './slack-person.ts';
+import { formatApprover, formatFailure } from './slack-approver.ts';
 
 /** The Slack dialog for an attestation, and the dialog that replaces it after a refusal. */
 

@@ -4,10 +4,10 @@ import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { statementField, statementOf, wrongIn, type SlackForm } from '../../core/slack/request.ts';
 import { ErrorWithReply } from '../middleware/http.ts';
-import { recordDecision } from './give-answer.ts';
+import { recordDecision } from './record-decision.ts';
 import { buildRefusalDialog } from './slack-dialog.ts';
-import { identifyApprover, requireBatonError, isRefusal, formatFailure } from './slack-person.ts';
-import { tryUpdateMessages, withReplyTimeout, type SlackActionDeps } from './slack-press.ts';
+import { identifyApprover, requireBatonError, isRefusal, formatFailure } from './slack-approver.ts';
+import { tryUpdateMessages, withReplyTimeout, type SlackActionDeps } from './slack-click.ts';
 
 /**
  * Handles a submitted attestation dialog. It is recorded under the same rules as any other

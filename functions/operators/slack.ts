@@ -5,7 +5,7 @@ import type { Task } from '../middleware/handler.ts';
 import { readBodyBytes, createHttpHandler, unauthenticated } from '../middleware/http.ts';
 import * as make from '../middleware/make.ts';
 import { handleSubmit } from './slack-form.ts';
-import { handleClick } from './slack-press.ts';
+import { handleClick } from './slack-click.ts';
 
 /** A click includes Baton's original message, which is far smaller than this. */
 const maxBodyBytes = 131_072;

@@ -9,7 +9,7 @@ import {
   type ShardPlan,
   watcherName,
 } from '../../core/watch/shard.ts';
-import { HeartbeatTracker, getSequence } from '../cache/pulse.ts';
+import { HeartbeatTracker, getSequence } from '../cache/heartbeat.ts';
 
 /**
  * Divides the fleet among the watchers of one vantage. Each watcher sees from the others' round

@@ -4,8 +4,8 @@ import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
 import { judgeSample } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
-import type { ProbeVerdict } from './look-again.ts';
-import { runFastProbe } from './look-closer.ts';
+import type { ProbeVerdict } from './probe-history.ts';
+import { runFastProbe } from './fast-probe.ts';
 import {
   loadWatchState,
   initialWatchState,

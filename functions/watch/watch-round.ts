@@ -26,9 +26,9 @@ import {
   emptyProbeHistory,
   type ProbeVerdict,
   type ProbeHistory,
-} from './look-again.ts';
-import { recordOutage, type TrackedOutage } from './note-outage.ts';
-import { pageOperators } from './page-people.ts';
+} from './probe-history.ts';
+import { recordOutage, type TrackedOutage } from './record-outage.ts';
+import { pageOperators } from './page-operators.ts';
 import { readHolderStatus, describeDownHolder, type HolderStatus } from './standstill.ts';
 
 /**

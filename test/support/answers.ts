@@ -1,6 +1,6 @@
 import { answerReply, answerRequest, type Answers } from '../../core/approvals/answer.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
-import { recordDecision } from '../../functions/operators/give-answer.ts';
+import { recordDecision } from '../../functions/operators/record-decision.ts';
 
 /** The endpoint in this process: what the Answer function does, for whoever `whoAmI` says. */
 type Needs = Pick<

@@ -117,12 +117,12 @@ export const approvalBugs: readonly Bug[] = [
       "The plan hash in a decision is not compared, so a decision on yesterday's plan approves today's.",
     edits: [
       edit(
-        'functions/operators/give-answer.ts',
+        'functions/operators/record-decision.ts',
         'if (!record.planHash.startsWith(asked.plan)) {',
         'if (asked.plan.length < 8) {',
       ),
     ],
-    catchers: [test('functions/operators/give-answer.test.ts')],
+    catchers: [test('functions/operators/record-decision.test.ts')],
   },
   {
     name: 'execution-resumed-before-the-write',
@@ -130,12 +130,12 @@ export const approvalBugs: readonly Bug[] = [
       'The execution is resumed before the decision is stored, and continues even if the write is refused.',
     edits: [
       edit(
-        'functions/operators/give-answer.ts',
+        'functions/operators/record-decision.ts',
         '  const before = alreadyGiven',
         "  const eager = { ...record, state: given.answer === 'deny' ? 'denied' : 'approved', decisions: [...record.decisions, given] } as const;\n  await tellExecution(deps, eager, signal);\n  const before = alreadyGiven",
       ),
     ],
-    catchers: [test('functions/operators/give-answer.test.ts')],
+    catchers: [test('functions/operators/record-decision.test.ts')],
   },
   {
     name: 'token-in-the-response',
@@ -147,7 +147,7 @@ export const approvalBugs: readonly Bug[] = [
         'answerReply = z.looseObject({',
       ),
       edit(
-        'functions/operators/give-answer.ts',
+        'functions/operators/record-decision.ts',
         '    state: stored.state,\n    counted,',
         '    ...stored,\n    counted,',
       ),
@@ -160,12 +160,12 @@ export const approvalBugs: readonly Bug[] = [
       'A repeated decision is refused, so an execution that missed the first one waits until it expires.',
     edits: [
       edit(
-        'functions/operators/give-answer.ts',
+        'functions/operators/record-decision.ts',
         'alreadyGiven(record, given) ?? stillCounted(record, given)',
         'stillCounted(record, given)',
       ),
     ],
-    catchers: [test('functions/operators/give-answer.test.ts')],
+    catchers: [test('functions/operators/record-decision.test.ts')],
   },
   {
     name: 'slack-parsed-before-its-signature',
@@ -184,7 +184,7 @@ export const approvalBugs: readonly Bug[] = [
     name: 'slack-old-button-approves-a-new-plan',
     story:
       'A button press applies to whichever plan is waiting, so an old button approves a new plan.',
-    edits: [edit('functions/operators/slack-press.ts', ', id: click.approvalId }', ' }')],
+    edits: [edit('functions/operators/slack-click.ts', ', id: click.approvalId }', ' }')],
     catchers: [test('functions/operators/slack.test.ts')],
   },
   {
@@ -192,12 +192,12 @@ export const approvalBugs: readonly Bug[] = [
     story: 'The Approve button also answers an attestation request, without a statement.',
     edits: [
       edit(
-        'functions/operators/slack-press.ts',
+        'functions/operators/slack-click.ts',
         "answer === 'deny' ? record.purpose : 'approval'",
         'record.purpose',
       ),
       edit(
-        'functions/operators/slack-press.ts',
+        'functions/operators/slack-click.ts',
         'purpose, answer, plan: click.plan }',
         "purpose, answer, plan: click.plan, statement: 'Pressed in Slack.' }",
       ),
@@ -215,7 +215,7 @@ export const approvalBugs: readonly Bug[] = [
     story: 'A submitted dialog is not checked for guest accounts.',
     edits: [
       edit(
-        'functions/operators/slack-person.ts',
+        'functions/operators/slack-approver.ts',
         'asked.guest || asked.team !== settings.team ?',
         'asked.team !== settings.team ?',
       ),
@@ -240,7 +240,7 @@ export const approvalBugs: readonly Bug[] = [
     story:
       'The message is edited only once, so after two concurrent presses it may show the older state.',
     edits: [
-      edit('functions/operators/slack-show.ts', 'const maxRounds = 4;', 'const maxRounds = 1;'),
+      edit('functions/operators/slack-update.ts', 'const maxRounds = 4;', 'const maxRounds = 1;'),
     ],
     catchers: [test('functions/operators/slack-form.test.ts')],
   },
@@ -249,12 +249,12 @@ export const approvalBugs: readonly Bug[] = [
     story: 'An attestation is accepted without checking that the validator is silent on the chain.',
     edits: [
       edit(
-        'functions/operators/give-answer.ts',
+        'functions/operators/record-decision.ts',
         '  if (before === null) { await requireSound(',
         '  if (before !== null) { await requireSound(',
       ),
     ],
-    catchers: [test('functions/operators/give-answer.test.ts')],
+    catchers: [test('functions/operators/record-decision.test.ts')],
   },
   {
     name: 'attested-without-a-vantage',
@@ -267,7 +267,7 @@ export const approvalBugs: readonly Bug[] = [
         'if (!isHurried)',
       ),
     ],
-    catchers: [test('functions/operators/give-answer.test.ts')],
+    catchers: [test('functions/operators/record-decision.test.ts')],
   },
   {
     name: 'enrolled-beside-the-old-signer',

@@ -7,12 +7,12 @@ export const consoleBugs: readonly Bug[] = [
     story: 'A guard whose report once advanced counts as alive forever.',
     edits: [
       edit(
-        'functions/cache/pulse.ts',
+        'functions/cache/heartbeat.ts',
         'known.roseMs !== null && elapsedMs(known.roseMs, atMs) < this.#withinMs',
         'known.roseMs !== null',
       ),
     ],
-    catchers: [test('functions/cache/pulse.test.ts')],
+    catchers: [test('functions/cache/heartbeat.test.ts')],
   },
   {
     name: 'console-shows-the-task-token',

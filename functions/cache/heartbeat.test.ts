@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { steadyMs } from '../../core/safety/time.ts';
-import { HeartbeatTracker } from './pulse.ts';
+import { HeartbeatTracker } from './heartbeat.ts';
 
 const at = steadyMs;
 const pulseOf = (

@@ -10,7 +10,7 @@ import {
   emptyProbeHistory,
   type ProbeVerdict,
   type LatestProbe,
-} from './look-again.ts';
+} from './probe-history.ts';
 import type { ProbeRound } from './probe-vantages.ts';
 
 /**

@@ -5,10 +5,10 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { FromSlack, SlackClick } from '../../core/slack/request.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { recordDecision } from './give-answer.ts';
+import { recordDecision } from './record-decision.ts';
 import { buildAttestDialog } from './slack-dialog.ts';
-import { identifyApprover, requireBatonError, isRefusal, formatFailure } from './slack-person.ts';
-import { updateMessages } from './slack-show.ts';
+import { identifyApprover, requireBatonError, isRefusal, formatFailure } from './slack-approver.ts';
+import { updateMessages } from './slack-update.ts';
 
 /**
  * Handles a button click in Slack: records the decision under the usual rules, replies to the user,

@@ -7,7 +7,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { alex, amber, recordOf, robin, run, sam, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { stopped } from '../../test/support/stopped.ts';
-import { recordDecision } from './give-answer.ts';
+import { recordDecision } from './record-decision.ts';
 
 const id = 'a'.repeat(32);
 const later = 2_000_000_000_000;
