@@ -15,10 +15,10 @@ const records: BundleRecord[] = [
   { kind: 'event', content: { id: 1, type: 'ExecutionStarted' } },
   { kind: 'event', content: { id: 2, type: 'TaskStateEntered' } },
 ];
-const linesOf = (text: string): string[] => text.slice(0, -1).split('\n');
-const joined = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
-/** Made once for the whole file: were it to fail here, no test would say so. */
-const madeOnce = (): { text: string; last: string } => {
+const splitLines = (text: string): string[] => text.slice(0, -1).split('\n');
+const joinLines = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
+/** Built once for the whole file. If that threw here, no test would report it. */
+const formatOrEmpty = (): { text: string; last: string } => {
   try {
     const { text, last } = bundleOf(records);
     return { text, last };
@@ -26,14 +26,14 @@ const madeOnce = (): { text: string; last: string } => {
     return { text: '', last: '' };
   }
 };
-const { text, last } = madeOnce();
-const lines = linesOf(text);
-const whyOf = (changed: string): [number | null, string] | null => {
+const { text, last } = formatOrEmpty();
+const lines = splitLines(text);
+const findProblem = (changed: string): [number | null, string] | null => {
   const found = checkBundle(changed);
   return found.ok ? null : [found.line, found.why];
 };
-/** The file with other links, each with the hash that it should have. */
-const forged = (
+/** Builds a file from altered links, each with a correct hash. */
+const forgeBundle = (
   links: readonly Record<string, unknown>[],
   head: Record<string, unknown> = {},
 ): string => {
@@ -49,11 +49,11 @@ const forged = (
     last: all.at(-1)?.hash,
     ...head,
   };
-  return joined([first, ...all].map((one) => canonicalJson(one)));
+  return joinLines([first, ...all].map((one) => canonicalJson(one)));
 };
 
 describe('a bundle', () => {
-  test('is one line for the head and one for each record', () => {
+  test('has one line for the head and one for each record', () => {
     expect(lines.length).toBe(4);
     expect(JSON.parse(lines[0] ?? '')).toEqual({
       format: 'baton-bundle/1',
@@ -72,33 +72,36 @@ describe('a bundle', () => {
     expect(JSON.parse(lines[2] ?? '')).toMatchObject({ record: 2, before: hashOf(body) });
     expect(last).toMatch(/^[a-f0-9]{64}$/);
   });
-  test('holds what was put in', () => {
+  test('returns the records that were written', () => {
     expect(checkBundle(text)).toEqual({
       ok: true,
       head: { format: 'baton-bundle/1', records: 3, kinds: { validator: 1, event: 2 }, last },
       records,
     });
   });
-  test('of no records says nothing', () => {
-    expect(whyOf(bundleOf([]).text)).toEqual([1, 'it is not a header of format baton-bundle/1']);
+  test('without records is invalid', () => {
+    expect(findProblem(bundleOf([]).text)).toEqual([
+      1,
+      'it is not a header of format baton-bundle/1',
+    ]);
   });
 });
 
-describe('a check tells', () => {
+describe('checkBundle rejects', () => {
   const noHead = 'it is not a header of format baton-bundle/1';
   const noRecord = 'it is not a record of this format';
   test.each<[string, string, [number | null, string]]>([
     ['an empty file', '', [1, noHead]],
-    ['no JSON', joined(['baton', ...lines.slice(1)]), [1, noHead]],
+    ['no JSON', joinLines(['baton', ...lines.slice(1)]), [1, noHead]],
     ['another format', text.replace('baton-bundle/1', 'baton-bundle/2'), [1, noHead]],
     ['a head with more in it', text.replace('{"format"', '{"about":1,"format"'), [1, noHead]],
     ['a file that was cut off', text.slice(0, -1), [null, 'its last line is cut off']],
     [
       'a line that was cut off',
-      joined([...lines.slice(0, 3), String(lines[3]).slice(0, -9)]),
+      joinLines([...lines.slice(0, 3), String(lines[3]).slice(0, -9)]),
       [4, noRecord],
     ],
-    ['a line that is no record', joined([...lines, '{"a":1}']), [5, noRecord]],
+    ['a line that is no record', joinLines([...lines, '{"a":1}']), [5, noRecord]],
     ['an empty line', `${text}\n`, [5, noRecord]],
     ['the same said otherwise', text.replace('{"before"', '{ "before"'), [2, noRecord]],
     [
@@ -108,7 +111,7 @@ describe('a check tells', () => {
     ],
     [
       'a line that is nested too deep',
-      joined([...lines, '['.repeat(100_000) + ']'.repeat(100_000)]),
+      joinLines([...lines, '['.repeat(100_000) + ']'.repeat(100_000)]),
       [5, noRecord],
     ],
     [
@@ -123,32 +126,32 @@ describe('a check tells', () => {
     ],
     [
       'the last record gone',
-      joined(lines.slice(0, 3)),
+      joinLines(lines.slice(0, 3)),
       [1, 'the head counts 3 records, the file holds 2'],
     ],
     [
       'the records gone',
-      joined(lines.slice(0, 1)),
+      joinLines(lines.slice(0, 1)),
       [1, 'the head counts 3 records, the file holds 0'],
     ],
     [
       'a record gone',
-      joined([...lines.slice(0, 2), ...lines.slice(3)]),
+      joinLines([...lines.slice(0, 2), ...lines.slice(3)]),
       [3, 'it does not follow the record before it: one was removed, added or moved'],
     ],
     [
       'the first record gone',
-      joined([String(lines[0]), ...lines.slice(2)]),
+      joinLines([String(lines[0]), ...lines.slice(2)]),
       [2, 'it does not follow the record before it: one was removed, added or moved'],
     ],
     [
       'two records changed about',
-      joined([String(lines[0]), String(lines[1]), String(lines[3]), String(lines[2])]),
+      joinLines([String(lines[0]), String(lines[1]), String(lines[3]), String(lines[2])]),
       [3, 'it does not follow the record before it: one was removed, added or moved'],
     ],
     [
       'a record twice',
-      joined([...lines, String(lines[3])]),
+      joinLines([...lines, String(lines[3])]),
       [5, 'it does not follow the record before it: one was removed, added or moved'],
     ],
     [
@@ -167,22 +170,24 @@ describe('a check tells', () => {
       [1, 'the record kinds in the head do not match the file'],
     ],
   ])('%s', (_, changed, why) => {
-    expect(whyOf(changed)).toEqual(why);
+    expect(findProblem(changed)).toEqual(why);
   });
-  test('a file that is too long, before it looks at it', () => {
-    expect(whyOf(`${'x'.repeat(longestBundle)}\n`)).toEqual([
+  test('a file that is too long, before parsing it', () => {
+    expect(findProblem(`${'x'.repeat(longestBundle)}\n`)).toEqual([
       null,
       'it is longer than 64000000 characters',
     ]);
-    expect(whyOf('x'.repeat(longestBundle))).toEqual([1, noHead]);
+    expect(findProblem('x'.repeat(longestBundle))).toEqual([1, noHead]);
   });
-  test('a number that is not the place, though all hashes are right', () => {
+  test('a wrong record number, even if all hashes are correct', () => {
     const before = hashOf('baton-bundle/1');
-    expect(whyOf(forged([{ record: 2, kind: 'event', content: {}, before }]))).toEqual([
+    expect(findProblem(forgeBundle([{ record: 2, kind: 'event', content: {}, before }]))).toEqual([
       2,
       'it says that it is record 2',
     ]);
-    expect(whyOf(forged([{ record: 1, kind: 'event', content: {}, before }]))).toBe(null);
+    expect(findProblem(forgeBundle([{ record: 1, kind: 'event', content: {}, before }]))).toBe(
+      null,
+    );
   });
   test.each<[string, Record<string, unknown>]>([
     ['content that is no object', { content: [] }],
@@ -201,8 +206,8 @@ describe('a check tells', () => {
   ])('a record with %s', (_, change) => {
     const before = hashOf('baton-bundle/1');
     expect(
-      whyOf(
-        forged([{ record: 1, kind: 'event', content: {}, before, ...change }], {
+      findProblem(
+        forgeBundle([{ record: 1, kind: 'event', content: {}, before, ...change }], {
           records: 1,
           kinds: { event: 1 },
           last,
@@ -210,9 +215,9 @@ describe('a check tells', () => {
       ),
     ).toEqual([2, noRecord]);
   });
-  test('a kind of one letter and of twenty, and a content of any depth', () => {
+  test('neither a kind of one or twenty letters, nor deeply nested content', () => {
     for (const kind of ['e', 'e'.repeat(20)]) {
-      expect(whyOf(bundleOf([{ kind, content: { a: [{ b: null }] } }]).text)).toBe(null);
+      expect(findProblem(bundleOf([{ kind, content: { a: [{ b: null }] } }]).text)).toBe(null);
     }
   });
 });
@@ -223,21 +228,21 @@ const someRecords = fc.array(
   { minLength: 1, maxLength: 8 },
 );
 
-describe('every single change is found', () => {
-  test('any record that is changed, removed, moved, added, or cut off', () => {
+describe('every single change is detected', () => {
+  test('a record that is changed, removed, moved, added or truncated', () => {
     fc.assert(
       fc.property(someRecords, fc.nat(), fc.nat(), word, (some, at, other, letters) => {
         const whole = bundleOf(some).text;
         expect(checkBundle(whole)).toMatchObject({ ok: true });
-        const all = linesOf(whole);
+        const all = splitLines(whole);
         const [one, two] = [at % all.length, other % all.length];
         const removedLine = all.filter((_, index) => index !== one);
-        expect(checkBundle(joined(removedLine)).ok).toBe(false);
+        expect(checkBundle(joinLines(removedLine)).ok).toBe(false);
         expect(
-          checkBundle(joined([...all.slice(0, one), String(all[two]), ...all.slice(one)])).ok,
+          checkBundle(joinLines([...all.slice(0, one), String(all[two]), ...all.slice(one)])).ok,
         ).toBe(false);
         const moved = all.with(one, String(all[two])).with(two, String(all[one]));
-        expect(checkBundle(joined(moved)).ok).toBe(one === two);
+        expect(checkBundle(joinLines(moved)).ok).toBe(one === two);
         const cut = 1 + (at % (whole.length - 1));
         expect(checkBundle(whole.slice(0, cut)).ok).toBe(false);
         const place = at % whole.length;
@@ -249,7 +254,7 @@ describe('every single change is found', () => {
 });
 
 describe('secrets', () => {
-  test('go by the names of their fields, whatever is in them', () => {
+  test('are removed by field name, whatever the value', () => {
     const held = {
       token: 'abc',
       taskToken: 'abc',
@@ -278,7 +283,7 @@ describe('secrets', () => {
       nested: [{ Payload: { token: '(removed)', term: 2 } }],
     });
   });
-  test('go from texts that hold JSON, and texts in those', () => {
+  test('are removed from JSON strings, also nested ones', () => {
     const inner = JSON.stringify({ token: 'abc', term: 2 });
     expect(withoutSecrets({ input: ` ${inner}` })).toEqual({
       input: '{"token":"(removed)","term":2}',
@@ -290,7 +295,7 @@ describe('secrets', () => {
     expect(withoutSecrets('{ no JSON')).toBe('{ no JSON');
     expect(withoutSecrets('say {"token":"abc"}')).toBe('say {"token":"abc"}');
   });
-  test('go by their length, in values and in names', () => {
+  test('are removed by length, from values and from field names', () => {
     const long = 'aZ09_+/=-'.repeat(23);
     expect(long.length).toBe(207);
     expect(withoutSecrets([`It is ${long}.`, `${long} and ${long}`, { [long]: 1 }])).toEqual([
@@ -302,11 +307,11 @@ describe('secrets', () => {
     expect(withoutSecrets('a'.repeat(199))).toBe('a'.repeat(199));
     expect(withoutSecrets(`{${long}`)).toBe('{(removed)');
   });
-  test('leave everything else', () => {
+  test('are the only thing that is removed', () => {
     const value = { a: [1, true, null, 'word', { b: 'x' }], planHash: 'f'.repeat(64) };
     expect(withoutSecrets(value)).toEqual(value);
   });
-  test('what is nested deeper than anybody keeps loses its content', () => {
+  test('content beyond the depth limit is removed', () => {
     const deep = (depth: number): unknown => (depth === 0 ? 'x' : [deep(depth - 1)]);
     expect(JSON.stringify(withoutSecrets(deep(40)))).toContain('"x"');
     expect(JSON.stringify(withoutSecrets(deep(41)))).toContain('"(removed)"');
@@ -317,7 +322,7 @@ describe('secrets', () => {
       depth === 0 ? 'x' : JSON.stringify([texts(depth - 1)]);
     expect(withoutSecrets(texts(5))).toBe(texts(5));
   });
-  test('in texts within texts count as deep too', () => {
+  test('JSON inside strings counts towards the depth limit', () => {
     let text = '"x"';
     for (let depth = 0; depth < 41; depth += 1) {
       text = `[${depth === 20 ? JSON.stringify(`[${text}]`) : text}]`;

@@ -17,8 +17,8 @@ const reply: AnswerReply = {
 const plan = 'f'.repeat(12);
 const approval: AnswerOptions = { answer: 'approve', purpose: 'approval', plan };
 
-/** What was sent, and how often the table was asked what waits. */
-const world = (
+/** Records what was sent, and how often the pending request was read from the table. */
+const setUp = (
   of: {
     reply?: Partial<AnswerReply>;
     failure?: Error;
@@ -50,7 +50,7 @@ const world = (
   return { context, sent, seen };
 };
 
-describe('an answer', () => {
+describe('a decision', () => {
   test.each<[AnswerOptions, Partial<AnswerReply>, string[], Record<string, unknown>]>([
     [
       approval,
@@ -77,16 +77,16 @@ describe('an answer', () => {
       { validator: v, state: 'pending', counted: 1, quorum: 2 },
     ],
   ])(
-    '%j is sent as it was typed, and what the endpoint says is told',
-    async (options, said, lines, json) => {
-      const { context, sent, seen } = world({ reply: said });
+    '%j is sent as typed, and the endpoint’s response is printed',
+    async (options, response, lines, json) => {
+      const { context, sent, seen } = setUp({ reply: response });
       expect(await answer(context, 'hub-1', options)).toEqual({ lines, json });
       expect(sent).toEqual([{ validator: v, ...options }]);
       expect(seen.waiting).toBe(0);
     },
   );
-  test('without digits is to the plan that waits now, which is shown, and to no other', async () => {
-    const { context, sent, seen } = world({ waiting: recordOf({ planHash: 'ab'.repeat(32) }) });
+  test('without --plan applies only to the pending plan, which is shown', async () => {
+    const { context, sent, seen } = setUp({ waiting: recordOf({ planHash: 'ab'.repeat(32) }) });
     await answer(context, 'hub-1', { answer: 'approve', purpose: 'approval' });
     expect(sent).toEqual([
       { validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) },
@@ -96,9 +96,9 @@ describe('an answer', () => {
       `Execution: ${recordOf().execution}`,
     ]);
   });
-  test('without digits needs a yes at a terminal', async () => {
+  test('without --plan needs confirmation at a terminal', async () => {
     const unnamed = { answer: 'approve', purpose: 'approval' } as const;
-    const [no, yes] = [world({ typed: '' }), world({ typed: 'y' })];
+    const [no, yes] = [setUp({ typed: '' }), setUp({ typed: 'y' })];
     await expect(answer(no.context, 'hub-1', unnamed)).rejects.toThrow('you did not approve');
     await answer(yes.context, 'hub-1', unnamed);
     expect([no.sent.length, yes.sent.length]).toEqual([0, 1]);
@@ -119,12 +119,12 @@ describe('an answer', () => {
       recordOf(),
       'InputInvalid',
     ],
-  ])('to %s is not sent', async (_, options, waiting, code) => {
-    const { context, sent } = world({ waiting });
+  ])('on %s is not sent', async (_, options, waiting, code) => {
+    const { context, sent } = setUp({ waiting });
     await expect(answer(context, 'hub-1', options)).rejects.toMatchObject({ code });
     expect(sent).toEqual([]);
   });
-  test('that is refused is told in the words of the endpoint', async () => {
+  test('that is refused fails with the endpoint’s message', async () => {
     const failure = new BatonError(
       'ApproverNotAllowed',
       'the requester may not approve their own request',
@@ -132,7 +132,7 @@ describe('an answer', () => {
         fix: 'baton status hub-1',
       },
     );
-    await expect(answer(world({ failure }).context, 'hub-1', approval)).rejects.toBe(failure);
+    await expect(answer(setUp({ failure }).context, 'hub-1', approval)).rejects.toBe(failure);
   });
 });
 
@@ -155,7 +155,7 @@ describe('the environment', () => {
   });
 
   test.each([undefined, ''])(
-    'without an endpoint (%j) is enough for all else; an answer says what is missing',
+    'without an endpoint (%j) works for other commands, and a decision names the missing variable',
     async (url) => {
       await expect(withUrl(url).answers.give(request)).rejects.toMatchObject({
         code: 'InputInvalid',
@@ -165,12 +165,12 @@ describe('the environment', () => {
       });
     },
   );
-  test('with one that is none says so', async () => {
+  test('with an invalid endpoint reports that', async () => {
     await expect(withUrl('approvals').answers.give(request)).rejects.toMatchObject({
       message: 'BATON_APPROVALS_URL is not a URL',
     });
   });
-  test('with one sends to it, signed for its Region', async () => {
+  test('with an endpoint sends to it, signed for its Region', async () => {
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKALEX');
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
     const sent: [string, unknown][] = [];

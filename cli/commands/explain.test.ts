@@ -29,7 +29,7 @@ const events = [
   },
 ];
 
-test('each state is told once, with its own sentence and duration', () => {
+test('each state is listed once, with its own message and duration', () => {
   expect(stepsOf(events)).toEqual([
     { state: 'Assess', startedMs: 0, tookMs: 400, sentence: 'Plan made.' },
     { state: 'TakeTerm', startedMs: 400, tookMs: 100, sentence: 'StaleTerm: term 4 is taken.' },
@@ -42,7 +42,7 @@ test('each state is told once, with its own sentence and duration', () => {
   ]);
 });
 
-test('an output that is not JSON leaves the sentence empty', () => {
+test('an output that is not JSON leaves the message empty', () => {
   expect(
     stepsOf([
       ...events.slice(0, 2),

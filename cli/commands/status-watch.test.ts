@@ -8,7 +8,7 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-test('a watch that everybody has forgotten ends after half a day', async () => {
+test('a forgotten watch ends after half a day', async () => {
   let [slept, shown] = [0, 0];
   const context = {
     records: {

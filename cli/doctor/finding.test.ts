@@ -21,7 +21,7 @@ const findings = (...states: HealthState[]): Finding[] =>
     next: null,
   }));
 
-test('what was told is told with what to do next', () => {
+test('a diagnosis carries the next step', () => {
   expect(ok('Well.')).toStrictEqual({ state: 'ok', sentence: 'Well.', next: null });
   expect(diagnose('warn', 'Soon.', 'baton status')).toStrictEqual({
     state: 'warn',
@@ -35,18 +35,18 @@ test('what was told is told with what to do next', () => {
   });
 });
 
-test('only a value is judged: what was not read is unknown, what is broken fails', () => {
-  const judge = (value: number) => ok(`It is ${value}.`);
-  expect(checkObserved({ value: 1 }, 'next', judge)).toStrictEqual(ok('It is 1.'));
-  expect(checkObserved({ unknown: 'No answer.' }, 'next', judge)).toStrictEqual(
+test('only a value is checked: an unread one is unknown, and a broken one fails', () => {
+  const check = (value: number) => ok(`It is ${value}.`);
+  expect(checkObserved({ value: 1 }, 'next', check)).toStrictEqual(ok('It is 1.'));
+  expect(checkObserved({ unknown: 'No answer.' }, 'next', check)).toStrictEqual(
     diagnose('unknown', 'No answer.', 'next'),
   );
-  expect(checkObserved({ broken: 'No number.' }, 'next', judge)).toStrictEqual(
+  expect(checkObserved({ broken: 'No number.' }, 'next', check)).toStrictEqual(
     fail('No number.', 'next'),
   );
 });
 
-describe('all together', () => {
+describe('findings', () => {
   test('are counted', () => {
     expect(
       countsOf(

@@ -10,19 +10,19 @@ import {
   checkVantages,
 } from './judge-config.ts';
 
-type One = Record<string, unknown>;
+type ValidatorDraft = Record<string, unknown>;
 const apply = 'then: baton apply validators.yaml';
 const set =
   (key: string, ...values: unknown[]) =>
-  (one: One): void => {
-    (one['nodes'] as One[]).forEach((node, index) => (node[key] = values[index]));
+  (one: ValidatorDraft): void => {
+    (one['nodes'] as ValidatorDraft[]).forEach((node, index) => (node[key] = values[index]));
   };
 
 describe('principals', () => {
   const account = '123456789012';
   const role = `arn:aws:iam::${account}:role`;
   const session = `arn:aws:sts::${account}:assumed-role`;
-  test('of its own for each node are well, and so is one node', () => {
+  test('pass if each node has its own, or there is only one node', () => {
     const well = { state: 'ok', sentence: 'Each node has a principal of its own.', next: null };
     expect(checkPrincipals(configOf())).toStrictEqual(well);
     expect(
@@ -50,13 +50,13 @@ describe('principals', () => {
     [`${role}/node`, 'arn:aws:sts::210987654321:assumed-role/node/i-1'],
     [`${role}/node`, `arn:aws:iam::${account}:user/node`],
     [`arn:aws:iam::${account}:user/node`, `${session}/node/i-1`],
-  ])('%s and %s are two', (first, second) => {
+  ])('%s and %s are different grantees', (first, second) => {
     expect(checkPrincipals(configOf(set('principal', first, second))).state).toBe('ok');
     expect(checkPrincipals(configOf(set('principal', second, first))).state).toBe('ok');
   });
-  test('are compared each with each', () => {
-    const third = (one: One): void => {
-      const [amber, birch] = one['nodes'] as One[];
+  test('are compared pairwise', () => {
+    const third = (one: ValidatorDraft): void => {
+      const [amber, birch] = one['nodes'] as ValidatorDraft[];
       one['nodes'] = [
         amber,
         { ...birch, name: 'cedar', id: 'i-0ceda00000000003', principal: `${role}/cedar` },
@@ -72,7 +72,7 @@ describe('vantages', () => {
   const next = `Change vantages in validators.yaml, ${apply}`;
   const seenFrom =
     (...urls: string[]) =>
-    (one: One): void => {
+    (one: ValidatorDraft): void => {
       set('url', 'http://10.0.0.1:26657', undefined)(one);
       one['vantages'] = urls.map((url, index) => ({ name: `place-${index}`, url }));
     };
@@ -102,14 +102,14 @@ describe('vantages', () => {
       next: state === 'ok' ? null : next,
     });
   });
-  test('as many as must agree are needed', () => {
-    const three = (one: One): void => {
+  test('must be at least as many as the verdict needs', () => {
+    const three = (one: ValidatorDraft): void => {
       one['policy'] = { verdict: { vantages: 3 } };
     };
     expect(checkVantages(configOf(three)).sentence).toBe(
       'Independent vantages: 2, but 3 are needed.',
     );
-    const one = (of: One): void => {
+    const one = (of: ValidatorDraft): void => {
       seenFrom('http://10.0.0.2:1')(of);
       of['policy'] = { verdict: { vantages: 1 } };
     };
@@ -123,8 +123,8 @@ describe('approvers', () => {
   const login = 'Log in (for example: aws sso login) and run it again.';
   const add = `Add approvers to validators.yaml, ${apply}`;
   const policy =
-    (of: One) =>
-    (one: One): void => {
+    (of: ValidatorDraft) =>
+    (one: ValidatorDraft): void => {
       one['policy'] = of;
     };
   test.each<[string[], number, string, string]>([
@@ -155,10 +155,10 @@ describe('approvers', () => {
     [['user/robin', 'user/alex'], 1, 'ok', '1 approval needed, from 2 people or 0 roles.'],
     [['user/robin', 'role/approver'], 2, 'ok', '2 approvals needed, from 1 person or 1 role.'],
   ])('%j for a quorum of %i: %s', (approvers, quorum, state, sentence) => {
-    const told = checkApprovers(configOf(policy({ approvers, quorum })), { value: robin });
-    expect(told).toStrictEqual({ state, sentence, next: state === 'ok' ? null : add });
+    const diagnosis = checkApprovers(configOf(policy({ approvers, quorum })), { value: robin });
+    expect(diagnosis).toStrictEqual({ state, sentence, next: state === 'ok' ? null : add });
   });
-  test('that are too few are a warning only where a verdict acts alone', () => {
+  test('that are too few are only a warning in auto mode', () => {
     expect(checkApprovers(configOf(policy({ mode: 'auto' })), { value: robin }).state).toBe('warn');
     expect(
       checkApprovers(configOf(policy({ mode: 'auto', approvers: ['user/robin'] })), {
@@ -169,7 +169,7 @@ describe('approvers', () => {
       'fail',
     );
   });
-  test('are not known to be enough for a caller who is not known', () => {
+  test('are unknown if the caller is unknown', () => {
     const nobody = { unknown: 'Who?' };
     expect(checkApprovers(configOf(), nobody)).toStrictEqual({
       state: 'unknown',
@@ -183,7 +183,7 @@ describe('approvers', () => {
   });
 });
 
-test('a configuration is judged by the rules of apply', () => {
+test('a configuration is checked by the rules of apply', () => {
   expect(checkConfig(configOf(), registry)).toStrictEqual({
     state: 'ok',
     sentence: 'Mode approve; evidence relinquished, stopped, powered-off.',
@@ -197,7 +197,7 @@ test('a configuration is judged by the rules of apply', () => {
   });
 });
 
-test('the timing is told with its sum', () => {
+test('the timing check shows its arithmetic', () => {
   const config = configOf();
   const sum = 'poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms';
   expect(checkTiming(config)).toStrictEqual({

@@ -3,16 +3,16 @@ import { expect, test } from 'vitest';
 import { configOf } from '../../test/support/core.ts';
 import { onlyNodesSign, checkKmsKeyUsable, checkKmsSigners } from './judge-kms.ts';
 
-const roleOf = (name: string): string => `arn:aws:iam::123456789012:role/${name}`;
+const roleArn = (name: string): string => `arn:aws:iam::123456789012:role/${name}`;
 const config = configOf((one) => {
   one['custody'] = 'gate';
   one['nodes'] = ['amber', 'birch', 'cedar'].map((name, index) => ({
     name,
     id: `i-0000000${index}`,
-    principal: roleOf(`baton-node-${name}`),
+    principal: roleArn(`baton-node-${name}`),
   }));
 });
-const [amber, birch] = [roleOf('baton-node-amber'), roleOf('baton-node-birch')];
+const [amber, birch] = [roleArn('baton-node-amber'), roleArn('baton-node-birch')];
 const deny = (of: Record<string, unknown> = {}) => ({
   Statement: [
     {
@@ -31,10 +31,10 @@ const deny = (of: Record<string, unknown> = {}) => ({
     },
   ],
 });
-const sparing = (...who: unknown[]) =>
-  deny({ Condition: { ArnNotEquals: { 'aws:PrincipalArn': who } } });
+const denyExcept = (...principals: unknown[]) =>
+  deny({ Condition: { ArnNotEquals: { 'aws:PrincipalArn': principals } } });
 
-test('the key policy that the documents give denies signing to all but the nodes', () => {
+test('the documented key policy denies signing to all but the nodes', () => {
   const text = readFileSync(new URL('../../docs/signing-key-policy.json', import.meta.url), 'utf8');
   expect(onlyNodesSign(JSON.parse(text), config.nodes)).toBe(true);
 });
@@ -56,10 +56,10 @@ test.each<[string, unknown, boolean]>([
   ['one alone', { Statement: deny().Statement[1] }, true],
   [
     'a node by a session of its role',
-    sparing('arn:aws:sts::123456789012:assumed-role/baton-node-amber/i-1'),
+    denyExcept('arn:aws:sts::123456789012:assumed-role/baton-node-amber/i-1'),
     true,
   ],
-  ['nobody spared at all', sparing(), true],
+  ['nobody spared at all', denyExcept(), true],
   ['an allowance', deny({ Effect: 'Allow' }), false],
   ['one for somebody', deny({ Principal: { AWS: amber } }), false],
   ['one for a service', deny({ Principal: { Service: '*' } }), false],
@@ -92,62 +92,66 @@ test.each<[string, unknown, boolean]>([
     false,
   ],
   ['one whose condition is none', deny({ Condition: { ArnNotEquals: 'x' } }), false],
-  ['somebody else spared', sparing(amber, roleOf('admin')), false],
+  ['somebody else spared', denyExcept(amber, roleArn('admin')), false],
   [
     'a node of another account spared',
-    sparing(amber.replace('123456789012', '210987654321')),
+    denyExcept(amber.replace('123456789012', '210987654321')),
     false,
   ],
-  ['a user of the name spared', sparing('arn:aws:iam::123456789012:user/baton-node-amber'), false],
-  ['a pattern spared', sparing('arn:aws:iam::123456789012:role/*'), false],
+  [
+    'a user of the name spared',
+    denyExcept('arn:aws:iam::123456789012:user/baton-node-amber'),
+    false,
+  ],
+  ['a pattern spared', denyExcept('arn:aws:iam::123456789012:role/*'), false],
   [
     'a pattern of one letter spared',
-    sparing('arn:aws:iam::123456789012:role/x?/baton-node-amber'),
+    denyExcept('arn:aws:iam::123456789012:role/x?/baton-node-amber'),
     false,
   ],
-  ['what is no name spared', sparing(7), false],
+  ['what is no name spared', denyExcept(7), false],
   ['no statement', { Statement: 'x' }, false],
   ['no policy', null, false],
-])('a key policy with %s', (_, policy, told) => {
-  expect(onlyNodesSign(policy, config.nodes)).toBe(told);
+])('a key policy with %s', (_, policy, expected) => {
+  expect(onlyNodesSign(policy, config.nodes)).toBe(expected);
 });
 
-const seen = { spec: 'ECC_NIST_EDWARDS25519', usage: 'SIGN_VERIFY', publicKey: 'AAAA' };
-const look = { key: { value: seen }, policy: { value: deny() }, publicKey: 'AAAA' };
+const key = { spec: 'ECC_NIST_EDWARDS25519', usage: 'SIGN_VERIFY', publicKey: 'AAAA' };
+const facts = { key: { value: key }, policy: { value: deny() }, publicKey: 'AAAA' };
 const next =
   'Check that your role has DoctorPolicy, that the stack’s SigningKeyArns lists the key, and that the key is enabled.';
-test('the key is told', () => {
-  expect(checkKmsKeyUsable(look)).toEqual({
+test('the key is checked', () => {
+  expect(checkKmsKeyUsable(facts)).toEqual({
     state: 'ok',
     sentence: 'The key in KMS is usable and belongs to this validator.',
     next: null,
   });
-  expect(checkKmsKeyUsable({ ...look, publicKey: 'BBBB' })).toEqual({
+  expect(checkKmsKeyUsable({ ...facts, publicKey: 'BBBB' })).toEqual({
     state: 'fail',
     sentence:
       'The key in KMS cannot sign for this validator: its public key is AAAA, the validator’s is BBBB.',
     next: 'Correct kmsKey in validators.yaml, then: baton plan validators.yaml',
   });
-  expect(checkKmsKeyUsable({ ...look, key: { unknown: 'Not known: x.' } })).toEqual({
+  expect(checkKmsKeyUsable({ ...facts, key: { unknown: 'Not known: x.' } })).toEqual({
     state: 'unknown',
     sentence: 'Not known: x.',
     next,
   });
 });
-test('who may sign is told', () => {
-  expect(checkKmsSigners(look, config)).toEqual({
+test('the allowed signers are checked', () => {
+  expect(checkKmsSigners(facts, config)).toEqual({
     state: 'ok',
     sentence:
       'Its key policy denies kms:Sign to all but the nodes. Anyone who can edit the policy can lift that.',
     next: null,
   });
-  expect(checkKmsSigners({ ...look, policy: { value: {} } }, config)).toEqual({
+  expect(checkKmsSigners({ ...facts, policy: { value: {} } }, config)).toEqual({
     state: 'warn',
     sentence:
       'Its key policy does not deny kms:Sign to all but the nodes: anyone else with that permission can bypass the arbiter.',
     next: 'aws kms put-key-policy, with the Deny statement from docs/signing-key-policy.json',
   });
-  expect(checkKmsSigners({ ...look, policy: { unknown: 'Not known: x.' } }, config)).toEqual({
+  expect(checkKmsSigners({ ...facts, policy: { unknown: 'Not known: x.' } }, config)).toEqual({
     state: 'unknown',
     sentence: 'Not known: x.',
     next,

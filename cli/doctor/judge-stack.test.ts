@@ -32,15 +32,15 @@ const facts = (of: Partial<StackFacts> = {}): StackFacts => ({
   concurrency: { value: 1_000 },
   ...of,
 });
-const told = (check: string, findings: readonly Finding[]): string[] =>
+const summarize = (check: string, findings: readonly Finding[]): string[] =>
   findings
     .filter((one) => one.check === check)
     .map(({ state, sentence }) => `${state}: ${sentence}`);
-const one = (check: string, of: Partial<StackFacts> = {}): string | undefined =>
-  told(check, judgeDeployed(facts(of), nowMs))[0];
+const checkStack = (check: string, of: Partial<StackFacts> = {}): string | undefined =>
+  summarize(check, judgeDeployed(facts(of), nowMs))[0];
 
 describe('the stack', () => {
-  test('as it must be', () => {
+  test('passes when it is healthy', () => {
     expect(
       judgeDeployed(facts(), nowMs).map(({ check, sentence }) => `${check}: ${sentence}`),
     ).toEqual([
@@ -57,7 +57,7 @@ describe('the stack', () => {
       judgeDeployed(facts(), nowMs).every(({ state, next }) => state === 'ok' && next === null),
     ).toBe(true);
   });
-  test('that gives no answer is unknown, and never ok', () => {
+  test('is unknown, and never ok, if AWS does not respond', () => {
     const unknown = { unknown: 'Not known: no answer.' };
     const nothing = {
       documents: unknown,
@@ -162,8 +162,8 @@ describe('the stack', () => {
       { clockAheadMs: { value: 240_001 } },
       'fail: This machine’s clock is 240 s ahead of AWS’s.',
     ],
-  ])('%s of %o', (check, of, expected) => {
-    expect(one(check, of)).toBe(expected);
+  ])('%s with %o', (check, of, expected) => {
+    expect(checkStack(check, of)).toBe(expected);
   });
 });
 
@@ -181,8 +181,8 @@ describe('the machines', () => {
     ...of,
   });
   const about = (check: string, of: Partial<ValidatorFacts>, config = configOf()): string[] =>
-    told(check, judgeMachines(seen(of), config));
-  test('as they must be', () => {
+    summarize(check, judgeMachines(seen(of), config));
+  test('pass when they are healthy', () => {
     expect(
       judgeMachines(seen(), configOf()).map(
         ({ check, node, sentence }) => `${check} ${node ?? '-'}: ${sentence}`,
@@ -238,10 +238,10 @@ describe('the machines', () => {
       'fail: Hibernation is enabled: the guard will not start, and a power-off proves nothing.',
     ],
     ['machine', { machines: { unknown: 'x' } }, 'unknown: x'],
-  ])('%s of %o', (check, of, expected) => {
+  ])('%s with %o', (check, of, expected) => {
     expect(about(check, of)[0]).toBe(expected);
   });
-  test('with a key in KMS: whether it is the right one, and who may sign with it', () => {
+  test('with a KMS key, checks that it is the right key and who may sign with it', () => {
     const key = { spec: 'ECC_NIST_EDWARDS25519', usage: 'SIGN_VERIFY', publicKey: 'AAAA' };
     const kmsKey = { key: { value: key }, policy: { value: {} }, publicKey: 'AAAA' };
     expect(about('kms-key', { kmsKey })).toEqual([
@@ -252,7 +252,7 @@ describe('the machines', () => {
     );
     expect(about('kms-key', {})).toEqual([]);
   });
-  test('SSM is only missed where it may prove something', () => {
+  test('an unreachable SSM agent fails only if the policy accepts its proof', () => {
     const config = configOf(
       (of) => (of['policy'] = { approvers: ['role/a'], evidence: ['relinquished'] }),
     );
@@ -261,7 +261,7 @@ describe('the machines', () => {
       'warn: It is not registered with SSM.',
     ]);
   });
-  test('a machine of bare metal is not asked of EC2, and one that may not be switched off is told so', () => {
+  test('EC2 is not queried for bare metal, and a machine without a power fence is reported as such', () => {
     const config = configOf((of) => {
       const [first = {}] = of['nodes'] as Record<string, unknown>[];
       of['nodes'] = [
@@ -275,7 +275,7 @@ describe('the machines', () => {
       'fail: It is not registered with SSM.',
     ]);
   });
-  test('Slack is told as not checked, where somebody approves there', () => {
+  test('Slack is reported as not checked if an approver uses it', () => {
     const config = configOf(
       (of) => (of['policy'] = { approvers: ['slack/T01/U01/robin', 'role/a'] }),
     );
@@ -286,10 +286,12 @@ describe('the machines', () => {
   });
 });
 
-test('the small concurrency of a new account, and a half-done upgrade, are warnings', () => {
-  expect(one('concurrency', { concurrency: { value: 10 } })).toMatch(/^warn: Lambda runs only 10 /);
+test('the low concurrency limit of a new account, and a half-done upgrade, are warnings', () => {
+  expect(checkStack('concurrency', { concurrency: { value: 10 } })).toMatch(
+    /^warn: Lambda runs only 10 /,
+  );
   expect(
-    one('schedules', {
+    checkStack('schedules', {
       schedules: { value: [{ name: 'baton-CanarySchedule-1', state: 'ENABLED' }] },
     }),
   ).toMatch(/^warn: An upgrade is half done/);

@@ -27,10 +27,10 @@ const ec2 = (state: string, tag: string | null = 'baton'): HolderFacts['machine'
   value: { state, tag },
 });
 const forgotten: HolderFacts['machine'] = { value: undefined };
-const unseen = { unknown: 'Not known: no answer.' };
+const unobserved = { unknown: 'Not known: no answer.' };
 
-/** amber, silent and out of SSM's reach, is running as far as EC2 knows. */
-const lostOf = (of: Partial<HolderFacts> = {}): HolderFacts => ({
+/** By default amber is silent and unreachable by SSM, but EC2 shows it as running. */
+const holderFacts = (of: Partial<HolderFacts> = {}): HolderFacts => ({
   report: reportOf(),
   silent: true,
   agent: { value: 'ConnectionLost' },
@@ -38,12 +38,12 @@ const lostOf = (of: Partial<HolderFacts> = {}): HolderFacts => ({
   ...of,
 });
 
-interface Of {
+interface Overrides {
   readonly lost?: Partial<HolderFacts>;
   readonly change?: (one: Record<string, unknown>) => void;
   readonly more?: Partial<OutlookInput>;
 }
-const inputOf = ({ lost = {}, change, more = {} }: Of = {}): OutlookInput => {
+const buildInput = ({ lost = {}, change, more = {} }: Overrides = {}): OutlookInput => {
   const config = configOf(change);
   const [node] = config.nodes;
   if (!node) throw new Error('no node');
@@ -51,7 +51,7 @@ const inputOf = ({ lost = {}, change, more = {} }: Of = {}): OutlookInput => {
     config,
     lease: leaseOf(),
     node,
-    lost: lostOf(lost),
+    lost: holderFacts(lost),
     to: cedar,
     caller: robin,
     stack: 'baton',
@@ -65,14 +65,14 @@ const policy =
     one['policy'] = { approvers: ['role/approver'], ...of };
     one['nodes'] = (one['nodes'] as Record<string, unknown>[]).map((node) => ({ ...node, power }));
   };
-/** What is told of this kind, when the policy accepts it alone. */
-const told = (
+/** The prediction for this kind of evidence, under a policy that accepts only this kind. */
+const predict = (
   kind: EvidenceKind,
-  of: Of = {},
+  of: Overrides = {},
   power: unknown = true,
 ): readonly [string, string] => {
   const [one, ...others] = predictEvidence(
-    inputOf({ change: policy({ evidence: [kind] }, power), ...of }),
+    buildInput({ change: policy({ evidence: [kind] }, power), ...of }),
   );
   if (one?.kind !== kind || others.length > 0) throw new Error('not of this kind alone');
   return [one.outlook, one.sentence];
@@ -81,9 +81,11 @@ const told = (
 test('there are five outlooks', () => {
   expect(outlooks).toEqual(['expected', 'people', 'unknown', 'returns', 'never']);
 });
-test('each accepted kind is told, in the order of the policy', () => {
+test('each accepted kind is predicted, in the order of the policy', () => {
   const change = policy({ evidence: ['attested', 'powered-off', 'relinquished'] });
-  expect(predictEvidence(inputOf({ change })).map(({ kind, outlook }) => [kind, outlook])).toEqual([
+  expect(
+    predictEvidence(buildInput({ change })).map(({ kind, outlook }) => [kind, outlook]),
+  ).toEqual([
     ['attested', 'people'],
     ['powered-off', 'expected'],
     ['relinquished', 'returns'],
@@ -91,96 +93,98 @@ test('each accepted kind is told, in the order of the policy', () => {
 });
 
 describe('relinquished', () => {
-  test('silence is no proof, and none is expected of it', () => {
-    expect(told('relinquished')).toEqual([
+  test('is not expected from a silent guard', () => {
+    expect(predict('relinquished')).toEqual([
       'returns',
       'Its guard is silent. That proves nothing: it would have to come back and give up the term.',
     ]);
-    expect(told('relinquished', { lost: { machine: null } })[0]).toBe('returns');
-    expect(told('relinquished', { lost: { machine: unseen } })[0]).toBe('returns');
-    expect(told('relinquished', { lost: { machine: { broken: 'Broken.' } } })[0]).toBe('returns');
-    expect(told('relinquished', { lost: { machine: ec2('stopped') } })[0]).toBe('returns');
+    expect(predict('relinquished', { lost: { machine: null } })[0]).toBe('returns');
+    expect(predict('relinquished', { lost: { machine: unobserved } })[0]).toBe('returns');
+    expect(predict('relinquished', { lost: { machine: { broken: 'Broken.' } } })[0]).toBe(
+      'returns',
+    );
+    expect(predict('relinquished', { lost: { machine: ec2('stopped') } })[0]).toBe('returns');
   });
-  test('a guard that lives will give it up', () => {
-    expect(told('relinquished', { lost: { silent: false } })).toEqual([
+  test('is expected from a live guard', () => {
+    expect(predict('relinquished', { lost: { silent: false } })).toEqual([
       'expected',
       'Its guard is alive, and will give up the term once a failover starts.',
     ]);
-    expect(told('relinquished', { lost: { silent: false, machine: forgotten } })[0]).toBe(
+    expect(predict('relinquished', { lost: { silent: false, machine: forgotten } })[0]).toBe(
       'expected',
     );
   });
   test.each([['terminated'], ['shutting-down']])(
-    'of a machine that is %s nothing comes any more',
+    'never comes from a machine that is %s',
     (state) => {
-      expect(told('relinquished', { lost: { machine: ec2(state) } })).toEqual([
+      expect(predict('relinquished', { lost: { machine: ec2(state) } })).toEqual([
         'never',
         'Its machine is gone, and its guard with it.',
       ]);
     },
   );
-  test('nor of one that EC2 has forgotten', () => {
-    expect(told('relinquished', { lost: { machine: forgotten } })[0]).toBe('never');
+  test('never comes from a machine that EC2 cannot find', () => {
+    expect(predict('relinquished', { lost: { machine: forgotten } })[0]).toBe('never');
   });
-  test('what was given up in this very term stands already', () => {
+  test('is expected if the guard has already relinquished this term', () => {
     const gave = { report: reportOf({ relinquished: { term: t(2), watermark: null } }) };
-    expect(told('relinquished', { lost: gave, more: { lease: fencing() } })).toEqual([
+    expect(predict('relinquished', { lost: gave, more: { lease: fencing() } })).toEqual([
       'expected',
       'Its guard has given up term 2.',
     ]);
-    expect(told('relinquished', { lost: gave, more: { lease: fencing({ term: t(3) }) } })[0]).toBe(
-      'returns',
-    );
-    expect(told('relinquished', { lost: gave, more: { lease: leaseOf({ term: t(2) }) } })[0]).toBe(
-      'returns',
-    );
     expect(
-      told('relinquished', { lost: { report: reportOf() }, more: { lease: fencing() } })[0],
+      predict('relinquished', { lost: gave, more: { lease: fencing({ term: t(3) }) } })[0],
     ).toBe('returns');
     expect(
-      told('relinquished', { lost: { report: undefined }, more: { lease: fencing() } })[0],
+      predict('relinquished', { lost: gave, more: { lease: leaseOf({ term: t(2) }) } })[0],
+    ).toBe('returns');
+    expect(
+      predict('relinquished', { lost: { report: reportOf() }, more: { lease: fencing() } })[0],
+    ).toBe('returns');
+    expect(
+      predict('relinquished', { lost: { report: undefined }, more: { lease: fencing() } })[0],
     ).toBe('returns');
   });
 });
 
 describe('stopped', () => {
-  test('a command runs where the agent is reached', () => {
-    expect(told('stopped', { lost: { agent: { value: 'Online' } } })).toEqual([
+  test('is expected if SSM reaches the agent', () => {
+    expect(predict('stopped', { lost: { agent: { value: 'Online' } } })).toEqual([
       'expected',
       'SSM reports its agent as Online, but that may be minutes old. A successful stop command would be proof.',
     ]);
-    expect(told('stopped', { lost: { agent: { value: 'Online' }, machine: null } })[0]).toBe(
+    expect(predict('stopped', { lost: { agent: { value: 'Online' }, machine: null } })[0]).toBe(
       'expected',
     );
   });
-  test('not on a machine that EC2 shows as stopped, whatever SSM remembers', () => {
+  test('is not expected if EC2 shows the machine as stopped, whatever SSM last saw', () => {
     expect(
-      told('stopped', { lost: { agent: { value: 'Online' }, machine: ec2('stopped') } })[0],
+      predict('stopped', { lost: { agent: { value: 'Online' }, machine: ec2('stopped') } })[0],
     ).toBe('returns');
   });
-  test('nor where SSM does not reach it', () => {
-    expect(told('stopped')).toEqual([
+  test('is not expected if SSM does not reach the agent', () => {
+    expect(predict('stopped')).toEqual([
       'returns',
       'SSM does not reach it (ConnectionLost): no command runs there unless it comes back.',
     ]);
-    expect(told('stopped', { lost: { agent: { value: undefined } } })).toEqual([
+    expect(predict('stopped', { lost: { agent: { value: undefined } } })).toEqual([
       'returns',
       'SSM does not reach it (not known to SSM): no command runs there unless it comes back.',
     ]);
   });
-  test('nor on one that is gone', () => {
+  test('never comes from a machine that is gone', () => {
     const lost = { agent: { value: 'Online' }, machine: ec2('terminated') };
-    expect(told('stopped', { lost })).toEqual([
+    expect(predict('stopped', { lost })).toEqual([
       'never',
       'Its machine is gone: no command runs on it.',
     ]);
   });
-  test('what SSM does not tell is not known', () => {
-    expect(told('stopped', { lost: { agent: unseen } })).toEqual([
+  test('is unknown if SSM does not respond', () => {
+    expect(predict('stopped', { lost: { agent: unobserved } })).toEqual([
       'unknown',
       'Not known: no answer.',
     ]);
-    expect(told('stopped', { lost: { agent: { broken: 'Broken.' } } })).toEqual([
+    expect(predict('stopped', { lost: { agent: { broken: 'Broken.' } } })).toEqual([
       'unknown',
       'Broken.',
     ]);
@@ -195,51 +199,56 @@ describe('powered-off', () => {
     ['shutting-down', 'EC2 shows it as shutting-down: that counts as proof once it has finished.'],
     ['running', 'EC2 shows it as running, and Baton will stop it once the term is taken.'],
   ])('%s', (state, sentence) => {
-    expect(told('powered-off', { lost: { machine: ec2(state) } })).toEqual(['expected', sentence]);
+    expect(predict('powered-off', { lost: { machine: ec2(state) } })).toEqual([
+      'expected',
+      sentence,
+    ]);
   });
-  test('only what is terminated needs no order, and so no tag', () => {
+  test('needs the tag unless the machine is already terminated', () => {
     for (const state of ['terminated', 'shutting-down']) {
-      expect(told('powered-off', { lost: { machine: ec2(state, null) } })[0]).toBe('expected');
+      expect(predict('powered-off', { lost: { machine: ec2(state, null) } })[0]).toBe('expected');
     }
     for (const tag of [null, 'other']) {
       for (const state of ['running', 'stopping', 'stopped']) {
-        expect(told('powered-off', { lost: { machine: ec2(state, tag) } })).toEqual([
+        expect(predict('powered-off', { lost: { machine: ec2(state, tag) } })).toEqual([
           'never',
           `EC2 shows it as ${state}, and without the tag baton=baton nothing may stop it.`,
         ]);
       }
     }
   });
-  test('a machine that may have kept its memory proves nothing until it is terminated', () => {
+  test('never comes from a machine that may hibernate, until it is terminated', () => {
     const machine = (state: string) => ({ value: { state, tag: 'baton', hibernates: true } });
     for (const state of ['running', 'stopping', 'stopped']) {
-      expect(told('powered-off', { lost: { machine: machine(state) } })).toEqual([
+      expect(predict('powered-off', { lost: { machine: machine(state) } })).toEqual([
         'never',
         `EC2 shows it as ${state}, and hibernation is enabled: a stop does not prove that its memory is gone.`,
       ]);
     }
-    expect(told('powered-off', { lost: { machine: machine('terminated') } })[0]).toBe('expected');
+    expect(predict('powered-off', { lost: { machine: machine('terminated') } })[0]).toBe(
+      'expected',
+    );
   });
-  test('of a machine that EC2 does not know any more nothing is shown, and nothing proven', () => {
-    const told1 = ['never', `EC2 cannot find ${amber}, so it cannot confirm that it is off.`];
-    expect(told('powered-off', { lost: { machine: forgotten } })).toEqual(told1);
-    expect(told('powered-off', { lost: { machine: null } })).toEqual(told1);
+  test('never comes from a machine that EC2 cannot find', () => {
+    const expected = ['never', `EC2 cannot find ${amber}, so it cannot confirm that it is off.`];
+    expect(predict('powered-off', { lost: { machine: forgotten } })).toEqual(expected);
+    expect(predict('powered-off', { lost: { machine: null } })).toEqual(expected);
   });
-  test('what EC2 does not tell is not known', () => {
-    expect(told('powered-off', { lost: { machine: unseen } })).toEqual([
+  test('is unknown if EC2 does not respond', () => {
+    expect(predict('powered-off', { lost: { machine: unobserved } })).toEqual([
       'unknown',
       'Not known: no answer.',
     ]);
   });
-  test('without power in the configuration a terminated machine proves nothing', () => {
-    expect(told('powered-off', { lost: { machine: ec2('terminated') } }, false)).toEqual([
+  test('never comes from a node with power: false, even if it is terminated', () => {
+    expect(predict('powered-off', { lost: { machine: ec2('terminated') } }, false)).toEqual([
       'never',
       'The node has power: false, so Baton cannot power it off and its EC2 state does not count.',
     ]);
   });
-  test('another switch is asked when the term is taken, and not before', () => {
+  test('is unknown for other power controllers, which are called only once the term is taken', () => {
     const power = { kind: 'webhook', url: 'https://fence.example.com/power', parameter: 'amber' };
-    expect(told('powered-off', {}, power)).toEqual([
+    expect(predict('powered-off', {}, power)).toEqual([
       'unknown',
       'Once the term is taken, Baton cuts the power through its webhook and checks that it is off.',
     ]);
@@ -247,8 +256,8 @@ describe('powered-off', () => {
 });
 
 describe('lapsed', () => {
-  test('of a guard that was armed for the term that its node holds', () => {
-    expect(told('lapsed')).toEqual([
+  test('is expected if the guard was armed for the holder’s term', () => {
+    expect(predict('lapsed')).toEqual([
       'expected',
       'Its guard was armed for term 1: it will have stopped 18579 ms after the term is taken.',
     ]);
@@ -258,15 +267,17 @@ describe('lapsed', () => {
     ['of one that was armed for another term', { report: reportOf({ armedTerm: t(2) }) }],
     ['without a report', { report: undefined }],
   ])('not %s', (_, lost) => {
-    expect(told('lapsed', { lost })).toEqual([
+    expect(predict('lapsed', { lost })).toEqual([
       'never',
       'Its guard did not declare itself armed for term 1.',
     ]);
   });
-  test('of one that asks others only by the word of who was asked', () => {
-    const asks = (...nodes: (typeof birch)[]) => ({ lost: { report: reportOf({ asks: nodes }) } });
-    expect(told('lapsed', asks(birch, cedar))[0]).toBe('expected');
-    expect(told('lapsed', asks(birch))).toEqual([
+  test('under the policy ask, is expected only if the new node was one of the guard’s peers', () => {
+    const withPeers = (...nodes: (typeof birch)[]) => ({
+      lost: { report: reportOf({ asks: nodes }) },
+    });
+    expect(predict('lapsed', withPeers(birch, cedar))[0]).toBe('expected');
+    expect(predict('lapsed', withPeers(birch))).toEqual([
       'never',
       `Its guard keeps signing while its peers promise, and ${cedar} was not one of its peers in term 1.`,
     ]);
@@ -274,19 +285,19 @@ describe('lapsed', () => {
 });
 
 describe('attested', () => {
-  test('by people beside who asks', () => {
-    expect(told('attested')).toEqual([
+  test('needs approvers other than the requester', () => {
+    expect(predict('attested')).toEqual([
       'people',
       '1 of role/approver, other than the requester, must state how they stopped it: baton attest hub-1',
     ]);
   });
-  test('not when too few are left', () => {
+  test('never comes if too few approvers are left', () => {
     const change = policy({
       evidence: ['attested'],
       approvers: ['user/robin', 'user/sam'],
       quorum: 2,
     });
-    expect(told('attested', { change })).toEqual([
+    expect(predict('attested', { change })).toEqual([
       'never',
       '2 of user/robin, user/sam must attest. The requester cannot, so too few are left.',
     ]);
@@ -304,12 +315,12 @@ describe('attested', () => {
   ])('%j with a quorum of %i: %s', (approvers, quorum, enough) => {
     expect(hasQuorumWithout({ approvers, quorum }, robin)).toBe(enough);
   });
-  test('another one asks', () => {
+  test('is possible with a different requester', () => {
     expect(hasQuorumWithout({ approvers: ['user/robin'], quorum: 1 }, sam)).toBe(true);
   });
 });
 
-describe('whether anything could prove it', () => {
+describe('whether any proof is possible', () => {
   test.each([
     ['expected', true],
     ['people', true],
@@ -325,12 +336,12 @@ describe('whether anything could prove it', () => {
       ]),
     ).toBe(could);
   });
-  test('nothing at all could not', () => {
+  test('no proof is possible without prospects', () => {
     expect(canProve([])).toBe(false);
   });
 });
 
-describe('what a custodian could change', () => {
+describe('suggested policy changes', () => {
   const assumptions = {
     lapsed: 'The clocks of our nodes run within 5 %.',
     attested: 'Whoever attests has seen it dark.',
@@ -341,19 +352,23 @@ describe('what a custodian could change', () => {
     'lapsed in policy.evidence, with policy.assumptions.lapsed: clocks within 5 %, no machine resumed.',
     'Its guard was armed for term 1: it will have stopped 18579 ms after the term is taken.',
   ].join(' ');
-  const byPeople =
+  const attestationAdvice =
     'attested in policy.evidence, with policy.assumptions.attested and approvers other than the requester: a second person attests.';
   const gone = { machine: ec2('terminated') };
   const changes = (
-    change: Of['change'],
+    change: Overrides['change'],
     lost: Partial<HolderFacts> = gone,
-    more: Of['more'] = {},
-  ): string[] => suggestPolicyChanges(inputOf({ lost, more, ...(change ? { change } : {}) }));
+    more: Overrides['more'] = {},
+  ): string[] => suggestPolicyChanges(buildInput({ lost, more, ...(change ? { change } : {}) }));
 
-  test('the strongest stands first', () => {
-    expect(changes(policy({ evidence: ['stopped'] }, false))).toEqual([byPower, byLapse, byPeople]);
+  test('list the strongest first', () => {
+    expect(changes(policy({ evidence: ['stopped'] }, false))).toEqual([
+      byPower,
+      byLapse,
+      attestationAdvice,
+    ]);
   });
-  test.each<[string, Of['change']]>([
+  test.each<[string, Overrides['change']]>([
     [
       'power without the kind',
       policy({ evidence: ['stopped', 'lapsed', 'attested'], assumptions }, true),
@@ -362,26 +377,26 @@ describe('what a custodian could change', () => {
       'the kind without power',
       policy({ evidence: ['powered-off', 'lapsed', 'attested'], assumptions }, false),
     ],
-  ])('%s is half of it', (_, change) => {
+  ])('suggest the whole power fence for %s', (_, change) => {
     expect(changes(change)).toEqual([byPower]);
   });
-  test('of what the policy accepts already nothing is said', () => {
+  test('leave out what the policy already accepts', () => {
     expect(
       changes(policy({ evidence: ['powered-off', 'lapsed', 'attested'], assumptions })),
     ).toEqual([]);
   });
-  test('nor of what would not help', () => {
+  test('leave out what would not help', () => {
     expect(
       changes(policy({ evidence: ['stopped'] }, false), { machine: forgotten, report: undefined }),
-    ).toEqual([byPeople]);
+    ).toEqual([attestationAdvice]);
     expect(
-      changes(policy({ evidence: ['stopped'] }, false), { machine: unseen, report: undefined }),
-    ).toEqual([byPeople]);
+      changes(policy({ evidence: ['stopped'] }, false), { machine: unobserved, report: undefined }),
+    ).toEqual([attestationAdvice]);
   });
-  test('nor of lapse where the policy forbids it', () => {
+  test('leave out lapsed if the policy forbids it', () => {
     expect(changes(policy({ evidence: ['stopped'], onControlPlaneLoss: 'hold' }, false))).toEqual([
       byPower,
-      byPeople,
+      attestationAdvice,
     ]);
     const daemon = (one: Record<string, unknown>): void => {
       policy({ evidence: ['stopped'] }, false)(one);
@@ -393,19 +408,19 @@ describe('what a custodian could change', () => {
         headPointer: '/h',
       };
     };
-    expect(changes(daemon, gone, { guardSigns: false })).toEqual([byPower, byPeople]);
+    expect(changes(daemon, gone, { guardSigns: false })).toEqual([byPower, attestationAdvice]);
   });
-  test('people are named while too few may state it', () => {
+  test('suggest approvers while too few can attest', () => {
     const change = policy({
       evidence: ['powered-off', 'lapsed', 'attested'],
       approvers: ['user/robin'],
       assumptions,
     });
-    expect(changes(change)).toEqual([byPeople]);
+    expect(changes(change)).toEqual([attestationAdvice]);
     expect(changes(change, gone, { caller: sam })).toEqual([]);
   });
-  test('nothing is changed by asking', () => {
-    const input = inputOf({ lost: gone });
+  test('do not modify the configuration', () => {
+    const input = buildInput({ lost: gone });
     const before = structuredClone(input.config);
     suggestPolicyChanges(input);
     expect(input.config).toEqual(before);

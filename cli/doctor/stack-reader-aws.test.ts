@@ -13,18 +13,18 @@ import { someSignal } from '../../test/support/wire.ts';
 import type { StackLook } from './stack-reader.ts';
 import { lookBySdk } from './stack-reader-aws.ts';
 
-/** The SDK's own clients, whose requests are answered here before they leave. */
+/** Uses the real SDK clients, and intercepts their requests before they are sent. */
 
 type Reply = Readonly<Record<string, unknown>> | Error;
-interface Asked {
+interface SentRequest {
   readonly action: string;
   readonly input: Record<string, unknown>;
 }
 
-const named = (name: string): Error => Object.assign(new Error('as told'), { name });
+const namedError = (name: string): Error => Object.assign(new Error('as told'), { name });
 
-/** An STS whose replies say this date. */
-const dated = (date: string | undefined): STSClient => {
+/** An STS client whose responses have this Date header. */
+const stsWithDate = (date: string | undefined): STSClient => {
   const body = new TextEncoder().encode(
     '<GetCallerIdentityResponse><GetCallerIdentityResult/></GetCallerIdentityResponse>',
   );
@@ -45,11 +45,11 @@ const dated = (date: string | undefined): STSClient => {
   });
 };
 
-const looking = (
-  answer: (asked: Asked, index: number) => Reply,
+const setUp = (
+  respond: (requests: SentRequest, index: number) => Reply,
   of: { topic?: string; sts?: STSClient } = {},
-): { look: StackLook; asked: Asked[] } => {
-  const asked: Asked[] = [];
+): { look: StackLook; asked: SentRequest[] } => {
+  const requests: SentRequest[] = [];
   const client = <
     C extends { middlewareStack: { add: (middleware: never, options: never) => void } },
   >(
@@ -59,8 +59,8 @@ const looking = (
       (_: unknown, context: { commandName: string }) =>
       async (args: { input: Record<string, unknown> }) => {
         const one = { action: context.commandName.replace(/Command$/, ''), input: args.input };
-        asked.push(one);
-        const reply = answer(one, asked.length - 1);
+        requests.push(one);
+        const reply = respond(one, requests.length - 1);
         if (reply instanceof Error) throw reply;
         return { output: { ...reply, $metadata: {} }, response: {} };
       };
@@ -68,7 +68,7 @@ const looking = (
     return made;
   };
   const options = { region: 'us-east-1', credentials: { accessKeyId: 'x', secretAccessKey: 'x' } };
-  const look = lookBySdk({
+  const reader = lookBySdk({
     clients: {
       ssm: client(new SSMClient(options)),
       kms: client(new KMSClient(options)),
@@ -84,27 +84,29 @@ const looking = (
     topic: of.topic,
     clock: { epochMs: () => epochMs(1_700_000_000_500) },
   });
-  return { look, asked };
+  return { look: reader, asked: requests };
 };
 const signal = someSignal();
 
-describe('what is read', () => {
+describe('reads', () => {
   test('a document, as JSON', async () => {
-    const { look, asked } = looking(() => ({ Content: '{"a":1}' }));
-    expect(await look.document('baton-fence', signal)).toEqual({ a: 1 });
-    expect(asked).toEqual([
+    const { look: reader, asked: requests } = setUp(() => ({ Content: '{"a":1}' }));
+    expect(await reader.document('baton-fence', signal)).toEqual({ a: 1 });
+    expect(requests).toEqual([
       { action: 'GetDocument', input: { Name: 'baton-fence', DocumentFormat: 'JSON' } },
     ]);
   });
   test('the state of the key', async () => {
-    const { look, asked } = looking(() => ({ KeyMetadata: { KeyState: 'Disabled' } }));
-    expect(await look.keyState(signal)).toBe('Disabled');
-    expect(asked[0]?.input).toEqual({ KeyId: 'arn:aws:kms:us-east-1:123456789012:key/k' });
-    expect(await looking(() => ({})).look.keyState(signal)).toBe('unknown');
+    const { look: reader, asked: requests } = setUp(() => ({
+      KeyMetadata: { KeyState: 'Disabled' },
+    }));
+    expect(await reader.keyState(signal)).toBe('Disabled');
+    expect(requests[0]?.input).toEqual({ KeyId: 'arn:aws:kms:us-east-1:123456789012:key/k' });
+    expect(await setUp(() => ({})).look.keyState(signal)).toBe('unknown');
   });
   test('alarms of both kinds, over all pages', async () => {
     const since = new Date(1_600_000_000_000);
-    const { look, asked } = looking((_, index) =>
+    const { look: reader, asked: requests } = setUp((_, index) =>
       index === 0
         ? {
             MetricAlarms: [
@@ -128,7 +130,7 @@ describe('what is read', () => {
             ],
           },
     );
-    expect(await look.alarms(signal)).toEqual([
+    expect(await reader.alarms(signal)).toEqual([
       {
         name: 'baton-A',
         state: 'OK',
@@ -143,13 +145,13 @@ describe('what is read', () => {
       AlarmTypes: ['MetricAlarm', 'CompositeAlarm'],
       MaxRecords: 100,
     };
-    expect(asked.map((one) => one.input)).toEqual([
+    expect(requests.map((one) => one.input)).toEqual([
       { ...input, NextToken: undefined },
       { ...input, NextToken: 'two' },
     ]);
   });
-  test('who has subscribed, and who has not confirmed', async () => {
-    const { look } = looking(
+  test('confirmed and pending subscriptions', async () => {
+    const { look: reader } = setUp(
       () => ({
         Subscriptions: [
           { SubscriptionArn: 'arn:aws:sns:x' },
@@ -161,33 +163,33 @@ describe('what is read', () => {
         topic: 'arn:t',
       },
     );
-    expect(await look.subscriptions(signal)).toEqual({ confirmed: 1, pending: 2 });
-    const { look: without, asked } = looking(() => ({}));
+    expect(await reader.subscriptions(signal)).toEqual({ confirmed: 1, pending: 2 });
+    const { look: without, asked: requests } = setUp(() => ({}));
     expect(await without.subscriptions(signal)).toBe(null);
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
   test('schedules', async () => {
-    const { look, asked } = looking(() => ({
+    const { look: reader, asked: requests } = setUp(() => ({
       Schedules: [
         { Name: 'baton-W', State: 'ENABLED' },
         { Name: 'baton-prod-WatchSchedule-1' },
         {},
       ],
     }));
-    expect(await look.schedules(signal)).toEqual([{ name: 'baton-W', state: 'ENABLED' }]);
-    expect(asked[0]?.input).toMatchObject({ NamePrefix: 'baton-' });
+    expect(await reader.schedules(signal)).toEqual([{ name: 'baton-W', state: 'ENABLED' }]);
+    expect(requests[0]?.input).toMatchObject({ NamePrefix: 'baton-' });
   });
-  test('agents, by one filter', async () => {
-    const { look, asked } = looking(() => ({
+  test('agents, with one filter', async () => {
+    const { look: reader, asked: requests } = setUp(() => ({
       InstanceInformationList: [{ InstanceId: amber, PingStatus: 'Online' }],
     }));
-    expect(await look.agents([amber, cedar], signal)).toEqual({ [amber]: 'Online' });
-    expect(asked[0]?.input).toMatchObject({
+    expect(await reader.agents([amber, cedar], signal)).toEqual({ [amber]: 'Online' });
+    expect(requests[0]?.input).toMatchObject({
       Filters: [{ Key: 'InstanceIds', Values: [amber, cedar] }],
     });
   });
-  test('instances, each by itself: one that is not known hides no other', async () => {
-    const { look, asked } = looking(({ input }) =>
+  test('instances one at a time, so that an unknown one hides no other', async () => {
+    const { look: reader, asked: requests } = setUp(({ input }) =>
       (input['InstanceIds'] as string[])[0] === amber
         ? {
             Reservations: [
@@ -204,57 +206,59 @@ describe('what is read', () => {
               },
             ],
           }
-        : named('InvalidInstanceID.NotFound'),
+        : namedError('InvalidInstanceID.NotFound'),
     );
-    expect(await look.machines([amber, birch, cedar], signal)).toEqual({
+    expect(await reader.machines([amber, birch, cedar], signal)).toEqual({
       [amber]: { state: 'running', tag: 'baton' },
       [birch]: undefined,
     });
-    expect(asked).toHaveLength(2);
-    const bare = looking(() => ({ Reservations: [{ Instances: [{}] }] })).look;
+    expect(requests).toHaveLength(2);
+    const bare = setUp(() => ({ Reservations: [{ Instances: [{}] }] })).look;
     expect(await bare.machines([amber], signal)).toEqual({
       [amber]: { state: 'unknown', tag: null },
     });
   });
-  test('how far this clock is ahead, by the date of a reply', async () => {
-    const { look } = looking(() => ({}), { sts: dated('Tue, 14 Nov 2023 22:13:10 GMT') });
-    expect(await look.clockAheadMs(signal)).toBe(10_500);
+  test('the clock skew, from the Date header of a response', async () => {
+    const { look: reader } = setUp(() => ({}), {
+      sts: stsWithDate('Tue, 14 Nov 2023 22:13:10 GMT'),
+    });
+    expect(await reader.clockAheadMs(signal)).toBe(10_500);
   });
 });
 
-describe('no answer', () => {
+describe('a failure', () => {
   const refusing = (): StackLook =>
-    looking(() => named('AccessDeniedException'), { topic: 'arn:t' }).look;
-  test.each<[string, (look: StackLook) => Promise<unknown>]>([
-    ['ssm:GetDocument of x', (look) => look.document('x', signal)],
-    ['kms:DescribeKey', (look) => look.keyState(signal)],
-    ['cloudwatch:DescribeAlarms', (look) => look.alarms(signal)],
-    ['sns:ListSubscriptionsByTopic', (look) => look.subscriptions(signal)],
-    ['scheduler:ListSchedules', (look) => look.schedules(signal)],
-    ['sts:GetCallerIdentity', (look) => look.clockAheadMs(signal)],
-    ['ssm:DescribeInstanceInformation', (look) => look.agents([amber], signal)],
-    ['ec2:DescribeInstances', (look) => look.machines([amber], signal)],
-  ])('of %s is told as such', async (what, call) => {
+    setUp(() => namedError('AccessDeniedException'), { topic: 'arn:t' }).look;
+  test.each<[string, (reader: StackLook) => Promise<unknown>]>([
+    ['ssm:GetDocument of x', (reader) => reader.document('x', signal)],
+    ['kms:DescribeKey', (reader) => reader.keyState(signal)],
+    ['cloudwatch:DescribeAlarms', (reader) => reader.alarms(signal)],
+    ['sns:ListSubscriptionsByTopic', (reader) => reader.subscriptions(signal)],
+    ['scheduler:ListSchedules', (reader) => reader.schedules(signal)],
+    ['sts:GetCallerIdentity', (reader) => reader.clockAheadMs(signal)],
+    ['ssm:DescribeInstanceInformation', (reader) => reader.agents([amber], signal)],
+    ['ec2:DescribeInstances', (reader) => reader.machines([amber], signal)],
+  ])('of %s is reported with its name', async (what, call) => {
     await expect(call(refusing())).rejects.toMatchObject({
       code: 'ProbeFailed',
       message: `${what} failed: AccessDeniedException`,
     });
   });
-  test('is a document that is no JSON, and a reply without a date', async () => {
-    await expect(looking(() => ({})).look.document('x', signal)).rejects.toMatchObject({
+  test('is reported for a document that is not JSON, and for a response without a date', async () => {
+    await expect(setUp(() => ({})).look.document('x', signal)).rejects.toMatchObject({
       code: 'ProbeFailed',
     });
     await expect(
-      looking(() => ({}), { sts: dated(undefined) }).look.clockAheadMs(signal),
+      setUp(() => ({}), { sts: stsWithDate(undefined) }).look.clockAheadMs(signal),
     ).rejects.toMatchObject({
       message: 'AWS’s reply has no date',
     });
   });
-  test('is a list without end', async () => {
-    const { look, asked } = looking(() => ({ NextToken: 'more' }));
-    await expect(look.alarms(signal)).rejects.toMatchObject({
+  test('is reported for an endless list', async () => {
+    const { look: reader, asked: requests } = setUp(() => ({ NextToken: 'more' }));
+    await expect(reader.alarms(signal)).rejects.toMatchObject({
       message: 'cloudwatch:DescribeAlarms has more than 10 pages',
     });
-    expect(asked).toHaveLength(10);
+    expect(requests).toHaveLength(10);
   });
 });

@@ -5,11 +5,8 @@ import { readPrices } from '../cost/prices.ts';
 import { configOf } from '../../test/support/core.ts';
 import { diagnoseWatchers, watcherUsd } from './watchers.ts';
 
-/**
- * So many validators, so many of them on each chain, and what `baton doctor` says of so many
- * watchers.
- */
-const told = (validators: number, perChain: number, watchers: number): string => {
+/** What `baton doctor` reports for this many validators, validators on each chain, and watchers. */
+const diagnoseFleet = (validators: number, perChain: number, watchers: number): string => {
   const configs = Array.from({ length: validators }, (_, index) => ({
     ...configOf(),
     id: validatorId.parse(`v-${index}`),
@@ -53,23 +50,23 @@ describe('how many watchers a fleet needs', () => {
       10,
       `warn: ${fleet(600, 600, 10)}: even ten are too few with 256 MB. sam deploy --save-params --parameter-overrides WatchMemoryMb=1769`,
     ],
-  ])('%i validators, %i of each chain, %i watchers', (validators, perChain, watchers, expected) => {
-    expect(told(validators, perChain, watchers)).toBe(expected);
+  ])('%i validators, %i on each chain, %i watchers', (validators, perChain, watchers, expected) => {
+    expect(diagnoseFleet(validators, perChain, watchers)).toBe(expected);
   });
-  test('far more than needed is said, with what each costs; somewhat more is not', () => {
-    expect(told(500, 100, 2)).toBe(
+  test('far too many watchers are reported with their cost, but a few too many are not', () => {
+    expect(diagnoseFleet(500, 100, 2)).toBe(
       `warn: ${fleet(500, 5, 2)}: 1 would do, and each costs $8.76 a month or more. sam deploy --save-params --parameter-overrides WatchShards=1`,
     );
-    expect(told(900, 100, 2)).toMatch(/^ok: /);
-    expect(told(1_000, 100, 10)).toMatch(/^warn: .* 1 would do/);
-    expect(told(4_000, 100, 10)).toMatch(/^ok: /);
+    expect(diagnoseFleet(900, 100, 2)).toMatch(/^ok: /);
+    expect(diagnoseFleet(1_000, 100, 10)).toMatch(/^warn: .* 1 would do/);
+    expect(diagnoseFleet(4_000, 100, 10)).toMatch(/^ok: /);
   });
-  test('a month of a watcher is what the prices say', () => {
+  test('the monthly cost of a watcher matches the price list', () => {
     expect(watcherUsd).toBe(
       Number((60 * 0.25 * minutesPerMonth * readPrices().prices.lambdaGbSecond.usd).toFixed(2)),
     );
   });
-  test('what nobody may read is unknown', () => {
+  test('is unknown if the schedules cannot be read', () => {
     expect(
       diagnoseWatchers({ stack: 'baton', schedules: { unknown: 'Not known: no.' } }, [configOf()]),
     ).toEqual({

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { amber, birch, configOf } from '../../test/support/core.ts';
 import { nodeSteps } from './next-steps.ts';
 
-const guardOf = (onControlPlaneLoss: string) => {
+const buildGuardFile = (onControlPlaneLoss: string) => {
   const config = configOf((one) => {
     one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss };
   });
@@ -11,8 +11,8 @@ const guardOf = (onControlPlaneLoss: string) => {
   return nodeSteps(config, node, {}).guard;
 };
 
-test('the guard of a validator whose guards ask each other is told of every other node', () => {
-  expect(guardOf('ask')).toMatchObject({
+test('with the policy ask, a guard’s file lists every other node as a peer', () => {
+  expect(buildGuardFile('ask')).toMatchObject({
     node: amber,
     onControlPlaneLoss: 'ask',
     peers: {
@@ -21,5 +21,5 @@ test('the guard of a validator whose guards ask each other is told of every othe
       nodes: [{ node: birch, address: 'ADDRESS-OF-birch:7946', publicKey: 'BASE64' }],
     },
   });
-  expect(guardOf('stop')).not.toHaveProperty('peers');
+  expect(buildGuardFile('stop')).not.toHaveProperty('peers');
 });

@@ -22,7 +22,7 @@ import {
   type RecoveryState,
 } from './next-step.ts';
 
-const seenOf = (of: Partial<RecoveryState> = {}): RecoveryState => ({
+const recoveryState = (of: Partial<RecoveryState> = {}): RecoveryState => ({
   validator: v,
   to: { name: 'birch', id: birch },
   lease: leaseOf(),
@@ -35,11 +35,11 @@ const seenOf = (of: Partial<RecoveryState> = {}): RecoveryState => ({
   notReady: null,
   ...of,
 });
-const hopeless = {
+const withoutProof = {
   prospects: [{ kind: 'relinquished', outlook: 'returns', sentence: 'It is silent.' }],
 } as const;
 
-describe('whose hands', () => {
+describe('the caller’s role', () => {
   const sts = 'arn:aws:sts::123456789012:assumed-role/';
   test.each([
     [`${sts}baton-requester/robin`, 'requester'],
@@ -57,8 +57,8 @@ describe('whose hands', () => {
     [`${sts}admin/baton-custodian`, 'other'],
     ['arn:aws:iam::123456789012:user/baton-custodian', 'other'],
     ['arn:aws:iam::123456789012:root', 'other'],
-  ] as const)('%s: %s', (arn, hand) => {
-    expect(handOf(arn, 'baton')).toBe(hand);
+  ] as const)('%s: %s', (arn, role) => {
+    expect(handOf(arn, 'baton')).toBe(role);
   });
   test.each([
     ['requester', false, true],
@@ -66,8 +66,8 @@ describe('whose hands', () => {
     ['custodian', true, false],
     ['deployer', false, false],
     ['other', true, true],
-  ] as const)('%s may apply: %s, may start: %s', (hand, applies, starts) => {
-    expect([mayApply(hand), mayStart(hand)]).toEqual([applies, starts]);
+  ] as const)('%s may apply: %s, may start: %s', (role, applies, starts) => {
+    expect([mayApply(role), mayStart(role)]).toEqual([applies, starts]);
   });
 });
 
@@ -86,49 +86,53 @@ describe('a file that only adds the node', () => {
 });
 
 describe('the next step', () => {
-  test('is to start, when the machine is ready and there could be a proof', () => {
-    expect(nextStep(seenOf())).toEqual({ step: 'start' });
+  test('is to start if the machine is ready and a proof is possible', () => {
+    expect(nextStep(recoveryState())).toEqual({ step: 'start' });
   });
   test('is to wait while the machine is not ready', () => {
-    expect(nextStep(seenOf({ notReady: 'it is not synced' }))).toEqual({
+    expect(nextStep(recoveryState({ notReady: 'it is not synced' }))).toEqual({
       step: 'wait',
       why: 'it is not synced',
     });
   });
-  test('is none while nothing could prove it, before anybody waits', () => {
-    expect(nextStep(seenOf({ ...hopeless, notReady: 'it is not synced' }))).toEqual({
+  test('is to refuse, without waiting, if no proof is possible', () => {
+    expect(nextStep(recoveryState({ ...withoutProof, notReady: 'it is not synced' }))).toEqual({
       step: 'refuse',
       code: 'EvidenceImpossible',
       sentence: `at present, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
       fix: `Bring ${amber} back if you can.`,
     });
-    expect(nextStep(seenOf({ ...hopeless, changes: ['power: true.', 'attested.'] }))).toMatchObject(
-      {
-        fix: `Bring ${amber} back if you can. A custodian could change validators.yaml: power: true. Or: attested.`,
-      },
-    );
+    expect(
+      nextStep(recoveryState({ ...withoutProof, changes: ['power: true.', 'attested.'] })),
+    ).toMatchObject({
+      fix: `Bring ${amber} back if you can. A custodian could change validators.yaml: power: true. Or: attested.`,
+    });
   });
-  test('is none while somebody has paused it', () => {
-    expect(nextStep(seenOf({ ...hopeless, paused: { by: 'robin', reason: 'looking' } }))).toEqual({
+  test('is to refuse while the validator is paused', () => {
+    expect(
+      nextStep(recoveryState({ ...withoutProof, paused: { by: 'robin', reason: 'looking' } })),
+    ).toEqual({
       step: 'refuse',
       code: 'Paused',
       sentence: 'hub-1 is paused by robin: looking',
       fix: 'baton resume hub-1',
     });
   });
-  test('is done when it is the recorded active and settled', () => {
+  test('is done if the node is the holder and the lease is HELD', () => {
     const lease = leaseOf({ holder: birch, term: t(2) });
-    expect(nextStep(seenOf({ lease, paused: { by: 'robin', reason: 'looking' } }))).toEqual({
+    expect(nextStep(recoveryState({ lease, paused: { by: 'robin', reason: 'looking' } }))).toEqual({
       step: 'done',
       sentence: 'birch is the recorded active of hub-1 in term 2.',
     });
   });
   test.each(['RELEASED', 'FENCING', 'FENCED'] as const)(
-    'is for people when it is the recorded active and %s without an execution',
+    'is to refuse if the node is the holder and the lease is %s without an execution',
     (phase) => {
       expect(
         nextStep(
-          seenOf({ lease: leaseOf({ holder: birch, term: t(2), phase, claim: run('one') }) }),
+          recoveryState({
+            lease: leaseOf({ holder: birch, term: t(2), phase, claim: run('one') }),
+          }),
         ),
       ).toEqual({
         step: 'refuse',
@@ -138,20 +142,24 @@ describe('the next step', () => {
       });
     },
   );
-  test('takes an abandoned term over', () => {
-    expect(nextStep(seenOf({ lease: leaseOf({ phase: 'FENCING', term: t(2) }) }))).toEqual({
+  test('takes over an abandoned term', () => {
+    expect(nextStep(recoveryState({ lease: leaseOf({ phase: 'FENCING', term: t(2) }) }))).toEqual({
       step: 'start',
     });
   });
-  test.each([birch, null])('follows what runs already (to %s), and starts nothing', (to) => {
-    expect(nextStep(seenOf({ running: { execution: run('one'), to }, ...hopeless }))).toEqual({
+  test.each([birch, null])('follows a running execution (to %s), and starts nothing', (to) => {
+    expect(
+      nextStep(recoveryState({ running: { execution: run('one'), to }, ...withoutProof })),
+    ).toEqual({
       step: 'follow',
       execution: 'one',
     });
   });
-  test('follows the end of its own', () => {
+  test('follows its own execution to the end', () => {
     const lease = leaseOf({ holder: birch, term: t(2), phase: 'RELEASED' });
-    expect(nextStep(seenOf({ lease, running: { execution: run('one'), to: birch } }))).toEqual({
+    expect(
+      nextStep(recoveryState({ lease, running: { execution: run('one'), to: birch } })),
+    ).toEqual({
       step: 'follow',
       execution: 'one',
     });
@@ -159,53 +167,58 @@ describe('the next step', () => {
   test.each([
     [amber, cedar, cedar],
     [birch, null, 'another node'],
-  ] as const)('leaves alone what moves it elsewhere', (holder, to, where) => {
-    expect(
-      nextStep(seenOf({ lease: leaseOf({ holder }), running: { execution: run('one'), to } })),
-    ).toEqual({
-      step: 'refuse',
-      code: 'RecoverRefused',
-      sentence: `one is moving hub-1 to ${where} already`,
-      fix: 'baton explain one',
-    });
-  });
+  ] as const)(
+    'refuses while another execution moves the validator elsewhere',
+    (holder, to, where) => {
+      expect(
+        nextStep(
+          recoveryState({ lease: leaseOf({ holder }), running: { execution: run('one'), to } }),
+        ),
+      ).toEqual({
+        step: 'refuse',
+        code: 'RecoverRefused',
+        sentence: `one is moving hub-1 to ${where} already`,
+        fix: 'baton explain one',
+      });
+    },
+  );
 });
 
-describe('who is asked', () => {
+describe('the approval message', () => {
   const withPolicy = (policy: Record<string, unknown>) =>
     configOf((one) => {
       one['policy'] = policy;
     });
-  test('is told with what they type', () => {
+  test('names the approvers and their command', () => {
     const of = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
     expect(sayApproval(of, robin)).toBe(
       '2 of role/approver, user/sam must approve it, and the requester cannot: baton approve hub-1',
     );
   });
-  test('is told when too few are left', () => {
+  test('says when too few approvers are left', () => {
     const of = withPolicy({ mode: 'watch', approvers: ['user/robin'] });
     expect(sayApproval(of, robin)).toBe(
       '1 of user/robin must approve it, and the requester cannot: too few are left, so it would expire.',
     );
   });
-  test('is nobody with auto', () => {
+  test('is absent in auto mode', () => {
     expect(sayApproval(withPolicy({ mode: 'auto', approvers: ['user/robin'] }), robin)).toBe(null);
   });
 });
 
-describe('the floor', () => {
+describe('the starting watermark', () => {
   const nodes = { heights: [101, 90, null], maxLag: 5 };
-  test('is the head and the margin, or more when a node has seen more', () => {
-    const mark = floorNow({
+  test('is the head plus the margin, or higher if a node is further ahead', () => {
+    const watermark = floorNow({
       lease: leaseOf(),
       duty: { kind: 'consensus' },
       head: 100,
       margin: 2,
       nodes,
     });
-    expect(mark).toEqual({ kind: 'consensus', height: 103, round: 2_147_483_647, step: 3 });
+    expect(watermark).toEqual({ kind: 'consensus', height: 103, round: 2_147_483_647, step: 3 });
   });
-  test('is never below that of the term before', () => {
+  test('is never below that of the previous term', () => {
     const before = { kind: 'consensus', height: 500, round: 0, step: 3 } as const;
     expect(
       floorNow({
@@ -217,14 +230,14 @@ describe('the floor', () => {
       }),
     ).toEqual(before);
   });
-  test('is also told of a lease that had none', () => {
+  test('is also estimated for a lease that had none', () => {
     const { watermark: _none, ...lease } = leaseOf();
     expect(floorNow({ lease, duty: { kind: 'slot' }, head: 100, margin: 2, nodes })).toEqual({
       kind: 'slot',
       slot: 103,
     });
   });
-  test('is not known without a head', () => {
+  test('is unknown without a head', () => {
     expect(
       floorNow({ lease: leaseOf(), duty: { kind: 'consensus' }, head: null, margin: 2, nodes }),
     ).toBe(null);
@@ -232,13 +245,13 @@ describe('the floor', () => {
   test.each([
     [{ kind: 'consensus', height: 103, round: 0, step: 3 } as const, 'height 103'],
     [{ kind: 'slot', slot: 103 } as const, 'slot 103'],
-  ])('in words', (floor, where) => {
+  ])('is described in a message', (floor, where) => {
     expect(sayFloor(floor, { to: 'birch', from: 'amber' })).toBe(
       `birch will sign nothing at or below ${where}, because amber may have signed that far. That rises until the fence is proven. ` +
         'Those duties are missed on purpose. Only a proof that carries the exact last duty of amber lowers the floor.',
     );
   });
-  test('that is not known is said to be so', () => {
+  test('is described as unknown if it cannot be determined', () => {
     expect(sayFloor(null, { to: 'birch', from: 'amber' })).toBe(
       'The floor of birch cannot be determined from here. ReleaseKey asks the vantages itself, and releases nothing until they answer.',
     );

@@ -29,7 +29,7 @@ const fleet = (
 const inOrder = ['b as standby', 'c as standby', 'move to b', 'a as standby'];
 
 test.each([0, 1, 2, 3, 4])(
-  'it stops when the validator is unwell after %i steps, and a second run does the rest',
+  'stops if the validator is unhealthy after %i steps, and a second run does the rest',
   async (steps) => {
     const { state, run } = fleet(['a', 'b', 'c']);
     state.onLook = () => {
@@ -43,20 +43,20 @@ test.each([0, 1, 2, 3, 4])(
   },
 );
 
-test('a failover in between spares the new holder', async () => {
+test('a failover between steps does not get the new holder stopped', async () => {
   const { state, run } = fleet(['a', 'b', 'c']);
   state.onLook = () => void (state.done.length === 1 && (state.holder = 'c'));
   await run();
   expect(state.done).toEqual(['b as standby', 'a as standby', 'move to a', 'c as standby']);
 });
 
-test('a move that comes back is not repeated', async () => {
+test('a move that returns to the same node is not repeated', async () => {
   const { state, run } = fleet(['a', 'b']);
   state.onLook = () => void (state.holder = 'a');
   await expect(run()).rejects.toThrow('came back to a');
 });
 
-test('members need no move, and a lone node needs --stop', async () => {
+test('active-active members need no move, and a single node needs --stop', async () => {
   expect(await fleet(['a', 'b'], { holder: '' }).run()).toMatchObject({
     upgraded: ['a', 'b'],
     movedTo: null,

@@ -52,11 +52,11 @@ const renamed = 'cosmos-main' as ValidatorId;
 const table = () => ({ client, table: 'baton' });
 const context = () => contextFor(silent(() => undefined));
 const enrolling = { yes: true, attest: statement };
-const mark = (height: number) => ({ kind: 'consensus', height, round: 0, step: 3 }) as const;
+const watermarkAt = (height: number) => ({ kind: 'consensus', height, round: 0, step: 3 }) as const;
 const stateFile = (height: number) =>
   file('state.json', JSON.stringify({ height: String(height), round: 0, step: 3 }));
 
-/** Leaves the table as a release without claims wrote it. */
+/** Leaves the table as an earlier release, which had no claims, would have written it. */
 const deleteClaims = async () => {
   const { Items = [] } = await client.send(new ScanCommand({ TableName: 'baton' }));
   for (const { pk } of Items) {
@@ -65,7 +65,7 @@ const deleteClaims = async () => {
   }
 };
 
-/** As ReleaseKey and Settle leave the lease after a switchover. */
+/** Leaves the lease as ReleaseKey and Settle do after a switchover. */
 const switchOver = async () => {
   const lease = await readLease();
   const vault = await records().readVault(hub);
@@ -106,12 +106,14 @@ describe.each([
     await run('retire', 'hub-1', '--yes');
     expect(await enrolKey(renamed)).toBe('KeyInUse');
     expect(text).toContain('baton retire hub-1 --stop');
-    await runGuard(hub, mark(130));
+    await runGuard(hub, watermarkAt(130));
     expect(await run('retire', 'hub-1', '--stop', '--yes')).toBe('ok');
     expect(await enrolKey(renamed)).toBe('ok');
-    // The vantages show 100: the old holder's last vote is the floor.
-    expect((await readLease(renamed))?.watermark).toEqual(mark(130));
-    expect(await records().votes.read(renamed)).toEqual([{ node: null, watermark: mark(130) }]);
+    // The vantages show 100, so the old holder's last vote is the starting watermark.
+    expect((await readLease(renamed))?.watermark).toEqual(watermarkAt(130));
+    expect(await records().votes.read(renamed)).toEqual([
+      { node: null, watermark: watermarkAt(130) },
+    ]);
     expect(await run('undo', 'hub-1', '--yes')).toBe('ValidatorRetired');
     expect(text).toContain('went to cosmos-main');
   });
@@ -206,7 +208,7 @@ describe('a second id', () => {
     ).toHaveLength(1);
   });
 
-  test('that an earlier release let in is reported by doctor', async () => {
+  test('that an earlier release admitted is reported by doctor', async () => {
     await enrolKey('hub-1');
     await run('doctor');
     expect(text).toContain('No two validators share a key');
@@ -216,7 +218,7 @@ describe('a second id', () => {
     expect(text).toContain(`hub-1 and cosmos-main share the key ${hubKey.publicKey}`);
   });
 
-  test('that an earlier release let in keeps the first from being restored', async () => {
+  test('that an earlier release admitted keeps the first from being restored', async () => {
     chainSignedBy();
     await enrolKey('hub-1');
     await run('retire', 'hub-1', '--yes');
@@ -263,7 +265,7 @@ describe('concurrent commands', () => {
     expect(other).toBe('KeyInUse');
   });
 
-  test('a refused write gives the claim back', async () => {
+  test('a refused write releases the claim', async () => {
     chainSignedBy();
     const path = fileFor('hub-1');
     await sealKey('hub-1', hubKey, path);
@@ -314,16 +316,20 @@ describe('a key change', () => {
     expect(await storedKeys()).toEqual(unchanged);
   });
 
-  test('installs the key while the old one signs, and raises the floor to its state', async () => {
+  test('installs the key while the old one signs, and raises the watermark to its state', async () => {
     await enrolled();
     expect(await changeKey('--state', stateFile(140))).toBe('ok');
     expect(await storedKeys()).toEqual([newKey.publicKey, newKey.publicKey]);
-    expect(await readLease()).toMatchObject({ term: 1, phase: 'HELD', watermark: mark(140) });
+    expect(await readLease()).toMatchObject({
+      term: 1,
+      phase: 'HELD',
+      watermark: watermarkAt(140),
+    });
   });
 
-  test('with a state waits for a failover to end', async () => {
+  test('with a sign state is refused until a failover has ended', async () => {
     await enrolled();
-    await putItem(table(), keyOf.lease(hub), fencing({ watermark: mark(102) }), null);
+    await putItem(table(), keyOf.lease(hub), fencing({ watermark: watermarkAt(102) }), null);
     expect(await changeKey('--state', stateFile(140))).toBe('StillInUse');
     expect(await storedKeys()).toEqual(unchanged);
   });

@@ -21,19 +21,19 @@ import { amber, birch, reportOf, t } from '../../support/core.ts';
 
 useCli();
 
-const idNow = async (): Promise<string> =>
+const readTableId = async (): Promise<string> =>
   (await new TableCheck({ client, table: 'baton' }).identity())?.id ?? '';
-const reports = async (
+const writeReports = async (
   ...all: (Partial<NodeReport> & Pick<NodeReport, 'node'>)[]
 ): Promise<void> => {
-  const rest = { table: await idNow(), term: 1 };
+  const rest = { table: await readTableId(), term: 1 };
   for (const of of all) {
     const report = reportOf({ signing: false, ...of });
     await records().writeReport(report);
     await records().writeRest(report, rest);
   }
 };
-const restored = async (): Promise<string> => {
+const restoreTable = async (): Promise<string> => {
   const path = await enrolled();
   await dynamo.restore(await dynamo.backup(), 'baton');
   return path;
@@ -41,8 +41,8 @@ const restored = async (): Promise<string> => {
 const statement = 'birch was terminated, and its disks are deleted';
 
 describe('a restored table', () => {
-  test('is what status, doctor and apply speak of first, with the next command', async () => {
-    const path = await restored();
+  test('is reported first by status, doctor and apply, with the next command', async () => {
+    const path = await restoreTable();
     await inWords('status');
     expect(text).toMatch(
       /^The table was restored from baton as it was at .* UTC, and nobody has adopted it: nobody is released\.\n.*\n.*Who may sign now: not known/,
@@ -60,15 +60,15 @@ describe('a restored table', () => {
       'hub-1 is in an unknown state. Who may sign now: amber, in term 1.',
     );
   });
-  test('is adopted after a question, which tells who rests on it', async () => {
-    const path = await restored();
-    await reports({ node: amber, relinquished: { term: t(1), watermark: null } });
+  test('is adopted after a prompt that shows which nodes use it', async () => {
+    const path = await restoreTable();
+    await writeReports({ node: amber, relinquished: { term: t(1), watermark: null } });
     expect(await baton('adopt-table', path)).toBe(4);
     expect(told).toMatchObject({ restored: true, adopted: false });
     set({ onConfirm: async () => true });
     expect(await baton('adopt-table', path)).toBe(0);
     expect(told).toEqual({
-      table: await idNow(),
+      table: await readTableId(),
       restored: true,
       adopted: true,
       validators: [
@@ -82,15 +82,15 @@ describe('a restored table', () => {
         },
       ],
     });
-    await reports({ node: birch });
+    await writeReports({ node: birch });
     expect(await inWords('adopt-table', path)).toBe(0);
     expect(text).toContain(
       'next: baton failover hub-1 --to amber --reason "the table was restored"',
     );
     expect(text).toContain('There is nothing to adopt.');
   });
-  test('is not adopted with a file that says something else: a node may be missing in the copy', async () => {
-    const path = await restored();
+  test('is not adopted with a different file, because the backup may lack a node', async () => {
+    const path = await restoreTable();
     const other = file(
       'other.yaml',
       readFileSync(path, 'utf8').replace('name: birch', 'name: beech'),
@@ -101,12 +101,12 @@ describe('a restored table', () => {
   });
 });
 
-describe('a machine that is gone for good', () => {
-  const without = (path: string, node: string, words = statement) =>
-    baton('adopt-table', path, '--yes', '--without', node, '--statement', words);
-  test('is stated by a person who types its id', async () => {
-    const path = await restored();
-    await reports({ node: amber });
+describe('a machine that is permanently gone', () => {
+  const without = (path: string, node: string, text = statement) =>
+    baton('adopt-table', path, '--yes', '--without', node, '--statement', text);
+  test('is excluded by an operator who types its id', async () => {
+    const path = await restoreTable();
+    await writeReports({ node: amber });
     typed.word = 'birch';
     expect(await without(path, 'birch')).toBe(2);
     expect(told).toMatchObject({
@@ -118,25 +118,25 @@ describe('a machine that is gone for good', () => {
     expect(found?.without).toMatchObject([{ validator: hub, node: birch, statement }]);
   });
   test.each(['short', 'what you did with the machine …', 'it is somewhere else now ...'])(
-    'is not stated by %j',
-    async (words) => {
-      const path = await restored();
+    'is not excluded with the statement %j',
+    async (text) => {
+      const path = await restoreTable();
       typed.word = birch;
-      expect(await without(path, 'birch', words)).toBe(2);
+      expect(await without(path, 'birch', text)).toBe(2);
       expect(told).toMatchObject({ error: { field: '--statement' } });
     },
   );
-  test('is none that reports here, and none that is not in the file', async () => {
-    const path = await restored();
-    await reports({ node: birch });
+  test('cannot be one that reports to this table, or one that is not in the file', async () => {
+    const path = await restoreTable();
+    await writeReports({ node: birch });
     typed.word = birch;
     expect(await without(path, 'birch')).toBe(2);
     expect(await without(path, 'cedar')).toBe(2);
   });
 });
 
-test('says what only the file has, and what only the table has', async () => {
-  const path = await restored();
+test('lists the validators that are only in the file, or only in the table', async () => {
+  const path = await restoreTable();
   const other = file('other.yaml', readFileSync(path, 'utf8').replace('id: hub-1', 'id: hub-9'));
   expect(await inWords('adopt-table', other, '--yes')).toBe(0);
   expect(text).toContain(
@@ -149,7 +149,7 @@ test('says what only the file has, and what only the table has', async () => {
   expect(text).toContain('nobody has adopted it for hub-1');
 });
 
-test('a table that was never restored needs nobody to adopt it', async () => {
+test('a table that was never restored needs no adoption', async () => {
   const path = await enrolled();
   expect(await baton('adopt-table', path)).toBe(0);
   expect(told).toMatchObject({ restored: false, adopted: false });

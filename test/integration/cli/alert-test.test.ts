@@ -14,15 +14,15 @@ import { alex, robin } from '../../support/core.ts';
 
 useCli();
 const stored = () => new AlertTests({ client, table: 'baton' }).read();
-/** The code as a person reads it in the newest message. */
-const codeIn = (index = notices.length - 1): string =>
+/** The code in the newest message, as a recipient would read it. */
+const readCode = (index = notices.length - 1): string =>
   /--ack ([a-f0-9]{8})$/.exec(notices[index]?.message ?? '')?.[1] ?? 'no code';
 const send = async (): Promise<void> => {
   expect(await baton('alert-test')).toBe(0);
 };
 
 describe('alert-test', () => {
-  test('sends one message whose code stands nowhere else', async () => {
+  test('sends one message, whose code appears nowhere else', async () => {
     await send();
     expect(notices).toEqual([
       {
@@ -37,47 +37,50 @@ describe('alert-test', () => {
       by: robin,
       test: expect.stringMatching(/^[a-f0-9]{16}$/) as string,
     });
-    expect(text).not.toContain(codeIn());
-    expect(await stored()).toMatchObject({ code: codeIn(), by: robin });
+    expect(text).not.toContain(readCode());
+    expect(await stored()).toMatchObject({ code: readCode(), by: robin });
   });
-  test('is acknowledged by who types the code, once', async () => {
+  test('is acknowledged once, by the operator who types the code', async () => {
     await send();
     set({ me: alex });
-    expect(await baton('alert-test', '--ack', ` ${codeIn().toUpperCase()} `)).toBe(0);
+    expect(await baton('alert-test', '--ack', ` ${readCode().toUpperCase()} `)).toBe(0);
     expect(told).toMatchObject({ acknowledged: true, by: alex });
     const noted = (await stored())?.acknowledged;
-    expect(noted).toMatchObject({ code: codeIn(), by: alex });
+    expect(noted).toMatchObject({ code: readCode(), by: alex });
     set({ me: robin });
-    expect(await baton('alert-test', '--ack', codeIn())).toBe(0);
+    expect(await baton('alert-test', '--ack', readCode())).toBe(0);
     expect(told).toMatchObject({ acknowledged: true, by: alex });
     expect((await stored())?.acknowledged).toEqual(noted);
   });
   test('only the code of the newest message counts', async () => {
     await send();
     await send();
-    expect(await baton('alert-test', '--ack', codeIn(0))).toBe(2);
+    expect(await baton('alert-test', '--ack', readCode(0))).toBe(2);
     expect(told).toMatchObject({ error: { code: 'AlertTestUnknown', field: '--ack' } });
     expect((await stored())?.acknowledged).toBeUndefined();
-    expect(await baton('alert-test', '--ack', codeIn(1))).toBe(0);
+    expect(await baton('alert-test', '--ack', readCode(1))).toBe(0);
   });
-  test.each(['', 'ffffffff0', 'fffffff', 'gggggggg', 'the code'])('%j is no code', async (code) => {
-    await send();
-    expect(await baton('alert-test', '--ack', code)).toBe(2);
-    expect(told).toMatchObject({
-      error: { code: 'InputInvalid', fix: 'Type the code as the message shows it.' },
-    });
-  });
-  test('a code when none was sent is not known', async () => {
+  test.each(['', 'ffffffff0', 'fffffff', 'gggggggg', 'the code'])(
+    '%j is not a valid code',
+    async (code) => {
+      await send();
+      expect(await baton('alert-test', '--ack', code)).toBe(2);
+      expect(told).toMatchObject({
+        error: { code: 'InputInvalid', fix: 'Type the code as the message shows it.' },
+      });
+    },
+  );
+  test('refuses a code if no test was sent', async () => {
     expect(await baton('alert-test', '--ack', 'ffffffff')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'AlertTestUnknown' } });
   });
-  test('a message that does not leave is said to be so, and leaves what was acknowledged', async () => {
+  test('reports a message that could not be sent, and keeps the last acknowledgement', async () => {
     await send();
-    await baton('alert-test', '--ack', codeIn());
+    await baton('alert-test', '--ack', readCode());
     set({ unreachable: true });
     expect(await baton('alert-test')).toBe(5);
     expect(told).toMatchObject({ error: { code: 'AlertFailed', field: 'BATON_TOPIC' } });
-    expect((await stored())?.acknowledged).toMatchObject({ code: codeIn() });
+    expect((await stored())?.acknowledged).toMatchObject({ code: readCode() });
   });
   test('without the table nothing is sent', async () => {
     await stopTable();
@@ -87,7 +90,7 @@ describe('alert-test', () => {
   });
 });
 
-describe('what the relay made of it', () => {
+describe('the relay’s results', () => {
   const relays = {
     hook: { kind: 'webhook', taken: true, how: 'taken', atMs: 7 },
     chat: { kind: 'telegram', taken: false, how: 'refused it (status 401)', atMs: 7 },
@@ -95,34 +98,34 @@ describe('what the relay made of it', () => {
   const note = async (of: Record<string, (typeof relays)['hook']>): Promise<void> => {
     await new AlertTests({ client, table: 'baton' }).noteRelays(notices.at(-1)?.test ?? '', of);
   };
-  test('is waited for, and told by name', async () => {
-    let looks = 0;
+  test('are awaited, and listed by destination', async () => {
+    let polls = 0;
     set({
       onSleep: async () => {
-        looks += 1;
-        if (looks === 3) await note(relays);
+        polls += 1;
+        if (polls === 3) await note(relays);
       },
     });
     expect(await baton('alert-test', '--wait')).toBe(6);
-    expect([told['relays'], looks]).toEqual([relays, 3]);
+    expect([told['relays'], polls]).toEqual([relays, 3]);
     expect(text).toContain('Waiting for the relay’s results.');
   });
-  test('is well when each took it', async () => {
+  test('succeed if every destination accepted the message', async () => {
     set({ onSleep: () => note({ hook: relays.hook }) });
     expect(await baton('alert-test', '--wait')).toBe(0);
     expect(told).toMatchObject({ sent: true, relays: { hook: { taken: true } } });
   });
-  test('is not waited for without end', async () => {
-    let looks = 0;
+  test('are not awaited forever', async () => {
+    let polls = 0;
     set({
       onSleep: async () => {
-        looks += 1;
+        polls += 1;
       },
     });
     expect(await baton('alert-test', '--wait')).toBe(0);
-    expect([told['relays'], looks]).toEqual([null, 30]);
+    expect([told['relays'], polls]).toEqual([null, 30]);
   });
-  test('is not taken from another test that somebody sends meanwhile', async () => {
+  test('are not taken from another test that was sent in the meantime', async () => {
     set({
       onSleep: async () => {
         await new AlertTests({ client, table: 'baton' }).begin({
@@ -137,7 +140,7 @@ describe('what the relay made of it', () => {
     expect(await baton('alert-test', '--wait')).toBe(0);
     expect(told['relays']).toBeNull();
   });
-  test('is shown later, and sends nothing', async () => {
+  test('are shown later by --status, which sends nothing', async () => {
     expect(await baton('alert-test', '--status')).toBe(0);
     expect(told).toEqual({ newest: null });
     await send();
@@ -153,15 +156,15 @@ describe('what the relay made of it', () => {
       },
     });
     await note(relays);
-    await baton('alert-test', '--ack', codeIn());
+    await baton('alert-test', '--ack', readCode());
     expect(await baton('alert-test', '--status')).toBe(6);
     expect(told).toMatchObject({ newest: { test, acknowledged: { by: robin }, relays } });
     expect(notices.length).toBe(1);
   });
-  test('is forgotten with the next test', async () => {
+  test('are cleared by the next test', async () => {
     await send();
     await note(relays);
-    await baton('alert-test', '--ack', codeIn());
+    await baton('alert-test', '--ack', readCode());
     await send();
     await baton('alert-test', '--status');
     expect(told).toMatchObject({ newest: { acknowledged: null, relays: null } });

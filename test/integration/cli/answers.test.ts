@@ -34,7 +34,7 @@ const attestation = () =>
     node: amber,
     sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`,
   });
-/** Ten blocks on, without a signature of it. */
+/** The chain has advanced ten blocks without this validator's signature. */
 const silent = async () => ({
   result: {
     observation: 'failing' as const,
@@ -45,7 +45,7 @@ const silent = async () => ({
   memory: { head: 100, lastSigned: null, stillMs: 0, observation: 'failing' as const },
 });
 
-describe('answers', () => {
+describe('approve and deny', () => {
   const waiting = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
     await enrolled();
     await putQuestion(
@@ -54,7 +54,7 @@ describe('answers', () => {
     );
     set({ me: alex });
   };
-  test('approve tells the execution, once', async () => {
+  test('approve notifies the execution once', async () => {
     await waiting();
     expect(await baton('approve', 'hub-1', '--plan', 'f'.repeat(12))).toBe(0);
     expect(answers).toEqual([
@@ -73,7 +73,7 @@ describe('answers', () => {
     expect(await baton('approve', 'hub-1')).toBe(4);
     expect(answers.length).toBe(1);
   });
-  test('an answer that did not reach the execution is handed over again by the same person', async () => {
+  test('a decision that did not reach the execution is delivered when the same approver repeats it', async () => {
     await waiting();
     set({ unreachable: true });
     expect(await baton('approve', 'hub-1')).toBe(6);
@@ -86,7 +86,7 @@ describe('answers', () => {
       (await new Approvals({ client, table: 'baton' }).read('a'.repeat(32)))?.decisions.length,
     ).toBe(1);
   });
-  test('two of two', async () => {
+  test('a quorum of two needs both approvers', async () => {
     await waiting({ quorum: 2 });
     expect(await baton('approve', 'hub-1')).toBe(0);
     expect(told).toMatchObject({ state: 'pending', counted: 1, quorum: 2 });
@@ -105,26 +105,26 @@ describe('answers', () => {
     ['too few digits', ['--plan', 'fff'], alex, 'PlanChanged'],
     ['the requester', [], robin, 'ApproverNotAllowed'],
     ['a stranger', [], 'arn:aws:iam::1:user/eve', 'ApproverNotAllowed'],
-  ])('%s is refused and nothing is told', async (_, args, who, errorCode) => {
+  ])('%s is refused, and the execution is not notified', async (_, args, who, errorCode) => {
     await waiting({ approvers: ['role/approver', 'role/requester'] });
     set({ me: who });
     expect(await baton('approve', 'hub-1', ...args)).toBe(4);
     expect(told).toMatchObject({ error: { code: errorCode } });
     expect(answers).toEqual([]);
   });
-  test('words too long for their record write nothing', async () => {
+  test('an empty or overlong text writes nothing', async () => {
     await waiting({ purpose: 'attestation' });
-    for (const words of ['', 'x'.repeat(1_001)]) {
-      expect(await baton('attest', 'hub-1', '--statement', words)).toBe(2);
-      expect(await baton('pause', 'hub-1', '--reason', words)).toBe(2);
-      expect(await baton('failover', 'hub-1', '--reason', words, '--no-wait')).toBe(2);
+    for (const text of ['', 'x'.repeat(1_001)]) {
+      expect(await baton('attest', 'hub-1', '--statement', text)).toBe(2);
+      expect(await baton('pause', 'hub-1', '--reason', text)).toBe(2);
+      expect(await baton('failover', 'hub-1', '--reason', text, '--no-wait')).toBe(2);
     }
     expect(
       (await new Approvals({ client, table: 'baton' }).read('a'.repeat(32)))?.decisions,
     ).toEqual([]);
     expect([await records().readPause(hub), started, answers]).toEqual([undefined, [], []]);
   });
-  test('attest needs a statement and something that waits for it', async () => {
+  test('attest needs a statement and a pending attestation', async () => {
     await waiting();
     const approvals = new Approvals({ client, table: 'baton' });
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(2);
@@ -149,15 +149,15 @@ describe('answers', () => {
 describe('attest', () => {
   const id = 'b'.repeat(32);
   const approvals = () => new Approvals({ client, table: 'baton' });
-  const asked = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
+  const requestAttestation = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
     await enrolled();
     await putQuestion(approvals(), { ...attestation(), ...of });
     set({ me: alex });
   };
   const counted = async () => (await approvals().read(id))?.decisions;
 
-  test('the line that status shows attests nothing by itself: pasted without a terminal, or with what it showed before', async () => {
-    await asked();
+  test('the command that status shows attests nothing when it is pasted without a terminal, or with the earlier example statement', async () => {
+    await requestAttestation();
     executions.set('one', { found: { status: 'RUNNING' }, events: [] });
     await inWords('status', 'hub-1');
     const line = /next: baton (attest .*?) {3}\(or: (.*)\)/.exec(text);
@@ -177,8 +177,8 @@ describe('attest', () => {
     }
     expect([await counted(), answers]).toEqual([[], []]);
   });
-  test('at the terminal shows the risk, asks what was done and for the name of the node', async () => {
-    await asked();
+  test('at a terminal, shows the risk and prompts for the action and the node’s name', async () => {
+    await requestAttestation();
     set({ onLook: silent });
     await approvals().keepLooks(id, lookedBefore());
     typed.lines = ['I pulled both cords.', 'birch'];
@@ -189,8 +189,8 @@ describe('attest', () => {
     expect(await inWords('attest', 'hub-1')).toBe(0);
     expect(await counted()).toMatchObject([{ by: alex, statement: 'Amber: I pulled both cords.' }]);
   });
-  test('whoever waits at the terminal is told that it signs, and is counted when it has stopped', async () => {
-    await asked();
+  test('at a terminal, reports that the node still signs, and counts once it has stopped', async () => {
+    await requestAttestation();
     let head = 100;
     const at = (observation: 'signing' | 'failing') => async () => {
       head += 1;
@@ -210,8 +210,8 @@ describe('attest', () => {
     expect(text).toContain('Not counted yet: hub-1 is still signing, so amber may be running.');
     expect(text).toContain('Attested; your answer is counted.');
   });
-  test('a script is refused at once while it signs', async () => {
-    await asked();
+  test('from a script, is refused immediately while the node signs', async () => {
+    await requestAttestation();
     set({
       onLook: async () => ({
         result: { observation: 'signing', head: 101, lastSigned: 100, sentence: 'x' },
@@ -224,8 +224,8 @@ describe('attest', () => {
     expect(told).toMatchObject({ error: { code: 'HolderSigns' } });
     expect(await counted()).toEqual([]);
   });
-  test('a chain that nobody sees is told, and whoever insists at the terminal is counted with that', async () => {
-    await asked();
+  test('reports an unobservable chain, and counts an operator who insists, with a note in the statement', async () => {
+    await requestAttestation();
     typed.lines = ['I pulled both cords.', 'amber'];
     expect(await inWords('attest', 'hub-1')).toBe(4);
     expect(text).toContain('the chain cannot confirm that amber has stopped');
@@ -238,8 +238,8 @@ describe('attest', () => {
   });
 });
 
-describe('the rest', () => {
-  test('status says who may sign and what the guards report', async () => {
+describe('other commands', () => {
+  test('status shows who may sign and what the guards report', async () => {
     await enrolled();
     await records().writeReport(reportOf({ validator: hub }));
     expect(await baton('status')).toBe(0);
@@ -266,7 +266,7 @@ describe('the rest', () => {
     expect(await baton('resume', 'hub-1')).toBe(0);
     expect(await records().readPause(hub)).toBe(undefined);
   });
-  test('a pause for some time ends by itself', async () => {
+  test('a timed pause ends automatically', async () => {
     await enrolled();
     expect(await baton('pause', 'hub-1', '--for', '2h')).toBe(0);
     const untilMs = 1_700_000_000_000 + 7_200_000;
@@ -285,7 +285,7 @@ describe('the rest', () => {
     expect(await baton('pause', 'hub-1', '--for', 'ever')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--for' } });
   });
-  test('a failover that ends otherwise has its own exit code', async () => {
+  test('an unsuccessful failover has its own exit code', async () => {
     await enrolled();
     expect(await baton('failover', 'hub-1', '--to', 'birch')).toBe(6);
     expect(told).toMatchObject({ status: 'FAILED', error: 'Unfenceable' });
@@ -299,16 +299,16 @@ describe('the rest', () => {
       },
     });
   });
-  test('explain tells the end', async () => {
+  test('explain shows how the execution ended', async () => {
     expect(await baton('explain', run('hub-1.t1.x'))).toBe(0);
     expect(told).toMatchObject({ execution: 'hub-1.t1.x', status: 'FAILED', error: 'Unfenceable' });
     expect(await baton('explain', 'a b')).toBe(2);
   });
-  test('no answer from AWS has its own exit code', async () => {
+  test('no response from AWS has its own exit code', async () => {
     await stopTable();
     expect(await baton('status', 'hub-1')).toBe(5);
   });
-  test('an error for people says what to type next', () => {
+  test('an error message includes the next command', () => {
     let shown = '';
     outputFor(
       { json: false, verbose: false },

@@ -27,7 +27,7 @@ useCli();
 const lease = () => new LeaseStore({ client, table: 'baton' }).read(hub);
 
 describe('apply', () => {
-  test('enrols with the key sealed for the holder and a floor above the head', async () => {
+  test('enrols with the key sealed for the holder and a starting watermark above the head', async () => {
     await enrolled();
     expect(await lease()).toMatchObject({
       term: 1,
@@ -39,7 +39,7 @@ describe('apply', () => {
     });
     expect(await records().readFleet()).toEqual(['hub-1']);
   });
-  test('again changes nothing; a change is told field by field', async () => {
+  test('changes nothing when repeated, and shows a change field by field', async () => {
     const path = await enrolled();
     expect(await baton('apply', path, '--yes')).toBe(0);
     expect(told).toEqual({ changes: [{ validator: 'hub-1', kind: 'unchanged' }], applied: false });
@@ -119,7 +119,7 @@ describe('apply', () => {
     ['unsafe', 'TableUnsafe', 4],
     ['unknown', 'LeaseUnreachable', 5],
   ] as const)(
-    'a table that is %s as a lock enrols nobody, and changes what is enrolled',
+    'a table that is %s as a lock enrols no validator, but allows changes to enrolled ones',
     async (state, errorCode, exitCode) => {
       await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
       set({ safety: { state, sentence: 'The table is what it is.' } });
@@ -150,7 +150,7 @@ describe('apply', () => {
       expect(await baton('apply', file('validators.yaml', stringify(changed)), '--yes')).toBe(0);
     },
   );
-  test('the floor is the old signer’s last duty when that is higher than the head', async () => {
+  test('the starting watermark is the old signer’s last duty if that is above the head', async () => {
     const state = file('state.json', '{"height":"500","round":1,"step":2}');
     await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file), '--state', state);
     expect(
@@ -169,7 +169,7 @@ describe('apply', () => {
       step: 2,
     });
   });
-  test('a sign state that is none seals nothing', async () => {
+  test('an invalid sign state seals nothing', async () => {
     expect(
       await baton(
         'seal',
@@ -200,7 +200,7 @@ describe('apply', () => {
     expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
     expect(await records().readConfig(hub)).toBe(undefined);
   });
-  test('a statement too long for the lease writes nothing: a lease with it could not be read again', async () => {
+  test('a statement too long for the lease writes nothing, because that lease could not be read again', async () => {
     await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
     expect(
       await baton(
@@ -230,7 +230,7 @@ describe('apply', () => {
     });
     expect(await records().readConfig(hub)).toBe(undefined);
   });
-  test('a file that would drop the recorded active is refused', async () => {
+  test('a file that would drop the holder is refused', async () => {
     await enrolled();
     const without = stringify(
       yaml((one) => {
@@ -241,7 +241,7 @@ describe('apply', () => {
     await baton('apply', file('validators.yaml', without), '--yes');
     expect(told).toMatchObject({ error: { code: 'HolderUnknown' } });
   });
-  test('no file and no YAML are said to be so', async () => {
+  test('a missing file and invalid YAML are reported', async () => {
     expect(await baton('apply', join(dir, 'nothing.yaml'))).toBe(2);
     expect(await baton('apply', file('bad.yaml', 'a: [1'))).toBe(2);
     expect(told).toMatchObject({
@@ -292,7 +292,7 @@ describe('seal', () => {
     expect(told).toMatchObject({ error: { code: errorCode } });
     expect(await records().readVault(hub)).toBe(undefined);
   });
-  test('keystores are opened by their password, and named as a set', async () => {
+  test('keystores are opened with their password, and identified as a set', async () => {
     const [keys, password] = [
       file('keystore.json', JSON.stringify(pbkdf2Keystore)),
       file('password.txt', vector.password),

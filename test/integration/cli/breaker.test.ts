@@ -23,7 +23,7 @@ const suspect = (kind: 'two-signers' | 'slashed' = 'two-signers') =>
 const frozen = 'The fleet is frozen: 1. hub-1: Seen. (survey, 1970-01-01 00:00:00 UTC)';
 
 describe('the breaker', () => {
-  test('is closed at first, and says so everywhere', async () => {
+  test('is closed at first, and every command shows that', async () => {
     await enrolled();
     expect(await baton('breaker')).toBe(0);
     expect(told).toEqual({
@@ -40,7 +40,7 @@ describe('the breaker', () => {
     expect(await baton('breaker', '--clear', '1', '--reason', why)).toBe(4);
     expect(told).toMatchObject({ error: { code: 'BreakerChanged', fix: 'baton breaker' } });
   });
-  test('shows what freezes the fleet in status, explain and doctor', async () => {
+  test('shows the reason for a freeze in status, explain and doctor', async () => {
     await enrolled();
     await suspect();
     expect(await inWords('breaker')).toBe(0);
@@ -62,7 +62,7 @@ describe('the breaker', () => {
       next: 'baton breaker',
     });
   });
-  test('is cleared in two steps, with who and why; a number that was not shown clears nothing', async () => {
+  test('is cleared in two steps, with operator and reason; a number that was not shown clears nothing', async () => {
     await enrolled();
     await suspect();
     expect(await baton('breaker', '--clear', '1')).toBe(2);
@@ -82,7 +82,7 @@ describe('the breaker', () => {
     expect(await baton('breaker')).toBe(0);
     expect(told).toMatchObject({ frozen: true, last: 3 });
   });
-  test('that a hand has broken is open, and nothing clears it', async () => {
+  test('is open if its item is corrupt, and cannot be cleared', async () => {
     await enrolled();
     await client.send(
       new PutItemCommand({
@@ -94,7 +94,7 @@ describe('the breaker', () => {
     expect(told).toMatchObject({ frozen: true, last: null });
     expect(await baton('breaker', '--clear', '0', '--reason', why)).toBe(4);
   });
-  test('that gives no answer is not closed', async () => {
+  test('does not count as closed if it cannot be read', async () => {
     await enrolled();
     await stopTable();
     expect(await baton('breaker')).toBe(5);

@@ -32,7 +32,7 @@ import {
 useCli();
 
 describe('bundle', () => {
-  test('holds everything that is known of the execution', async () => {
+  test('contains everything that is known about the execution', async () => {
     await happened();
     const { records: all, file, last } = await made();
     expect(told).toEqual({ validator: 'hub-1', execution: name, file, records: all.length, last });
@@ -98,7 +98,7 @@ describe('bundle', () => {
       parameters: { Payload: { purpose: 'approval', token: '(removed)' } },
     });
   });
-  test('holds no token and no key material', async () => {
+  test('contains no token and no key material', async () => {
     await happened();
     const lease = await contextFor(outputFor({ json: false, verbose: false })).lease.read(hub);
     const { content } = await made();
@@ -113,7 +113,7 @@ describe('bundle', () => {
     expect(secrets.filter((one) => content.includes(one))).toEqual([]);
     expect(lease?.sealed?.box).toBe('Ym94');
   });
-  test('is for its owner alone, and never covers a file by accident', async () => {
+  test('is readable only by its owner, and never overwrites a file by accident', async () => {
     await happened();
     const file = join(dir, 'two.jsonl');
     writeFileSync(file, 'mine', { mode: 0o644 });
@@ -127,13 +127,13 @@ describe('bundle', () => {
     expect(await baton('bundle', name, '--out', join(dir, 'no', 'such', 'folder'))).toBe(2);
     expect(existsSync(join(dir, 'no'))).toBe(false);
   });
-  test('of an execution that says not whose it is, or that is none', async () => {
+  test('is refused for an execution that names no validator, or does not exist', async () => {
     await enrolled();
     expect(await baton('bundle', 'nobody-knows', '--out', join(dir, 'three'))).toBe(6);
     expect(await baton('bundle', 'a b', '--out', join(dir, 'three'))).toBe(2);
     expect(existsSync(join(dir, 'three'))).toBe(false);
   });
-  test('has the whole proof while the lease still holds it', async () => {
+  test('contains the complete proof while the lease still holds it', async () => {
     await happened();
     const table = contextFor(outputFor({ json: false, verbose: false })).lease;
     const driven = { validator: hub, term: t(2), claim: name };
@@ -169,7 +169,7 @@ describe('verify-bundle', () => {
     (told['claims'] as { claim: string; state: string }[]).map(
       ({ claim, state }) => `${claim} ${state}`,
     );
-  /** The file with other records, all hashes right. */
+  /** Writes a bundle of altered records, with correct hashes. */
   const rewritten = (list: readonly BundleRecord[]): string => {
     const file = join(dir, 'rewritten.jsonl');
     writeFileSync(file, bundleOf(list).text);
@@ -184,7 +184,7 @@ describe('verify-bundle', () => {
       one.kind === 'event' && one.content['name'] === state ? (change(one) ?? []) : [one],
     );
 
-  test('says what it proves and what not', async () => {
+  test('says what it proves and what it does not', async () => {
     await happened();
     const { file, last } = await made();
     expect(await inWords('verify-bundle', file)).toBe(0);
@@ -224,7 +224,7 @@ describe('verify-bundle', () => {
     ]);
     expect(exitCode).toBe(0);
   });
-  test('finds what was changed, and another last hash', async () => {
+  test('detects a change, and an unexpected last hash', async () => {
     await happened();
     const { file, content } = await made();
     expect(await baton('verify-bundle', file, '--expect', '0'.repeat(64))).toBe(8);
@@ -328,13 +328,13 @@ describe('verify-bundle', () => {
       (list) => list.map((one) => (one.kind === 'plan' ? { ...one, content: { plan: {} } } : one)),
       'plan broken',
     ],
-  ])('finds %s, though every hash is right', async (_, change, state) => {
+  ])('detects %s, even though every hash is correct', async (_, change, state) => {
     await happened();
     const { records: all } = await made();
     expect(await baton('verify-bundle', rewritten(change(all)))).toBe(8);
     expect(states()).toContain(state);
   });
-  test('tells what it cannot know', async () => {
+  test('reports what it cannot verify as unknown', async () => {
     await happened();
     const { records: all } = await made();
     expect(

@@ -36,7 +36,7 @@ import { amber, birch, hubKey } from '../../support/core.ts';
 
 useCli();
 
-const arnOf = (digit: string) =>
+const keyArn = (digit: string) =>
   `arn:aws:kms:us-east-1:${digit.repeat(12)}:key/${digit.repeat(8)}-2222-3333-4444-555555555555`;
 
 /** The command line of a stack with this custody key. */
@@ -53,33 +53,33 @@ const stackWith = async (keyId: string, others: LocalKms[] = []) => {
       credentials: server.principal(rootArn),
     }),
   });
-  let said = '';
-  const add = (text: string) => void (said += text);
+  let printed = '';
+  const add = (text: string) => void (printed += text);
   const output = outputFor(
     { json: false, verbose: false },
     { out: add, err: add, setExitCode: () => undefined, terminal: false },
   );
   const context = { ...contextFor(output), keys };
-  const type = async (...words: string[]) => {
-    said = '';
+  const runCommand = async (...args: string[]) => {
+    printed = '';
     await programFor(
       () => context,
       () => output,
-    ).parseAsync(words, { from: 'user' });
-    return said;
+    ).parseAsync(args, { from: 'user' });
+    return printed;
   };
-  return { kms, calls, context, type };
+  return { kms, calls, context, type: runCommand };
 };
 
-test('a key goes to one other stack, unopened and with its floor, and the first never runs it again', async () => {
-  const [next, third] = [await stackWith(arnOf('2')), await stackWith(arnOf('3'))];
-  const first = await stackWith(arnOf('1'), [next.kms, third.kms]);
+test('a key is exported to one other stack, still sealed and with its watermark, and the first stack never uses it again', async () => {
+  const [next, third] = [await stackWith(keyArn('2')), await stackWith(keyArn('3'))];
+  const first = await stackWith(keyArn('1'), [next.kms, third.kms]);
   const path = await enrolled();
   await first.type('seal', 'hub-1', '--key-file', file('key.json', hubKey.file), '--replace');
   first.calls.length = 0;
   const out = join(dir, 'hub-1.sealed.json');
   const exportTo = (digit: string) =>
-    first.type('export-key', 'hub-1', '--to', arnOf(digit), '--out', out, '--yes');
+    first.type('export-key', 'hub-1', '--to', keyArn(digit), '--out', out, '--yes');
 
   expect(await exportTo('2')).toContain('StillInUse');
   await first.type('retire', 'hub-1', '--yes');
@@ -87,7 +87,7 @@ test('a key goes to one other stack, unopened and with its floor, and the first 
   expect((await readLease())?.phase).toBe('HELD');
   alive([amber, birch]);
   expect(await exportTo('2')).toContain('HolderSigns');
-  // The holder's machine is off and the chain is silent. That is no fence.
+  // The holder's machine is off and the chain is silent, but that does not prove a fence.
   powerOff();
   chainSignedBy();
   expect(await exportTo('2')).toContain('HolderNotFenced');
@@ -103,7 +103,7 @@ test('a key goes to one other stack, unopened and with its floor, and the first 
   const secret = Buffer.alloc(32, 77);
   expect(readFileSync(out, 'utf8')).not.toContain(secret.subarray(0, 30).toString('base64'));
   expect(
-    await first.type('export-key', 'hub-1', '--to', arnOf('2'), '--out', path, '--yes'),
+    await first.type('export-key', 'hub-1', '--to', keyArn('2'), '--out', path, '--yes'),
   ).toContain('is not an exported key');
 
   // The other stack's table is empty, and its vantages lag.
@@ -124,14 +124,22 @@ test('a key goes to one other stack, unopened and with its floor, and the first 
 });
 
 test('an exported key comes back under another id only with --reclaim', async () => {
-  const next = await stackWith(arnOf('2'));
-  const first = await stackWith(arnOf('1'), [next.kms]);
+  const next = await stackWith(keyArn('2'));
+  const first = await stackWith(keyArn('1'), [next.kms]);
   await enrolled();
   await first.type('seal', 'hub-1', '--key-file', file('key.json', hubKey.file), '--replace');
   await runGuard();
   await run('retire', 'hub-1', '--yes');
   const exportKey = () =>
-    first.type('export-key', 'hub-1', '--to', arnOf('2'), '--out', join(dir, 'back.json'), '--yes');
+    first.type(
+      'export-key',
+      'hub-1',
+      '--to',
+      keyArn('2'),
+      '--out',
+      join(dir, 'back.json'),
+      '--yes',
+    );
   expect(await exportKey()).toContain('baton import-key');
   chainSignedBy();
   expect(await enrolKey('hub-2')).toBe('KeyInUse');
@@ -140,14 +148,14 @@ test('an exported key comes back under another id only with --reclaim', async ()
 });
 
 test('a closed arbiter does not export a key that another validator has taken over', async () => {
-  const next = await stackWith(arnOf('2'));
-  const first = await stackWith(arnOf('1'), [next.kms]);
+  const next = await stackWith(keyArn('2'));
+  const first = await stackWith(keyArn('1'), [next.kms]);
   await enrolled((validator) => (validator['custody'] = 'gate'));
   await run('gate', 'close', 'hub-1', '--yes');
   expect(await enrolKey('hub-2')).toBe('ok');
   await run('retire', 'hub-1', '--yes');
   const exportKey = (id: string) =>
-    first.type('export-key', id, '--to', arnOf('2'), '--out', join(dir, 'taken.json'), '--yes');
+    first.type('export-key', id, '--to', keyArn('2'), '--out', join(dir, 'taken.json'), '--yes');
   expect(await exportKey('hub-1')).toContain('belongs to hub-2');
   await first.type('seal', 'hub-2', '--key-file', file('key.json', hubKey.file), '--replace');
   await runGuard('hub-2');
@@ -156,16 +164,16 @@ test('a closed arbiter does not export a key that another validator has taken ov
   expect(await exportKey('hub-1')).toContain('was exported as hub-2');
 });
 
-test('a vote that a halted chain has not decided goes with the key', async () => {
-  const next = await stackWith(arnOf('2'));
-  const first = await stackWith(arnOf('1'), [next.kms]);
+test('a vote that a halted chain has not decided is exported with the key', async () => {
+  const next = await stackWith(keyArn('2'));
+  const first = await stackWith(keyArn('1'), [next.kms]);
   await enrolled();
   await first.type('seal', 'hub-1', '--key-file', file('key.json', hubKey.file), '--replace');
   const vote = { kind: 'consensus', height: 101, round: 0, step: 2 } as const;
   await runGuard(hub, vote);
   await run('retire', 'hub-1', '--yes');
   const out = join(dir, 'halted.json');
-  await first.type('export-key', 'hub-1', '--to', arnOf('2'), '--out', out, '--yes');
+  await first.type('export-key', 'hub-1', '--to', keyArn('2'), '--out', out, '--yes');
   for (const pk of [keyOf.config(hub), keyOf.lease(hub), keyOf.vault(hub), keyOf.signed(hub)]) {
     await client.send(new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: pk } } }));
   }

@@ -8,7 +8,7 @@ import { knownNames } from '../../../cli/known-names.ts';
 import { completionsOf } from '../../../cli/program/completion.ts';
 import { yaml } from '../../support/core.ts';
 
-/** test/infra/package asks real shells. */
+/** test/infra/package tests completion in real shells. */
 
 const program = programFor();
 const offered = (line: string): Promise<string[]> =>
@@ -64,7 +64,7 @@ test('it offers every command, and each of their options', async () => {
 test('names come from validators.yaml, and only plain ones reach the shell', async () => {
   const before = process.cwd();
   const folder = mkdtempSync(join(tmpdir(), 'names-'));
-  // With one of these set, names would be asked of AWS.
+  // If one of these were set, the names would be read from AWS.
   for (const name of ['BATON_STACK', 'BATON_KMS_KEY']) vi.stubEnv(name, undefined);
   process.chdir(folder);
   onTestFinished(() => {

@@ -25,7 +25,7 @@ import { amber, attempt, birch, reportOf, robin, run } from '../../support/core.
 useCli();
 
 let sequence = 1;
-const reports = async (nodes: readonly (typeof amber)[]): Promise<void> => {
+const writeReports = async (nodes: readonly (typeof amber)[]): Promise<void> => {
   sequence += 1;
   for (const node of nodes) {
     await records().writeReport(
@@ -33,20 +33,20 @@ const reports = async (nodes: readonly (typeof amber)[]): Promise<void> => {
     );
   }
 };
-const runs = (node: typeof amber, version: string, state: 'off' | 'on' | 'unknown') =>
+const reportClient = (node: typeof amber, version: string, state: 'off' | 'on' | 'unknown') =>
   records().writeClient(
     { validator: hub, node },
     { release: { name: 'CometBFT', version }, setting: { state, sentence: 'Why.', fix: 'How.' } },
   );
-/** A validator that is enrolled, with guards that report whenever the doctor waits. */
-const well = async (alive: readonly (typeof amber)[] = [amber, birch]): Promise<void> => {
+/** Enrols a validator whose guards report whenever doctor waits. */
+const enrolHealthy = async (alive: readonly (typeof amber)[] = [amber, birch]): Promise<void> => {
   await enrolled();
-  await reports([amber, birch]);
-  for (const node of [amber, birch]) await runs(node, '0.38.19', 'off');
-  set({ onSleep: () => reports(alive) });
+  await writeReports([amber, birch]);
+  for (const node of [amber, birch]) await reportClient(node, '0.38.19', 'off');
+  set({ onSleep: () => writeReports(alive) });
 };
 const findings = (): Finding[] => told['findings'] as Finding[];
-const statesOf = (state: string): string[] =>
+const checksInState = (state: string): string[] =>
   findings()
     .filter((one) => one.state === state)
     .map(({ check, node }) => (node === null ? check : `${check} ${node}`));
@@ -54,25 +54,25 @@ const put = (pk: string, value: Record<string, unknown>) =>
   client.send(new PutItemCommand({ TableName: 'baton', Item: toItem({ ...value, pk }) }));
 
 describe('doctor', () => {
-  test('of a validator that could fail over is done, and changes nothing', async () => {
-    await well();
+  test('succeeds for a validator that could fail over, and changes nothing', async () => {
+    await enrolHealthy();
     const before = await new LeaseStore({ client, table: 'baton' }).read(hub);
     expect(await baton('doctor', 'hub-1', '--vault')).toBe(0);
     expect([
-      statesOf('fail'),
-      statesOf('unknown'),
-      statesOf('unchecked'),
-      statesOf('warn'),
+      checksInState('fail'),
+      checksInState('unknown'),
+      checksInState('unchecked'),
+      checksInState('warn'),
     ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences']]);
     expect(told['counts']).toEqual({ ok: 35, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
     expect(await new LeaseStore({ client, table: 'baton' }).read(hub)).toEqual(before);
   });
-  test('warns of a client that was not tested, and fails a setting that stops a standby', async () => {
-    await well();
-    await runs(amber, '2.0.0-rc1', 'unknown');
-    await runs(birch, '1.0.0', 'on');
+  test('warns about an untested client, and fails a setting that stops a standby', async () => {
+    await enrolHealthy();
+    await reportClient(amber, '2.0.0-rc1', 'unknown');
+    await reportClient(birch, '1.0.0', 'on');
     expect(await baton('doctor', 'hub-1', '--vault')).toBe(7);
-    expect(statesOf('unchecked')).toEqual(['client-settings amber']);
+    expect(checksInState('unchecked')).toEqual(['client-settings amber']);
     expect(findings().filter(({ state }) => state === 'fail')).toMatchObject([
       { check: 'client-settings', node: 'birch', sentence: 'Why.', next: 'How.' },
     ]);
@@ -87,34 +87,34 @@ describe('doctor', () => {
   test('leaves the client of an older guard unchecked', async () => {
     await enrolled();
     await baton('doctor', 'hub-1', '--vault');
-    expect(statesOf('unchecked')).toEqual(['client amber', 'client birch']);
+    expect(checksInState('unchecked')).toEqual(['client amber', 'client birch']);
   });
-  test('without --vault looks at no key, and says so', async () => {
-    await well();
+  test('reads no key without --vault, and says so', async () => {
+    await enrolHealthy();
     expect(await baton('doctor')).toBe(0);
-    expect(statesOf('unchecked')).toEqual(['key']);
+    expect(checksInState('unchecked')).toEqual(['key']);
     expect(findings().find(({ check }) => check === 'key')).toMatchObject({
       validator: 'hub-1',
       next: expect.stringContaining('--vault') as string,
     });
   });
-  test('of a guard that stands still fails with its own code', async () => {
-    await well([amber]);
+  test('fails with its own exit code if a guard has stopped reporting', async () => {
+    await enrolHealthy([amber]);
     expect(await baton('doctor', 'hub-1')).toBe(7);
-    expect(statesOf('fail')).toEqual(['guard birch']);
-    expect(statesOf('unknown')).toEqual(['ready birch']);
+    expect(checksInState('fail')).toEqual(['guard birch']);
+    expect(checksInState('unknown')).toEqual(['ready birch']);
   });
-  test('tells an alert test that somebody got, and a pause', async () => {
-    await well();
+  test('reports an acknowledged alert test, and a pause', async () => {
+    await enrolHealthy();
     const tests = new AlertTests({ client, table: 'baton' });
     await tests.begin({ id: '0a1b2c3d4e5f6071', code: '1a2b3c4d', sentAtMs: 1, by: robin });
     await tests.acknowledge({ code: '1a2b3c4d', atMs: 1_700_000_000_000, by: robin });
     await baton('pause', 'hub-1');
     expect(await baton('doctor', 'hub-1')).toBe(0);
-    expect(statesOf('warn')).toEqual(['pause', 'drill', 'fences']);
+    expect(checksInState('warn')).toEqual(['pause', 'drill', 'fences']);
   });
-  test('of a term whose execution has ended', async () => {
-    await well();
+  test('reports a term whose execution has ended', async () => {
+    await enrolHealthy();
     const lease = new LeaseStore({ client, table: 'baton' });
     const seen = await lease.read(hub);
     if (!seen) throw new Error('not enrolled');
@@ -122,22 +122,22 @@ describe('doctor', () => {
       takeTerm(seen, { claim: run('one'), candidate: birch, attempt: attempt('one') }),
     );
     expect(await baton('doctor', 'hub-1')).toBe(7);
-    expect(statesOf('fail')).toEqual(['lease']);
+    expect(checksInState('fail')).toEqual(['lease']);
   });
-  test('of a fleet without validators, and of one that nobody configured', async () => {
+  test('reports an empty fleet, and a validator that is not configured', async () => {
     expect(await baton('doctor')).toBe(7);
-    expect(statesOf('fail')).toEqual(['fleet']);
+    expect(checksInState('fail')).toEqual(['fleet']);
     expect(await baton('doctor', 'hub-9')).toBe(7);
-    expect(statesOf('fail')).toEqual(['fleet', 'configuration']);
+    expect(checksInState('fail')).toEqual(['fleet', 'configuration']);
     expect(await baton('doctor', 'a b')).toBe(2);
   });
-  test('of an item that a hand has broken fails, and goes on with the rest', async () => {
-    await well();
+  test('fails on a corrupt item, and continues with the other checks', async () => {
+    await enrolHealthy();
     await put(keyOf.pause('hub-1'), { by: 5 });
     expect(await baton('doctor', 'hub-1')).toBe(7);
-    expect(statesOf('fail')).toEqual(['pause']);
+    expect(checksInState('fail')).toEqual(['pause']);
   });
-  test('that AWS does not answer knows nothing, and calls nothing well', async () => {
+  test('reports unknown, never ok, if AWS does not respond', async () => {
     await stopTable();
     const down = async (): Promise<never> => {
       throw new BatonError('ProbeFailed', 'no answer', { fix: 'Wait.' });
@@ -155,8 +155,8 @@ describe('doctor', () => {
     });
     parameters.beforeCall = down;
     expect(await baton('doctor', 'hub-1')).toBe(5);
-    expect(statesOf('ok')).toEqual(['caller']);
-    expect(statesOf('unknown')).toEqual([
+    expect(checksInState('ok')).toEqual(['caller']);
+    expect(checksInState('unknown')).toEqual([
       ...[
         'table',
         'fleet',
@@ -173,8 +173,8 @@ describe('doctor', () => {
       'configuration',
     ]);
   });
-  test('says what it found in lines for people', async () => {
-    await well([amber]);
+  test('prints its findings as text', async () => {
+    await enrolHealthy([amber]);
     await inWords('doctor', 'hub-1');
     expect(text).toMatch(/^fail /);
     expect(text).not.toMatch(/^ok /m);
@@ -192,8 +192,8 @@ describe('doctor', () => {
     );
     expect(lines.slice(-2)).toEqual(['32 ok, 3 warnings, 1 failed, 1 unknown, 1 not checked.', '']);
   });
-  test('hides no ringing alarm, misses none that is optional, and knows a missing document', async () => {
-    await well();
+  test('reports a firing alarm and a missing document, but not an absent optional alarm', async () => {
+    await enrolHealthy();
     const alarm = {
       name: 'baton-GuardSilent',
       state: 'ALARM',
@@ -209,8 +209,8 @@ describe('doctor', () => {
     expect(text).not.toContain('SlackFailing');
     expect(text).toMatch(/^fail +documents +Missing: baton-fence.*\n.*sam deploy/);
   });
-  test('tells what AWS says of the stack and of the machines', async () => {
-    await well();
+  test('reports the state of the stack and the machines in AWS', async () => {
+    await enrolHealthy();
     set({
       look: {
         keyState: async () => 'PendingDeletion',
@@ -227,17 +227,17 @@ describe('doctor', () => {
       paged: false,
     });
     expect(await baton('doctor', 'hub-1')).toBe(7);
-    expect(statesOf('fail')).toEqual([
+    expect(checksInState('fail')).toEqual([
       'custody-key',
       'agent amber',
       'agent birch',
       'machine amber',
       'machine birch',
     ]);
-    expect(statesOf('unchecked')).toEqual(['subscriptions', 'key', 'chain']);
+    expect(checksInState('unchecked')).toEqual(['subscriptions', 'key', 'chain']);
   });
-  test('of a chain that the watch cannot see fails', async () => {
-    await well();
+  test('fails if Watch cannot observe the chain', async () => {
+    await enrolHealthy();
     await records().writeWatch(hub, 'home', {
       samples: [],
       state: 'unobservable',
@@ -245,6 +245,6 @@ describe('doctor', () => {
       paged: false,
     });
     expect(await baton('doctor', 'hub-1')).toBe(7);
-    expect(statesOf('fail')).toEqual(['chain']);
+    expect(checksInState('fail')).toEqual(['chain']);
   });
 });

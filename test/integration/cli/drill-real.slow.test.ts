@@ -34,15 +34,15 @@ import {
 } from '../../support/core.ts';
 
 /**
- * `baton drill --real` as a person types it: what it refuses, what it starts, and what it says when
- * the way ends early.
+ * `baton drill --real` from the command line: what it refuses, what it starts, and what it prints
+ * if a leg fails.
  */
 
 useCli();
 
 let sequence = 1;
 const leases = (): LeaseStore => new LeaseStore({ client, table: 'baton' });
-const reports = async (nodes: readonly NodeId[] = [amber, birch]): Promise<void> => {
+const writeReports = async (nodes: readonly NodeId[] = [amber, birch]): Promise<void> => {
   sequence += 1;
   const holder = (await leases().read(hub))?.holder;
   const term = (await leases().read(hub))?.releasedTerm;
@@ -67,7 +67,7 @@ const at = (state: string, atMs: number, output: unknown) => ({
   atMs,
   output: JSON.stringify(output),
 });
-const wentWell = [
+const successfulHistory = [
   { id: 1, type: 'ExecutionStarted', atMs: 1_000 },
   at('Fence', 3_000, { state: 'fenced', kind: 'relinquished' }),
   at('ReleaseKey', 3_500, { holder: birch }),
@@ -75,10 +75,10 @@ const wentWell = [
 ];
 
 /**
- * The execution does what it should: the right to sign goes to the node that is asked for, or to
- * the other one.
+ * Fakes a successful execution: the right to sign moves to the requested node, or else to the other
+ * one.
  */
-const moves = async (name: string, input: Record<string, unknown>): Promise<void> => {
+const executeMove = async (name: string, input: Record<string, unknown>): Promise<void> => {
   const seen = await leases().read(hub);
   if (!seen) throw new Error('not enrolled');
   const candidate = (input['to'] as NodeId | undefined) ?? (seen.holder === amber ? birch : amber);
@@ -95,9 +95,12 @@ const moves = async (name: string, input: Record<string, unknown>): Promise<void
   );
   await leases().mustWrite(release(driven, { candidate, attempt: attempt(`${name}/3`) }));
   await leases().mustWrite(settle(driven, { attempt: attempt(`${name}/4`) }));
-  executions.set(name, { found: { status: 'SUCCEEDED', sentence: 'It signs.' }, events: wentWell });
+  executions.set(name, {
+    found: { status: 'SUCCEEDED', sentence: 'It signs.' },
+    events: successfulHistory,
+  });
 };
-const ends = (error: string) => async (name: string) => {
+const failWith = (error: string) => async (name: string) => {
   executions.set(name, { found: { status: 'FAILED', error, cause: 'As it says.' }, events: [] });
 };
 
@@ -106,12 +109,12 @@ const drill = (...more: string[]): Promise<number> =>
 
 beforeEach(async () => {
   await enrolled();
-  await reports();
-  set({ onSleep: () => reports(), onStart: moves });
+  await writeReports();
+  set({ onSleep: () => writeReports(), onStart: executeMove });
 });
 
-describe('there and back', () => {
-  test('are two switchovers like every other, and both are timed', async () => {
+describe('the two legs', () => {
+  test('are ordinary switchovers, and both are timed', async () => {
     expect(await drill('--yes')).toBe(0);
     expect(started.length).toBe(2);
     expect(started[0]).toMatch(/^hub-1\.t1\.drill-real-[0-9a-f]{8}$/);
@@ -139,7 +142,7 @@ describe('there and back', () => {
       ],
     });
   });
-  test('say first what will happen, and ask for the name', async () => {
+  test('are announced first, with a prompt for the validator’s id', async () => {
     typed.word = 'hub-1';
     expect(await inWords('drill', '--real', '--validator', 'hub-1', '--to', 'birch')).toBe(0);
     expect(text).toContain('This moves the real validator hub-1 from amber');
@@ -148,7 +151,7 @@ describe('there and back', () => {
     expect(text).toContain('Who may sign now: amber, in term 3.');
     expect(inputs[0]).toMatchObject({ to: birch });
   });
-  test('go on only when the name was typed', async () => {
+  test('start only if the id was typed', async () => {
     for (const word of ['', 'y', 'hub-2']) {
       typed.word = word;
       expect(await drill()).toBe(4);
@@ -203,7 +206,7 @@ describe('nothing is started', () => {
     ],
     [
       'with a silent guard',
-      () => set({ onSleep: () => reports([amber]) }),
+      () => set({ onSleep: () => writeReports([amber]) }),
       [],
       4,
       'a failover could not succeed now: guard of birch: Its guard has stopped reporting',
@@ -250,7 +253,7 @@ describe('nothing is started', () => {
     expect(told).toMatchObject({ error: { message: expect.stringContaining(message) as string } });
     expect(started).toEqual([]);
   });
-  test('without the name of a validator, and its options are of --real alone', async () => {
+  test('without a validator, or if its options are used without --real', async () => {
     expect(await baton('drill', '--real')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--validator' } });
     for (const [option, ...value] of [
@@ -267,9 +270,9 @@ describe('nothing is started', () => {
   });
 });
 
-describe('it stops and says where things stand', () => {
-  test('when the way there is refused', async () => {
-    set({ onStart: ends('Denied') });
+describe('it stops and reports the current state', () => {
+  test('when the first leg is refused', async () => {
+    set({ onStart: failWith('Denied') });
     expect(await drill('--yes')).toBe(6);
     expect(told).toMatchObject({
       ok: false,
@@ -279,11 +282,11 @@ describe('it stops and says where things stand', () => {
     });
     expect(started.length).toBe(1);
   });
-  test('when it went there and did not end well', async () => {
+  test('when the validator moved but the execution failed', async () => {
     set({
       onStart: async (name, input) => {
-        await moves(name, input);
-        await ends('RejoinFailed')(name);
+        await executeMove(name, input);
+        await failWith('RejoinFailed')(name);
       },
     });
     expect(await drill('--yes')).toBe(6);
@@ -296,8 +299,8 @@ describe('it stops and says where things stand', () => {
   test('when the old node does not become a standby again', async () => {
     set({
       onStart: async (name, input) => {
-        await moves(name, input);
-        set({ onSleep: () => reports([birch]) });
+        await executeMove(name, input);
+        set({ onSleep: () => writeReports([birch]) });
       },
     });
     expect(await inWords('drill', '--real', '--validator', 'hub-1', '--yes')).toBe(6);
@@ -308,10 +311,10 @@ describe('it stops and says where things stand', () => {
       'next: when it is ready: baton switchover hub-1 --to amber --reason drill',
     );
   });
-  test('when somebody pauses it between the ways', async () => {
+  test('when the validator is paused between the legs', async () => {
     set({
       onStart: async (name, input) => {
-        await moves(name, input);
+        await executeMove(name, input);
         await records().pause(hub, { by: 'kim', reason: 'Enough.', atMs: 1 });
       },
     });
@@ -322,9 +325,10 @@ describe('it stops and says where things stand', () => {
       next: 'baton resume hub-1   (then: baton switchover hub-1 --to amber --reason drill)',
     });
   });
-  test('when the way back is refused', async () => {
+  test('when the second leg is refused', async () => {
     set({
-      onStart: (name, input) => (started.length === 1 ? moves(name, input) : ends('Expired')(name)),
+      onStart: (name, input) =>
+        started.length === 1 ? executeMove(name, input) : failWith('Expired')(name),
     });
     expect(await drill('--yes')).toBe(6);
     expect(told).toMatchObject({
@@ -333,15 +337,15 @@ describe('it stops and says where things stand', () => {
       why: 'The move back ended Expired. As it says.',
     });
   });
-  test('when it is interrupted: the execution goes on, and nothing more is started', async () => {
+  test('when it is interrupted: the execution continues, and nothing more is started', async () => {
     set({
       onStart: async (name) => {
         executions.set(name, { found: { status: 'RUNNING' }, events: [] });
         interruptNow();
       },
-      // The guards are looked at before: they wait too.
+      // The check of the guards before the first leg sleeps too.
       onSleep: async () =>
-        started.length === 0 ? reports() : Promise.reject(new Error('aborted')),
+        started.length === 0 ? writeReports() : Promise.reject(new Error('aborted')),
     });
     expect(await drill('--yes')).toBe(6);
     expect(told).toMatchObject({

@@ -148,7 +148,7 @@ test.each([
 );
 
 describe('a statement', () => {
-  test('counts only from a second person', async () => {
+  test('counts only from a second operator', async () => {
     await enrolKey('hub-1');
     expect(await stop(...destroyed)).toBe('ApproverNotAllowed');
     expect((await readLease())?.phase).toBe('HELD');

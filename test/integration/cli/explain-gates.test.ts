@@ -18,7 +18,7 @@ import { amber, birch, reportOf, robin } from '../../support/core.ts';
 useCli();
 
 let sequence = 1;
-const alive = (): void => {
+const keepGuardsAlive = (): void => {
   set({
     onSleep: async () => {
       sequence += 1;
@@ -32,9 +32,9 @@ const alive = (): void => {
 };
 
 describe('explain gates', () => {
-  test('shows each gate for each of those who might ask, and starts nothing', async () => {
+  test('shows each precondition for each kind of request, and starts nothing', async () => {
     await enrolled();
-    alive();
+    keepGuardsAlive();
     await records().pause(hub, { by: robin, reason: 'Upgrade.', atMs: 1 });
     expect(await inWords('explain', 'gates', 'hub-1')).toBe(0);
     const lines = text.trimEnd().split('\n');
@@ -56,11 +56,11 @@ describe('explain gates', () => {
     );
     expect(started).toEqual([]);
   });
-  test('as JSON says who would be refused, and why', async () => {
+  test('as JSON shows which requests would be refused, and why', async () => {
     await enrolled((one) => {
       one['policy'] = { mode: 'watch' };
     });
-    alive();
+    keepGuardsAlive();
     expect(await baton('explain', 'gates', 'hub-1')).toBe(0);
     expect((told['requests'] as { code: string | null }[]).map(({ code }) => code)).toEqual([
       'Watching',
@@ -75,7 +75,7 @@ describe('explain gates', () => {
       verdicts: ['closed', 'open', 'open'],
     });
   });
-  test('of a validator that is not enrolled has one gate', async () => {
+  test('shows one precondition for a validator that is not enrolled', async () => {
     await enrolled();
     expect(await baton('explain', 'gates')).toBe(2);
     expect(told).toMatchObject({ error: { message: 'explain gates needs a validator' } });
@@ -85,7 +85,7 @@ describe('explain gates', () => {
 
 describe('explain of an execution', () => {
   const name = executionName.parse('hub-1.t1.x');
-  const gate = {
+  const precondition = {
     gate: 'pause',
     node: null,
     seen: 'paused by robin: x',
@@ -101,12 +101,12 @@ describe('explain of an execution', () => {
       ],
     });
   };
-  test('shows what its own Assess looked at', async () => {
+  test('shows the preconditions that its Assess checked', async () => {
     assessed(
       JSON.stringify({
         decision: 'refused',
         sentence: 'No.',
-        gates: [gate, { ...gate, gate: 'synced', node: birch, verdict: 'open' }],
+        gates: [precondition, { ...precondition, gate: 'synced', node: birch, verdict: 'open' }],
       }),
     );
     expect(await inWords('explain', name)).toBe(0);
@@ -119,13 +119,13 @@ describe('explain of an execution', () => {
       ].join('\n'),
     );
     await baton('explain', name);
-    expect(told).toMatchObject({ gates: [gate, { gate: 'synced' }] });
+    expect(told).toMatchObject({ gates: [precondition, { gate: 'synced' }] });
   });
   test.each([
     '{"sentence":"An older version."}',
     'half {',
-    JSON.stringify({ gates: [{ ...gate, verdict: 'maybe' }] }),
-  ])('that says %s shows none', async (output) => {
+    JSON.stringify({ gates: [{ ...precondition, verdict: 'maybe' }] }),
+  ])('shows none if the output of Assess is %s', async (output) => {
     assessed(output);
     await baton('explain', name);
     expect(told).toMatchObject({ gates: null });

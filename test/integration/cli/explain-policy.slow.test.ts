@@ -22,7 +22,7 @@ const outcomes = (): unknown[] =>
 const now = 1_700_000_000_000;
 
 describe('explain policy', () => {
-  test('tells what Assess would answer, and starts nothing', async () => {
+  test('shows what Assess would decide, and starts nothing', async () => {
     await enrolled();
     alive([amber, birch]);
     expect(await inWords('explain', 'policy', 'hub-1')).toBe(0);
@@ -53,7 +53,7 @@ describe('explain policy', () => {
     ]);
     expect(started).toEqual([]);
   });
-  test('of a policy that acts by itself, with its assumptions', async () => {
+  test('shows an automatic policy with its assumptions', async () => {
     await enrolled((one) => {
       one['policy'] = {
         mode: 'auto',
@@ -71,7 +71,7 @@ describe('explain policy', () => {
       'If the watch finds it failing: it proceeds automatically. Plan: fence amber',
     );
   });
-  test('names what keeps it back: for a verdict, for people, and why no standby is ready', async () => {
+  test('shows what blocks a verdict and an operator’s request, and why no standby is ready', async () => {
     await enrolled();
     alive([amber, birch]);
     await records().addHistory(hub, { execution: 'one', atMs: now - 60_000 });
@@ -88,7 +88,7 @@ describe('explain policy', () => {
       ],
     });
   });
-  test('of a pause that holds, of one that is over, and of a streak', async () => {
+  test('shows an active pause, an expired one, and a streak of failovers', async () => {
     await enrolled();
     alive([amber, birch]);
     await records().writeWatch(hub, 'home', {
@@ -108,14 +108,14 @@ describe('explain policy', () => {
     await baton('explain', 'policy', 'hub-1');
     expect(told).toMatchObject({ paused: null });
   });
-  test('of a validator that nobody configured, and of one that is not enrolled', async () => {
+  test('handles a validator that is not configured, and one that is not enrolled', async () => {
     expect(await baton('explain', 'policy', 'hub-1')).toBe(2);
     await records().writeConfig(configOf());
     expect(await baton('explain', 'policy', 'hub-1')).toBe(0);
     expect(outcomes()).toEqual(['LeaseMissing', 'LeaseMissing', 'LeaseMissing']);
     expect(told).toMatchObject({ lease: null });
   });
-  test('needs a validator, and an execution needs none', async () => {
+  test('needs a validator, unlike explain of an execution', async () => {
     expect(await baton('explain', 'policy')).toBe(2);
     expect(told).toMatchObject({
       error: { message: 'explain policy needs a validator', field: 'VALIDATOR' },

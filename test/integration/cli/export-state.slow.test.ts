@@ -13,7 +13,7 @@ import { amber, birch } from '../../support/core.ts';
 
 useCli();
 
-test('the head and a margin, as each signer of the chain keeps it', async () => {
+test('prints the head plus a margin, in each signer format of the chain', async () => {
   await enrolled();
   alive([birch]);
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(0);
@@ -44,14 +44,14 @@ test('is refused while the holder signs', async () => {
   });
 });
 
-test('nothing is written that is not known', async () => {
+test('prints nothing if the watermark is unknown', async () => {
   await enrolled();
   set({ head: null });
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(4);
   expect(told).toMatchObject({ error: { code: 'WatermarkUnknown' } });
 });
 
-test('a format that its chain does not have', async () => {
+test('refuses a format that the chain does not have', async () => {
   await enrolled();
   expect(await baton('export-state', 'hub-1', '--format', 'eip3076')).toBe(2);
   expect(told).toMatchObject({

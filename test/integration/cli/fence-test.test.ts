@@ -17,8 +17,8 @@ import { configOf, robin } from '../../support/core.ts';
 useCli();
 
 const nowMs = 1_700_000_000_000;
-/** What FenceTest would note. */
-const note = async (code: FenceTestCode = 'works', atMs = nowMs): Promise<void> => {
+/** Writes what the FenceTest function would record. */
+const recordResults = async (code: FenceTestCode = 'works', atMs = nowMs): Promise<void> => {
   const wanted = wantedFences(configOf());
   const tested = wanted.map((one) => ({
     ...one,
@@ -37,39 +37,39 @@ const note = async (code: FenceTestCode = 'works', atMs = nowMs): Promise<void> 
     }),
   );
 };
-const noting = (...of: Parameters<typeof note>): void => {
+const recordOnRun = (...of: Parameters<typeof recordResults>): void => {
   fenceAsks.length = 0;
-  set({ onFenceTest: () => note(...of) });
+  set({ onFenceTest: () => recordResults(...of) });
 };
 
-test('asks the stack to test, and tells what it found', async () => {
+test('has the stack run the test, and prints the results', async () => {
   await enrolled();
-  noting();
+  recordOnRun();
   expect(await baton('fence-test')).toBe(0);
   expect(fenceAsks).toEqual([{ by: robin }]);
   expect(told).toMatchObject({ ok: true, validators: [{ validator: 'hub-1', ok: true }] });
   expect(await baton('fence-test', 'hub-1', '--node', 'birch')).toBe(0);
   expect(fenceAsks[1]).toEqual({ by: robin, validator: 'hub-1', node: 'birch' });
 });
-test('a fence that failed ends with 7 and the runbook, and status and doctor tell it', async () => {
+test('a failed fence exits with 7 and names the runbook, and status and doctor report it', async () => {
   await enrolled();
-  noting('PowerUnreachable');
+  recordOnRun('PowerUnreachable');
   expect(await baton('fence-test', 'hub-1')).toBe(7);
   expect(told).toMatchObject({ ok: false });
-  const sentence =
+  const message =
     '2 of 4 fences failed their last test: amber powered-off (PowerUnreachable), birch powered-off (PowerUnreachable).';
   await baton('status');
-  expect(told).toMatchObject({ validators: [{ fences: { ok: false, sentence } }] });
+  expect(told).toMatchObject({ validators: [{ fences: { ok: false, sentence: message } }] });
   await baton('doctor', 'hub-1');
   expect(
     (told['findings'] as { check: string }[]).find(({ check }) => check === 'fences'),
   ).toMatchObject({
     state: 'fail',
-    sentence,
+    sentence: message,
     next: 'baton fence-test hub-1',
   });
 });
-test('a test of long ago, or none, is a warning', async () => {
+test('an old or missing test is a warning', async () => {
   await enrolled();
   await baton('doctor', 'hub-1');
   const fences = () =>
@@ -80,30 +80,30 @@ test('a test of long ago, or none, is a warning', async () => {
     state: 'warn',
     sentence: 'At least one of its 4 fences has never passed a test.',
   });
-  await note('works', nowMs - 30 * 3_600_000);
+  await recordResults('works', nowMs - 30 * 3_600_000);
   await baton('doctor', 'hub-1');
   expect(fences()).toMatchObject({
     state: 'warn',
     sentence: 'All 4 fences worked when they were tested, the oldest 30 h ago.',
   });
-  await note();
+  await recordResults();
   await baton('doctor', 'hub-1');
   expect(fences()).toMatchObject({ state: 'ok' });
 });
-test('a test that noted nothing new is not taken for one that did', async () => {
+test('a run that recorded nothing new does not count as a new test', async () => {
   await enrolled();
-  noting('works', nowMs - 27 * 3_600_000);
+  recordOnRun('works', nowMs - 27 * 3_600_000);
   expect(await baton('fence-test', 'hub-1')).toBe(7);
 });
-test('is refused without the validator of a node, of a node that is not there, and of a validator that is not known', async () => {
+test('refuses --node without a validator, an unknown node and an unknown validator', async () => {
   await enrolled();
-  noting();
+  recordOnRun();
   expect(await baton('fence-test', '--node', 'birch')).toBe(2);
   expect(await baton('fence-test', 'hub-1', '--node', 'cedar')).toBe(2);
   expect(await baton('fence-test', 'hub-2')).toBe(2);
   expect(fenceAsks).toEqual([]);
 });
-test('no answer of the stack is told as such', async () => {
+test('reports that the stack did not respond', async () => {
   await enrolled();
   set({ unreachable: true });
   expect(await baton('fence-test', 'hub-1')).toBe(5);

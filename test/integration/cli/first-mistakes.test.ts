@@ -42,7 +42,7 @@ afterAll(async () => {
   rmSync(dir, { recursive: true });
 });
 
-test('everything that is missing is named at once', async () => {
+test('all missing settings are reported together', async () => {
   await expect(load({ BATON_TABLE: 'baton' })).rejects.toMatchObject({
     code: 'InputInvalid',
     message:
@@ -58,7 +58,7 @@ test('the stack baton is found without any variable', async () => {
     BATON_TOPIC: deployment.topicArn,
   });
 });
-test('variables count, trimmed, unless --stack is given', async () => {
+test('variables are trimmed and used, unless --stack is given', async () => {
   await load({ ...loggedIn, BATON_KMS_KEY: '"key"\r', BATON_STATE_MACHINE: `${machine}\r` });
   expect(env).toMatchObject({
     BATON_KMS_KEY: 'key',
@@ -68,7 +68,7 @@ test('variables count, trimmed, unless --stack is given', async () => {
   await load({}, { stack: 'baton' });
   expect(env['BATON_KMS_KEY']).toBe(deployment.custodyKey);
 });
-test('a stack that is not there, and credentials that AWS refuses, are told apart', async () => {
+test('a missing stack and refused credentials give different errors', async () => {
   await expect(load(loggedIn, { stack: 'prod', region: 'eu-west-1' })).rejects.toThrow(
     'there is no stack prod in eu-west-1',
   );
@@ -89,7 +89,7 @@ test.each(savedForms)('a .env saved as %s is read', async (_, save) => {
     PATH: before['PATH'],
   });
 });
-test('every command stands in a group, and every help fits 80 columns', () => {
+test('every command is in a help group, and every help text fits 80 columns', () => {
   const program = programFor();
   expect(program.commands.filter((one) => one.summary() === '')).toEqual([]);
   const lines = [program, ...program.commands].flatMap((one) => one.helpInformation().split('\n'));

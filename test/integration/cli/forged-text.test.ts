@@ -15,20 +15,23 @@ import {
 } from '../../support/cli-bench.ts';
 import { birch, reportOf } from '../../support/core.ts';
 
-/** A node or a requester writes items past the command line, to make a person attest. */
+/**
+ * A node or a requester could write items directly to the table, to trick an operator into
+ * attesting.
+ */
 
 useCli();
 
 const forged = 'x\n  next: FORGED\r\u001B[2K\u009B1A\u001B]0;t\u0007\u202E\u2028';
 const put = (pk: string, item: object) =>
   client.send(new PutItemCommand({ TableName: 'baton', Item: toItem({ ...item, pk }) }));
-const staysText = (said: string) => {
-  expect(said).toContain('FORGED');
-  expect(said).not.toMatch(/^\s*next: FORGED|(?!\n)[\p{C}\p{Zl}]/mu);
+const expectInert = (printed: string) => {
+  expect(printed).toContain('FORGED');
+  expect(printed).not.toMatch(/^\s*next: FORGED|(?!\n)[\p{C}\p{Zl}]/mu);
 };
 
 test.each(['status', 'status hub-1', 'doctor', 'breaker', '--json status'])(
-  'baton %s prints no line of theirs',
+  'baton %s prints no forged line',
   async (command) => {
     await enrolled();
     await put(keyOf.node(hub, birch), {
@@ -44,16 +47,16 @@ test.each(['status', 'status hub-1', 'doctor', 'breaker', '--json status'])(
       ],
     });
     await inWords(...command.split(' '));
-    staysText(text);
+    expectInert(text);
     expect(text).not.toContain('LeaseInvalid');
   },
 );
 
-test('a reason reaches neither the workflow nor a notice as more than one line', async () => {
+test('a reason reaches the workflow and notifications as a single line', async () => {
   await enrolled();
   await inWords('failover', 'hub-1', '--reason', forged, '--no-wait');
-  staysText((inputs[0]?.['cause'] as { reason: string }).reason);
-  staysText(
+  expectInert((inputs[0]?.['cause'] as { reason: string }).reason);
+  expectInert(
     executionInput.parse({
       validator: hub,
       kind: 'failover',
@@ -61,12 +64,12 @@ test('a reason reaches neither the workflow nor a notice as more than one line',
     }).cause.reason,
   );
   await inWords('breaker', '--trip', '--reason', forged);
-  staysText(notices[0]?.message ?? '');
+  expectInert(notices[0]?.message ?? '');
 });
 
-test('languages and emoji stay, padding goes, and JSON keeps its value', () => {
+test('other scripts and emoji are kept, padding is removed, and JSON keeps its value', () => {
   expect(oneLine('می\u200Cخواهم 👩\u200D💻 Größe')).toBe('می\u200Cخواهم 👩\u200D💻 Größe');
   expect(oneLine(`a${' '.repeat(200)}b`)).toBe('a b');
-  staysText(printableJson(`${forged}\u{E0041}`));
+  expectInert(printableJson(`${forged}\u{E0041}`));
   expect(JSON.parse(printableJson(`${forged}\u{E0041}`))).toBe(`${forged}\u{E0041}`);
 });

@@ -45,8 +45,8 @@ import { statusOf } from '../../support/cometbft-rpc.ts';
 import { amber, birch, hubKey, yaml } from '../../support/core.ts';
 
 /**
- * Two real guard processes of an active-active validator, through a restore of the table. The test
- * plays their CometBFT nodes, and asks them for conflicting prevotes.
+ * Runs two real guard processes of an active-active validator through a restore of the table. The
+ * test plays their CometBFT nodes, and requests conflicting prevotes.
  */
 
 useCli();
@@ -54,7 +54,7 @@ useCli();
 const clock = systemClock;
 const region = 'us-east-1';
 const guardUnit = `baton-guard@${hub}.service`;
-const patience = { timeout: 60_000, interval: 100 };
+const waitOptions = { timeout: 60_000, interval: 100 };
 
 beforeAll(() => bundleGuard({ outdir: join(dir, 'guard') }), 120_000);
 
@@ -69,7 +69,7 @@ const prevoteRequest = (height: number, block: number): Buffer => {
   return delimited(writer.join().finish());
 };
 
-const startWorld = async (label: string) => {
+const startFixture = async (label: string) => {
   const keyId = deployedHere().custodyKey;
   const policy = {
     [people.custodian]: ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey'],
@@ -77,7 +77,7 @@ const startWorld = async (label: string) => {
   const kms = new LocalKms({ clock, keyId, policy, grantDelayMs: 0 });
   const aws = await startAwsServer([kms, localSts()]);
   const recorder = new Recorder(clock);
-  // Near enough to every height below: a guard signs at most 5 heights ahead of its node.
+  // Close enough to every height used below: a guard signs at most 5 heights ahead of its node.
   const status = JSON.stringify({ result: statusOf({ head: 105 }) });
   const rpc = createHttpServer((_, response) => response.end(status)).listen(0, '127.0.0.1');
   await once(rpc, 'listening');
@@ -156,11 +156,11 @@ const startWorld = async (label: string) => {
       },
       /** Whether the guard signs this prevote. */
       signs: async (height: number, block: number): Promise<boolean> => {
-        await vi.waitUntil(() => socket?.writable, patience);
+        await vi.waitUntil(() => socket?.writable, waitOptions);
         const count = recorder.answers.length;
         socket?.write(prevoteRequest(height, block));
-        const answer = await vi.waitUntil(() => recorder.answers[count], patience);
-        return answer.signature !== null;
+        const response = await vi.waitUntil(() => recorder.answers[count], waitOptions);
+        return response.signature !== null;
       },
     };
   };
@@ -183,20 +183,20 @@ const add = (operator: Context, node: string) =>
   gate(operator, { verb: 'add', validator: hub, node }, { yes: true });
 
 const untilSigning = ({ records }: Context, node: NodeId) =>
-  vi.waitUntil(async () => (await records.readReport(hub, node))?.signing, patience);
+  vi.waitUntil(async () => (await records.readReport(hub, node))?.signing, waitOptions);
 
-/** Until the guard has named this table, and reported what it does there. */
+/** Waits until the guard has written a new report that names this table. */
 const untilSettled = async ({ records, tableCheck }: Context, node: NodeId, sinceSequence = 0) => {
   const table = await tableCheck.identity();
   return vi.waitUntil(async () => {
     const report = await records.readPlaced(hub, node);
     const isNew = report?.rest?.table === table?.id && (report?.sequence ?? 0) > sinceSequence;
     return isNew && (report?.signing === true || report?.distress?.startsWith('Table')) && report;
-  }, patience);
+  }, waitOptions);
 };
 
 test('no prevote is signed twice while members are split between a table and its copy', async () => {
-  const { recorder, operatorOn, validators, members } = await startWorld('split');
+  const { recorder, operatorOn, validators, members } = await startFixture('split');
   const [first, second] = members;
   const [original, copy] = [operatorOn('baton'), operatorOn('copy')];
   expect(await first.signs(103, 1)).toBe(true);
@@ -232,7 +232,7 @@ test('no prevote is signed twice while members are split between a table and its
 }, 240_000);
 
 test('members stop when the table is restored under them, and sign again after adoption', async () => {
-  const { recorder, operatorOn, validators, members } = await startWorld('in-place');
+  const { recorder, operatorOn, validators, members } = await startFixture('in-place');
   const [first, second] = members;
   const operator = operatorOn('baton');
   const backup = await dynamo.backup();

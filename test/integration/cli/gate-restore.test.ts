@@ -22,7 +22,7 @@ import {
 } from '../../support/cli-bench.ts';
 import { amber, attempt, birch, reportOf } from '../../support/core.ts';
 
-/** Custody gate in a restored table, at the command line. */
+/** Commands for an active-active validator in a restored table. */
 
 useCli();
 
@@ -45,7 +45,7 @@ const withMembers = async (): Promise<string> => {
   return path;
 };
 
-/** The chain has gone on from 100 to 200 since the backup. */
+/** The chain has advanced from 100 to 200 since the backup. */
 const restore = async (): Promise<void> => {
   await dynamo.restore(await dynamo.backup(), 'baton');
   set({ head: 200 });
@@ -141,7 +141,7 @@ describe('adopt-table', () => {
     expect(told).toMatchObject({ error: { code: 'WatermarkUnknown' } });
     expect(await new TableCheck(table()).adoption()).toBe(undefined);
   });
-  test('goes on without a machine that an operator states is gone', async () => {
+  test('continues without a machine that an operator states is gone', async () => {
     const path = await restoredWith(amber);
     typed.word = birch;
     const gone = ['--without', 'birch', '--statement', 'birch was terminated with its disks'];
@@ -167,7 +167,7 @@ describe('adopt-table', () => {
 });
 
 describe('a copy that DynamoDB does not mark as restored', () => {
-  test('takes no member while a node is known to use another table', async () => {
+  test('accepts no member while a node is known to use another table', async () => {
     await withMembers();
     await report(birch, {}, 'previous');
     expect(await baton('gate', 'add', 'hub-1', 'amber')).toBe(4);

@@ -21,7 +21,7 @@ import {
 } from '../../support/cli-bench.ts';
 import { amber, birch, reportOf, robin, t, yaml } from '../../support/core.ts';
 
-/** Custody gate at the command line. */
+/** Commands for an active-active validator. */
 
 useCli();
 
@@ -32,19 +32,19 @@ const arbiter = () => new ArbiterStore({ client, table: 'baton' });
 const members = () => new MemberStore({ client, table: 'baton' });
 /** The head is 100, the margin 2. */
 const floor = { kind: 'consensus', height: 102, round: 2_147_483_647, step: 3 };
-const mark = { kind: 'consensus', height: 110, round: 0, step: 3 } as const;
-const claimed = () =>
+const signedWatermark = { kind: 'consensus', height: 110, round: 0, step: 3 } as const;
+const claimDuty = () =>
   arbiter().claim(
     buildClaim({
       validator: hub,
       node: amber,
-      duty: mark,
+      duty: signedWatermark,
       claimed: { content: 'a'.repeat(64), signature: 'QQ==', time: { seconds: '1', nanos: 0 } },
     }),
   );
 
 describe('apply', () => {
-  test('opens the arbiter above what may have been signed; nobody is a member, and there is no lease', async () => {
+  test('opens the arbiter above what may have been signed, with no members and no lease', async () => {
     const path = await enrolled(activeActive);
     expect(await arbiter().read(hub)).toMatchObject({
       phase: 'open',
@@ -65,7 +65,7 @@ describe('apply', () => {
   });
   test('a change of its configuration leaves the arbiter alone', async () => {
     const path = await enrolled(activeActive);
-    await claimed();
+    await claimDuty();
     writeFileSync(
       path,
       stringify(
@@ -77,7 +77,7 @@ describe('apply', () => {
     );
     expect(await baton('apply', path, '--yes')).toBe(0);
     expect(told).toMatchObject({ changes: [{ kind: 'change' }], applied: true });
-    expect(await arbiter().read(hub)).toMatchObject({ watermark: mark, version: 2 });
+    expect(await arbiter().read(hub)).toMatchObject({ watermark: signedWatermark, version: 2 });
   });
   test.each([
     ['gate', undefined],
@@ -92,7 +92,7 @@ describe('apply', () => {
     expect(told).toMatchObject({ error: { code: 'CustodyFixed', field: 'hub-1.custody' } });
     expect((await records().readConfig(hub))?.config.custody).toBe(before ?? 'release');
   });
-  test('not even when its configuration is gone and the other’s item stands', async () => {
+  test('custody stays fixed even if the configuration is gone and only the other custody’s item remains', async () => {
     await enrolled();
     const { DeleteItemCommand } = await import('@aws-sdk/client-dynamodb');
     await client.send(
@@ -116,10 +116,10 @@ describe('Ethereum', () => {
       genesisValidatorsRoot: `0x${'0'.repeat(64)}`,
     };
   };
-  test('each key has an order of blocks and one of votes, opened and closed as one', async () => {
+  test('each key has a lane for blocks and one for votes, and all are opened and closed together', async () => {
     const path = await enrolled(beacon);
     // The head is 100, the margin 2: slot 102 is in epoch 3.
-    const whole = { kind: 'eip3076', slot: 102, source: 3, target: 4 };
+    const combined = { kind: 'eip3076', slot: 102, source: 3, target: 4 };
     for (const key of keys) {
       expect(await arbiter().read(hub, undefined, `${key}block`)).toMatchObject({
         phase: 'open',
@@ -130,17 +130,17 @@ describe('Ethereum', () => {
       });
     }
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
-    expect(told).toMatchObject({ phase: 'open', watermark: whole, signer: null, writes: 4 });
+    expect(told).toMatchObject({ phase: 'open', watermark: combined, signer: null, writes: 4 });
     expect(await baton('apply', path, '--yes')).toBe(0);
     expect(told).toMatchObject({ changes: [{ kind: 'unchanged' }], applied: false });
     typed.word = 'hub-1';
     expect(await baton('gate', 'close', 'hub-1')).toBe(0);
-    expect(told).toEqual({ validator: 'hub-1', closed: true, watermark: whole });
+    expect(told).toEqual({ validator: 'hub-1', closed: true, watermark: combined });
     for (const key of keys) {
       expect(await arbiter().read(hub, undefined, `${key}vote`)).toMatchObject({ phase: 'closed' });
     }
   });
-  test('one that is not whole is none, and apply opens the rest', async () => {
+  test('an arbiter with missing lanes counts as missing, and apply opens the rest', async () => {
     const path = await enrolled(beacon);
     const { DeleteItemCommand } = await import('@aws-sdk/client-dynamodb');
     await client.send(
@@ -154,7 +154,7 @@ describe('Ethereum', () => {
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
   });
-  test('keys that clients hold have no signer that could ask', async () => {
+  test('keys that the client holds cannot use the arbiter', async () => {
     const path = file(
       'held.yaml',
       stringify(
@@ -170,7 +170,7 @@ describe('Ethereum', () => {
 });
 
 describe('members', () => {
-  test('join and leave while all run, each time with the next version', async () => {
+  test('join and leave while the others run, each time with the next version', async () => {
     await enrolled(activeActive);
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(0);
     expect(told).toEqual({ validator: 'hub-1', node: birch, member: true });
@@ -187,18 +187,18 @@ describe('members', () => {
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(0);
     expect(await members().read(hub, birch)).toMatchObject({ version: 3, sealed: { term: 1 } });
   });
-  test('are shown with what their guards say', async () => {
+  test('are shown with what their guards report', async () => {
     await enrolled(activeActive);
     await baton('gate', 'add', 'hub-1', 'amber');
     await baton('gate', 'add', 'hub-1', 'birch');
-    await claimed();
+    await claimDuty();
     await records().writeReport(reportOf({ node: amber, signing: true, synced: true }));
     await records().writeReport(
       reportOf({ node: birch, signing: false, synced: false, distress: 'ArbiterSilent: x' }),
     );
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
     expect(told).toMatchObject({
-      watermark: mark,
+      watermark: signedWatermark,
       signer: amber,
       writes: 2,
       nodes: [
@@ -207,7 +207,7 @@ describe('members', () => {
       ],
     });
   });
-  test('of which somebody else writes at the same time are left to that other', async () => {
+  test('are not overwritten after a concurrent change', async () => {
     await enrolled(activeActive);
     const sealed = { node: birch, term: t(1), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
     vi.spyOn(MemberStore.prototype, 'read').mockImplementationOnce(async () => {
@@ -226,9 +226,9 @@ describe('members', () => {
     [['gate', 'add', 'hub-1'], 2, 'HolderUnknown'],
     [['gate', 'open', 'hub-1'], 2, 'InputInvalid'],
     [['gate', 'show', 'hub-9'], 2, 'ValidatorUnknown'],
-  ])('%j is refused with %i, %s', async (words, code, name) => {
+  ])('%j is refused with %i, %s', async (args, code, name) => {
     await enrolled(activeActive);
-    expect(await baton(...words)).toBe(code);
+    expect(await baton(...args)).toBe(code);
     expect(told).toMatchObject({ error: { code: name } });
   });
   test('a validator of custody release has none', async () => {
@@ -239,20 +239,20 @@ describe('members', () => {
 });
 
 describe('close', () => {
-  test('asks for the name, then closes for ever, and tells the last duty', async () => {
+  test('prompts for the id, closes permanently, and prints the last duty', async () => {
     await enrolled(activeActive);
-    await claimed();
+    await claimDuty();
     expect(await baton('gate', 'close', 'hub-1')).toBe(4);
     expect(told).toEqual({ validator: 'hub-1', closed: false, watermark: null });
     typed.word = 'hub-1';
     expect(await baton('gate', 'close', 'hub-1')).toBe(0);
-    expect(told).toEqual({ validator: 'hub-1', closed: true, watermark: mark });
+    expect(told).toEqual({ validator: 'hub-1', closed: true, watermark: signedWatermark });
     expect(await baton('gate', 'close', 'hub-1', '--yes')).toBe(0);
-    expect((await claimed()).outcome).toBe('refused');
+    expect((await claimDuty()).outcome).toBe('refused');
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(4);
     expect(told).toMatchObject({ error: { code: 'ArbiterClosed' } });
   });
-  test('without an answer nobody knows, and it says so', async () => {
+  test('reports an unknown outcome if the table does not respond', async () => {
     await enrolled(activeActive);
     set({});
     await stopTable();

@@ -25,8 +25,8 @@ const atMs = 1_700_000_000_000;
 const names = (): unknown[] =>
   (told['moves'] as { execution: string }[]).map(({ execution }) => execution);
 
-describe('what proved the fence', () => {
-  test('is told by the last pass that ended it, and by no other state', () => {
+describe('the evidence of a fence', () => {
+  test('comes from the last successful pass of Fence, and from no other state', () => {
     const passes = [
       fence(1, { state: 'pending' }),
       fence(2, { state: 'fenced', kind: 'stopped', sentence: 'It is.' }),
@@ -44,19 +44,19 @@ describe('what proved the fence', () => {
     [[fence(1, 7)]],
     [[fence(1, { state: 'fenced', kind: 'said so' })]],
     [[{ id: 1, type: 'TaskStateExited', state: 'Fence', atMs: 1 }]],
-  ])('is nothing in %j', (events) => {
+  ])('is absent in %j', (events) => {
     expect(evidenceOf(events)).toBe(null);
   });
 });
 
 describe('history', () => {
-  test('of a validator that was never moved', async () => {
+  test('is empty for a validator that was never moved', async () => {
     await enrolled();
     expect(await inWords('history', 'hub-1')).toBe(0);
     expect(text).toBe('No failover of hub-1 has been tried.\n');
     expect(await baton('history', 'hub-9')).toBe(2);
   });
-  test('tells how each ended, newest first', async () => {
+  test('shows how each move ended, newest first', async () => {
     await enrolled();
     await records().addHistory(hub, { execution: 'hub-1.t1.a', atMs });
     await records().addHistory(hub, { execution: 'hub-1.t2.b', atMs: atMs + 60_000 });

@@ -24,18 +24,16 @@ beforeEach(() => {
 });
 
 describe('init at a terminal, with custody gate', () => {
-  test('asks where the key lies, and not what holds without the table; each node gets what it needs', async () => {
+  test('prompts for the key’s location but not for onControlPlaneLoss, and lists what each node needs', async () => {
     const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
     const activeActive = [...hub.slice(0, -1), 'gate', 'alias/hub-1', kmsKey];
-    const { terminal, said, questions } = typed([
-      ...activeActive,
-      ...whole.slice(hub.length, -3 - 1),
-      'n',
-      ...install,
-      'y',
-    ]);
+    const {
+      terminal,
+      said: printed,
+      questions,
+    } = typed([...activeActive, ...whole.slice(hub.length, -3 - 1), 'n', ...install, 'y']);
     const { json, lines } = await withTerminal(terminal);
-    expect(said[1]).toBe(
+    expect(printed[1]).toBe(
       '  kmsKey: expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
     );
     expect(questions.some((one) => one.startsWith('When a guard cannot read'))).toBe(false);

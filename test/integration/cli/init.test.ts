@@ -37,8 +37,8 @@ const withTerminal = (terminal: Terminal, of: Partial<InitOptions> = {}) =>
   init({ out: out(), add: false, force: false, yes: false, terminal: () => terminal, ...of });
 
 describe('init at a terminal', () => {
-  test('writes what was answered, and tells what it needs', async () => {
-    const { terminal, said, left } = typed([...whole, 'y']);
+  test('writes the answers, and prints the next steps', async () => {
+    const { terminal, said: printed, left } = typed([...whole, 'y']);
     const { lines, json } = await withTerminal(terminal);
     expect(left).toEqual([]);
     const [one] = read().validators;
@@ -58,8 +58,8 @@ describe('init at a terminal', () => {
         evidence: ['relinquished', 'stopped', 'powered-off'],
       },
     });
-    expect(said).toContain('  - id: hub-1');
-    expect(said.at(-1)).toBe(
+    expect(printed).toContain('  - id: hub-1');
+    expect(printed.at(-1)).toBe(
       'timing: poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms < lease 15000 ms; a silent guard has stopped after 18579 ms',
     );
     expect(json).toMatchObject({
@@ -95,18 +95,24 @@ describe('init at a terminal', () => {
       });
     }
   });
-  test('a wrong answer is told at once, in the words of the schema, and asked again', async () => {
-    const { terminal, said } = typed(['Hub 1', ...hub.slice(0, 1), 'doge', ...whole.slice(1), 'y']);
+  test('an invalid answer gets the schema’s message immediately, and is prompted for again', async () => {
+    const { terminal, said: printed } = typed([
+      'Hub 1',
+      ...hub.slice(0, 1),
+      'doge',
+      ...whole.slice(1),
+      'y',
+    ]);
     await withTerminal(terminal);
-    expect(said.slice(1, 3)).toEqual([
+    expect(printed.slice(1, 3)).toEqual([
       '  id: expected 1–40 of a–z, 0–9 and -',
       expect.stringMatching(/^ {2}chain\.kind: .*cometbft/),
     ]);
     expect(read().validators[0]?.id).toBe('hub-1');
   });
-  test('a group whose answers do not fit together is asked again, not lost', async () => {
+  test('a group of inconsistent answers is repeated, without losing the others', async () => {
     const twice = ['y', 'amber', cedar.id, cedar.principal, '', 'n', ''];
-    const { terminal, said } = typed([
+    const { terminal, said: printed } = typed([
       ...hub,
       ...nodeAmber,
       ...twice,
@@ -114,13 +120,17 @@ describe('init at a terminal', () => {
       'y',
     ]);
     await withTerminal(terminal);
-    expect(said.join('\n')).toContain('two nodes share "amber"');
+    expect(printed.join('\n')).toContain('two nodes share "amber"');
     expect(read().validators[0]?.nodes).toHaveLength(2);
   });
-  test('evidence that rests on an assumption asks for it in words', async () => {
-    const words = 'Both clocks are kept by chrony with two sources.';
-    const careful = ['auto', '', '', 'stopped, lapsed', 'trust me', words, 'stop'];
-    const { terminal, said, questions } = typed([
+  test('evidence that depends on an assumption prompts for it', async () => {
+    const assumption = 'Both clocks are kept by chrony with two sources.';
+    const careful = ['auto', '', '', 'stopped, lapsed', 'trust me', assumption, 'stop'];
+    const {
+      terminal,
+      said: printed,
+      questions,
+    } = typed([
       ...hub,
       ...nodeAmber,
       ...nodeCedar,
@@ -139,15 +149,19 @@ describe('init at a terminal', () => {
     ]);
     await withTerminal(terminal);
     expect(questions.filter((one) => one.startsWith('lapsed depends'))).toHaveLength(2);
-    expect(said.some((line) => line.startsWith('  policy.assumptions.lapsed: '))).toBe(true);
+    expect(printed.some((line) => line.startsWith('  policy.assumptions.lapsed: '))).toBe(true);
     expect(read().validators[0]).toMatchObject({
-      policy: { mode: 'auto', evidence: ['stopped', 'lapsed'], assumptions: { lapsed: words } },
+      policy: {
+        mode: 'auto',
+        evidence: ['stopped', 'lapsed'],
+        assumptions: { lapsed: assumption },
+      },
       // The short lease is offered.
       timing: { leaseMs: 20_000, stopMs: 300, marginMs: 1_000 },
     });
   });
-  test('timing that is unsafe is asked again', async () => {
-    const { terminal, said } = typed([
+  test('unsafe timing is prompted for again', async () => {
+    const { terminal, said: printed } = typed([
       ...whole.slice(0, -3),
       'y',
       '',
@@ -160,7 +174,7 @@ describe('init at a terminal', () => {
       'y',
     ]);
     await withTerminal(terminal);
-    expect(said.join('\n')).toContain('= 10000 ms ≥ lease 5000 ms');
+    expect(printed.join('\n')).toContain('= 10000 ms ≥ lease 5000 ms');
     expect(read().validators[0]?.timing.leaseMs).toBe(15_000);
   });
   test.each(['n', ''])('without a yes (%j) nothing is written', async (last) => {
@@ -168,14 +182,14 @@ describe('init at a terminal', () => {
     expect(await withTerminal(terminal)).toMatchObject({ exitCode: 4, json: { written: false } });
     expect(() => statSync(out())).toThrow('ENOENT');
   });
-  test('twenty wrong answers are enough', async () => {
+  test('gives up after twenty invalid answers', async () => {
     const { terminal } = typed(Array.from({ length: 20 }, () => 'NO'));
     await expect(withTerminal(terminal)).rejects.toMatchObject({
       code: 'InputInvalid',
       field: 'id',
     });
   });
-  test('another daemon is asked for its paths', async () => {
+  test('prompts for the paths of a generic daemon', async () => {
     const daemon = ['eth-1', 'systemd', '/duties', '/slot', '/head', '/slot'];
     const { terminal } = typed([...daemon, ...whole.slice(hub.length, -1), 'y']);
     const { lines } = await withTerminal(terminal);
@@ -188,7 +202,7 @@ describe('init at a terminal', () => {
     });
     expect(lines).toContain('  baton seal eth-1 --key-file FILE');
   });
-  test('--add can add a node by questions', async () => {
+  test('--add can add a node interactively', async () => {
     await withTerminal(typed([...whole, 'y']).terminal);
     const { terminal } = typed([
       'y',
@@ -215,7 +229,7 @@ describe('init at a terminal', () => {
 });
 
 describe('init --answers', () => {
-  test('writes a file that plan takes unchanged', async () => {
+  test('writes a file that plan accepts unchanged', async () => {
     expect(
       await baton(
         'init',
@@ -268,7 +282,7 @@ describe('init --answers', () => {
       readdirSync(dir).filter((name) => name.startsWith('.baton') || name === 'fleet.yaml'),
     ).toEqual([]);
   });
-  test('a file that is there stays, but for --force', async () => {
+  test('keeps an existing file unless --force is given', async () => {
     file('fleet.yaml', 'mine');
     const args = ['init', '--answers', answers({ validator: plain }), '--out', out(), '--yes'];
     expect(await baton(...args)).toBe(2);
@@ -278,7 +292,7 @@ describe('init --answers', () => {
     expect(read().validators).toHaveLength(1);
     expect(readdirSync(dir).filter((name) => name.startsWith('.baton'))).toEqual([]);
   });
-  test('without answers and without a terminal says how', async () => {
+  test('without answers and without a terminal, suggests --answers', async () => {
     expect(await inWords('init', '--out', out())).toBe(2);
     expect(text).toBe(
       'InputInvalid: there is no terminal for the questions\n  next: baton init --answers FILE.json --yes\n',
@@ -386,7 +400,7 @@ validators:
     expect(told).toMatchObject({ error: { code: 'ConfigInvalid', fix: 'Add it by hand.' } });
     expect(readFileSync(out(), 'utf8')).toBe(shared);
   });
-  test('to nothing is refused', async () => {
+  test('is refused if the file does not exist', async () => {
     expect(
       await baton(
         'init',
@@ -403,7 +417,7 @@ validators:
 });
 
 describe('init, for a newcomer', () => {
-  test('goes back over a wrong answer, a refused one and the last question', async () => {
+  test('goes back over a mistaken answer, a rejected one and the last question', async () => {
     const { terminal, left } = typed([
       '<',
       'hub-9',
@@ -422,7 +436,7 @@ describe('init, for a newcomer', () => {
     expect(read().validators).toMatchObject([{ id: 'hub-1', chain: { chainId: 'cosmoshub-4' } }]);
     expect(lines.join()).toContain('--socket /run/other.sock');
   });
-  test('writes a file that each guard takes, and keeps one that is there', async () => {
+  test('writes a valid file for each guard, and keeps an existing one', async () => {
     const stack = { region: 'eu-west-1', table: 'leases', keyId: 'arn:key' };
     await withTerminal(typed([...whole, 'y']).terminal, { stack, force: true });
     const guardFile = join(dir, 'guards', 'cedar', 'hub-1.json');
@@ -435,7 +449,7 @@ describe('init, for a newcomer', () => {
     await withTerminal(typed([...whole, 'y']).terminal);
     expect(readFileSync(guardFile, 'utf8')).toBe('filled in by hand');
   });
-  test('suggests no port of a beacon node for the signer', () => {
+  test('does not suggest a beacon node’s port for the signer', () => {
     const chain = {
       kind: 'ethereum',
       mode: 'signer',

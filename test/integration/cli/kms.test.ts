@@ -22,7 +22,7 @@ import {
 import { amber, birch, cedar, robin, yaml, keyOfSeed } from '../../support/core.ts';
 import { publicKey, seed } from '../../support/privval.ts';
 
-/** A validator of custody gate whose key lies in KMS, at the command line. */
+/** Commands for an active-active validator whose key is in KMS. */
 
 useCli();
 
@@ -32,9 +32,9 @@ const policyText = readFileSync(
   join(import.meta.dirname, '..', '..', '..', 'docs', 'signing-key-policy.json'),
   'utf8',
 );
-/** Answers as KMS would of this one key. */
+/** Fakes the responses of KMS for this one key. */
 const kmsWith = (of: { spec?: string; der?: Buffer; policy?: string } = {}) => {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const send = async ({
     constructor: { name },
     input,
@@ -42,7 +42,7 @@ const kmsWith = (of: { spec?: string; der?: Buffer; policy?: string } = {}) => {
     constructor: { name: string };
     input: { KeyId?: string };
   }) => {
-    asked.push(`${name} ${String(input.KeyId)}`);
+    requests.push(`${name} ${String(input.KeyId)}`);
     if (name === 'GetKeyPolicyCommand') return { Policy: of.policy ?? policyText };
     return {
       KeySpec: of.spec ?? 'ECC_NIST_EDWARDS25519',
@@ -51,7 +51,7 @@ const kmsWith = (of: { spec?: string; der?: Buffer; policy?: string } = {}) => {
     };
   };
   set({ kms: { send } });
-  return asked;
+  return requests;
 };
 const inKms = (one: Record<string, unknown>): void => {
   one['custody'] = 'gate';
@@ -68,15 +68,15 @@ const sealedInstead = (one: Record<string, unknown>): void => {
   delete one['kmsKey'];
 };
 const yamlFile = (change = inKms): string => file('validators.yaml', stringify(yaml(change)));
-const applied = (path = yamlFile()): Promise<number> =>
+const apply = (path = yamlFile()): Promise<number> =>
   baton('apply', path, '--yes', '--attest', statement);
 const members = () => new MemberStore({ client, table: 'baton' });
 
 describe('apply', () => {
   test('opens the arbiter without a sealed key, once KMS shows that the key is the validator’s', async () => {
-    const asked = kmsWith();
-    expect(await applied()).toBe(0);
-    expect(asked).toEqual([`GetPublicKeyCommand ${kmsKey}`]);
+    const requests = kmsWith();
+    expect(await apply()).toBe(0);
+    expect(requests).toEqual([`GetPublicKeyCommand ${kmsKey}`]);
     const floor = { kind: 'consensus', height: 102, round: 2_147_483_647, step: 3 };
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toMatchObject({
       phase: 'open',
@@ -97,39 +97,39 @@ describe('apply', () => {
     ],
   ])('opens nothing for %s', async (_, of, why) => {
     kmsWith(of);
-    expect(await applied()).toBe(2);
+    expect(await apply()).toBe(2);
     expect(told).toMatchObject({
       error: { code: 'KeyInvalid', message: expect.stringContaining(why) as string },
     });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
   });
-  test('opens nothing when KMS does not say', async () => {
-    expect(await applied()).toBe(5);
+  test('opens nothing if KMS does not respond', async () => {
+    expect(await apply()).toBe(5);
     expect(told).toMatchObject({
       error: { code: 'KeyServiceFailed', message: 'KMS did not tell the public key: Error' },
     });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
   });
-  test('is refused with custody release, and by an alias', async () => {
+  test('is refused with custody release, and for a key alias', async () => {
     const path = yamlFile((one) => {
       inKms(one);
       one['custody'] = 'release';
     });
-    expect(await applied(path)).toBe(2);
+    expect(await apply(path)).toBe(2);
     expect(told).toMatchObject({ error: { code: 'ConfigInvalid', field: 'hub-1.kmsKey' } });
     const alias = yamlFile((one) => {
       inKms(one);
       one['kmsKey'] = kmsKey.replace(/key\/.*/, 'alias/hub-1');
     });
-    expect(await applied(alias)).toBe(2);
+    expect(await apply(alias)).toBe(2);
     expect(told).toMatchObject({ error: { code: 'ConfigInvalid', field: 'validators.0.kmsKey' } });
   });
 });
 
 describe('members', () => {
-  test('have the name of the key, and no sealed one', async () => {
+  test('get the key’s name, and no sealed key', async () => {
     kmsWith();
-    await applied();
+    await apply();
     expect(await inWords('gate', 'add', 'hub-1', 'amber')).toBe(0);
     expect(text).toContain(
       'amber is a member of hub-1: its guard looks at the key in KMS at its next read',
@@ -160,18 +160,18 @@ describe('members', () => {
     expect(await members().read(hub, amber)).toMatchObject({ version: 2, sealed: null });
     expect((await members().read(hub, amber))?.kmsKey).toBe(undefined);
   });
-  test('none is made while KMS shows another key', async () => {
+  test('are not added while KMS shows another key', async () => {
     kmsWith();
-    await applied();
+    await apply();
     kmsWith({ spec: 'ECC_NIST_P256' });
     expect(await baton('gate', 'add', 'hub-1', 'amber')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
     expect(await members().read(hub, amber)).toBe(undefined);
   });
-  test('go from a sealed key to one in KMS by being added anew', async () => {
+  test('move from a sealed key to a KMS key by being added again', async () => {
     kmsWith();
     await baton('seal', 'hub-1', '--key-file', file('key', keyOfSeed(seed).file));
-    await applied(yamlFile(sealedInstead));
+    await apply(yamlFile(sealedInstead));
     await baton('gate', 'add', 'hub-1', 'birch');
     expect(await members().read(hub, birch)).toMatchObject({ version: 1, sealed: { node: birch } });
     expect(await inWords('plan', yamlFile())).toBe(0);
@@ -182,9 +182,9 @@ describe('members', () => {
   });
 });
 
-test('doctor looks at the key, and at who may sign with it', async () => {
+test('doctor checks the key, and who may sign with it', async () => {
   kmsWith({ policy: '{}' });
-  await applied();
+  await apply();
   alive([amber, birch]);
   await baton('doctor', 'hub-1');
   const of = (check: string) => (told['findings'] as Finding[]).find((one) => one.check === check);

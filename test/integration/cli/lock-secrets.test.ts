@@ -35,14 +35,14 @@ const readByFunctions = (store: ParameterStore) =>
     ),
   );
 
-const lyingOpen = (store: ParameterStore) =>
+const findExposed = (store: ParameterStore) =>
   [...store.versions.values()]
     .flat()
     .filter(({ Value, KeyId }) => Value?.includes('SECRET') && KeyId !== stackKey);
 
 beforeEach(() => fill(parameters));
 
-test('doctor names what lies open and the one command, which leaves no readable version', async () => {
+test('doctor lists the exposed secrets and names lock-secrets, which leaves no readable version', async () => {
   await inWords('doctor');
   expect(text).toMatch(
     /may read \/baton\/slack, \/baton\/power\/amber\.\n +next: baton lock-secrets/,
@@ -50,7 +50,7 @@ test('doctor names what lies open and the one command, which leaves no readable 
   expect(await baton('lock-secrets', '--yes')).toBe(0);
   expect(told).toEqual({ key: stackKey, locked: names, stranded: [] });
   expect(text).not.toContain('SECRET');
-  expect(lyingOpen(parameters)).toEqual([]);
+  expect(findExposed(parameters)).toEqual([]);
   expect([...parameters.versions.keys()]).toEqual(['/baton/notes', '/baton/relay', ...names]);
   expect(parameters.versions.get('/baton/slack')).toMatchObject([{ Tags, Description: 'Ours.' }]);
   await inWords('doctor');
@@ -59,13 +59,13 @@ test('doctor names what lies open and the one command, which leaves no readable 
   expect(text).toBe('No secret is exposed.\n');
 });
 
-test('nothing moves without a yes', async () => {
+test('nothing changes without confirmation', async () => {
   expect(await baton('lock-secrets')).not.toBe(0);
-  expect(lyingOpen(parameters)).toHaveLength(3);
+  expect(findExposed(parameters)).toHaveLength(3);
 });
 
 test.each(Array.from({ length: 14 }, (_, index) => index))(
-  'cut off at call %i, functions read every secret, and a second run locks the rest',
+  'interrupted at call %i, functions can read every secret, and a second run locks the rest',
   async (cut) => {
     const store = new ParameterStore();
     fill(store);
@@ -77,7 +77,7 @@ test.each(Array.from({ length: 14 }, (_, index) => index))(
     };
     await expect(store.secrets().lock()).rejects.toThrow(/failed: Error$/);
     await store.secrets().lock();
-    expect(lyingOpen(store)).toEqual([]);
+    expect(findExposed(store)).toEqual([]);
     expect(await readByFunctions(store)).toEqual(['SECRET', 'SECRET']);
     expect(store.versions.size).toBe(4);
   },

@@ -4,7 +4,7 @@ import { robin } from '../../support/core.ts';
 
 useCli();
 
-test('a lower floor is asked for by name, and starts nothing until it is confirmed', async () => {
+test('lower-floor prompts for the validator’s id, and starts nothing until it is confirmed', async () => {
   await enrolled();
   expect(await baton('lower-floor', 'hub-1', '--no-wait')).toBe(4);
   expect(inputs).toEqual([]);
@@ -26,7 +26,7 @@ test('a lower floor is asked for by name, and starts nothing until it is confirm
   });
 });
 
-test('it is followed to its end', async () => {
+test('lower-floor follows the execution to its end', async () => {
   await enrolled();
   expect(await baton('lower-floor', 'hub-1', '--yes')).toBe(6);
   expect(told).toMatchObject({ status: 'FAILED', error: 'Unfenceable' });

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { baton, enrolled, hub, records, told, useCli } from '../../support/cli-bench.ts';
 
-/** A command line of an older build, over what a newer one has stored. */
+/** An older command line, used on what a newer version has stored. */
 
 useCli();
 
-test('apply takes nothing away that this build does not know', async () => {
+test('apply does not drop fields that this version does not know', async () => {
   const path = await enrolled();
   const stored = await records().readConfig(hub);
   const newer = {

@@ -21,7 +21,7 @@ import { attempt, birch, configOf, run, yaml, keyOfSeed } from '../../support/co
 useCli();
 
 type Change = Parameters<typeof yaml>[0];
-const written = (change?: Change): string => file('validators.yaml', stringify(yaml(change)));
+const writeFile = (change?: Change): string => file('validators.yaml', stringify(yaml(change)));
 const fields = (): { op: string; path: string; risky: boolean; consequence: string | null }[] =>
   (
     told['changes'] as {
@@ -38,8 +38,8 @@ const everything = async (): Promise<unknown[]> => [
 ];
 
 describe('plan', () => {
-  test('of a new validator shows what it says beyond the defaults, and writes nothing', async () => {
-    expect(await baton('plan', written())).toBe(0);
+  test('shows how a new validator differs from the defaults, and writes nothing', async () => {
+    expect(await baton('plan', writeFile())).toBe(0);
     expect(told).toMatchObject({
       counts: { enrol: 1, change: 0, unchanged: 0, kept: 0 },
       kept: [],
@@ -67,7 +67,7 @@ describe('plan', () => {
     ]);
     expect(await everything()).toEqual([undefined, undefined, []]);
   });
-  test('of what is stored already has nothing to do, with either exit code', async () => {
+  test('has nothing to do for an unchanged file, with or without --detailed-exitcode', async () => {
     const path = await enrolled();
     expect(await baton('plan', path)).toBe(0);
     expect(await baton('plan', path, '--detailed-exitcode')).toBe(0);
@@ -76,9 +76,9 @@ describe('plan', () => {
       risky: 0,
     });
   });
-  test('tells a change like this', async () => {
+  test('prints a change in this format', async () => {
     await enrolled();
-    const path = written((one) => {
+    const path = writeFile((one) => {
       one['policy'] = {
         approvers: ['role/other'],
         mode: 'auto',
@@ -161,12 +161,12 @@ describe('plan', () => {
       (one) => (one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'hold' }),
       ['~! policy.onControlPlaneLoss'],
     ],
-  ])('weighs %s', async (_, change, expected) => {
+  ])('rates the risk of %s', async (_, change, expected) => {
     await enrolled();
-    expect(await baton('plan', written(change))).toBe(0);
+    expect(await baton('plan', writeFile(change))).toBe(0);
     expect(brief()).toEqual(expected);
   });
-  test('of a file without a validator that is configured says that it stays', async () => {
+  test('says that a stored validator missing from the file stays', async () => {
     await enrolled();
     const otherKey = keyOfSeed(Buffer.alloc(32, 9));
     const other = yaml((one) => {
@@ -189,8 +189,8 @@ describe('plan', () => {
   test.each<[string, Change, string]>([
     ['a chain that nobody knows', (one) => (one['chain'] = { kind: 'doge' }), 'ChainUnknown'],
     ['unsafe timing', (one) => (one['timing'] = { leaseMs: 1_000 }), 'TimingUnsafe'],
-  ])('of %s says what is wrong', async (_, change, code) => {
-    expect(await baton('plan', written(change))).toBe(2);
+  ])('reports the problem with %s', async (_, change, code) => {
+    expect(await baton('plan', writeFile(change))).toBe(2);
     expect(told).toMatchObject({ error: { code } });
   });
 });
@@ -204,13 +204,13 @@ const longer: Change = (one) => (one['timing'] = { leaseMs: 20_000 });
 describe('apply --plan', () => {
   test('writes what was planned', async () => {
     await enrolled();
-    const path = written(longer);
+    const path = writeFile(longer);
     await baton('plan', path);
     expect(await baton('apply', path, '--yes', '--plan', digits())).toBe(0);
     expect((await records().readConfig(hub))?.config.timing.leaseMs).toBe(20_000);
   });
   test.each<[string, () => Promise<unknown>]>([
-    ['the file', async () => written((one) => (one['timing'] = { leaseMs: 30_000 }))],
+    ['the file', async () => writeFile((one) => (one['timing'] = { leaseMs: 30_000 }))],
     [
       'only a comment of the file',
       async () => file('validators.yaml', `${stringify(yaml(longer))}# for audit\n`),
@@ -234,7 +234,7 @@ describe('apply --plan', () => {
     ['the fleet', () => records().writeFleet(['hub-7' as typeof hub])],
   ])('is refused when %s has changed, and writes nothing', async (_, meanwhile) => {
     await enrolled();
-    const path = written(longer);
+    const path = writeFile(longer);
     await baton('plan', path);
     const planned = digits();
     await meanwhile();
@@ -250,16 +250,16 @@ describe('apply --plan', () => {
     expect(await records().readConfig(hub)).toEqual(before);
   });
   test.each(['abc', 'ABCDEF0123', 'x'.repeat(100)])(
-    'of %s, which is no plan, is refused',
+    'with the invalid id %s is refused',
     async (planned) => {
       const path = await enrolled();
       expect(await baton('apply', path, '--yes', '--plan', planned)).toBe(2);
       expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--plan' } });
     },
   );
-  test('and without: what somebody else writes while a person thinks is not written over', async () => {
+  test('without --plan, a concurrent change during the prompt is not overwritten', async () => {
     await enrolled();
-    const path = written(longer);
+    const path = writeFile(longer);
     set({
       onConfirm: async () => (
         await records().writeConfig(configOf((one) => (one['policy'] = { approvers: ['role/x'] }))),
@@ -270,10 +270,10 @@ describe('apply --plan', () => {
     expect(told).toMatchObject({ error: { code: 'PlanChanged' } });
     expect((await records().readConfig(hub))?.config.policy.approvers).toEqual(['role/x']);
   });
-  test('a yes at the terminal writes', async () => {
+  test('writes after confirmation at the terminal', async () => {
     await enrolled();
     set({ onConfirm: async () => true });
-    expect(await baton('apply', written(longer))).toBe(0);
+    expect(await baton('apply', writeFile(longer))).toBe(0);
     expect(told).toMatchObject({ applied: true });
   });
 });

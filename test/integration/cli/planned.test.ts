@@ -21,11 +21,11 @@ import { alex, birch, cedar, robin } from '../../support/core.ts';
 
 useCli();
 
-// 2023-11-14T22:13:20Z, the clock of the bench.
+// 2023-11-14T22:13:20Z, the time of the test harness.
 const now = epochMs(1_700_000_000_000);
 const at = (iso: string): number => Date.parse(iso);
 
-describe('when', () => {
+describe('the time of a planned move', () => {
   test.each([
     ['23:00', '2023-11-14T23:00:00Z', '2023-11-14T23:15:00Z'],
     ['02:00', '2023-11-15T02:00:00Z', '2023-11-15T02:15:00Z'],
@@ -77,7 +77,7 @@ const third = (one: Record<string, unknown>): void => {
 };
 
 describe('a planned switchover', () => {
-  test('starts an execution that waits, and notes it', async () => {
+  test('records the move, and starts an execution that waits', async () => {
     await enrolled();
     expect(await baton('switchover', 'hub-1', '--at', '02:00', '--reason', 'Kernel.')).toBe(0);
     const [execution = ''] = started;
@@ -115,7 +115,7 @@ describe('a planned switchover', () => {
     await baton('status', 'hub-1');
     expect(told).toMatchObject({ validators: [{ planned: { execution, to: birch } }] });
   });
-  test('needs its node where there are several', async () => {
+  test('needs --to if there are several standbys', async () => {
     await enrolled(third);
     expect(await baton('switchover', 'hub-1', '--window', '23:00-01:00')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--to' } });
@@ -123,7 +123,7 @@ describe('a planned switchover', () => {
     expect(await baton('switchover', 'hub-1', '--window', '23:00-01:00', '--to', 'cedar')).toBe(0);
     expect(told).toMatchObject({ planned: { to: cedar } });
   });
-  test('is one at a time, until it is cancelled or over', async () => {
+  test('blocks a second one until it is cancelled or over', async () => {
     await enrolled();
     await baton('switchover', 'hub-1', '--at', '02:00');
     const [first = ''] = started;
@@ -138,7 +138,7 @@ describe('a planned switchover', () => {
     expect(await baton('switchover', 'hub-1', '--at', '04:00')).toBe(0);
     expect(started).toHaveLength(3);
   });
-  test('that could not be started goes nowhere, whether it was or not', async () => {
+  test('is cancelled if its start fails, whether or not the execution started', async () => {
     await enrolled();
     set({ unreachable: true });
     expect(await baton('switchover', 'hub-1', '--at', '02:00')).toBe(6);
@@ -163,7 +163,7 @@ describe('cancel', () => {
     await baton('switchover', 'hub-1', '--at', '02:00');
     return started[0] ?? '';
   };
-  test('calls off what waits; the same again says who did', async () => {
+  test('cancels a waiting move, and names who did when repeated', async () => {
     const execution = await planned();
     expect(await baton('cancel', execution)).toBe(0);
     expect(told).toEqual({ validator: 'hub-1', execution, cancelled: true, by: robin });
@@ -173,7 +173,7 @@ describe('cancel', () => {
     await baton('status', 'hub-1');
     expect(told).toMatchObject({ validators: [{ planned: null }] });
   });
-  test('of what has begun says that nothing stops it half-way', async () => {
+  test('reports that a move that has begun cannot be stopped', async () => {
     const execution = await planned();
     executions.set(executionName.parse(execution), {
       found: { status: 'RUNNING' },

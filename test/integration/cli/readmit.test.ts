@@ -6,7 +6,7 @@ useCli();
 
 const record = { term: t(2), kind: 'stopped' as const, atMs: 1 };
 
-test('a person brings a fenced node back, with who and why', async () => {
+test('an operator readmits a fenced node, and the operator and reason are recorded', async () => {
   await enrolled();
   expect(await baton('readmit', 'hub-1', 'birch')).toBe(0);
   expect(told).toMatchObject({ readmitted: false });
@@ -30,7 +30,7 @@ test('a person brings a fenced node back, with who and why', async () => {
   });
   expect(await baton('readmit', 'hub-1', 'cedar')).toBe(2);
 });
-test('an older record never covers a newer fence', async () => {
+test('an older record never overwrites a newer fence', async () => {
   await enrolled();
   expect(await records().writeQuarantine(hub, birch, { ...record, term: t(3) })).toBe(true);
   expect(await records().writeQuarantine(hub, birch, record)).toBe(false);

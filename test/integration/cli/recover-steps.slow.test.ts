@@ -29,15 +29,15 @@ import {
 } from '../../support/recover-bench.ts';
 
 /**
- * `baton recover` once the fresh machine is configured: when it starts, when it does not, and what
- * it does when it is typed again.
+ * `baton recover` once the new machine is configured: when it starts a failover, when it refuses,
+ * and what it does when it is run again.
  */
 
 useCli();
 
 describe('a machine that is not ready', () => {
   beforeEach(() => lost());
-  test('refuses by name, and says what to look at', async () => {
+  test('is refused by name, with what to check', async () => {
     set({ onSleep: () => birchReports({ synced: false }) });
     expect(await recover(...fresh, '--yes')).toBe(4);
     expect(told).toMatchObject({
@@ -49,7 +49,7 @@ describe('a machine that is not ready', () => {
     });
     await nothingStarted();
   });
-  test('an old report is no sign of life', async () => {
+  test('an old report does not show that its guard is alive', async () => {
     await birchReports();
     set({ onSleep: async () => undefined });
     expect(await recover(...fresh, '--yes')).toBe(4);
@@ -61,12 +61,12 @@ describe('a machine that is not ready', () => {
     });
     await nothingStarted();
   });
-  test('is waited for with --wait, and told what for', async () => {
-    let looks = 0;
+  test('is awaited with --wait, which prints the reason', async () => {
+    let polls = 0;
     set({
       onSleep: async () => {
-        looks += 1;
-        await birchReports({ synced: looks > 200 });
+        polls += 1;
+        await birchReports({ synced: polls > 200 });
       },
     });
     await inWords(
@@ -83,7 +83,7 @@ describe('a machine that is not ready', () => {
     expect(text).toContain('Waiting until birch is ready: it is not synced.');
     expect(started).toHaveLength(1);
   });
-  test('that was fenced and not brought back is none', async () => {
+  test('includes one that was fenced and not readmitted', async () => {
     await records().writeQuarantine(hub, birch, { term: 1 as never, kind: 'stopped', atMs: 1 });
     expect(await recover(...fresh, '--yes')).toBe(4);
     expect(told).toMatchObject({
@@ -95,14 +95,14 @@ describe('a machine that is not ready', () => {
   });
 });
 
-describe('when nothing could prove it', () => {
+describe('when no proof is possible', () => {
   const refused = async (): Promise<{ message: string; fix: string }> => {
     expect(await recover(...fresh, '--yes')).toBe(4);
     expect(told).toMatchObject({ error: { code: 'EvidenceImpossible' } });
     await nothingStarted();
     return (told as { error: { message: string; fix: string } }).error;
   };
-  test('nothing starts, and the changes that would help are named, the strongest first', async () => {
+  test('nothing starts, and the policy changes that would help are listed, strongest first', async () => {
     await lost(amberIs({ power: false }));
     const { message, fix } = await refused();
     expect(message).toBe(
@@ -110,17 +110,17 @@ describe('when nothing could prove it', () => {
     );
     expect(fix).toMatch(/power: true for amber.* Or: lapsed in policy.* Or: attested in policy/);
   });
-  test('while the machine is not ready either, that is said before anybody waits', async () => {
+  test('that is reported without waiting, even if the machine is not ready either', async () => {
     await lost(amberIs({ power: false }));
     set({ onSleep: () => birchReports({ synced: false }) });
     await refused();
   });
-  test('a machine that EC2 has forgotten is proven off by nobody', async () => {
+  test('a machine that EC2 cannot find is not proven to be off', async () => {
     await lost();
     set({ look: ec2Says(undefined) });
     expect((await refused()).fix).not.toContain('power: true');
   });
-  test('with attested accepted a second person could: it starts', async () => {
+  test('accepting attested makes a proof possible, and the failover starts', async () => {
     const assumptions = { attested: 'Whoever attests has cut the power and seen it dark.' };
     await lost((one) => {
       amberIs({ power: false })(one);
@@ -135,7 +135,7 @@ describe('when nothing could prove it', () => {
   });
 });
 
-describe('typed again', () => {
+describe('run again', () => {
   const there = { name: 'hub-1.t1.by-hand-1', status: 'RUNNING', startedMs: 1 };
   const began = (input: Record<string, unknown>) => {
     listed.push({ ...there, name: 'hub-2.t1.one' }, there);
@@ -161,7 +161,7 @@ describe('typed again', () => {
     expect(told).toMatchObject({ at: 'running', execution: there.name, status: 'RUNNING' });
     expect(started).toEqual([]);
   });
-  test('leaves one to another node alone', async () => {
+  test('leaves an execution to another node alone', async () => {
     began({ to: cedar });
     expect(await recover()).toBe(4);
     expect(told).toMatchObject({
@@ -169,18 +169,18 @@ describe('typed again', () => {
     });
     expect(started).toEqual([]);
   });
-  test('is not kept back by a move that waits for its window', async () => {
+  test('is not blocked by a move that waits for its window', async () => {
     began({ to: birch, notBefore: '2026-01-01T00:00:00Z' });
     expect(await recover()).toBe(0);
     expect(started).toHaveLength(1);
   });
-  test('a pause is ended by a person first', async () => {
+  test('is refused until an operator ends the pause', async () => {
     await baton('pause', 'hub-1', '--reason', 'looking');
     expect(await recover()).toBe(4);
     expect(told).toMatchObject({ error: { code: 'Paused', fix: 'baton resume hub-1' } });
     expect(started).toEqual([]);
   });
-  test('takes an abandoned term over, and says when it is done', async () => {
+  test('takes over an abandoned term, and reports when it is done', async () => {
     const seen = await leases().read(hub);
     if (!seen) throw new Error('not enrolled');
     const claim = run('hub-1.t1.by-hand-0');

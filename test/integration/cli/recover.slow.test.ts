@@ -29,19 +29,19 @@ import {
   recover,
 } from '../../support/recover-bench.ts';
 
-/** `baton recover`: what one person does, what separate hands do, and what is not added. */
+/** `baton recover` with one operator, with separate roles, and with nodes that it must not add. */
 
 useCli();
 
-/** Of the text in the file: the comment of a person stays. */
-const commented = (): void => {
+/** Adds a comment to the file, which an edit must keep. */
+const addCommentToFile = (): void => {
   file('validators.yaml', `# ours\n${readFileSync(path(), 'utf8')}`);
 };
 
-describe('one person who may do everything', () => {
+describe('one operator with every permission', () => {
   beforeEach(() => lost());
-  test('adds the machine, applies it, and starts what failover starts', async () => {
-    commented();
+  test('adds the machine, applies it, and starts an ordinary failover', async () => {
+    addCommentToFile();
     expect(await recover(...fresh, '--yes', '--reason', 'amber burnt')).toBe(0);
     expect(readFileSync(path(), 'utf8')).toMatch(/^# ours\n/);
     expect(
@@ -71,7 +71,7 @@ describe('one person who may do everything', () => {
       ['powered-off', 'expected'],
     ]);
   });
-  test('follows it to its end with --wait, whatever end that is', async () => {
+  test('follows the failover with --wait, however it ends', async () => {
     expect(await recover(...fresh, '--yes', '--wait')).toBe(6);
     expect(told).toMatchObject({
       at: 'ended',
@@ -90,7 +90,7 @@ describe('one person who may do everything', () => {
     expect(await recover('--wait')).toBe(0);
     expect(told).toMatchObject({ at: 'ended', status: 'SUCCEEDED', wrote: false, applied: false });
   });
-  test('tells what is known, in words', async () => {
+  test('prints what is known', async () => {
     await inWords('recover', 'hub-1', '--to', 'birch', '--file', path(), ...fresh, '--yes');
     for (const line of [
       `birch (${birch}) is a node of hub-1.`,
@@ -104,7 +104,7 @@ describe('one person who may do everything', () => {
       expect(text).toContain(line);
     }
   });
-  test('without a yes nothing is written, and nothing starts', async () => {
+  test('without confirmation nothing is written, and nothing starts', async () => {
     const before = readFileSync(path(), 'utf8');
     expect(await recover(...fresh)).toBe(4);
     expect(told).toMatchObject({ at: 'add', wrote: false, applied: false });
@@ -115,9 +115,9 @@ describe('one person who may do everything', () => {
   });
 });
 
-describe('separate hands', () => {
+describe('separate roles', () => {
   beforeEach(() => lost());
-  test('a requester adds it to the file, a custodian applies exactly that, and only then it is started', async () => {
+  test('a requester adds the node to the file, a custodian applies exactly that, and only then the failover starts', async () => {
     set({ me: person('requester', 'robin') });
     expect(await recover(...fresh, '--yes')).toBe(10);
     expect(told).toMatchObject({ at: 'apply', wrote: true, applied: false });
@@ -138,7 +138,7 @@ describe('separate hands', () => {
     expect(await recover()).toBe(0);
     expect(started).toHaveLength(1);
   });
-  test.each(['approver', 'deployer'])('of a %s neither apply nor start', async (role) => {
+  test.each(['approver', 'deployer'])('the role %s neither applies nor starts', async (role) => {
     set({ me: person(role, 'alex') });
     expect(await recover(...fresh, '--yes')).toBe(10);
     expect(told).toMatchObject({ at: 'apply' });
@@ -150,7 +150,7 @@ describe('separate hands', () => {
     expect(told).toMatchObject({ at: 'start', applied: false });
     await nothingStarted();
   });
-  test('whoever is refused by the table hands over, and is told to whom', async () => {
+  test('a caller that the table denies is told to hand over to a custodian', async () => {
     client.middlewareStack.add(
       (next, { commandName }) =>
         (args) => {
@@ -171,7 +171,7 @@ describe('separate hands', () => {
   });
 });
 
-describe('what is not added', () => {
+describe('no node is added for', () => {
   beforeEach(() => lost());
   test.each<[string, string[], string]>([
     ['nothing but a name', [], '--id'],
@@ -182,7 +182,7 @@ describe('what is not added', () => {
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field } });
     await nothingStarted();
   });
-  test('an id in the place of a name', async () => {
+  test('an id instead of a name', async () => {
     expect(
       await baton('recover', 'hub-1', '--to', birch, '--file', path(), ...fresh, '--yes'),
     ).toBe(2);
@@ -192,18 +192,18 @@ describe('what is not added', () => {
     ['another id', ['--id', cedar], '--id'],
     ['another principal', ['--principal', `${principal}0`], '--principal'],
     ['other power', ['--power'], '--power'],
-  ])('a name that is there already, with %s', async (_, args, field) => {
+  ])('a name that already exists, with %s', async (_, args, field) => {
     expect(await recover('--id', birch, '--principal', principal, '--yes')).toBe(0);
     expect(await recover(...args)).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field } });
     expect(started).toHaveLength(1);
   });
-  test('a machine of another node, by the rules of every file', async () => {
+  test('the machine of another node, which file validation refuses', async () => {
     expect(await recover('--id', amber, '--principal', principal, '--yes')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'ConfigInvalid' } });
     await nothingStarted();
   });
-  test('a file that says something else too: that is applied by itself, or not at all', async () => {
+  test('a file with other changes, which must be applied separately', async () => {
     const before = stringify(
       yaml(
         alone((one) => {
@@ -223,7 +223,7 @@ describe('what is not added', () => {
     expect(readFileSync(path(), 'utf8')).toBe(before);
     await nothingStarted();
   });
-  test('to a validator that is not enrolled', async () => {
+  test('a validator that is not enrolled', async () => {
     expect(
       await baton('recover', 'hub-2', '--to', 'birch', '--file', path(), ...fresh, '--yes'),
     ).toBe(4);

@@ -27,7 +27,7 @@ useCli();
 
 const dayMs = 86_400_000;
 const nowMs = new VirtualClock().epochMs();
-const one = (of: Partial<FailoverRun> = {}): FailoverRun => ({
+const failoverRun = (of: Partial<FailoverRun> = {}): FailoverRun => ({
   execution: executionName.parse('hub-1.t1.ab'),
   kind: 'failover',
   startedMs: 1,
@@ -53,7 +53,7 @@ const entered = (state: string, atMs: number): WorkflowEvent => ({
 });
 const event = (type: string, atMs: number): WorkflowEvent => ({ id: atMs, type, atMs });
 
-/** A failover that was asked about for 4 s and signs after `signedMs`. */
+/** The history of a failover that waits 4 s for approval and signs after `signedMs`. */
 const history = (startMs: number, signedMs: number | null): WorkflowEvent[] => [
   event('ExecutionStarted', startMs),
   entered('RequestApproval', startMs + 1_000),
@@ -69,7 +69,7 @@ const history = (startMs: number, signedMs: number | null): WorkflowEvent[] => [
   ),
 ];
 
-describe('the times of an execution', () => {
+describe('the timings of an execution', () => {
   test('are counted from its start', () => {
     expect(timingsOf(history(5_000, 12_000))).toEqual({
       approvedMs: 5_000,
@@ -81,7 +81,7 @@ describe('the times of an execution', () => {
       askedMs: 4_000,
     });
   });
-  test('are none of what did not happen', () => {
+  test('are null for steps that did not happen', () => {
     const nothing = {
       approvedMs: null,
       termTakenMs: null,
@@ -105,20 +105,20 @@ describe('the times of an execution', () => {
       ]),
     ).toEqual(nothing);
   });
-  test('count the time of each question, also of one that still waits', () => {
-    const asked = [
+  test('include each wait for approvers, also one that has not ended', () => {
+    const events = [
       event('ExecutionStarted', 0),
       entered('RequestAttestation', 10),
       event('TaskScheduled', 11),
     ];
-    expect(timingsOf(asked).askedMs).toBe(0);
-    expect(timingsOf([...asked, event('ExecutionAborted', 40)])).toMatchObject({
+    expect(timingsOf(events).askedMs).toBe(0);
+    expect(timingsOf([...events, event('ExecutionAborted', 40)])).toMatchObject({
       askedMs: 30,
       endedMs: 40,
     });
     expect(
       timingsOf([
-        ...asked,
+        ...events,
         exited('RequestAttestation', 20, {}),
         entered('RequestApproval', 20),
         event('ExecutionTimedOut', 25),
@@ -128,18 +128,18 @@ describe('the times of an execution', () => {
 });
 
 describe('figures', () => {
-  test('are about those that took the term; a failover waits for people at its own cost, a drill does not', () => {
-    expect(recoveryMs(one())).toBe(10_000);
-    expect(recoveryMs(one({ kind: 'drill' }))).toBe(6_000);
-    expect(recoveryMs(one({ kind: 'by-hand', askedMs: 20_000 }))).toBe(0);
-    expect(recoveryMs(one({ toSignatureMs: null }))).toBe(null);
+  test('cover the runs that took the term; waiting for approval counts in a failover, but not in a drill', () => {
+    expect(recoveryMs(failoverRun())).toBe(10_000);
+    expect(recoveryMs(failoverRun({ kind: 'drill' }))).toBe(6_000);
+    expect(recoveryMs(failoverRun({ kind: 'by-hand', askedMs: 20_000 }))).toBe(0);
+    expect(recoveryMs(failoverRun({ toSignatureMs: null }))).toBe(null);
     const runs = [
-      one(),
-      one({ kind: 'drill', toSignatureMs: 44_000 }),
-      one({ toSignatureMs: 30_000 }),
-      one({ toSignatureMs: null, end: 'Unfenceable' }),
-      one({ tookTerm: false, toSignatureMs: null, end: 'Denied' }),
-      one({ end: 'RUNNING' }),
+      failoverRun(),
+      failoverRun({ kind: 'drill', toSignatureMs: 44_000 }),
+      failoverRun({ toSignatureMs: 30_000 }),
+      failoverRun({ toSignatureMs: null, end: 'Unfenceable' }),
+      failoverRun({ tookTerm: false, toSignatureMs: null, end: 'Denied' }),
+      failoverRun({ end: 'RUNNING' }),
     ];
     expect(figuresOf(runs, 30_000)).toEqual({
       runs: 6,
@@ -162,8 +162,9 @@ describe('figures', () => {
       share: null,
     });
   });
-  test('tell a trend when both times have a median', () => {
-    const of = (ms: number | null) => figuresOf(ms === null ? [] : [one({ toSignatureMs: ms })], 1);
+  test('show a trend if both periods have a median', () => {
+    const of = (ms: number | null) =>
+      figuresOf(ms === null ? [] : [failoverRun({ toSignatureMs: ms })], 1);
     expect([
       trendOf(of(9_000), of(10_000)),
       trendOf(of(8_999), of(10_000)),
@@ -171,15 +172,19 @@ describe('figures', () => {
     ]).toEqual(['same', 'faster', 'slower']);
     expect([trendOf(of(null), of(1)), trendOf(of(1), of(null))]).toEqual([null, null]);
   });
-  test('draw a line, oldest first', () => {
+  test('draw a sparkline, oldest first', () => {
     const runs = [
-      one({ startedMs: 3, toSignatureMs: 8_000 }),
-      one({ startedMs: 1, toSignatureMs: 1_000 }),
-      one({ startedMs: 2, toSignatureMs: null }),
+      failoverRun({ startedMs: 3, toSignatureMs: 8_000 }),
+      failoverRun({ startedMs: 1, toSignatureMs: 1_000 }),
+      failoverRun({ startedMs: 2, toSignatureMs: null }),
     ];
     expect(sparkline(runs)).toBe('▂×█');
     expect(
-      sparkline([one({ toSignatureMs: 0 }), one({ end: 'RUNNING' }), one({ tookTerm: false })]),
+      sparkline([
+        failoverRun({ toSignatureMs: 0 }),
+        failoverRun({ end: 'RUNNING' }),
+        failoverRun({ tookTerm: false }),
+      ]),
     ).toBe('▁');
     expect(sparkline([])).toBe('');
   });
@@ -199,7 +204,7 @@ describe('report', () => {
     await enrolled();
   });
 
-  test('of a validator that was never moved', async () => {
+  test('handles a validator that was never moved', async () => {
     expect(await inWords('report', 'hub-1')).toBe(0);
     expect(text.split('\n').slice(2)).toEqual([
       'hub-1: 0 executions, 0 of them drills',
@@ -209,7 +214,7 @@ describe('report', () => {
       '',
     ]);
   });
-  test('against the objective and the period before', async () => {
+  test('compares with the objective and the previous period', async () => {
     put('hub-1.t6.drill-back-20260304', 1, 12_000);
     put('hub-1.t5.ab12', 2, 50_000);
     put('hub-1.t4.by-hand-ab', 3, null, 'Unfenceable');
@@ -249,7 +254,7 @@ describe('report', () => {
       runs: [{ kind: 'drill' }, { kind: 'failover' }, { kind: 'by-hand' }, { kind: 'failover' }],
     });
   });
-  test('says what it cannot know', async () => {
+  test('reports what is missing from its data', async () => {
     expect(await baton('report', 'hub-1', '--days', '90')).toBe(0);
     expect(told).toMatchObject({ knownSinceMs: nowMs - 90 * dayMs });
     for (let index = 0; index < 302; index += 1) {
@@ -271,7 +276,7 @@ describe('report', () => {
     expect(await baton('report', option, value)).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: option } });
   });
-  test('of a stranger, and of an empty fleet', async () => {
+  test('refuses an unknown validator, and an empty fleet', async () => {
     expect(await baton('report', 'hub-9')).toBe(2);
   });
 });

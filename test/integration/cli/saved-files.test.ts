@@ -18,7 +18,7 @@ useCli();
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
 
 describe.each(savedForms)('saved as %s', (_, save) => {
-  test('validators.yaml and guard.json say the same', async () => {
+  test('validators.yaml and guard.json are read the same', async () => {
     expect(
       valueOf(await readText(file('v.yaml', save(`# Zürich\n${stringify(yaml())}`))), 'f'),
     ).toEqual(yaml());
@@ -38,10 +38,10 @@ describe.each(savedForms)('saved as %s', (_, save) => {
   });
 });
 
-test('a comment in Windows’ own encoding does no harm', async () => {
+test('a comment in a Windows code page does no harm', async () => {
   expect(await readText(file('v.yaml', Buffer.from('# Zürich', 'latin1')))).toBe('# Zürich');
 });
-test('a missing file and a folder are told apart', async () => {
+test('a missing file and a folder give different errors', async () => {
   await expect(readText(`${dir}/none`)).rejects.toThrow('there is no such file');
   await expect(readText(dir)).rejects.toThrow('it is a folder');
 });
@@ -64,7 +64,7 @@ test('a day that the month does not have is refused', () => {
     parseAt('2026-11-31T02:00:00Z', epochMs(Date.parse('2026-11-30T12:00:00Z'))),
   ).toThrow('a valid date and time');
 });
-test('the example names roles that the template takes as it comes', () => {
+test('the example names roles that the template creates by default', () => {
   const [example] = parseValidatorsFile(
     valueOf(read('../../../validators.example.yaml'), 'f'),
     registry,
@@ -75,7 +75,7 @@ test('the example names roles that the template takes as it comes', () => {
     true,
   ]);
 });
-test('each of a thousand validators costs what one costs, and their list costs more', async () => {
+test('each of a thousand validators costs the same as a single one, and their list costs more', async () => {
   const fleet = Array.from({ length: 1_000 }, (_, index) => plainConfig(`hub-${index}`));
   const [all, one] = [await countMinute(fleet), await countMinute(fleet.slice(0, 1))];
   expect([...all.validators.values()]).toEqual(fleet.flatMap(() => [...one.validators.values()]));

@@ -30,7 +30,7 @@ const [mainnet, testnet] = [`0x${'4b'.repeat(32)}`, `0x${'21'.repeat(32)}`];
 const ethereum = (publicKeys = [first, second]) => ({
   chain: { kind: 'ethereum', mode: 'signer', publicKeys, genesisValidatorsRoot: mainnet },
 });
-const exported = (network: string, keys: string[]) =>
+const slashingExport = (network: string, keys: string[]) =>
   JSON.stringify({
     metadata: { interchange_format_version: '5', genesis_validators_root: network },
     data: keys.map((pubkey) => ({
@@ -64,11 +64,11 @@ const expectRefusedAtSealAndApply = async (
   expect(await records().readConfig(hub)).toBeUndefined();
 };
 
-describe('a state', () => {
+describe('a sign state', () => {
   test.each([
-    ['another network', ethereum(), twoKeys, exported(testnet, [first, second]), testnet],
+    ['another network', ethereum(), twoKeys, slashingExport(testnet, [first, second]), testnet],
     ['CometBFT, for Ethereum', ethereum(), twoKeys, cometbftState, 'another kind of chain'],
-    ['Ethereum, for CometBFT', {}, hubKey.file, exported(mainnet, [first]), 'another kind'],
+    ['Ethereum, for CometBFT', {}, hubKey.file, slashingExport(mainnet, [first]), 'another kind'],
   ])('of %s is refused, until the key is sealed without it', async (_, fields, key, wrong, why) => {
     await expectRefusedAtSealAndApply(why, fields, key, ...state(wrong));
     expect(await seal(key, '--replace', '--file', fleet(fields))).toBe(0);
@@ -80,22 +80,22 @@ describe('a state', () => {
     ['other keys', [third], 'lacks 2 of the 2 keys'],
     ['only some of the keys', [first, third], `lacks 1 of the 2 keys, first ${second}`],
   ])('of %s is refused without any configuration', async (_, keys, message) => {
-    expect(await seal(twoKeys, ...state(exported(mainnet, keys)))).toBe(2);
+    expect(await seal(twoKeys, ...state(slashingExport(mainnet, keys)))).toBe(2);
     expect(text).toContain(message);
     expect(await records().readVault(hub)).toBeUndefined();
   });
 
   test('may hold more keys, in any spelling', async () => {
     const keys = [third, first.slice(2).toUpperCase(), second];
-    const content = exported(`0x${mainnet.slice(2).toUpperCase()}`, keys);
+    const content = slashingExport(`0x${mainnet.slice(2).toUpperCase()}`, keys);
     expect(await seal(twoKeys, ...state(content)), text).toBe(0);
     expect(await apply(ethereum()), text).toBe(0);
   });
 
   test('needs only the added keys of an enrolled validator', async () => {
     await enrolled((validator) => void Object.assign(validator, ethereum([first])));
-    expect(await seal(twoKeys, '--replace', ...state(exported(mainnet, [first])))).toBe(2);
-    expect(await seal(twoKeys, '--replace', ...state(exported(mainnet, [second])))).toBe(0);
+    expect(await seal(twoKeys, '--replace', ...state(slashingExport(mainnet, [first])))).toBe(2);
+    expect(await seal(twoKeys, '--replace', ...state(slashingExport(mainnet, [second])))).toBe(0);
   });
 
   test('of another kind that an earlier release sealed still enrols, with a warning', async () => {

@@ -149,7 +149,7 @@ describe('for an enrolled validator', () => {
     expect(await seal(hubKey.file)).toBe(4);
   });
 
-  test('the current key replaces itself at once, and discards a staged one', async () => {
+  test('the current key replaces itself immediately, and discards a staged one', async () => {
     await enrolled();
     await seal(other.file, '--replace');
     expect(await seal(hubKey.file, '--replace')).toBe(0);
@@ -165,7 +165,7 @@ describe('for an enrolled validator', () => {
     expect((await staged())?.watermark).toMatchObject({ height: 300 });
   });
 
-  test('a daemon’s key is replaced at once, unless it has a public key', async () => {
+  test('a daemon’s key is replaced immediately, unless it has a public key', async () => {
     await enrolled(withChain(chains.systemd));
     expect(await seal('next secret', '--replace')).toBe(0);
     expect(await seal(hubKey.file, '--replace')).toBe(0);

@@ -27,28 +27,28 @@ import { savedForms } from '../../support/saved-forms.ts';
 useCli();
 
 const other = keyOfSeed(Buffer.alloc(32, 9));
-const openOf = (key: typeof other): string => base58(Buffer.from(key.publicKey, 'base64'));
-const pairOf = (key: typeof other): Buffer =>
+const publicAddress = (key: typeof other): string => base58(Buffer.from(key.publicKey, 'base64'));
+const keyPairBytes = (key: typeof other): Buffer =>
   Buffer.concat([key.seed, Buffer.from(key.publicKey, 'base64')]);
 const root = `0x${'04'.repeat(32)}`;
 const fleet = (fields: object = {}): string =>
   file('v.yaml', stringify(yaml((one) => void Object.assign(one, fields))));
 const seal = (key: string | Buffer, ...more: string[]): Promise<number> =>
   baton('seal', 'hub-1', '--key-file', file('key', key), ...more);
-/** The bench's KMS encrypts nothing. */
-const sealed = async (): Promise<Buffer> =>
+/** The fake KMS of these tests encrypts nothing. */
+const readSealedBytes = async (): Promise<Buffer> =>
   Buffer.from((await records().readVault(hub))?.box ?? '', 'base64');
 
-const refused = async (why: string, key: string, ...more: string[]): Promise<void> => {
+const expectRefused = async (why: string, key: string, ...more: string[]): Promise<void> => {
   expect(await seal(key, ...more), text).toBe(2);
   expect(text).toContain(why);
   expect(text).not.toContain(hubKey.seed.toString('base64').slice(0, 20));
   expect(await records().readVault(hub)).toBe(undefined);
 };
 
-/** Two vantages that give this answer. */
-const showing = async (answer: unknown): Promise<object[]> => {
-  const server = await serveRpc(() => answer);
+/** Starts two vantages that give this response. */
+const startVantages = async (response: unknown): Promise<object[]> => {
+  const server = await serveRpc(() => response);
   onTestFinished(() => server.close());
   return ['a', 'b'].map((name) => ({ name, url: `${server.url}/?${name}` }));
 };
@@ -57,7 +57,7 @@ describe.each(savedForms)('saved as %s', (_, save) => {
   test('a key and its state are read', async () => {
     const state = file('state', save('{\n"height":"90","round":0,"step":3\n}'));
     expect(await seal(save(hubKey.file), '--state', state, '--file', fleet())).toBe(0);
-    expect(await sealed()).toEqual(hubKey.seed);
+    expect(await readSealedBytes()).toEqual(hubKey.seed);
     expect(told).toMatchObject({ watermark: { height: 90 } });
   });
   test('a keystore and its password are read', async () => {
@@ -66,7 +66,7 @@ describe.each(savedForms)('saved as %s', (_, save) => {
       secret: Buffer.from(vector.secret, 'hex'),
     });
     expect(await seal(save(keystore), '--password-file', file('password', save(password)))).toBe(0);
-    expect(String(await sealed())).toBe(`${vector.secret}\n`);
+    expect(String(await readSealedBytes())).toBe(`${vector.secret}\n`);
   });
 });
 
@@ -76,10 +76,10 @@ test.each([
   ['of Solana that is cut short', '[12, 7, 201,', 'is not valid JSON'],
   ['that is the sign state', '{"height":"1"}', 'is not in a key format that Baton knows'],
   ['that is a keystore', JSON.stringify(pbkdf2Keystore), 'needs its password'],
-])('a key file %s is refused', (_, key, why) => refused(why, key));
+])('a key file %s is refused', (_, key, why) => expectRefused(why, key));
 
 test('a key of another curve is refused once the chain is known', () =>
-  refused(
+  expectRefused(
     'the only kind that Baton signs with',
     hubKey.file.replace('Ed25519', 'Secp256k1'),
     '--file',
@@ -89,7 +89,7 @@ test('a key of another curve is refused once the chain is known', () =>
 test.each([undefined, null, 5, '', 'not base64!', '\nAAAA', 'AAAA'])(
   'a key file whose value is %j is refused',
   (value) =>
-    refused(
+    expectRefused(
       'priv_key.value',
       JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } }),
     ),
@@ -97,20 +97,20 @@ test.each([undefined, null, 5, '', 'not base64!', '\nAAAA', 'AAAA'])(
 
 test('the key of tmkms is read once the chain is known', async () => {
   const key = `${hubKey.seed.toString('base64')}\n`;
-  await refused(hubKey.publicKey, other.seed.toString('base64'), '--file', fleet());
+  await expectRefused(hubKey.publicKey, other.seed.toString('base64'), '--file', fleet());
   expect(await seal(key, '--file', fleet())).toBe(0);
-  expect(await sealed()).toEqual(hubKey.seed);
+  expect(await readSealedBytes()).toEqual(hubKey.seed);
 });
-test('the key of an enrolled validator is not replaced by another, nor by unread bytes', async () => {
+test('the key of an enrolled validator is not replaced by another key, nor by unparsed bytes', async () => {
   await enrolled();
   expect(await seal(other.file, '--replace')).toBe(0);
   expect(await seal(hubKey.file, '--replace', '--raw')).toBe(2);
   expect(await records().readVault(hub)).toMatchObject({ publicKey: hubKey.publicKey });
 });
-test('--raw seals the very bytes, which only kind systemd enrols', async () => {
+test('--raw seals the exact bytes, which only kind systemd enrols', async () => {
   const bytes = Buffer.from([0xff, 0xfe, 0, 13, 10]);
   expect(await seal(bytes, '--raw')).toBe(0);
-  expect(await sealed()).toEqual(bytes);
+  expect(await readSealedBytes()).toEqual(bytes);
   expect(await baton('apply', fleet(), '--yes', '--attest', statement)).toBe(2);
   expect(text).toContain('has not read this key');
   const chain = {
@@ -125,13 +125,13 @@ test('--raw seals the very bytes, which only kind systemd enrols', async () => {
 
 describe('each chain compares its key', () => {
   test('Solana, with the identity', async () => {
-    const identity = openOf(hubKey);
+    const identity = publicAddress(hubKey);
     const path = fleet({
       chain: { kind: 'solana', genesisHash: identity, voteAccount: identity, identity },
     });
-    await refused(identity, JSON.stringify([...pairOf(other)]), '--file', path);
-    await refused(identity, hubKey.file, '--file', path);
-    expect(await seal(JSON.stringify([...pairOf(hubKey)]), '--file', path)).toBe(0);
+    await expectRefused(identity, JSON.stringify([...keyPairBytes(other)]), '--file', path);
+    await expectRefused(identity, hubKey.file, '--file', path);
+    expect(await seal(JSON.stringify([...keyPairBytes(hubKey)]), '--file', path)).toBe(0);
   });
   test('Ethereum, with the set of keys', async () => {
     const path = fleet({
@@ -142,28 +142,32 @@ describe('each chain compares its key', () => {
         genesisValidatorsRoot: root,
       },
     });
-    await refused('the key of the chain is sha256:', '01'.repeat(32), '--file', path);
+    await expectRefused('the key of the chain is sha256:', '01'.repeat(32), '--file', path);
     expect(await seal(vector.secret, '--file', path)).toBe(0);
   });
   test('NEAR, with the account and the key that it has staked with', async () => {
     const named = (key: typeof other) => ({
       account_id: 'pool.near',
-      public_key: `ed25519:${openOf(key)}`,
+      public_key: `ed25519:${publicAddress(key)}`,
     });
     const keyFile = (key: typeof other, fields = {}): string =>
-      JSON.stringify({ ...named(key), secret_key: `ed25519:${base58(pairOf(key))}`, ...fields });
+      JSON.stringify({
+        ...named(key),
+        secret_key: `ed25519:${base58(keyPairBytes(key))}`,
+        ...fields,
+      });
     const path = fleet({
       chain: { kind: 'near', chainId: 'mainnet', accountId: 'pool.near' },
-      vantages: await showing({ current_validators: [named(hubKey)] }),
+      vantages: await startVantages({ current_validators: [named(hubKey)] }),
     });
-    await refused(
+    await expectRefused(
       'one of pool.near',
       keyFile(hubKey, { account_id: 'other.near' }),
       '--file',
       path,
     );
-    await refused('does not belong', keyFile(other, named(hubKey)), '--file', path);
-    await refused(openOf(hubKey), keyFile(other), '--file', path);
+    await expectRefused('does not belong', keyFile(other, named(hubKey)), '--file', path);
+    await expectRefused(publicAddress(hubKey), keyFile(other), '--file', path);
     expect(await seal(keyFile(hubKey), '--file', path)).toBe(0);
   });
   test('Polkadot, with the session keys of the stash', async () => {
@@ -180,15 +184,15 @@ describe('each chain compares its key', () => {
     };
     const path = fleet({
       chain: { kind: 'polkadot', mode: 'insert-key', genesisHash: root, stash: root },
-      vantages: await showing(gran.public + babe.public.slice(2)),
+      vantages: await startVantages(gran.public + babe.public.slice(2)),
     });
-    await refused(
+    await expectRefused(
       'the suri of babe',
       JSON.stringify({ keys: [{ ...babe, suri: '//Bob' }, gran] }),
       '--file',
       path,
     );
-    await refused(
+    await expectRefused(
       'the key of the chain is',
       JSON.stringify({ keys: [babe, babe] }),
       '--file',
@@ -221,14 +225,14 @@ test('a folder of keystores opens with progress, whatever macOS has left in it',
   expect(text).toContain('Opened 20 of 25 keystores.');
   expect(
     new Set(
-      String(await sealed())
+      String(await readSealedBytes())
         .trim()
         .split('\n'),
     ).size,
   ).toBe(25);
 });
 
-describe('an export of EIP-3076', () => {
+describe('an EIP-3076 export', () => {
   const votes = Array.from({ length: 3_000 }, (_, index) => ({
     source_epoch: `${(index + 7) % 3_000}`,
     target_epoch: `${9_000 - index}`,
@@ -249,14 +253,14 @@ describe('an export of EIP-3076', () => {
     expect(await seal(vector.secret, '--state', file('state', exported(votes)))).toBe(0);
     expect(told['watermark']).toEqual({ kind: 'eip3076', slot: 500, source: 2_999, target: 9_000 });
   });
-  test('with a hole, or cut short, is refused for that reason', async () => {
-    await refused(
+  test('that is incomplete or truncated is refused for that reason', async () => {
+    await expectRefused(
       'no valid data.0.signed_attestations.3000',
       vector.secret,
       '--state',
       file('state', exported([...votes, {}])),
     );
-    await refused(
+    await expectRefused(
       'cut short',
       vector.secret,
       '--state',
@@ -266,7 +270,7 @@ describe('an export of EIP-3076', () => {
 });
 
 describe('the recovery copy', () => {
-  test('opens for each recipient, and only with it are people told to remove copies', async () => {
+  test('opens for each recipient, and only with it are operators advised to remove copies', async () => {
     const typed = ['seal', 'hub-1', '--key-file', file('key', hubKey.file), '--replace'];
     expect(await inWords(...typed)).toBe(0);
     expect(text).not.toMatch(/remove/i);
@@ -287,9 +291,9 @@ describe('the recovery copy', () => {
   });
   test('that cannot be written keeps the key from being sealed', async () => {
     const identity = await generateIdentity();
-    await refused('is not an age public key', hubKey.file, '--recovery', identity);
+    await expectRefused('is not an age public key', hubKey.file, '--recovery', identity);
     expect(text).not.toContain(identity);
-    await refused(
+    await expectRefused(
       'already exists',
       hubKey.file,
       '--recovery',

@@ -43,8 +43,8 @@ const check = async (chain: object, urls: string[], advance = (): void => undefi
   return { result, text };
 };
 
-const serve = async (answer: RpcMethod): Promise<string[]> => {
-  const server = await serveRpc(answer);
+const serve = async (respond: RpcMethod): Promise<string[]> => {
+  const server = await serveRpc(respond);
   onTestFinished(() => server.close());
   return [server.url];
 };

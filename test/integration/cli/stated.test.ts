@@ -23,27 +23,27 @@ import { amber, yaml, hubKey } from '../../support/core.ts';
 import { fresh, lost, nothingStarted, recover } from '../../support/recover-bench.ts';
 
 /**
- * What a person states to enrol, and what floors and chains are given, held against what the chain
+ * The operator's statement, imported sign states and chain changes, checked against what the chain
  * shows.
  */
 
 useCli();
 
 const lease = () => new LeaseStore({ client, table: 'baton' }).read(hub);
-const sealed = (...more: string[]) =>
+const seal = (...more: string[]) =>
   baton('seal', 'hub-1', '--key-file', file('key', hubKey.file), ...more);
-const stateOf = (height: number) =>
+const stateFile = (height: number) =>
   file('state.json', JSON.stringify({ height: String(height), round: 0, step: 3 }));
 const validators = (change?: Parameters<typeof yaml>[0]) =>
   file('validators.yaml', stringify(yaml(change)));
 const enrolling = ['--yes', '--attest', statement];
-const nothingWritten = async () =>
+const expectNothingWritten = async () =>
   expect([await lease(), await records().readConfig(hub)]).toEqual([undefined, undefined]);
 
-/** A chain that goes on by a block at each look of a vantage. */
-const chainOf = (observe: (head: number) => Observation) => {
+/** A chain that advances by one block at each probe of a vantage. */
+const advancingChain = (observe: (head: number) => Observation) => {
   const heads: Record<string, number> = {};
-  const onLook = async (_: unknown, vantage: string) => {
+  const onProbe = async (_: unknown, vantage: string) => {
     const head = (heads[vantage] = (heads[vantage] ?? 100) + 1);
     const observation = observe(head);
     const lastSigned = observation === 'signing' ? head - 1 : null;
@@ -52,14 +52,14 @@ const chainOf = (observe: (head: number) => Observation) => {
       memory: { head, lastSigned, stillMs: 0, observation },
     };
   };
-  set({ onLook });
-  return onLook;
+  set({ onLook: onProbe });
+  return onProbe;
 };
 
 describe('an enrolment', () => {
-  test('while somebody signs with the key is refused, and nothing is written', async () => {
-    await sealed();
-    chainOf(() => 'signing');
+  test('is refused while something signs with the key, and nothing is written', async () => {
+    await seal();
+    advancingChain(() => 'signing');
     expect(await baton('apply', validators(), ...enrolling)).toBe(4);
     expect(told).toMatchObject({
       error: {
@@ -70,15 +70,15 @@ describe('an enrolment', () => {
         fix: 'Stop the old signer and take its key away, then run the same command again.',
       },
     });
-    await nothingWritten();
+    await expectNothingWritten();
   });
-  test('is not kept waiting by a chain that needs this very validator: nobody signs there', async () => {
-    await sealed();
+  test('is not blocked by a chain that is halted for lack of this validator', async () => {
+    await seal();
     const memory = { head: 100, lastSigned: null, stillMs: 0, observation: 'failing' as const };
-    let looks = 0;
+    let probes = 0;
     set({
       onLook: async () => {
-        looks += 1;
+        probes += 1;
         return {
           result: {
             observation: 'unobservable',
@@ -91,11 +91,11 @@ describe('an enrolment', () => {
       },
     });
     expect(await baton('apply', validators(), ...enrolling)).toBe(0);
-    expect(looks / 2).toBeLessThanOrEqual(31);
+    expect(probes / 2).toBeLessThanOrEqual(31);
   });
-  test('of custody gate likewise', async () => {
-    await sealed();
-    chainOf(() => 'signing');
+  test('of an active-active validator is checked the same way', async () => {
+    await seal();
+    advancingChain(() => 'signing');
     expect(
       await baton(
         'apply',
@@ -106,38 +106,40 @@ describe('an enrolment', () => {
     expect(told).toMatchObject({ error: { code: 'HolderSigns' } });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
   });
-  test('goes on when the old signer was stopped a moment before: the chain has gone on without it', async () => {
-    await sealed();
-    chainOf((head) => (head <= 102 ? 'signing' : 'failing'));
+  test('proceeds if the old signer was just stopped and the chain has advanced without it', async () => {
+    await seal();
+    advancingChain((head) => (head <= 102 ? 'signing' : 'failing'));
     expect(await baton('apply', validators(), ...enrolling)).toBe(0);
     expect(await lease()).toMatchObject({ holder: amber, term: 1 });
   });
-  test('gets a floor above what the old signer signed while it was looked at', async () => {
-    await sealed();
+  test('gets a starting watermark above what the old signer signed during the check', async () => {
+    await seal();
     let head = 100;
-    const looks = chainOf((at) => (at <= 102 ? 'signing' : 'failing'));
+    const probe = advancingChain((at) => (at <= 102 ? 'signing' : 'failing'));
     set({
       onLook: async (config, vantage) => {
-        const look = await looks(config, vantage);
-        head = Math.max(head, look.result.head);
+        const observation = await probe(config, vantage);
+        head = Math.max(head, observation.result.head);
         set({ head });
-        return look;
+        return observation;
       },
     });
     expect(await baton('apply', validators(), ...enrolling)).toBe(0);
     expect(head).toBeGreaterThan(102);
     expect((await lease())?.watermark).toMatchObject({ height: head + 2 });
   });
-  test('on a chain that nobody sees rests on the word of a person, who is told so first', async () => {
-    await sealed();
+  test('on an unobservable chain depends on the operator’s statement, after a warning', async () => {
+    await seal();
     expect(await inWords('apply', validators(), ...enrolling)).toBe(0);
-    const said = text.indexOf('! hub-1: the chain cannot confirm that nobody signs with this key.');
-    expect(said).toBeGreaterThan(-1);
-    expect(said).toBeLessThan(text.indexOf('enrolled in term 1'));
+    const warningIndex = text.indexOf(
+      '! hub-1: the chain cannot confirm that nobody signs with this key.',
+    );
+    expect(warningIndex).toBeGreaterThan(-1);
+    expect(warningIndex).toBeLessThan(text.indexOf('enrolled in term 1'));
   });
-  test('on a chain that stands still likewise', async () => {
-    await sealed();
-    chainOf(() => 'halted');
+  test('on a halted chain does too', async () => {
+    await seal();
+    advancingChain(() => 'halted');
     expect(await inWords('apply', validators(), ...enrolling)).toBe(0);
     expect(text).toContain('The chain has halted.');
   });
@@ -145,19 +147,19 @@ describe('an enrolment', () => {
     'I removed the key from … and no other copy of it can sign',
     'I removed the key from ... and no other copy of it can sign.',
     'your statement that no other copy of the key can sign',
-  ])('by the example that Baton has shown is refused: %s', async (words) => {
-    await sealed();
-    expect(await baton('apply', validators(), '--yes', '--attest', words)).toBe(2);
+  ])('with one of Baton’s example statements is refused: %s', async (example) => {
+    await seal();
+    expect(await baton('apply', validators(), '--yes', '--attest', example)).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--attest' } });
-    await nothingWritten();
+    await expectNothingWritten();
   });
-  test('by the line that plan prints states nothing: the words are asked for', async () => {
-    await sealed();
+  test('with the command that plan prints prompts for the statement', async () => {
+    await seal();
     await inWords('plan', validators());
     const line = /next: baton (apply .*)/.exec(text)?.[1] ?? '';
     expect(line).toMatch(/^apply \S+ --plan [0-9a-f]{12}$/);
     expect(await baton(...line.split(' '), '--yes')).toBe(2);
-    await nothingWritten();
+    await expectNothingWritten();
     typed.lines = ['It was on amber alone, and I shredded the file there.'];
     expect(await baton(...line.split(' '), '--yes')).toBe(0);
     expect((await lease())?.evidence?.how).toBe(
@@ -168,8 +170,8 @@ describe('an enrolment', () => {
 
 describe('the sign state of another chain', () => {
   const height = 25_000_000;
-  test('is not enrolled in silence: the time without a signature is told', async () => {
-    await sealed('--state', stateOf(height));
+  test('is not enrolled without a warning that shows the downtime', async () => {
+    await seal('--state', stateFile(height));
     await inWords('plan', validators());
     expect(text).toContain(
       '! The sealed sign state is far above the head. hub-1 would sign nothing until the chain is at 25,000,000, for about 4.8 years',
@@ -182,38 +184,38 @@ describe('the sign state of another chain', () => {
         message: expect.stringContaining('4.8 years') as string,
       },
     });
-    await nothingWritten();
+    await expectNothingWritten();
   });
-  test('is taken by whoever types its height', async () => {
-    await sealed('--state', stateOf(height));
+  test('is accepted if the operator types its height', async () => {
+    await seal('--state', stateFile(height));
     expect(await baton('apply', validators(), ...enrolling, '--accept-floor', '1000')).toBe(2);
-    await nothingWritten();
+    await expectNothingWritten();
     expect(await baton('apply', validators(), ...enrolling, '--accept-floor', String(height))).toBe(
       0,
     );
     expect((await lease())?.watermark).toMatchObject({ height });
   });
-  test('is asked about at the terminal', async () => {
-    await sealed('--state', stateOf(height));
+  test('prompts for the height at a terminal', async () => {
+    await seal('--state', stateFile(height));
     set({ onConfirm: async () => true });
     typed.word = 'yes';
     expect(await baton('apply', validators(), '--attest', statement)).toBe(2);
     typed.word = String(height);
     expect(await baton('apply', validators(), '--attest', statement)).toBe(0);
   });
-  test('is not sealed in silence once the chain is known', async () => {
+  test('is not sealed without a warning once the chain is known', async () => {
     await enrolled();
     const vault = await records().readVault(hub);
-    expect(await sealed('--replace', '--state', stateOf(height))).toBe(2);
+    expect(await seal('--replace', '--state', stateFile(height))).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--accept-floor' } });
     expect(await records().readVault(hub)).toEqual(vault);
     expect(
-      await sealed('--replace', '--state', stateOf(height), '--accept-floor', String(height)),
+      await seal('--replace', '--state', stateFile(height), '--accept-floor', String(height)),
     ).toBe(0);
-    expect(await sealed('--replace', '--state', stateOf(150))).toBe(0);
+    expect(await seal('--replace', '--state', stateFile(150))).toBe(0);
   });
-  test('far below the head is told: the head counts', async () => {
-    await sealed('--state', stateOf(7));
+  test('far below the head gives a warning, and the head is used', async () => {
+    await seal('--state', stateFile(7));
     set({ head: 9_000_000 });
     expect(await inWords('apply', validators(), ...enrolling)).toBe(0);
     expect(text).toContain(
@@ -223,7 +225,7 @@ describe('the sign state of another chain', () => {
   });
 });
 
-describe('another chain for a validator that is enrolled', () => {
+describe('another chain for an enrolled validator', () => {
   const relaunched = (one: Record<string, unknown>): void => {
     one['chain'] = { ...(one['chain'] as object), chainId: 'hub-2' };
   };
@@ -231,7 +233,7 @@ describe('another chain for a validator that is enrolled', () => {
     set({ head: 9_000_000 });
     await enrolled();
   };
-  test('whose heights begin anew is refused: no floor ever falls', async () => {
+  test('is refused if its heights restart, because a watermark never falls', async () => {
     await onOld();
     set({ head: 9 });
     const path = validators(relaunched);
@@ -248,7 +250,7 @@ describe('another chain for a validator that is enrolled', () => {
     });
     expect((await records().readConfig(hub))?.config.chain).toMatchObject({ chainId: 'hub' });
   });
-  test('that nobody sees yet is asked about', async () => {
+  test('needs acceptance if it cannot be observed yet', async () => {
     await onOld();
     set({ head: null });
     expect(await baton('apply', validators(relaunched), '--yes')).toBe(2);
@@ -256,26 +258,27 @@ describe('another chain for a validator that is enrolled', () => {
       0,
     );
   });
-  test('whose heights go on is taken, as at an upgrade that changes the name alone', async () => {
+  test('is accepted if its heights continue, as in an upgrade that only changes the name', async () => {
     await onOld();
     set({ head: 9_100_000 });
     expect(await baton('apply', validators(relaunched), '--yes')).toBe(0);
   });
-  test('of another kind is refused: its duties are numbered otherwise', async () => {
+  test('of another kind is refused, because its duties are numbered differently', async () => {
     await onOld();
     const near = (one: Record<string, unknown>): void => {
       one['chain'] = { kind: 'near', chainId: 'mainnet', accountId: 'hub.pool.near' };
     };
     expect(await baton('apply', validators(near), '--yes')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
-    // Only the floor can refuse a key that the first release sealed without its public key.
+    // Only the watermark check can refuse a key that the first release sealed without its public
+    // key.
     await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5' });
     expect(await baton('apply', validators(near), '--yes')).toBe(2);
     expect(told).toMatchObject({
       error: { message: expect.stringContaining('a floor of another kind of chain') as string },
     });
   });
-  test('takes the same key under a name of its own, with a floor of its own, and leaves the old one alone', async () => {
+  test('can use the same key under a new id with its own watermark, which leaves the old one alone', async () => {
     await onOld();
     const before = await lease();
     set({ head: 9 });
@@ -285,16 +288,16 @@ describe('another chain for a validator that is enrolled', () => {
     both.validators.push(second as Record<string, unknown>);
     expect(await baton('seal', 'hub-2', '--key-file', file('key', hubKey.file))).toBe(0);
     expect(await baton('apply', file('validators.yaml', stringify(both)), ...enrolling)).toBe(0);
-    const anew = await new LeaseStore({ client, table: 'baton' }).read('hub-2' as typeof hub);
-    expect(anew).toMatchObject({ term: 1, watermark: { height: 11 } });
+    const newLease = await new LeaseStore({ client, table: 'baton' }).read('hub-2' as typeof hub);
+    expect(newLease).toMatchObject({ term: 1, watermark: { height: 11 } });
     expect(await lease()).toEqual(before);
   });
 });
 
-describe('a machine that is called lost', () => {
-  test('and signs is not: nothing is started', async () => {
+describe('a machine that is reported lost', () => {
+  test('but still signs is not recovered', async () => {
     await lost();
-    chainOf(() => 'signing');
+    advancingChain(() => 'signing');
     expect(await recover(...fresh, '--yes')).toBe(4);
     expect(told).toMatchObject({
       error: {
@@ -309,7 +312,7 @@ describe('a machine that is called lost', () => {
   });
   test('and has stopped signing is recovered', async () => {
     await lost();
-    chainOf(() => 'failing');
+    advancingChain(() => 'failing');
     expect(await recover(...fresh, '--yes')).toBe(0);
     expect(started).toHaveLength(1);
   });

@@ -16,7 +16,7 @@ import { reportOf, birch as standby } from '../../support/core.ts';
 
 useCli();
 
-/** What happens in the wait after each look; after the last one somebody types Ctrl-C. */
+/** Runs one step in each wait between refreshes, and interrupts the command after the last. */
 const between = (...steps: (() => Promise<unknown>)[]): void => {
   const left = [...steps];
   set({
@@ -77,7 +77,7 @@ describe('status --watch', () => {
     ]);
     expect(objects.at(-1)).toEqual({ looks: 4 });
   });
-  test('on a terminal draws over what stood there', async () => {
+  test('on a terminal redraws the screen', async () => {
     await enrolled();
     set({ terminal: true });
     between(nothing);
@@ -87,7 +87,7 @@ describe('status --watch', () => {
     expect(screens[1]).toMatch(/^2023-11-14 22:13:20 UTC.*\nhub-1 .*\n.*birch.*\n$/s);
     expect(screens[2]).toBe(`${screens[1] ?? ''}Looked 2 times.\n`);
   });
-  test('goes on while the table gives no answer; the last look is the exit code', async () => {
+  test('continues while the table does not respond, and exits with the code of the last refresh', async () => {
     await enrolled();
     const { endpoint } = dynamo;
     between(nothing, stopTable);
@@ -97,7 +97,7 @@ describe('status --watch', () => {
       'LeaseUnreachable: no answer from the table to: read config#hub-1\nLooked 3 times.\n',
     );
   });
-  test('of what is not configured ends at once', async () => {
+  test('ends immediately for a validator that is not configured', async () => {
     await enrolled();
     expect(await baton('status', 'hub-9', '--watch')).toBe(2);
   });

@@ -10,7 +10,7 @@ const put = (Item: NonNullable<PutItemCommand['input']['Item']>) =>
   client.send(new PutItemCommand({ TableName: 'baton', Item }));
 const fill = () => Promise.all([...largeFleet(30, 1_700_000_000_000).values()].map(put));
 
-test('a large fleet shows a count and those that are down; the rest when asked', async () => {
+test('a large fleet shows a count and the validators that are down, and the rest on request', async () => {
   await fill();
   await inWords('status');
   expect(text).toMatch(
@@ -28,7 +28,7 @@ test('a large fleet shows a count and those that are down; the rest when asked',
   });
 });
 
-test('a role that may not read in batches gets the same answer', async () => {
+test('a role that may not read in batches gets the same result', async () => {
   await fill();
   await inWords('status');
   const before = text;

@@ -31,8 +31,8 @@ const stopped = `robin stopped all failovers (2023-11-14 22:13:20 UTC): ${why}`;
 const put = (item: Record<string, unknown>) =>
   client.send(new PutItemCommand({ TableName: 'baton', Item: toItem(item) }));
 
-describe('a person stops all failovers', () => {
-  test('by one command, which everybody sees as a stop and not as a slashing', async () => {
+describe('an operator stops all failovers', () => {
+  test('with one command, which is shown everywhere as a stop and not as a slashing', async () => {
     await enrolled();
     expect(await inWords('breaker', '--trip', '--reason', why)).toBe(0);
     expect(text).toContain(
@@ -57,13 +57,13 @@ describe('a person stops all failovers', () => {
       stops: [{ number: 1, by: robin, reason: why, atMs: 1_700_000_000_000 }],
     });
   });
-  test('holds when nobody can be told, and says so', async () => {
+  test('the stop holds even if no alert can be sent, which is reported', async () => {
     await enrolled();
     set({ unreachable: true });
     expect(await inWords('breaker', '--trip')).toBe(0);
     expect(text).toContain('No alert was sent. Tell the on-call engineer.');
   });
-  test('needs no reason, is told to people, and stands once', async () => {
+  test('the stop needs no reason, sends an alert, and is recorded once', async () => {
     await enrolled();
     expect(await baton('breaker', '--trip')).toBe(0);
     expect(told).toMatchObject({
@@ -81,7 +81,7 @@ describe('a person stops all failovers', () => {
     expect(told).toMatchObject({ stopped: false, last: 1, told: false });
     expect(notices).toHaveLength(1);
   });
-  test('says for whom nobody signs, and what to type when the stop is over', async () => {
+  test('the output lists validators without a signer, and the command to run after the stop', async () => {
     await enrolled();
     await put({ pk: 'lease#hub-1', ...fencing() });
     await inWords('breaker', '--trip');
@@ -93,13 +93,13 @@ describe('a person stops all failovers', () => {
     expect(text).toContain('The breaker is closed: failovers may start.');
     expect(text).toContain('  next: baton failover hub-1');
   });
-  test('beside a record that a hand has broken says that everything stands already', async () => {
+  test('with a corrupt breaker record, reports that everything is already stopped', async () => {
     await enrolled();
     await put({ pk: 'breaker#suspicions', last: 0, found: [] });
     expect(await baton('breaker', '--trip')).toBe(0);
     expect(told).toMatchObject({ frozen: true, stopped: false, last: null });
   });
-  test('is refused with what no item could hold, and without a table', async () => {
+  test('is refused with an overlong reason, and without a table', async () => {
     await enrolled();
     expect(await baton('breaker', '--trip', '--reason', 'x'.repeat(501))).toBe(2);
     expect(await baton('breaker', '--trip', '--clear', '1', '--reason', why)).toBe(2);
@@ -113,7 +113,7 @@ describe('failovers that are held back', () => {
   const execution = failoverName({ validator: hub, term: t(1), episode: 'feedbeef' });
   const nowMs = new VirtualClock().epochMs();
   const limits = () => new Limits({ client, table: 'baton' }, 1);
-  test('are shown by chain, with what became of those that started', async () => {
+  test('are shown by chain, with the results of those that started', async () => {
     await enrolled();
     await limits().count('cometbft hub', { execution, nowMs });
     await limits().beginTelling('cometbft hub', { telling: { id: 'one', by: 'limit' }, nowMs });
@@ -141,7 +141,7 @@ describe('failovers that are held back', () => {
       ],
     });
   });
-  test('start when a person lifts the limit, for an hour', async () => {
+  test('start when an operator lifts the limit for an hour', async () => {
     await enrolled();
     expect(await baton('breaker', '--lift', 'hub-1')).toBe(2);
     expect(await baton('breaker', '--lift', 'hub-7', '--reason', why)).toBe(2);
@@ -155,7 +155,7 @@ describe('failovers that are held back', () => {
     await inWords('breaker');
     expect(text).toContain('all may until 2023-11-14 23:13:20 UTC');
   });
-  test('whose count a hand has broken say so, and the limit can be lifted all the same', async () => {
+  test('report a corrupt count, and the limit can still be lifted', async () => {
     await enrolled();
     await put({ pk: 'breaker#starts#cometbft hub', version: 'x' });
     expect(await inWords('breaker')).toBe(0);

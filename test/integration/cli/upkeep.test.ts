@@ -26,8 +26,8 @@ useCli();
 
 const context = () => contextFor(silent(() => undefined));
 const stored = async () => (await records().readConfig(hub))?.config;
-const refusal = async (...words: string[]) => [
-  await baton(...words),
+const refusal = async (...args: string[]) => [
+  await baton(...args),
   (told['error'] as { code: string } | undefined)?.code,
 ];
 const withGroup = (members: string[], approvers = ['group/on-call', 'user/kim']) =>
@@ -39,10 +39,10 @@ const withGroup = (members: string[], approvers = ['group/on-call', 'user/kim'])
     }),
   );
 const moving = () => putItem({ client, table: 'baton' }, keyOf.lease(hub), fencing(), null);
-const entryOf = async (path: string, name: string) =>
+const findEntry = async (path: string, name: string) =>
   (await chooseNodes([name], { file: path, validator: 'hub-1' }))[0] as NodeEntry;
 
-test('a group is changed in one place; undo takes that back, and a second undo repeats it', async () => {
+test('a group is changed in one place; undo reverts that, and a second undo restores it', async () => {
   await enrolled();
   expect(await refusal('undo', 'hub-1', '--yes')).toEqual([4, 'NothingToUndo']);
   await baton('apply', withGroup(['user/alex', 'user/kim']), '--yes');
@@ -77,7 +77,7 @@ test('undo never drops the holder', async () => {
   expect(await refusal('undo', 'hub-1', '--yes')).toEqual([2, 'HolderUnknown']);
 });
 
-test('a retired validator keeps lease and key, cannot move, and comes back by undo alone', async () => {
+test('a retired validator keeps its lease and key, cannot move, and returns only through undo', async () => {
   const path = await enrolled();
   const kept = () => Promise.all([context().lease.read(hub), records().readVault(hub)]);
   const before = await kept();
@@ -98,7 +98,7 @@ test('a retired validator keeps lease and key, cannot move, and comes back by un
   ]).toEqual([[hub], before, 0]);
 });
 
-test('nothing leaves during a failover, also when it begins in between', async () => {
+test('nothing is removed during a failover, even one that begins in the meantime', async () => {
   const path = await enrolled();
   await moving();
   executions.set(fencing().claim, { found: { status: 'RUNNING' }, events: [] });
@@ -107,13 +107,13 @@ test('nothing leaves during a failover, also when it begins in between', async (
     4,
     'StillInUse',
   ]);
-  await expect(unlist(context(), await entryOf(path, 'birch'))).rejects.toThrow(
+  await expect(unlist(context(), await findEntry(path, 'birch'))).rejects.toThrow(
     'about to take over',
   );
   expect((await stored())?.nodes).toHaveLength(2);
 });
 
-test('with custody gate, a member stays, and the arbiter closes first', async () => {
+test('an active-active member cannot be removed, and the arbiter must be closed first', async () => {
   const path = await enrolled((one) => (one['custody'] = 'gate'));
   await baton('gate', 'add', 'hub-1', 'amber');
   alive([amber, birch]);
@@ -127,7 +127,7 @@ test('with custody gate, a member stays, and the arbiter closes first', async ()
   expect(await baton('retire', 'hub-1', '--yes')).toBe(0);
 });
 
-test('an upgrade waits for a validator that is not well', async () => {
+test('an upgrade waits for an unhealthy validator', async () => {
   await enrolled();
   const why = () => findHealthProblem(context(), hub);
   alive([amber, birch]);
@@ -162,7 +162,7 @@ test.each([
   expect(await refusal(...line.split(' '))).toEqual([2, 'InputInvalid']);
 });
 
-test('nodes that two validators share by an anchor are written once, and never dropped for both', async () => {
+test('nodes that two validators share through an anchor are written once, and never dropped for both', async () => {
   const [one] = (yaml() as { validators: [{ chain: object }] }).validators;
   const nodes = [{ name: 'amber', account: 'ACCOUNT' }, { name: 'birch' }];
   const validators = [
@@ -176,8 +176,8 @@ test('nodes that two validators share by an anchor are written once, and never d
   await expect(chooseNodes(['birch'], { file: path })).rejects.toThrow(
     'hub-0/birch or hub-1/birch',
   );
-  await writeField(path, await entryOf(path, 'birch'), 'id', birch);
-  expect(await dropEntry(path, await entryOf(path, 'birch'), 'amber')).toBe(false);
+  await writeField(path, await findEntry(path, 'birch'), 'id', birch);
+  expect(await dropEntry(path, await findEntry(path, 'birch'), 'amber')).toBe(false);
   const [first, second] = [{ node: { account: '012345678901' } }, { node: { id: birch } }];
   expect(await chooseNodes([], { file: path, all: true })).toMatchObject([
     first,
