@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { cometbftView } from '../../cli/drill/chain-cometbft.ts';
 import { runDrill } from '../../cli/drill/run.ts';
-import { until } from '../../cli/drill/until.ts';
+import { until } from '../../local/until.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
 import { Testnet } from '../../local/testnet/testnet.ts';

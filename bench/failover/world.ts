@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { until } from '../../cli/drill/until.ts';
+import { until } from '../../local/until.ts';
 import { listen } from '../../local/loopback.ts';
 import { cloudAddress, layNetwork, type NodeName } from '../../test/system/rig/net.ts';
 import { RigNode } from '../../test/system/rig/node.ts';

@@ -5,7 +5,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { nodePrincipal, type people } from '../../local/cloud.ts';
 import { ids, validator, validatorsFileIn } from './enrol.ts';
-import { until } from './until.ts';
+import { until } from '../../local/until.ts';
 import type { World } from './world.ts';
 
 /**

@@ -16,7 +16,7 @@ import { recoverCold } from './cold.ts';
 import { validator } from './enrol.ts';
 import type { DrillOptions, DrillResult } from './options.ts';
 import { scenarios, type Scenario } from './scenarios.ts';
-import { until } from './until.ts';
+import { until } from '../../local/until.ts';
 import { makeWorld, type World } from './world.ts';
 
 /**

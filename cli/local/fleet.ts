@@ -15,7 +15,7 @@ import { cometbftChain } from '../drill/chain-cometbft.ts';
 import { tickerChain } from '../drill/chain-ticker.ts';
 import { drillTiming, silent, validatorsFileIn } from '../drill/enrol.ts';
 import { startDrillSlack } from '../drill/slack.ts';
-import { until } from '../drill/until.ts';
+import { until } from '../../local/until.ts';
 import { sandboxIn, setUpNode } from '../drill/world.ts';
 import type { NodeSandbox } from '../../local/node/sandbox.ts';
 import { consoleDeps } from './web/deps.ts';

@@ -9,7 +9,7 @@ import type { DrillNode } from '../../cli/drill/chain.ts';
 import { validator } from '../../cli/drill/enrol.ts';
 import { runDrill } from '../../cli/drill/run.ts';
 import { scenarios } from '../../cli/drill/scenarios.ts';
-import { until } from '../../cli/drill/until.ts';
+import { until } from '../../local/until.ts';
 import { guardMain, guardUnit, makeWorld, type World } from '../../cli/drill/world.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { releasedTree, releases } from './tree.ts';

@@ -10,7 +10,7 @@ import { validatorId, type NodeId } from '../../core/safety/ids.ts';
 import { rootArn, type AwsServer } from '../../local/aws/server.ts';
 import { endpointsOf } from '../../local/cloud.ts';
 import { drillTiming, ids } from '../../cli/drill/enrol.ts';
-import { until } from '../../cli/drill/until.ts';
+import { until } from '../../local/until.ts';
 import { guardMain, guardUnitOf } from '../../cli/drill/world.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../adapters/os/clock.ts';

@@ -12,7 +12,7 @@ import { timing } from '../../../core/safety/timing.ts';
 import { builtHere } from '../../../infra/build/artifacts.ts';
 import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
 import { drillTiming, enrol, ids, silent, validator } from '../../../cli/drill/enrol.ts';
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { cloudAddress } from '../../../test/system/rig/net.ts';

@@ -1,4 +1,4 @@
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import type { Tool } from '../tool.ts';
 import { signerArgv, untilSigns } from '../world.ts';
 

@@ -1,4 +1,4 @@
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import { nodeAddress } from '../../../test/system/rig/net.ts';
 import type { RigNode } from '../../../test/system/rig/node.ts';
 import type { Running, Tool } from '../tool.ts';

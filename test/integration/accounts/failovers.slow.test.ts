@@ -16,7 +16,7 @@ import { account } from '../../../local/deployment.ts';
 import { cometbftChain } from '../../../cli/drill/chain-cometbft.ts';
 import { tickerChain } from '../../../cli/drill/chain-ticker.ts';
 import { drillTiming, silent } from '../../../cli/drill/enrol.ts';
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import { setUpNode } from '../../../cli/drill/world.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';

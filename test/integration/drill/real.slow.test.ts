@@ -19,7 +19,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { people } from '../../../local/cloud.ts';
 import { validator } from '../../../cli/drill/enrol.ts';
 import { scenarios } from '../../../cli/drill/scenarios.ts';
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import { makeWorld, type World } from '../../../cli/drill/world.ts';
 import { localCredentials } from '../../../local/dynamo.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';

@@ -10,7 +10,7 @@ import {
   encodeWatermark,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import { active, editToml, standby, Testnet } from '../../../local/testnet/testnet.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { CometbftHome } from './cometbft-home.ts';

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import { goPrograms } from '../../support/go-programs.ts';
 import { endKept, keptProcess } from '../../support/kept-process.ts';
 import { freePort } from '../../../local/loopback.ts';

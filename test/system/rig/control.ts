@@ -1,4 +1,4 @@
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import { type Edit, applyEdit } from '../../safety/planted/bug.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
 import type { RigWorld } from './world.ts';

@@ -22,7 +22,7 @@ import { homeSite } from '../../../local/aws/sites.ts';
 import { people } from '../../../local/cloud.ts';
 import { type TickerView, tickerView } from '../../../cli/drill/chain-ticker.ts';
 import { silent } from '../../../cli/drill/enrol.ts';
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import {

@@ -6,7 +6,7 @@ import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../../core/safety/time.ts';
 import { heightOf } from '../../../core/safety/watermark.ts';
 import { ids, validator } from '../../../cli/drill/enrol.ts';
-import { until } from '../../../cli/drill/until.ts';
+import { until } from '../../../local/until.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
 import { fired } from './table.ts';
 import type { RigWorld } from './world.ts';

@@ -1,5 +1,5 @@
-import { BatonError } from '../../core/errors.ts';
-import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
+import { BatonError } from '../core/errors.ts';
+import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 
 const lookMs = durationMs(50);
 
