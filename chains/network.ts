@@ -3,11 +3,11 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { rpcReply } from './cometbft/reply.ts';
 import { beacon } from './ethereum/beacon.ts';
 import { getJson } from './http.ts';
-import { statusAt } from './near/node-rpc.ts';
-import { hashAt } from './polkadot/node-rpc.ts';
+import { fetchStatus } from './near/node-rpc.ts';
+import { fetchBlockHash } from './polkadot/node-rpc.ts';
 import { createEndpoint } from './round-cache.ts';
 import { callRpc } from './rpc.ts';
-import { genesisAt } from './solana/node-rpc.ts';
+import { fetchGenesisHash } from './solana/node-rpc.ts';
 
 /** Checks that an endpoint serves the network named in a configuration. */
 
@@ -31,13 +31,13 @@ const networkIds: Readonly<Record<string, NetworkId>> = {
   },
   near: {
     field: 'chainId',
-    read: async (url, signal) => (await statusAt(callRpc, url, signal)).chain_id,
+    read: async (url, signal) => (await fetchStatus(callRpc, url, signal)).chain_id,
   },
   polkadot: {
     field: 'genesisHash',
-    read: (url, signal) => hashAt(callRpc, { url, height: 0 }, signal),
+    read: (url, signal) => fetchBlockHash(callRpc, { url, height: 0 }, signal),
   },
-  solana: { field: 'genesisHash', read: (url, signal) => genesisAt(callRpc, url, signal) },
+  solana: { field: 'genesisHash', read: (url, signal) => fetchGenesisHash(callRpc, url, signal) },
 };
 
 export interface NetworkMismatch {

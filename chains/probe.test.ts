@@ -7,7 +7,7 @@ import { configOf } from '../test/support/core.ts';
 import { toAddress } from './cometbft/probe.ts';
 import { chains } from './index.ts';
 import type { PreviousProbe, ProbeReading } from './probe.ts';
-import { atPointer } from './systemd/probe.ts';
+import { resolvePointer } from './systemd/probe.ts';
 
 /** Probes against a real HTTP server that can tell the truth, nothing, or nonsense. */
 
@@ -372,6 +372,6 @@ describe('systemd', () => {
     ['/toString', {}, undefined],
     ['/a/b', { a: 'text' }, undefined],
   ])('pointer %s of %j is %s', (pointer, document, expected) => {
-    expect(atPointer(document, pointer)).toBe(expected);
+    expect(resolvePointer(document, pointer)).toBe(expected);
   });
 });

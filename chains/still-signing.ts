@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import type { Silence } from '../core/watch/still-signing.ts';
-import { newestVote } from './ethereum/newest-vote.ts';
+import { probeLatestVote } from './ethereum/newest-vote.ts';
 import type { Chains } from './index.ts';
 import type { PreviousProbe, ProbeMemory, ProbeReading } from './probe.ts';
 import { registry } from './registry.ts';
@@ -24,7 +24,7 @@ const latestDutyProbes: Readonly<
       previous: PreviousProbe | null,
     ) => Promise<ProbeReading>
   >
-> = { ethereum: newestVote };
+> = { ethereum: probeLatestVote };
 
 /**
  * Slots without a vote before a key that is new to Baton counts as silent. A Solana validator on a

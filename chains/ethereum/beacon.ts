@@ -4,7 +4,7 @@ import { getJson, parseJsonResponse, joinUrl, request } from '../http.ts';
 import type { Endpoint } from '../round-cache.ts';
 
 /**
- * A beacon node's API (ethereum/beacon-APIs), as much of it as is asked. What comes back is parsed
+ * The parts of the beacon node API (ethereum/beacon-APIs) that Baton uses. Responses are parsed
  * strictly.
  */
 
@@ -81,9 +81,9 @@ const liveness = z.object({
 });
 
 export interface Sync {
-  /** Slot of the newest block. */
+  /** Slot of the latest block. */
   readonly headSlot: number;
-  /** The slot of now, by this node's clock: duties are of it, with or without a block. */
+  /** The current slot by this node's clock. Duties belong to it, whether or not it has a block. */
   readonly nowSlot: number;
   readonly synced: boolean;
 }
@@ -94,16 +94,16 @@ export type Validator = z.infer<typeof validators>['data'][number];
 
 const limits = { requestMs: durationMs(4_000), maxBytes: 8_000_000 };
 
-/** Parsed, and asked once of each place in a round. */
-const told = <S extends z.ZodType>(
-  { url, signal, cache: answers }: Endpoint,
+/** Fetches and parses once per vantage and round. */
+const fetchCached = <S extends z.ZodType>(
+  { url, signal, cache }: Endpoint,
   path: string,
   schema: S,
 ): Promise<z.output<S>> =>
-  answers.once(path, async () => schema.parse(await getJson(url, path, signal)));
+  cache.once(path, async () => schema.parse(await getJson(url, path, signal)));
 
-/** What is of these keys alone. */
-const ask = (
+/** Sends an uncached request. */
+const send = (
   { url, signal }: Endpoint,
   path: string,
   body?: unknown,
@@ -111,87 +111,102 @@ const ask = (
   request(joinUrl(url, path), { limits, ...(body === undefined ? {} : { body }) }, signal);
 
 export const beacon = {
-  /** @throws Error on trouble of any kind, like all of these. */
-  sync: async (at: Endpoint): Promise<Sync> => {
-    const { data } = await told(at, '/eth/v1/node/syncing', syncing);
+  /** @throws Error on any failure, as do the other queries. */
+  sync: async (endpoint: Endpoint): Promise<Sync> => {
+    const { data } = await fetchCached(endpoint, '/eth/v1/node/syncing', syncing);
     const synced = !data.is_syncing && data.is_optimistic !== true && data.el_offline !== true;
     return { headSlot: data.head_slot, nowSlot: data.head_slot + data.sync_distance, synced };
   },
-  /** True only when it says that it is well; 206 is a node that syncs. */
-  healthy: async (at: Endpoint): Promise<boolean> =>
-    (await at.cache.once('health', () => ask(at, '/eth/v1/node/health'))).status === 200,
-  genesisRoot: async (at: Endpoint): Promise<string> =>
-    (await told(at, '/eth/v1/beacon/genesis', genesis)).data.genesis_validators_root.toLowerCase(),
+  /** True only for status 200. A syncing node returns 206. */
+  healthy: async (endpoint: Endpoint): Promise<boolean> =>
+    (await endpoint.cache.once('health', () => send(endpoint, '/eth/v1/node/health'))).status ===
+    200,
+  genesisRoot: async (endpoint: Endpoint): Promise<string> =>
+    (
+      await fetchCached(endpoint, '/eth/v1/beacon/genesis', genesis)
+    ).data.genesis_validators_root.toLowerCase(),
   genesisForkVersion: async ({ url, signal }: Endpoint): Promise<string> =>
     forkVersion.parse(await getJson(url, '/eth/v1/beacon/genesis', signal)).data
       .genesis_fork_version,
   capellaForkVersion: async ({ url, signal }: Endpoint): Promise<string> =>
     spec.parse(await getJson(url, '/eth/v1/config/spec', signal)).data.CAPELLA_FORK_VERSION,
-  finalizedEpoch: async (at: Endpoint): Promise<number> =>
-    (await told(at, '/eth/v1/beacon/states/head/finality_checkpoints', checkpoints)).data.finalized
-      .epoch,
+  finalizedEpoch: async (endpoint: Endpoint): Promise<number> =>
+    (await fetchCached(endpoint, '/eth/v1/beacon/states/head/finality_checkpoints', checkpoints))
+      .data.finalized.epoch,
   validators: async ({ url, signal }: Endpoint, keys: readonly string[]): Promise<Validator[]> => {
     const path = `/eth/v1/beacon/states/head/validators?${keys.map((key) => `id=${key}`).join('&')}`;
     const { data } = validators.parse(await getJson(url, path, signal));
     return data.filter(({ validator }) => keys.includes(validator.pubkey.toLowerCase()));
   },
   duties: async (
-    at: Endpoint,
-    of: { epoch: number; indices: readonly number[] },
+    endpoint: Endpoint,
+    query: { epoch: number; indices: readonly number[] },
   ): Promise<AttesterDuty[]> => {
-    const found = duties.parse(
+    const response = duties.parse(
       parseJsonResponse(
-        await ask(at, `/eth/v1/validator/duties/attester/${of.epoch}`, of.indices.map(String)),
+        await send(
+          endpoint,
+          `/eth/v1/validator/duties/attester/${query.epoch}`,
+          query.indices.map(String),
+        ),
       ),
     );
-    return found.data.filter((one) => of.indices.includes(one.validator_index));
+    return response.data.filter((duty) => query.indices.includes(duty.validator_index));
   },
-  /** The block of a slot; null when it is empty. */
-  block: (at: Endpoint, slot: number): Promise<BeaconBlock | null> =>
-    at.cache.once(`block ${slot}`, async () => {
-      const reply = await ask(at, `/eth/v2/beacon/blocks/${slot}`);
+  /** The block of a slot; null if the slot is empty. */
+  block: (endpoint: Endpoint, slot: number): Promise<BeaconBlock | null> =>
+    endpoint.cache.once(`block ${slot}`, async () => {
+      const reply = await send(endpoint, `/eth/v2/beacon/blocks/${slot}`);
       if (reply.status === 404) return null;
       const { message } = block.parse(parseJsonResponse(reply)).data;
       if (message.slot !== slot) throw new Error(`asked for block ${slot}, got ${message.slot}`);
       return message;
     }),
   /**
-   * Sizes of the committees of a slot, by their index. Without `epoch`, nodes answer for the
-   * head's.
+   * The sizes of a slot's committees, by index. Without `epoch`, nodes respond for the head's
+   * epoch.
    */
   committeeSizes: async (
-    at: Endpoint,
+    endpoint: Endpoint,
     slot: number,
     epoch: number,
   ): Promise<ReadonlyMap<number, number>> => {
-    const { data } = await told(
-      at,
+    const { data } = await fetchCached(
+      endpoint,
       `/eth/v1/beacon/states/head/committees?slot=${slot}&epoch=${epoch}`,
       committees,
     );
     return new Map(
-      data.filter((one) => one.slot === slot).map((one) => [one.index, one.validators.length]),
+      data
+        .filter((committee) => committee.slot === slot)
+        .map((committee) => [committee.index, committee.validators.length]),
     );
   },
   /**
-   * Whether the node has seen any of them at work in the epoch, on whatever way. Best effort: null
-   * when it does not tell.
+   * Whether the node has seen any of these validators live in the epoch, by any route. Best effort:
+   * null if the request fails.
    */
   live: async (
-    at: Endpoint,
-    of: { epoch: number; indices: readonly number[] },
+    endpoint: Endpoint,
+    query: { epoch: number; indices: readonly number[] },
   ): Promise<boolean | null> => {
     try {
-      const reply = await ask(at, `/eth/v1/validator/liveness/${of.epoch}`, of.indices.map(String));
+      const reply = await send(
+        endpoint,
+        `/eth/v1/validator/liveness/${query.epoch}`,
+        query.indices.map(String),
+      );
       return liveness
         .parse(parseJsonResponse(reply))
-        .data.some((one) => one.is_live && of.indices.includes(one.index));
+        .data.some((entry) => entry.is_live && query.indices.includes(entry.index));
     } catch {
       return null;
     }
   },
 };
 
-/** Whether bit `at` of a bit list or vector is set. */
-export const bitAt = (hex: string, at: number): boolean =>
-  ((Number.parseInt(hex.slice(2 + (at >> 3) * 2, 4 + (at >> 3) * 2), 16) >> (at & 7)) & 1) === 1;
+/** Reads one bit of an SSZ bit list or bit vector. */
+export const isBitSet = (hex: string, index: number): boolean =>
+  ((Number.parseInt(hex.slice(2 + (index >> 3) * 2, 4 + (index >> 3) * 2), 16) >> (index & 7)) &
+    1) ===
+  1;

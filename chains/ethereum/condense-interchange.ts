@@ -1,9 +1,9 @@
 import { JSONParser } from '@streamparser/json';
 import { BatonError } from '../../core/errors.ts';
-import { bad, block, vote } from './interchange.ts';
+import { invalidExport, block, vote } from './interchange.ts';
 
 /**
- * An export of a year holds hundreds of megabytes, and a floor needs only the highest messages of
+ * A year's export has hundreds of megabytes, but a watermark needs only the highest messages of
  * each key.
  */
 
@@ -13,31 +13,33 @@ const lists = {
 };
 
 /**
- * Reads JSON piece by piece, and keeps of each list of messages one with the highest counters. Any
- * other JSON comes back unchanged.
- * @throws BatonError InputInvalid when it is no whole JSON, or a message is not valid.
+ * Streams the JSON, and reduces each list of messages to one with the highest counters. Any other
+ * JSON is returned unchanged.
+ * @throws BatonError InputInvalid if the JSON is incomplete or a message is invalid.
  */
-export const condenseInterchange = (pieces: Iterable<string>): string => {
+export const condenseInterchange = (chunks: Iterable<string>): string => {
   const parser = new JSONParser({
     paths: ['$', ...Object.keys(lists).map((name) => `$.data.*.${name}.*`)],
   });
-  let whole: unknown;
+  let document: unknown;
   parser.onValue = ({ value, key, parent, stack }) => {
-    if (stack.length === 0) whole = value;
+    if (stack.length === 0) document = value;
     if (!Array.isArray(parent)) return;
     const { schema, counters } = lists[stack.at(-1)?.key as keyof typeof lists];
     if (!schema.safeParse(value).success) {
-      throw bad(`has no valid ${[...stack.slice(1).map((step) => step.key), key].join('.')}`);
+      throw invalidExport(
+        `has no valid ${[...stack.slice(1).map((step) => step.key), key].join('.')}`,
+      );
     }
     const messages = parent.splice(0) as Record<string, string>[];
     const highest = (counter: string): string =>
-      String(Math.max(...messages.map((one) => Number(one[counter]))));
+      String(Math.max(...messages.map((message) => Number(message[counter]))));
     parent.push(Object.fromEntries(counters.map((counter) => [counter, highest(counter)])));
   };
   try {
-    for (const piece of pieces) parser.write(piece);
+    for (const chunk of chunks) parser.write(chunk);
     if (!parser.isEnded) parser.end();
-    if (whole !== undefined) return JSON.stringify(whole);
+    if (document !== undefined) return JSON.stringify(document);
   } catch (error) {
     // The parser's message quotes the file, which may be a key given by mistake.
     if (error instanceof BatonError) throw error;

@@ -3,16 +3,16 @@ import type { ChainConfig } from '../../core/config/config.ts';
 
 const key = z.string().regex(/^0x[0-9a-f]{96}$/, 'expected 0x and 96 hex digits in lower case');
 /** Keystores and deposit files write a key without `0x`; some explorers use capitals. */
-export const pastedKeys = (value: unknown): unknown => {
+export const normalizePastedKeys = (value: unknown): unknown => {
   if (!Array.isArray(value)) return value;
-  return value.map((one: unknown) =>
-    typeof one === 'string' && /^(0x)?[0-9a-f]{96}$/i.test(one)
-      ? `0x${one.slice(-96).toLowerCase()}`
-      : one,
+  return value.map((entry: unknown) =>
+    typeof entry === 'string' && /^(0x)?[0-9a-f]{96}$/i.test(entry)
+      ? `0x${entry.slice(-96).toLowerCase()}`
+      : entry,
   );
 };
 
-/** They move together: one validator of Baton is one set of keys. */
+/** The keys move together: one Baton validator is one set of keys. */
 const publicKeys = z
   .array(key)
   .min(1)
@@ -25,8 +25,8 @@ const genesisValidatorsRoot = z
   .describe('genesis_validators_root of the network (GET /eth/v1/beacon/genesis)');
 const slotsPerEpoch = z.number().int().min(1).max(1_024).prefault(32);
 /**
- * `signer`: clients sign through the guard. `keymanager`: keys are put into the client and taken
- * out of it.
+ * `signer`: clients sign through the guard. `keymanager`: the guard imports keys into the client
+ * and deletes them again.
  */
 const mode = z
   .enum(['signer', 'keymanager'])
@@ -42,13 +42,13 @@ export const config = z.strictObject({
 });
 export type EthereumConfig = z.infer<typeof config>;
 
-/** Nothing of it is reached over a network that others share. */
-const ownHost = /^(127\.0\.0\.1|localhost)$/;
-const loopback = z.url({ protocol: /^http$/, hostname: ownHost });
+/** These APIs are never reached over a shared network. */
+const localHostPattern = /^(127\.0\.0\.1|localhost)$/;
+const loopback = z.url({ protocol: /^http$/, hostname: localHostPattern });
 const absolute = z.string().startsWith('/').max(300);
 const address = z.string().regex(/^0x[0-9a-fA-F]{40}$/, 'expected 0x and 40 hex digits');
 
-/** What a client keeps for a key beside the key itself. */
+/** The settings that a client stores for each key. */
 const proposer = z.strictObject({
   feeRecipient: address.optional(),
   gasLimit: z.number().int().min(1).optional(),
@@ -72,23 +72,26 @@ export const node = z
     /** With mode signer: where the guard listens, on 127.0.0.1, for the validator client. */
     signerPort: z.number().int().min(1_024).max(65_535).optional(),
     /**
-     * With mode signer: the only user that may ask. Needed when the guard cannot find the user of the
-     * unit's container.
+     * With mode signer: the only user that may request signatures. Needed if the guard cannot find
+     * the user of the unit's container.
      */
     clientUid: z.number().int().min(0).optional(),
     /**
-     * With mode signer: registrations at relays are signed for these addresses only. Left out, the
+     * With mode signer: relay registrations are signed only for these addresses. If omitted, the
      * client chooses.
      */
     feeRecipients: z.array(address).max(1_000).optional(),
     /**
-     * With mode signer: while the chain justifies nothing, the report names the highest source that
-     * this node signs. The first release cannot read such a report, so it is off unless set.
+     * With mode signer: while the chain justifies no epoch, the report declares the highest source
+     * that this node signs. The first release cannot read such a report, so it is off by default.
      */
     declareSource: z.boolean().optional(),
-    /** With mode signer: the keys that may sign a voluntary exit, which nobody can take back. */
-    exitKeys: z.preprocess(pastedKeys, z.array(key).max(1_000)).optional(),
-    /** Of the network, for registrations at relays. Left out, the beacon node tells. */
+    /** With mode signer: the keys that may sign a voluntary exit, which is irreversible. */
+    exitKeys: z.preprocess(normalizePastedKeys, z.array(key).max(1_000)).optional(),
+    /**
+     * The network's genesis fork version, for relay registrations. If omitted, it is read from the
+     * beacon node.
+     */
     genesisForkVersion: z
       .string()
       .regex(/^0x[0-9a-f]{8}$/)
@@ -96,24 +99,27 @@ export const node = z
     /** With mode keymanager: the validator client's own API. */
     keymanager: z
       .strictObject({
-        url: z.url({ protocol: /^https?$/, hostname: ownHost }),
-        /** With https: the client's certificate or its authority's, as PEM. */
+        url: z.url({ protocol: /^https?$/, hostname: localHostPattern }),
+        /** With https: the client's certificate or its CA's, as PEM. */
         caFile: absolute.optional(),
-        /** Set after each import: `default` for all keys, and over it what a public key names. */
+        /**
+         * Applied after each import: `default` for all keys, overridden by the entry for a public
+         * key.
+         */
         proposers: z.record(z.string().regex(/^(default|0x[0-9a-f]{96})$/), proposer).optional(),
-        /** The file with its bearer token; null where it wants none. */
+        /** The file with its bearer token; null if it requires none. */
         tokenFile: absolute.nullable(),
         /**
-         * Restart the unit after a deletion, and see that the keys stay away: some clients delete in
-         * memory first.
+         * Restart the unit after a deletion, and verify that the keys are still gone. Some clients
+         * delete only in memory at first.
          */
         restartProves: z.boolean(),
         /**
-         * Where the client keeps imported keystores and their passwords, and nothing else; emptied
-         * when it is stopped without a clear answer.
+         * The folders that hold the client's imported keystores and passwords, and nothing else.
+         * They are wiped if the client does not confirm a deletion and has to be stopped.
          */
         keystoreDirs: z.array(absolute).min(1).max(5),
-        /** How long the import of all keys may take: clients decrypt each. In milliseconds. */
+        /** Timeout for importing all keys, in milliseconds. Clients decrypt each one. */
         importMs: z.number().int().min(1_000).max(600_000).prefault(60_000),
       })
       .refine(({ url, caFile }) => caFile === undefined || url.startsWith('https:'), {
@@ -122,16 +128,16 @@ export const node = z
       })
       .optional(),
   })
-  .superRefine(({ publicKeys: own, exitKeys = [], keymanager }, context) => {
-    const named = [
-      ...exitKeys.map((one) => ({ one, path: ['exitKeys'] })),
-      ...Object.keys(keymanager?.proposers ?? {}).map((one) => ({
-        one,
+  .superRefine(({ publicKeys: configuredKeys, exitKeys = [], keymanager }, context) => {
+    const references = [
+      ...exitKeys.map((publicKey) => ({ one: publicKey, path: ['exitKeys'] })),
+      ...Object.keys(keymanager?.proposers ?? {}).map((publicKey) => ({
+        one: publicKey,
         path: ['keymanager', 'proposers'],
       })),
     ];
-    for (const { one, path } of named) {
-      if (one === 'default' || own.includes(one)) continue;
+    for (const { one, path } of references) {
+      if (one === 'default' || configuredKeys.includes(one)) continue;
       context.addIssue({
         code: 'custom',
         path,
@@ -141,7 +147,7 @@ export const node = z
   });
 export type EthereumNode = z.infer<typeof node>;
 
-/** What both files say: of the guard's own file the rest is left out. */
+/** The fields that both files share. The other fields of the guard's file are dropped. */
 const common = z.object(config.shape);
-export const configOf = (chain: ChainConfig): EthereumConfig => common.parse(chain);
+export const parseConfig = (chain: ChainConfig): EthereumConfig => common.parse(chain);
 export const nodeOf = (chain: ChainConfig): EthereumNode => node.parse(chain);

@@ -11,8 +11,8 @@ import { SignerHost } from './signer/host.ts';
 import { slashable, type BlsOutcome } from './signer/signer.ts';
 
 /**
- * The guard is the signer: validator clients run on active and standby alike, and only the gate
- * moves.
+ * The guard is the signer. Validator clients run on both holder and standby, and only the gate
+ * opens or closes.
  */
 
 export type SignerDriverOptions = Pick<
@@ -20,15 +20,15 @@ export type SignerDriverOptions = Pick<
   'config' | 'state' | 'clock' | 'maySign' | 'unitUid' | 'containerUid'
 >;
 
-/** A third of a slot: a vote that waits longer for the table is late anyway. */
-const longestWaitMs = 4_000;
+/** A third of a slot. A vote that waits longer for the table is late anyway. */
+const maxWaitMs = 4_000;
 const pollMs = durationMs(20);
 
 export class SignerDriver implements Driver {
   readonly #options: SignerDriverOptions;
   readonly #host: SignerHost;
   readonly #ceiling = new SourceCeiling(() => this.#host.signer.watermark());
-  #gate = false;
+  #isGateOpen = false;
 
   constructor(options: SignerDriverOptions) {
     this.#options = options;
@@ -49,21 +49,21 @@ export class SignerDriver implements Driver {
   }
 
   #isOpen(): boolean {
-    return this.#gate && this.#options.maySign();
+    return this.#isGateOpen && this.#options.maySign();
   }
 
-  // Nothing is awaited between the last look at the ceiling and the signature.
+  // Nothing is awaited between the last check of the ceiling and the signature.
   async #sign(publicKey: string, body: unknown): Promise<BlsOutcome> {
     const { clock, config } = this.#options;
     const duty = config.chain.declareSource ? signRequest.safeParse(body).data : undefined;
-    const mark = duty && slashable(duty);
+    const watermark = duty && slashable(duty);
     const startedMs = clock.steadyMs();
-    while (mark && !this.#ceiling.allows(mark)) {
-      if (!this.#isOpen() || elapsedMs(startedMs, clock.steadyMs()) >= longestWaitMs) {
-        const reason = `source ${mark.source} is above the ceiling in this node's report, and the table has not acknowledged a new one`;
+    while (watermark && !this.#ceiling.allows(watermark)) {
+      if (!this.#isOpen() || elapsedMs(startedMs, clock.steadyMs()) >= maxWaitMs) {
+        const reason = `source ${watermark.source} is above the ceiling in this node's report, and the table has not acknowledged a new one`;
         return { ok: false, status: 412, reason };
       }
-      this.#ceiling.ask(mark);
+      this.#ceiling.request(watermark);
       await clock.sleep(pollMs);
     }
     return this.#host.signer.sign(publicKey, body);
@@ -81,17 +81,16 @@ export class SignerDriver implements Driver {
   async activate({ key, floor }: { key: Buffer; floor: Watermark }): Promise<void> {
     const bls = await loadBls();
     this.#host.signer.load(key, ethereumMark(floor), bls);
-    this.#gate = true;
+    this.#isGateOpen = true;
   }
 
   closeGate(): void {
-    this.#gate = false;
+    this.#isGateOpen = false;
   }
 
-  // Signing is synchronous: when this runs, no signature is under way, and without keys none can
-  // begin.
+  // Signing is synchronous, so no signature is in progress here, and none can begin without keys.
   async demote(): Promise<void> {
-    this.#gate = false;
+    this.#isGateOpen = false;
     this.#host.signer.unload();
   }
 
@@ -103,9 +102,9 @@ export class SignerDriver implements Driver {
     return this.#options.state.load() === null || this.#host.store.load() === null;
   }
 
-  async health(active: boolean, signal: AbortSignal): Promise<Health> {
+  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const health = await this.#host.health(
-      { isOpened: active && this.#gate, trouble: null },
+      { isOpened: isHolder && this.#isGateOpen, trouble: null },
       signal,
     );
     return this.#ceiling.wantsReport ? { ...health, wantsReport: true } : health;

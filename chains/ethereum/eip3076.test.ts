@@ -2,14 +2,14 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { covers } from '../../core/safety/watermark.ts';
 import {
-  historyOf,
+  toHistory,
   join,
-  judgeBlock,
-  judgeVote,
-  markOf,
-  merge,
+  checkBlock,
+  checkVote,
+  getCoveringWatermark,
+  mergeHistories,
   noHistory,
-  raise,
+  raiseHistory,
   type KeyHistory,
 } from './eip3076.ts';
 import type { EthereumMark } from './mark.ts';
@@ -38,7 +38,7 @@ describe('blocks', () => {
     ],
     ['a lower slot', { slot: 4, signingRoot: one }, 3, one, 'refuse'],
   ] as const)('%s', (_, before, slot, signingRoot, verdict) => {
-    expect(judgeBlock(before, { slot, signingRoot })).toBe(verdict);
+    expect(checkBlock(before, { slot, signingRoot })).toBe(verdict);
   });
 });
 
@@ -64,7 +64,7 @@ describe('votes', () => {
     ],
     ['the same root with a lower source', before, [3, 6, one], 'refuse'],
   ] as const)('%s', (_, last, [source, target, signingRoot], verdict) => {
-    expect(judgeVote(last, { source, target, signingRoot })).toBe(verdict);
+    expect(checkVote(last, { source, target, signingRoot })).toBe(verdict);
   });
 });
 
@@ -72,10 +72,11 @@ describe('histories', () => {
   test('the highest source and the highest target of two votes are no vote that could be repeated', () => {
     const a: KeyHistory = { block: null, vote: { source: 5, target: 6, signingRoot: one } };
     const b: KeyHistory = { block: null, vote: { source: 4, target: 9, signingRoot: one } };
-    expect(merge(a, b).vote).toEqual({ source: 5, target: 9, signingRoot: null });
-    expect(merge(a, a).vote).toEqual({ source: 5, target: 6, signingRoot: one });
+    expect(mergeHistories(a, b).vote).toEqual({ source: 5, target: 9, signingRoot: null });
+    expect(mergeHistories(a, a).vote).toEqual({ source: 5, target: 6, signingRoot: one });
     expect(
-      merge(a, { block: null, vote: { source: 5, target: 6, signingRoot: two } }).vote?.signingRoot,
+      mergeHistories(a, { block: null, vote: { source: 5, target: 6, signingRoot: two } }).vote
+        ?.signingRoot,
     ).toBe(null);
   });
   test('two blocks of one slot allow no repeat, and the higher one counts', () => {
@@ -83,29 +84,31 @@ describe('histories', () => {
       block: { slot, signingRoot },
       vote: null,
     });
-    expect(merge(at(4, one), at(4, two)).block).toEqual({ slot: 4, signingRoot: null });
-    expect(merge(at(4, one), at(4, one)).block).toEqual({ slot: 4, signingRoot: one });
-    expect(merge(at(4, one), at(5, two)).block).toEqual({ slot: 5, signingRoot: two });
-    expect(merge(noHistory, at(5, two)).block).toEqual({ slot: 5, signingRoot: two });
+    expect(mergeHistories(at(4, one), at(4, two)).block).toEqual({ slot: 4, signingRoot: null });
+    expect(mergeHistories(at(4, one), at(4, one)).block).toEqual({ slot: 4, signingRoot: one });
+    expect(mergeHistories(at(4, one), at(5, two)).block).toEqual({ slot: 5, signingRoot: two });
+    expect(mergeHistories(noHistory, at(5, two)).block).toEqual({ slot: 5, signingRoot: two });
   });
   test('a floor raises, never lowers, and leaves the last message repeatable where it is not above it', () => {
     const last: KeyHistory = {
       block: { slot: 4, signingRoot: one },
       vote: { source: 4, target: 6, signingRoot: one },
     };
-    expect(raise(last, mark(4, 4, 6))).toEqual(last);
-    expect(raise(last, mark(1, 1, 1))).toEqual(last);
-    expect(raise(last, mark(9, 4, 7))).toEqual({
+    expect(raiseHistory(last, mark(4, 4, 6))).toEqual(last);
+    expect(raiseHistory(last, mark(1, 1, 1))).toEqual(last);
+    expect(raiseHistory(last, mark(9, 4, 7))).toEqual({
       block: { slot: 9, signingRoot: null },
       vote: { source: 4, target: 7, signingRoot: null },
     });
-    expect(raise(noHistory, mark(9, 4, 7))).toEqual(historyOf(mark(9, 4, 7)));
+    expect(raiseHistory(noHistory, mark(9, 4, 7))).toEqual(toHistory(mark(9, 4, 7)));
   });
   test('the mark over keys is the highest of each, and none while one of them is unknown', () => {
-    expect(markOf([historyOf(mark(9, 4, 7)), historyOf(mark(8, 5, 6))])).toEqual(mark(9, 5, 7));
-    expect(markOf([historyOf(mark(9, 4, 7)), noHistory])).toBe(null);
-    expect(markOf([{ ...historyOf(mark(9, 4, 7)), vote: null }])).toBe(null);
-    expect(markOf([])).toBe(null);
+    expect(getCoveringWatermark([toHistory(mark(9, 4, 7)), toHistory(mark(8, 5, 6))])).toEqual(
+      mark(9, 5, 7),
+    );
+    expect(getCoveringWatermark([toHistory(mark(9, 4, 7)), noHistory])).toBe(null);
+    expect(getCoveringWatermark([{ ...toHistory(mark(9, 4, 7)), vote: null }])).toBe(null);
+    expect(getCoveringWatermark([])).toBe(null);
     expect(covers(mark(9, 5, 7), mark(9, 5, 7))).toBe(true);
     for (const higher of [mark(10, 5, 7), mark(9, 6, 7), mark(9, 5, 8)]) {
       expect(covers(mark(9, 5, 7), higher)).toBe(false);
@@ -168,7 +171,7 @@ describe('against all that was signed', () => {
           if ('vote' in step) {
             const { source, target, fill } = step.vote;
             const asked = { source, target, signingRoot: `${source}/${target}/${fill}` };
-            const verdict = judgeVote(own.vote, asked);
+            const verdict = checkVote(own.vote, asked);
             if (verdict === 'repeat') expect(oracle.votes).toContainEqual(asked);
             if (verdict === 'refuse') continue;
             oracle.votes.push(asked);
@@ -178,7 +181,7 @@ describe('against all that was signed', () => {
               slot: step.block.slot,
               signingRoot: `${step.block.slot}/${step.block.fill}`,
             };
-            const verdict = judgeBlock(own.block, asked);
+            const verdict = checkBlock(own.block, asked);
             if (verdict === 'repeat') expect(oracle.blocks).toContainEqual(asked);
             if (verdict === 'refuse') continue;
             oracle.blocks.push(asked);
@@ -189,7 +192,7 @@ describe('against all that was signed', () => {
             // Where only a head is known: the target is above every vote's, and no vote's source
             // reaches its own target.
             const floor = step.exact ? exact : mark(exact.slot + 1, exact.target, exact.target + 1);
-            nodes[active] = raise(nodes[active] ?? noHistory, floor);
+            nodes[active] = raiseHistory(nodes[active] ?? noHistory, floor);
           }
           expect(oracle.slashable()).toBe(false);
         }
@@ -213,7 +216,7 @@ describe('against all that was signed', () => {
             target += gap;
             source = Math.max(source, target - 1 - behind);
             const asked = { source, target, signingRoot: one };
-            expect(judgeVote(history.vote, asked)).toBe('sign');
+            expect(checkVote(history.vote, asked)).toBe('sign');
             history = { ...history, vote: asked };
           }
         },

@@ -2,14 +2,14 @@ import { maxWatermark } from '../../core/safety/watermark.ts';
 import type { EthereumMark } from './mark.ts';
 
 /**
- * What a key may sign after what it may have signed: the rules of EIP-3076, kept with the highest
- * messages alone instead of all of them. Source never lower and target always higher leaves no
- * double vote and no surround, either way round.
+ * The slashing protection rules of EIP-3076, using only each key's highest messages instead of its
+ * full history. A source that never falls and a target that always rises rule out double votes and
+ * surround votes in both directions.
  */
 
 export interface SignedBlock {
   readonly slot: number;
-  /** `0x` and 64 hex; null when only the slot is known. */
+  /** `0x` and 64 hex digits; null if only the slot is known. */
   readonly signingRoot: string | null;
 }
 
@@ -19,7 +19,7 @@ export interface SignedVote {
   readonly signingRoot: string | null;
 }
 
-/** The highest that one key may have signed; null is nothing. */
+/** The highest block and vote that one key may have signed; null if there is none. */
 export interface KeyHistory {
   readonly block: SignedBlock | null;
   readonly vote: SignedVote | null;
@@ -28,38 +28,39 @@ export interface KeyHistory {
 export const noHistory: KeyHistory = { block: null, vote: null };
 
 /**
- * `repeat`: the very message was signed here before, and signing it again gives the same signature.
+ * `repeat`: this exact message was signed here before, and signing it again gives the same
+ * signature.
  */
 export type SlashingVerdict = 'sign' | 'repeat' | 'refuse';
 
-/** May this block be signed? Its slot must be higher than any before. */
-export const judgeBlock = (
-  before: SignedBlock | null,
+/** A block's slot must be higher than every earlier one. */
+export const checkBlock = (
+  previous: SignedBlock | null,
   block: { slot: number; signingRoot: string },
 ): SlashingVerdict => {
-  if (before === null || block.slot > before.slot) return 'sign';
-  return before.slot === block.slot && before.signingRoot === block.signingRoot
+  if (previous === null || block.slot > previous.slot) return 'sign';
+  return previous.slot === block.slot && previous.signingRoot === block.signingRoot
     ? 'repeat'
     : 'refuse';
 };
 
 /**
- * May this vote be signed? Its target must be higher than any before, its source not lower, and not
- * above its target.
+ * A vote's target must be higher than every earlier one. Its source must not fall, and must not
+ * exceed its target.
  */
-export const judgeVote = (
-  before: SignedVote | null,
+export const checkVote = (
+  previous: SignedVote | null,
   vote: { source: number; target: number; signingRoot: string },
 ): SlashingVerdict => {
   if (vote.source > vote.target) return 'refuse';
-  if (before === null || (vote.target > before.target && vote.source >= before.source)) {
+  if (previous === null || (vote.target > previous.target && vote.source >= previous.source)) {
     return 'sign';
   }
-  const same =
-    before.target === vote.target &&
-    before.source === vote.source &&
-    before.signingRoot === vote.signingRoot;
-  return same ? 'repeat' : 'refuse';
+  const isRepeat =
+    previous.target === vote.target &&
+    previous.source === vote.source &&
+    previous.signingRoot === vote.signingRoot;
+  return isRepeat ? 'repeat' : 'refuse';
 };
 
 const higherBlock = (a: SignedBlock | null, b: SignedBlock | null): SignedBlock | null => {
@@ -68,38 +69,42 @@ const higherBlock = (a: SignedBlock | null, b: SignedBlock | null): SignedBlock 
   return a.signingRoot === b.signingRoot ? a : { slot: a.slot, signingRoot: null };
 };
 
-// The highest source and the highest target may be of two votes: then it is no vote that could be
-// repeated.
+// The highest source and the highest target may come from different votes. The result is then not a
+// vote that can be repeated.
 const higherVote = (a: SignedVote | null, b: SignedVote | null): SignedVote | null => {
   if (a === null || b === null) return a ?? b;
   const source = Math.max(a.source, b.source);
   const target = Math.max(a.target, b.target);
-  const whole = [a, b].filter((one) => one.source === source && one.target === target);
-  const roots = new Set(whole.map(({ signingRoot }) => signingRoot));
-  return { source, target, signingRoot: roots.size === 1 ? (whole[0]?.signingRoot ?? null) : null };
+  const matching = [a, b].filter((vote) => vote.source === source && vote.target === target);
+  const roots = new Set(matching.map(({ signingRoot }) => signingRoot));
+  return {
+    source,
+    target,
+    signingRoot: roots.size === 1 ? (matching[0]?.signingRoot ?? null) : null,
+  };
 };
 
-/** Two histories of one key as one that allows nothing which either of them forbids. */
-export const merge = (a: KeyHistory, b: KeyHistory): KeyHistory => ({
+/** Merges two histories of one key. The result allows nothing that either one forbids. */
+export const mergeHistories = (a: KeyHistory, b: KeyHistory): KeyHistory => ({
   block: higherBlock(a.block, b.block),
   vote: higherVote(a.vote, b.vote),
 });
 
 /**
- * A floor as the history of a key: everything up to it may have been signed, and nobody knows what.
+ * Converts a watermark to a history: anything up to it may have been signed, with unknown content.
  */
-export const historyOf = (floor: EthereumMark): KeyHistory => ({
+export const toHistory = (floor: EthereumMark): KeyHistory => ({
   block: { slot: floor.slot, signingRoot: null },
   vote: { source: floor.source, target: floor.target, signingRoot: null },
 });
 
 /**
- * A history that was raised to a floor. A message that is known stays repeatable: its root is the
- * one that was signed, whatever the floor.
+ * Raises a history to a watermark. A known message at that position stays repeatable, because its
+ * root is the one that was signed.
  */
-export const raise = (history: KeyHistory, floor: EthereumMark): KeyHistory => {
+export const raiseHistory = (history: KeyHistory, floor: EthereumMark): KeyHistory => {
   const { block, vote } = history;
-  const raised = merge(history, historyOf(floor));
+  const raised = mergeHistories(history, toHistory(floor));
   return {
     block: block?.slot === raised.block?.slot ? block : raised.block,
     vote:
@@ -109,24 +114,22 @@ export const raise = (history: KeyHistory, floor: EthereumMark): KeyHistory => {
   };
 };
 
-/**
- * The floor that covers all of these keys; null when one of them has signed nothing that is known.
- */
-export const markOf = (histories: Iterable<KeyHistory>): EthereumMark | null => {
-  let mark: EthereumMark | null = null;
+/** The watermark that covers all of these histories; null if one lacks a block or a vote. */
+export const getCoveringWatermark = (histories: Iterable<KeyHistory>): EthereumMark | null => {
+  let covering: EthereumMark | null = null;
   for (const { block, vote } of histories) {
     if (block === null || vote === null) return null;
-    mark = join(mark, {
+    covering = join(covering, {
       kind: 'eip3076',
       slot: block.slot,
       source: vote.source,
       target: vote.target,
     });
   }
-  return mark;
+  return covering;
 };
 
-/** The lowest mark that covers both. */
+/** The lowest watermark that covers both. */
 export const join = (a: EthereumMark | null, b: EthereumMark): EthereumMark =>
-  // Of two marks of one kind it is of that kind, and never null.
+  // The result has the same kind as the arguments, and is never null.
   maxWatermark(a, b) as EthereumMark;

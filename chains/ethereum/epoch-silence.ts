@@ -1,15 +1,17 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Endpoint } from '../round-cache.ts';
 import { beacon, type AttesterDuty, type Validator } from './beacon.ts';
-import { configOf } from './config.ts';
-import { epochOf } from './mark.ts';
-import { isActive, landsWithin, lastIn, readSync } from './probe.ts';
+import { parseConfig } from './config.ts';
+import { toEpoch } from './mark.ts';
+import { isActive, inclusionDelay, findLastSigned, readSync } from './probe.ts';
 
 /**
- * Whether every key of a set was silent for a full epoch, by the history of one beacon node.
+ * Determines whether every key of a set was silent for a full epoch, from one beacon node's
+ * history.
  *
- * Keys that Baton does not hold yet may sit in different clients, so no key speaks for another. Each
- * must have missed its newest attestation, and none may have signed within the last epoch's length.
+ * Keys that Baton does not hold yet may be in different clients, so each is checked separately.
+ * Each must have missed its latest attestation, and none may have signed within the last epoch's
+ * length.
  */
 
 /** Public keys in the URL of one request. */
@@ -26,13 +28,13 @@ export interface EpochSilence {
 type OnProgress = (blocksRead: number, blocks: number) => void;
 
 const readValidators = async (
-  at: Endpoint,
+  endpoint: Endpoint,
   publicKeys: readonly string[],
 ): Promise<Validator[]> => {
   const validators: Validator[] = [];
   for (let start = 0; start < publicKeys.length; start += keysPerRequest) {
     validators.push(
-      ...(await beacon.validators(at, publicKeys.slice(start, start + keysPerRequest))),
+      ...(await beacon.validators(endpoint, publicKeys.slice(start, start + keysPerRequest))),
     );
   }
   return validators;
@@ -49,18 +51,18 @@ interface DutyWindow {
 }
 
 const readWindow = async (
-  at: Endpoint,
+  endpoint: Endpoint,
   range: Pick<DutyWindow, 'head' | 'slotsPerEpoch' | 'indices'>,
 ): Promise<DutyWindow> => {
   const { head, slotsPerEpoch, indices } = range;
-  const current = epochOf(head, slotsPerEpoch);
+  const current = toEpoch(head, slotsPerEpoch);
   const all: AttesterDuty[] = [];
   for (let epoch = Math.max(0, current - 1); epoch <= current; epoch += 1) {
-    all.push(...(await beacon.duties(at, { epoch, indices })));
+    all.push(...(await beacon.duties(endpoint, { epoch, indices })));
   }
   const newest = new Map(
     all
-      .filter(({ slot }) => slot <= head - landsWithin)
+      .filter(({ slot }) => slot <= head - inclusionDelay)
       .map((duty) => [duty.validator_index, duty]),
   );
   const duties = all.filter(
@@ -70,14 +72,17 @@ const readWindow = async (
 };
 
 /** The node also sees votes that reached no block. */
-const findLiveEpoch = async (at: Endpoint, window: DutyWindow): Promise<number | undefined> => {
+const findLiveEpoch = async (
+  endpoint: Endpoint,
+  window: DutyWindow,
+): Promise<number | undefined> => {
   const { duties, slotsPerEpoch } = window;
-  const epochs = new Set(duties.map(({ slot }) => epochOf(slot, slotsPerEpoch)));
+  const epochs = new Set(duties.map(({ slot }) => toEpoch(slot, slotsPerEpoch)));
   for (const epoch of epochs) {
     const indices = duties
-      .filter(({ slot }) => epochOf(slot, slotsPerEpoch) === epoch)
+      .filter(({ slot }) => toEpoch(slot, slotsPerEpoch) === epoch)
       .map((duty) => duty.validator_index);
-    if ((await beacon.live(at, { epoch, indices })) === true) return epoch;
+    if ((await beacon.live(endpoint, { epoch, indices })) === true) return epoch;
   }
   return undefined;
 };
@@ -90,7 +95,7 @@ interface BlockScan {
 
 /** Newest first. It continues after an error, because any signature settles the question. */
 const scanBlocks = async (
-  at: Endpoint,
+  endpoint: Endpoint,
   window: DutyWindow,
   onProgress: OnProgress,
 ): Promise<BlockScan> => {
@@ -98,12 +103,17 @@ const scanBlocks = async (
   const first = Math.max(1, Math.min(head - slotsPerEpoch, ...duties.map(({ slot }) => slot)) + 1);
   const slotsWithBlock: number[] = [];
   let error: Error | null = null;
-  for (let slot = head; slot >= first && !at.signal.aborted; slot -= 1) {
+  for (let slot = head; slot >= first && !endpoint.signal.aborted; slot -= 1) {
     try {
-      const block = await beacon.block(at, slot);
+      const block = await beacon.block(endpoint, slot);
       if (block !== null) {
         const indices = slot > head - slotsPerEpoch ? window.indices : [];
-        const signedSlot = await lastIn(at, { block, duties, indices, slotsPerEpoch });
+        const signedSlot = await findLastSigned(endpoint, {
+          block,
+          duties,
+          indices,
+          slotsPerEpoch,
+        });
         if (signedSlot !== null) return { signedSlot, slotsWithBlock, error };
         slotsWithBlock.push(slot);
       }
@@ -112,28 +122,28 @@ const scanBlocks = async (
     }
     onProgress(head - slot + 1, head - first + 1);
   }
-  at.signal.throwIfAborted();
+  endpoint.signal.throwIfAborted();
   return { signedSlot: null, slotsWithBlock, error };
 };
 
 const evaluate = async (
   config: ValidatorConfig,
-  at: Endpoint,
+  endpoint: Endpoint,
   onProgress: OnProgress,
 ): Promise<EpochSilence> => {
-  const { publicKeys, slotsPerEpoch } = configOf(config.chain);
-  const { headSlot: head, nowSlot } = await readSync(config, at);
-  const validators = await readValidators(at, publicKeys);
+  const { publicKeys, slotsPerEpoch } = parseConfig(config.chain);
+  const { headSlot: head, nowSlot } = await readSync(config, endpoint);
+  const validators = await readValidators(endpoint, publicKeys);
   const indices = validators.filter(isActive).map(({ index }) => index);
   if (indices.length === 0) {
     return { state: 'unknown', reason: 'None of the keys is an active validator.' };
   }
-  const window = await readWindow(at, { head, slotsPerEpoch, indices });
-  const liveEpoch = await findLiveEpoch(at, window);
+  const window = await readWindow(endpoint, { head, slotsPerEpoch, indices });
+  const liveEpoch = await findLiveEpoch(endpoint, window);
   if (liveEpoch !== undefined) {
     return { state: 'signs', reason: `At least one of its keys was live in epoch ${liveEpoch}.` };
   }
-  const { signedSlot, slotsWithBlock, error } = await scanBlocks(at, window, onProgress);
+  const { signedSlot, slotsWithBlock, error } = await scanBlocks(endpoint, window, onProgress);
   if (signedSlot !== null) {
     return { state: 'signs', reason: `At least one of its keys signed for slot ${signedSlot}.` };
   }
@@ -161,11 +171,11 @@ const evaluate = async (
 /** Never throws: a failed request makes the result `pending`. */
 export const readEpochSilence = async (
   config: ValidatorConfig,
-  at: Endpoint,
+  endpoint: Endpoint,
   onProgress: OnProgress,
 ): Promise<EpochSilence> => {
   try {
-    return await evaluate(config, at, onProgress);
+    return await evaluate(config, endpoint, onProgress);
   } catch (error) {
     const { name, message } = error as Error;
     return { state: 'pending', reason: `${name}: ${message.slice(0, 200)}` };

@@ -2,14 +2,14 @@ import type { KeyHistory } from './eip3076.ts';
 import type { EthereumMark } from './mark.ts';
 
 /**
- * A floor in the words of a client that has a record of its own. Two readings of EIP-3076 meet
- * here:
+ * Expresses a starting watermark as messages for a client that keeps its own history. Prysm reads
+ * EIP-3076 in two ways that matter here:
  *
- * - Prysm holds a new message against the *lowest* that it knows, so one high message
- * bars nothing below it. What lies between the client's own last message and the floor is named one
- * by one.
- * - Prysm takes a message that it has already, without its signing root, for a second one, and bans
- * the key for good. So none of them is named.
+ * - It compares a new message with the *lowest* one that it knows, so a single high message blocks
+ * nothing below it. Every position between the client's last message and the watermark is therefore
+ * listed.
+ * - If a message that it already has arrives without a signing root, it treats that as a double
+ * signature and bans the key permanently. So no such message is listed.
  */
 
 export interface Messages {
@@ -21,56 +21,61 @@ export interface Messages {
   }[];
 }
 
-/** How far below the floor slots and epochs are named. */
-export interface FloorReach {
+/** How many slots and epochs below the watermark are listed. */
+export interface BackfillRange {
   readonly slots: number;
   readonly epochs: number;
 }
 
-const mostNamed = 65_536;
+const maxBackfillMessages = 65_536;
 
 /**
- * A client signs by its clock, and the floor lies at the head: what is asked for is seconds old. So
- * a day below the floor is named for one key, and two epochs for each of a thousand; a year between
- * two terms makes no import of millions of lines.
+ * A client signs by its clock and the watermark is at the head, so requests are only seconds old.
+ * It is enough to list a day for one key, or two epochs each for a thousand keys. A year between
+ * two terms then does not cause an import of millions of lines.
  */
-export const reachOf = (keys: number, slotsPerEpoch: number): FloorReach => {
-  const slots = Math.max(2 * slotsPerEpoch, Math.min(8_192, Math.floor(mostNamed / keys)));
+export const reachOf = (keys: number, slotsPerEpoch: number): BackfillRange => {
+  const slots = Math.max(
+    2 * slotsPerEpoch,
+    Math.min(8_192, Math.floor(maxBackfillMessages / keys)),
+  );
   return { slots, epochs: Math.ceil(slots / slotsPerEpoch) };
 };
 
-/** The whole numbers above `after` up to `last`, at most the highest `most` of them. */
-const between = (after: number, last: number, most: number): number[] => {
-  const first = Math.max(after + 1, last - most + 1);
-  return Array.from({ length: Math.max(0, last - first + 1) }, (_, at) => first + at);
+/** The integers above `after` up to `last`, limited to the highest `maxCount`. */
+const rangeAbove = (after: number, last: number, maxCount: number): number[] => {
+  const first = Math.max(after + 1, last - maxCount + 1);
+  return Array.from({ length: Math.max(0, last - first + 1) }, (_, index) => first + index);
 };
 
 const blocksUpTo = (
-  own: KeyHistory['block'],
+  history: KeyHistory['block'],
   { slot }: EthereumMark,
-  { slots }: FloorReach,
+  { slots }: BackfillRange,
 ): Messages['blocks'] => {
-  // Alone it is the lowest too.
-  const named = own === null ? [slot] : between(own.slot, slot, slots);
-  return named.map((one) => ({ slot: one, signingRoot: null }));
+  // A single message is also the lowest.
+  const backfill = history === null ? [slot] : rangeAbove(history.slot, slot, slots);
+  return backfill.map((filled) => ({ slot: filled, signingRoot: null }));
 };
 
 const votesUpTo = (
-  own: KeyHistory['vote'],
+  history: KeyHistory['vote'],
   floor: EthereumMark,
-  { epochs }: FloorReach,
+  { epochs }: BackfillRange,
 ): Messages['votes'] => {
   const signingRoot = null;
-  if (own === null) return [{ source: floor.source, target: floor.target, signingRoot }];
-  // None of these surrounds a vote of the client's own, nor does one of them another.
-  const source = Math.max(own.source, floor.source);
-  if (own.target >= floor.target) {
-    return own.source >= floor.source ? [] : [{ source, target: own.target + 1, signingRoot }];
+  if (history === null) return [{ source: floor.source, target: floor.target, signingRoot }];
+  // None of these surrounds one of the client's own votes, or another of these.
+  const source = Math.max(history.source, floor.source);
+  if (history.target >= floor.target) {
+    return history.source >= floor.source
+      ? []
+      : [{ source, target: history.target + 1, signingRoot }];
   }
-  // The highest of these, one below the floor, also bars each vote within it: whatever lies further
-  // back than is named.
-  const below = between(own.target, floor.target - 1, epochs).map((target) => ({
-    source: own.source,
+  // The highest of these, one below the watermark, also blocks every vote that it surrounds. That
+  // covers the epochs too old to be listed.
+  const below = rangeAbove(history.target, floor.target - 1, epochs).map((target) => ({
+    source: history.source,
     target,
     signingRoot,
   }));
@@ -78,22 +83,23 @@ const votesUpTo = (
 };
 
 /**
- * What a client has to import for a key, so that it signs nothing up to the floor.
- * @param own what it knows of that key already.
+ * The messages that a client must import for a key, so that it signs nothing up to `floor`.
+ * @param history what the client already knows about that key.
  */
 export const messagesUpTo = (
-  own: KeyHistory,
+  history: KeyHistory,
   floor: EthereumMark,
-  reach: FloorReach,
+  range: BackfillRange,
 ): Messages => ({
-  blocks: blocksUpTo(own.block, floor, reach),
-  votes: votesUpTo(own.vote, floor, reach),
+  blocks: blocksUpTo(history.block, floor, range),
+  votes: votesUpTo(history.vote, floor, range),
 });
 
 /**
- * For a client that does not tell what it knows: one above the floor, which it cannot have signed.
+ * For a client that does not export its history: one above the watermark, which it cannot have
+ * signed.
  */
-export const oneAbove = ({ kind, slot, source, target }: EthereumMark): EthereumMark => ({
+export const nextWatermark = ({ kind, slot, source, target }: EthereumMark): EthereumMark => ({
   kind,
   slot: slot + 1,
   source,

@@ -7,12 +7,12 @@ export interface BeaconHealth {
   readonly answers: boolean;
 }
 
-/** How the node's own beacon node is. No answer is told, never thrown. */
+/** Checks the local beacon node. Never throws: a failure sets `isReachable` to false. */
 export const beaconHealth = async (url: string, signal: AbortSignal): Promise<BeaconHealth> => {
   try {
-    const at = createEndpoint(url, signal);
-    const { headSlot, synced } = await beacon.sync(at);
-    return { synced: synced && (await beacon.healthy(at)), height: headSlot, answers: true };
+    const endpoint = createEndpoint(url, signal);
+    const { headSlot, synced } = await beacon.sync(endpoint);
+    return { synced: synced && (await beacon.healthy(endpoint)), height: headSlot, answers: true };
   } catch {
     return { synced: false, height: null, answers: false };
   }

@@ -1,21 +1,21 @@
 import { BatonError } from '../../core/errors.ts';
 import type { Chain } from '../chain.ts';
-import { configOf, node, nodeOf, type EthereumNode } from './config.ts';
-import { historyOf } from './eip3076.ts';
-import { isInterchange, markOfInterchange, writeInterchange } from './interchange.ts';
-import { keySetOf } from './key-set.ts';
+import { parseConfig, node, nodeOf, type EthereumNode } from './config.ts';
+import { toHistory } from './eip3076.ts';
+import { isInterchange, getInterchangeWatermark, writeInterchange } from './interchange.ts';
+import { hashKeySet } from './key-set.ts';
 import { lanesOf } from './lanes.ts';
 import { ethereumMark } from './mark.ts';
 import { ethereumProbe } from './probe.ts';
 import { rules } from './rules.ts';
 
-/** Not Web3Signer's 9000, on which beacon nodes listen for their peers. */
+/** Not Web3Signer's 9000, because beacon nodes use that port for their peers. */
 const signerPort = 7_450;
 
-const noProposers =
+const noProposersWarning =
   'Fee recipients, gas limits and graffiti set in the client do not move with the keys. Name them in chain.keymanager.proposers.';
 
-const needs = (field: string, chain: EthereumNode): BatonError =>
+const missingFieldError = (field: string, chain: EthereumNode): BatonError =>
   new BatonError('ConfigInvalid', `chain.${field} is not set: mode ${chain.mode} needs it`, {
     field: `chain.${field}`,
     fix: `Add "${field}" to "chain" in the configuration of the guard.`,
@@ -34,10 +34,10 @@ export const ethereum: Chain = {
       const chain = nodeOf(options.config.chain);
       const config = { ...options.config, chain };
       if (chain.mode === 'signer') {
-        if (chain.signerPort === undefined) throw needs('signerPort', chain);
+        if (chain.signerPort === undefined) throw missingFieldError('signerPort', chain);
         return new SignerDriver({ ...options, config });
       }
-      if (chain.keymanager === undefined) throw needs('keymanager', chain);
+      if (chain.keymanager === undefined) throw missingFieldError('keymanager', chain);
       return new KeymanagerDriver({ ...options, config });
     };
   },
@@ -52,16 +52,16 @@ export const ethereum: Chain = {
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   getWarning: (chain) => {
     const { mode, feeRecipients, keymanager } = nodeOf(chain);
-    if (mode === 'keymanager') return keymanager?.proposers === undefined ? noProposers : '';
+    if (mode === 'keymanager') return keymanager?.proposers === undefined ? noProposersWarning : '';
     if (feeRecipients?.length) return '';
     return `chain.feeRecipients lists no address, so the signer signs ${feeRecipients ? 'no' : 'any'} registration at relays. List yours.`;
   },
-  lanes: (chain) => lanesOf(configOf(chain).publicKeys),
-  getPublicKey: (chain) => keySetOf(configOf(chain).publicKeys),
+  lanes: (chain) => lanesOf(parseConfig(chain).publicKeys),
+  getPublicKey: (chain) => hashKeySet(parseConfig(chain).publicKeys),
   setup: {
     node: (chain) => {
-      const { kind, mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch } = configOf(chain);
-      const held =
+      const { kind, mode, publicKeys, genesisValidatorsRoot, slotsPerEpoch } = parseConfig(chain);
+      const modeSettings =
         mode === 'signer'
           ? { signerPort, feeRecipients: [], declareSource: true }
           : {
@@ -79,18 +79,18 @@ export const ethereum: Chain = {
         genesisValidatorsRoot,
         slotsPerEpoch,
         beacon: 'http://127.0.0.1:5052',
-        ...held,
+        ...modeSettings,
       };
     },
     seal: 'validator_keys --password-file password.txt --state slashing_protection.json',
   },
   states: {
     matches: isInterchange,
-    from: markOfInterchange,
+    from: getInterchangeWatermark,
     to: {
-      eip3076: (mark, chain) => {
-        const { publicKeys, genesisValidatorsRoot } = configOf(chain);
-        const history = historyOf(ethereumMark(mark));
+      eip3076: (watermark, chain) => {
+        const { publicKeys, genesisValidatorsRoot } = parseConfig(chain);
+        const history = toHistory(ethereumMark(watermark));
         return JSON.parse(
           writeInterchange(new Map(publicKeys.map((key) => [key, history])), genesisValidatorsRoot),
         ) as unknown;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { historyOf } from './eip3076.ts';
+import { toHistory } from './eip3076.ts';
 import {
   isInterchange,
-  markOfExport,
-  markOfInterchange,
+  getExportWatermark,
+  getInterchangeWatermark,
   readInterchange,
   writeInterchange,
 } from './interchange.ts';
@@ -121,10 +121,10 @@ describe('an export is read', () => {
 
 describe('what a client gives with keys it has given up', () => {
   const of = (text: string, publicKeys = [first]): EthereumMark =>
-    markOfExport({ text, publicKeys, genesisValidatorsRoot: chain, floor });
+    getExportWatermark({ text, publicKeys, genesisValidatorsRoot: chain, floor });
   const given = (marks: Record<string, EthereumMark>): string =>
     writeInterchange(
-      new Map(Object.entries(marks).map(([key, mark]) => [key, historyOf(mark)])),
+      new Map(Object.entries(marks).map(([key, mark]) => [key, toHistory(mark)])),
       chain,
     );
   test('is the highest over all of its keys', () => {
@@ -166,7 +166,7 @@ describe('an export as a first floor', () => {
   test('is the highest over all that it knows', () => {
     expect(isInterchange(example)).toBe(true);
     expect(isInterchange({ height: '5' })).toBe(false);
-    expect(markOfInterchange(JSON.stringify(example))).toEqual({
+    expect(getInterchangeWatermark(JSON.stringify(example))).toEqual({
       kind: 'eip3076',
       slot: 81952,
       source: 2290,
@@ -182,7 +182,7 @@ describe('an export as a first floor', () => {
       });
       data.push({ pubkey: `0x${'ba'.repeat(48)}`, signed_blocks: [], signed_attestations: [] });
     });
-    expect(markOfInterchange(text)).toEqual({
+    expect(getInterchangeWatermark(text)).toEqual({
       kind: 'eip3076',
       slot: 81952,
       source: 2300,
@@ -194,6 +194,6 @@ describe('an export as a first floor', () => {
     ['null', 'null', 'has no valid content'],
     ['no votes', withPart(({ data }) => data.splice(0)), 'knows of no vote'],
   ])('%s is none', (_, text, message) => {
-    expect(() => markOfInterchange(text)).toThrow(message);
+    expect(() => getInterchangeWatermark(text)).toThrow(message);
   });
 });

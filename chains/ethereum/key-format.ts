@@ -2,11 +2,11 @@ import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { jsonBy } from '../../core/parse.ts';
 import { matchConfiguredKey, UnsupportedKey, type KeyFormat } from '../key-format.ts';
-import { configOf } from './config.ts';
-import { keySetOf } from './key-set.ts';
-import { loadBls, secretsOf } from './signer/bls.ts';
+import { parseConfig } from './config.ts';
+import { hashKeySet } from './key-set.ts';
+import { loadBls, parseSecrets } from './signer/bls.ts';
 
-/** EIP-2335. Version 3 holds the key of an account. */
+/** EIP-2335. Version 3 would be an account key. */
 const keystore = z.object({ crypto: z.object({}), version: z.literal(4) });
 
 export const ethereumKey: KeyFormat = {
@@ -29,13 +29,13 @@ export const ethereumKey: KeyFormat = {
     const bls = await loadBls();
     const plaintext = Buffer.from(text);
     try {
-      const secrets = secretsOf(plaintext);
+      const secrets = parseSecrets(plaintext);
       const publicKeys = secrets.map((secret) => bls(secret).publicKey);
       for (const secret of secrets) secret.fill(0);
-      return { plaintext, publicKey: keySetOf(publicKeys), publicKeys };
+      return { plaintext, publicKey: hashKeySet(publicKeys), publicKeys };
     } catch {
       throw new UnsupportedKey('a line is no secret key of BLS12-381');
     }
   },
-  findMismatch: matchConfiguredKey(({ chain }) => keySetOf(configOf(chain).publicKeys)),
+  findMismatch: matchConfiguredKey(({ chain }) => hashKeySet(parseConfig(chain).publicKeys)),
 };

@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 
 /**
- * A name for a set of keys, whatever their order: what `baton seal` found, and what validators.yaml
- * says, must be the same.
+ * Identifies a set of keys regardless of order. The set that `baton seal` reads must equal the one
+ * in validators.yaml.
  */
-export const keySetOf = (publicKeys: readonly string[]): string =>
+export const hashKeySet = (publicKeys: readonly string[]): string =>
   `sha256:${createHash('sha256')
     .update([...publicKeys].sort().join('\n'))
     .digest('hex')}`;

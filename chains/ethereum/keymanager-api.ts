@@ -7,9 +7,9 @@ import { decodeText } from '../../adapters/os/text-file.ts';
 
 export interface KeymanagerPlace {
   readonly url: string;
-  /** The file with the bearer token; null where the client wants none. */
+  /** The file with the bearer token; null if the client requires none. */
   readonly tokenFile: string | null;
-  /** With https: the only authority that is trusted. Left out, those of Node are. */
+  /** With https: the only trusted CA. Defaults to Node's. */
   readonly caFile?: string | undefined;
 }
 
@@ -21,8 +21,8 @@ export interface KeymanagerRequest {
 
 const maxReplyBytes = 500_000_000;
 
-/** The last line: older files of Prysm have a secret on the line before. */
-const tokenIn = (file: string): string =>
+/** Reads the last line, because older Prysm files have a secret on the line before. */
+const readToken = (file: string): string =>
   decodeText(readFileSync(file))
     .trim()
     .split(/[\r\n]/)
@@ -38,26 +38,26 @@ const send = (
     const text = body === undefined ? '' : JSON.stringify(body);
     const headers = {
       accept: 'application/json',
-      // Node names no length for the body of a DELETE by itself.
+      // Node sets no length for the body of a DELETE.
       'content-length': Buffer.byteLength(text),
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-      ...(tokenFile === null ? {} : { authorization: `Bearer ${tokenIn(tokenFile)}` }),
+      ...(tokenFile === null ? {} : { authorization: `Bearer ${readToken(tokenFile)}` }),
     };
     const trust = caFile === undefined ? {} : { ca: readFileSync(caFile) };
     const request = target.protocol === 'https:' ? requestByHttps : requestByHttp;
-    // No connection is kept: the client is restarted between requests.
+    // No keep-alive, because the client is restarted between requests.
     request(target, { method, headers, signal, agent: false, ...trust }, resolve)
       .on('error', reject)
       .end(text);
   });
 
-/** @throws when the client cannot be reached or trusted, or says too much. */
-export const askKeymanager = async (
-  place: KeymanagerPlace,
+/** @throws if the client is unreachable or untrusted, or its response is too large. */
+export const callKeymanager = async (
+  endpoint: KeymanagerPlace,
   request: KeymanagerRequest,
   signal: AbortSignal,
 ): Promise<{ status: number; text: string }> => {
-  const response = await send(place, request, signal);
+  const response = await send(endpoint, request, signal);
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {

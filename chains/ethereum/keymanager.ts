@@ -1,15 +1,15 @@
 import * as z from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { noHistory, type KeyHistory } from './eip3076.ts';
-import { messagesUpTo, oneAbove, type FloorReach } from './floor.ts';
-import { markOfExport, readInterchange, writeMessages } from './interchange.ts';
-import { askKeymanager, type KeymanagerPlace } from './keymanager-api.ts';
+import { messagesUpTo, nextWatermark, type BackfillRange } from './floor.ts';
+import { getExportWatermark, readInterchange, writeMessages } from './interchange.ts';
+import { callKeymanager, type KeymanagerPlace } from './keymanager-api.ts';
 import type { EthereumMark } from './mark.ts';
 
 /**
- * A validator client's keymanager API (ethereum/keymanager-APIs): keys are imported with their
- * floor, and taken away with an export of what was signed. What a client does not say clearly
- * counts as not done.
+ * A validator client's keymanager API (ethereum/keymanager-APIs). Keys are imported with their
+ * starting watermark, and deleted with an export of what was signed. Anything that the client does
+ * not clearly confirm counts as failed.
  */
 
 const listed = z.object({
@@ -22,15 +22,17 @@ const deleted = z.object({ data: z.array(status).max(100_000), slashing_protecti
 export interface KeymanagerOptions extends KeymanagerPlace {
   readonly clock: Clock;
   readonly timeoutMs: number;
-  /** The fuzzer answers in the client's place. */
-  readonly ask?: typeof askKeymanager;
+  /** The fuzzer replaces this to act as the client. */
+  readonly call?: typeof callKeymanager;
 }
 
-const normal = (key: string): string => `0x${key.toLowerCase().replace(/^0x/, '')}`;
+const normalizeKey = (key: string): string => `0x${key.toLowerCase().replace(/^0x/, '')}`;
 
-/** What is known of keys that a client was told to give up. */
 export interface GivenUp {
-  /** The mark over all of them; null when the client had none of them, and so exported nothing. */
+  /**
+   * The watermark over all deleted keys; null if the client had none of them and so exported
+   * nothing.
+   */
   readonly mark: EthereumMark | null;
 }
 
@@ -41,13 +43,13 @@ export class Keymanager {
     this.#options = options;
   }
 
-  async #ask(
+  async #request(
     method: 'GET' | 'POST' | 'DELETE',
     body?: unknown,
     timeoutMs = this.#options.timeoutMs,
   ): Promise<unknown> {
-    const { ask = askKeymanager } = this.#options;
-    const { status: code, text } = await ask(
+    const { call = callKeymanager } = this.#options;
+    const { status: code, text } = await call(
       this.#options,
       { method, path: '/eth/v1/keystores', body },
       this.#options.clock.timeout(durationMs(timeoutMs)),
@@ -56,33 +58,38 @@ export class Keymanager {
     return JSON.parse(text);
   }
 
-  /** Which of these keys the client has. @throws when it gives no answer. */
+  /** Which of these keys the client has. @throws if it does not respond. */
   async holds(publicKeys: readonly string[]): Promise<string[]> {
-    const has = new Set(
-      listed.parse(await this.#ask('GET')).data.map(({ validating_pubkey: key }) => normal(key)),
+    const loaded = new Set(
+      listed
+        .parse(await this.#request('GET'))
+        .data.map(({ validating_pubkey: key }) => normalizeKey(key)),
     );
-    return publicKeys.filter((key) => has.has(key));
+    return publicKeys.filter((key) => loaded.has(key));
   }
 
   /**
-   * What the client itself remembers of keys that it does not have; null when it has a record and
-   * does not tell it.
-   * @throws when it had one of them after all.
+   * The client's own history of keys that it does not have loaded; null if it has a history but
+   * does not export it.
+   * @throws if one of the keys was loaded after all.
    */
-  async record(of: {
+  async record(options: {
     readonly publicKeys: readonly string[];
     readonly genesisValidatorsRoot: string;
     readonly timeoutMs: number;
   }): Promise<ReadonlyMap<string, KeyHistory> | null> {
-    // The one call that exports: of keys that are not there it takes nothing away.
-    const { data, slashing_protection: text } = await this.#delete(of.publicKeys, of.timeoutMs);
-    if (data.some(({ status: one }) => one === 'deleted')) {
+    // DELETE is the only call that exports, and it does nothing to keys that are not loaded.
+    const { data, slashing_protection: text } = await this.#delete(
+      options.publicKeys,
+      options.timeoutMs,
+    );
+    if (data.some(({ status: keyStatus }) => keyStatus === 'deleted')) {
       throw new Error('the client had a key that it did not list');
     }
-    const remembered = of.publicKeys.filter((_, at) => data[at]?.status !== 'not_found');
+    const remembered = options.publicKeys.filter((_, index) => data[index]?.status !== 'not_found');
     if (remembered.length === 0) return new Map();
     try {
-      const histories = readInterchange(String(text), of.genesisValidatorsRoot);
+      const histories = readInterchange(String(text), options.genesisValidatorsRoot);
       return remembered.every((key) => histories.has(key)) ? histories : null;
     } catch {
       return null;
@@ -90,37 +97,41 @@ export class Keymanager {
   }
 
   /**
-   * Imports keys, each raised to the floor.
-   * @param of.timeoutMs clients decrypt each of them.
-   * @param of.own what `record` said.
-   * @throws when any of them is not imported anew: one that was there already has another record.
+   * Imports keys, each raised to `floor`.
+   * @param options.timeoutMs must allow for decrypting every key.
+   * @param options.histories the result of `readHistories`.
+   * @throws unless every key is newly imported. A key that was already loaded has a different
+   * history.
    */
-  async take(of: {
+  async take(options: {
     readonly publicKeys: readonly string[];
     readonly keystores: readonly { readonly keystore: string; readonly password: string }[];
     readonly floor: EthereumMark;
     readonly own: ReadonlyMap<string, KeyHistory> | null;
-    readonly reach: FloorReach;
+    readonly reach: BackfillRange;
     readonly genesisValidatorsRoot: string;
     readonly timeoutMs: number;
   }): Promise<void> {
-    const floor = of.own === null ? oneAbove(of.floor) : of.floor;
-    const messages = of.publicKeys.map(
-      (key) => [key, messagesUpTo(of.own?.get(key) ?? noHistory, floor, of.reach)] as const,
+    const floor = options.own === null ? nextWatermark(options.floor) : options.floor;
+    const messages = options.publicKeys.map(
+      (key) =>
+        [key, messagesUpTo(options.own?.get(key) ?? noHistory, floor, options.reach)] as const,
     );
     const body = {
-      keystores: of.keystores.map(({ keystore }) => keystore),
-      passwords: of.keystores.map(({ password }) => password),
-      slashing_protection: writeMessages(new Map(messages), of.genesisValidatorsRoot),
+      keystores: options.keystores.map(({ keystore }) => keystore),
+      passwords: options.keystores.map(({ password }) => password),
+      slashing_protection: writeMessages(new Map(messages), options.genesisValidatorsRoot),
     };
-    const { data } = imported.parse(await this.#ask('POST', body, of.timeoutMs));
-    const wrong = data.find((one) => one.status !== 'imported');
-    if (data.length !== of.keystores.length || wrong !== undefined) {
-      throw new Error(`the client imported not all keys: ${wrong?.status ?? 'too few'}`);
+    const { data } = imported.parse(await this.#request('POST', body, options.timeoutMs));
+    const failed = data.find((result) => result.status !== 'imported');
+    if (data.length !== options.keystores.length || failed !== undefined) {
+      throw new Error(`the client imported not all keys: ${failed?.status ?? 'too few'}`);
     }
-    const has = await this.holds(of.publicKeys);
-    if (has.length !== of.publicKeys.length) {
-      throw new Error(`the client lists ${has.length} of ${of.publicKeys.length} keys it imported`);
+    const loaded = await this.holds(options.publicKeys);
+    if (loaded.length !== options.publicKeys.length) {
+      throw new Error(
+        `the client lists ${loaded.length} of ${options.publicKeys.length} keys it imported`,
+      );
     }
   }
 
@@ -128,51 +139,51 @@ export class Keymanager {
     publicKeys: readonly string[],
     timeoutMs?: number,
   ): Promise<z.infer<typeof deleted>> {
-    const reply = deleted.parse(await this.#ask('DELETE', { pubkeys: publicKeys }, timeoutMs));
+    const reply = deleted.parse(await this.#request('DELETE', { pubkeys: publicKeys }, timeoutMs));
     if (reply.data.length !== publicKeys.length) {
       throw new Error(`the client answers for ${reply.data.length} of ${publicKeys.length} keys`);
     }
-    const wrong = reply.data.find(
-      (one) => !['deleted', 'not_active', 'not_found'].includes(one.status),
+    const failed = reply.data.find(
+      (result) => !['deleted', 'not_active', 'not_found'].includes(result.status),
     );
-    if (wrong !== undefined) throw new Error(`the client did not delete a key: ${wrong.status}`);
+    if (failed !== undefined) throw new Error(`the client did not delete a key: ${failed.status}`);
     return reply;
   }
 
   /**
-   * Takes keys away. Resolves only when the client says of each that it is gone, and lists none of
-   * them.
-   * @param of.floor what each of them was given, or null when that is not known: then no mark is
+   * Deletes keys. Resolves only if the client confirms each deletion and lists none of them.
+   * @param options.floor the watermark that each key was imported with. If null, no watermark is
    * taken from the export.
-   * @param of.restart starts the client anew, and resolves once it answers; null where its word is
-   * enough. A client may say "deleted" and go on with the key in memory, or delete in memory alone
-   * (prysm#12281): what was signed is asked again after it, when no key can have signed since.
-   * @throws when it says anything else, or the export of keys that were active is not whole.
+   * @param options.restart restarts the client, and resolves once it responds; null to trust its
+   * confirmation. A client may report "deleted" and keep using the key in memory, or delete it only
+   * in memory (prysm#12281). So the export is requested again after the restart, when no key can
+   * have signed since.
+   * @throws on any other response, or if the export of the active keys is incomplete.
    */
-  async give(of: {
+  async give(options: {
     readonly publicKeys: readonly string[];
     readonly floor: EthereumMark | null;
     readonly genesisValidatorsRoot: string;
     readonly restart: (() => Promise<void>) | null;
   }): Promise<GivenUp> {
-    const { publicKeys, floor } = of;
+    const { publicKeys, floor } = options;
     let reply = await this.#delete(publicKeys);
-    const hadOne = reply.data.some((one) => one.status !== 'not_found');
-    if (of.restart !== null && (floor !== null || hadOne)) {
-      await of.restart();
+    const knewAnyKey = reply.data.some((result) => result.status !== 'not_found');
+    if (options.restart !== null && (floor !== null || knewAnyKey)) {
+      await options.restart();
       reply = await this.#delete(publicKeys);
-      if (reply.data.some((one) => one.status === 'deleted')) {
+      if (reply.data.some((result) => result.status === 'deleted')) {
         throw new Error('a key was back after a restart');
       }
     }
-    const still = await this.holds(publicKeys);
-    if (still.length > 0) throw new Error(`the client still lists ${still[0]}`);
-    const had = publicKeys.filter((_, index) => reply.data[index]?.status !== 'not_found');
-    // Nothing is here: nothing is known of what was signed.
-    if (had.length === 0 || floor === null) return { mark: null };
-    if (had.length !== publicKeys.length) {
+    const remaining = await this.holds(publicKeys);
+    if (remaining.length > 0) throw new Error(`the client still lists ${remaining[0]}`);
+    const knownKeys = publicKeys.filter((_, index) => reply.data[index]?.status !== 'not_found');
+    // Without keys or a starting watermark, what was signed is unknown.
+    if (knownKeys.length === 0 || floor === null) return { mark: null };
+    if (knownKeys.length !== publicKeys.length) {
       throw new Error(
-        `the client knows nothing of ${publicKeys.length - had.length} keys it was given`,
+        `the client knows nothing of ${publicKeys.length - knownKeys.length} keys it was given`,
       );
     }
     const text =
@@ -180,10 +191,10 @@ export class Keymanager {
         ? reply.slashing_protection
         : JSON.stringify(reply.slashing_protection ?? null);
     return {
-      mark: markOfExport({
+      mark: getExportWatermark({
         text,
         publicKeys,
-        genesisValidatorsRoot: of.genesisValidatorsRoot,
+        genesisValidatorsRoot: options.genesisValidatorsRoot,
         floor,
       }),
     };

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { pbkdf2Keystore, vector } from '../../test/support/keystore.ts';
-import { keySetOf } from './key-set.ts';
+import { hashKeySet } from './key-set.ts';
 import { sealKeystore } from './keystore.ts';
-import { keysInKeystores } from './keystore-files.ts';
+import { decryptKeystores } from './keystore-files.ts';
 import { loadBls } from './signer/bls.ts';
 
 /** Folders as staking-deposit-cli and clients write them. */
@@ -38,7 +38,7 @@ const made = async (
   };
 };
 const opened = (keystores = 'keys', passwords = 'password.txt') =>
-  keysInKeystores({ keystores: join(root, keystores), passwords: join(root, passwords) });
+  decryptKeystores({ keystores: join(root, keystores), passwords: join(root, passwords) });
 
 describe('keystores', () => {
   test('of staking-deposit-cli: a folder, one password for all, and the deposits beside them', async () => {
@@ -49,7 +49,7 @@ describe('keystores', () => {
     expect(found.plaintext.toString()).toBe(`${vector.secret}\n`);
     expect(found).toMatchObject({
       publicKeys: [vector.publicKey],
-      set: keySetOf([vector.publicKey]),
+      set: hashKeySet([vector.publicKey]),
       passedOver: [deposits],
     });
   });
@@ -161,9 +161,9 @@ describe('nothing comes of', () => {
 });
 
 test('a set of keys has one name, whatever its order', () => {
-  expect(keySetOf(['0xb', '0xa'])).toBe(keySetOf(['0xa', '0xb']));
-  expect(keySetOf(['0xa'])).toBe(
+  expect(hashKeySet(['0xb', '0xa'])).toBe(hashKeySet(['0xa', '0xb']));
+  expect(hashKeySet(['0xa'])).toBe(
     'sha256:1f9b82d43fb80a5f06db605f015a5c461b3b364f56f73698993876e206e8bc4a',
   );
-  expect(keySetOf(['0xa', '0xb'])).not.toBe(keySetOf(['0xa']));
+  expect(hashKeySet(['0xa', '0xb'])).not.toBe(hashKeySet(['0xa']));
 });

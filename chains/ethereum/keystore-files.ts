@@ -5,51 +5,54 @@ import { isRecord } from '../../core/config/chain-rules.ts';
 import { BatonError } from '../../core/errors.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
-import { keySetOf } from './key-set.ts';
+import { hashKeySet } from './key-set.ts';
 import { openKeystore } from './keystore.ts';
 import { loadBls } from './signer/bls.ts';
 
 /**
- * Keystores as staking-deposit-cli writes them (a folder of keystores, one password for all) and as
- * clients keep them (a folder for each key, a folder of passwords named by key, or by keystore).
- * Nothing that is told holds a secret or a password.
+ * Reads keystores as staking-deposit-cli writes them (one folder, one password for all) and as
+ * clients store them (a folder per key, and a folder of passwords named by key or keystore). No
+ * message contains a secret or a password.
  */
 
 const maxKeystores = 1_000;
-/** The deposits of a thousand keys are one file. */
+/** The deposit data of a thousand keys is a single file. */
 const maxJsonBytes = 4_000_000;
 const maxPasswordBytes = 4_096;
 const secretBytes = 32;
-/** Node stretches passwords on four threads, and each scrypt takes 256 MB. */
-const mostAtOnce = Math.min(4, availableParallelism());
+/** Node derives keys on four threads, and each scrypt takes 256 MB. */
+const maxConcurrent = Math.min(4, availableParallelism());
 
 export interface KeystorePaths {
-  /** A keystore, or a folder with keystores in it or in its folders. */
+  /** A keystore, or a folder with keystores in it or in its subfolders. */
   readonly keystores: string;
-  /** The password of all, or a folder with one for each: `0xPUBKEY`, `PUBKEY` or `KEYSTORE.txt`. */
+  /**
+   * A file with the shared password, or a folder with one file per key: `0xPUBKEY`, `PUBKEY` or
+   * `KEYSTORE.txt`.
+   */
   readonly passwords: string;
-  readonly onOpened?: (opened: number, all: number) => void;
+  readonly onOpened?: (opened: number, total: number) => void;
 }
 
-export interface OpenedKeys {
-  /** As a key file: 64 hex, one a line. The caller wipes it. */
+export interface DecryptedKeys {
+  /** In key file format: 64 hex digits per line. The caller wipes it. */
   readonly plaintext: Buffer;
   readonly publicKeys: readonly string[];
-  /** The keystores and their passwords, as the keymanager API of every client imports them. */
+  /** The keystores and their passwords, in the import format of the keymanager API. */
   readonly forImport: string;
-  /** Names them all. */
+  /** The hash that identifies the key set. */
   readonly set: string;
-  /** JSON files that are no keystores. */
+  /** JSON files that are not keystores. */
   readonly passedOver: readonly string[];
 }
 
-const invalid = (message: string, cause?: unknown): BatonError =>
+const invalidKeystore = (message: string, cause?: unknown): BatonError =>
   new BatonError('KeyInvalid', message, {
     cause,
     field: '--key-file',
     fix: 'Give the keystores that validators.yaml names, and their passwords.',
   });
-const unreadable = (path: string, field: string, cause?: unknown): BatonError =>
+const unreadableError = (path: string, field: string, cause?: unknown): BatonError =>
   new BatonError('InputInvalid', `cannot read ${path}`, {
     cause,
     field,
@@ -60,48 +63,48 @@ const isFolder = (path: string, field: string): boolean => {
   try {
     return statSync(path).isDirectory();
   } catch (cause) {
-    throw unreadable(path, field, cause);
+    throw unreadableError(path, field, cause);
   }
 };
 
-/** JSON files of a folder and of its folders, in their order. */
-const jsonIn = (folder: string, deep: boolean): string[] =>
+/** The sorted JSON files of a folder and, with `recurse`, of its direct subfolders. */
+const listJsonFiles = (folder: string, recurse: boolean): string[] =>
   readdirSync(folder)
     // macOS leaves `._NAME` and `__MACOSX` beside what it copies.
     .filter((name) => !name.startsWith('.') && name !== '__MACOSX')
     .sort()
     .flatMap((name) => {
       const path = join(folder, name);
-      if (isFolder(path, '--key-file')) return deep ? jsonIn(path, false) : [];
+      if (isFolder(path, '--key-file')) return recurse ? listJsonFiles(path, false) : [];
       return name.toLowerCase().endsWith('.json') ? [path] : [];
     });
 
-const bounded = (file: string, field: string, maxBytes: number): string => {
+const readNonEmpty = (file: string, field: string, maxBytes: number): string => {
   const text = readTextFile(file, { field, maxBytes, fix: `Give a file or a folder to ${field}.` });
-  if (text === '') throw unreadable(`${file}: it is empty`, field);
+  if (text === '') throw unreadableError(`${file}: it is empty`, field);
   return text;
 };
 
-const publicKeyIn = (text: string, file: string): string | null => {
+const parsePublicKey = (text: string, file: string): string | null => {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
-    throw invalid(`${file} is not JSON`);
+    throw invalidKeystore(`${file} is not JSON`);
   }
   if (!isRecord(value) || !isRecord(value['crypto'])) return null;
   const { pubkey } = value;
   if (typeof pubkey === 'string' && /^(0x)?[0-9a-fA-F]{96}$/.test(pubkey)) {
     return `0x${pubkey.replace(/^0x/, '').toLowerCase()}`;
   }
-  throw invalid(`${file} does not name its public key`);
+  throw invalidKeystore(`${file} does not name its public key`);
 };
 
-const passwordFor = (of: { file: string; publicKey: string; passwords: string }): string => {
-  const { file, publicKey, passwords } = of;
+const readPassword = (options: { file: string; publicKey: string; passwords: string }): string => {
+  const { file, publicKey, passwords } = options;
   const names = [publicKey, publicKey.slice(2), `${basename(file, '.json')}.txt`];
-  const found = names.map((name) => join(passwords, name)).find((path) => existsSync(path));
-  if (found === undefined) {
+  const passwordFile = names.map((name) => join(passwords, name)).find((path) => existsSync(path));
+  if (passwordFile === undefined) {
     throw new BatonError(
       'InputInvalid',
       `${passwords} has no password for ${file}: expected ${names[0]} or ${names[2]}`,
@@ -111,7 +114,7 @@ const passwordFor = (of: { file: string; publicKey: string; passwords: string })
       },
     );
   }
-  return bounded(found, '--password-file', maxPasswordBytes);
+  return readNonEmpty(passwordFile, '--password-file', maxPasswordBytes);
 };
 
 interface KeystoreFile {
@@ -120,86 +123,93 @@ interface KeystoreFile {
   readonly publicKey: string;
 }
 
-const findAll = (path: string): { found: KeystoreFile[]; passedOver: string[] } => {
-  const files = isFolder(path, '--key-file') ? jsonIn(path, true) : [path];
-  const passedOver: string[] = [];
+const findKeystores = (path: string): { found: KeystoreFile[]; passedOver: string[] } => {
+  const files = isFolder(path, '--key-file') ? listJsonFiles(path, true) : [path];
+  const skipped: string[] = [];
   const found = new Map<string, KeystoreFile>();
   for (const file of files) {
-    const text = bounded(file, '--key-file', maxJsonBytes);
-    const publicKey = publicKeyIn(text, file);
+    const text = readNonEmpty(file, '--key-file', maxJsonBytes);
+    const publicKey = parsePublicKey(text, file);
     if (publicKey === null) {
-      passedOver.push(file);
+      skipped.push(file);
       continue;
     }
-    const twice = found.get(publicKey);
-    if (twice !== undefined) throw invalid(`${twice.file} and ${file} are of one key`);
+    const duplicate = found.get(publicKey);
+    if (duplicate !== undefined)
+      throw invalidKeystore(`${duplicate.file} and ${file} are of one key`);
     found.set(publicKey, { file, text, publicKey });
   }
   if (found.size === 0 || found.size > maxKeystores) {
-    throw invalid(`${path} has ${found.size} keystores, expected 1 to ${maxKeystores}`);
+    throw invalidKeystore(`${path} has ${found.size} keystores, expected 1 to ${maxKeystores}`);
   }
   return {
-    found: [...found.values()].sort((one, other) => (one.publicKey < other.publicKey ? -1 : 1)),
-    passedOver,
+    found: [...found.values()].sort((a, b) => (a.publicKey < b.publicKey ? -1 : 1)),
+    passedOver: skipped,
   };
 };
 
 /**
- * Opens all of them before anything is made of one.
+ * Decrypts all keystores, and returns nothing unless every one succeeds.
  * @throws BatonError InputInvalid or KeyInvalid.
  */
-export const keysInKeystores = async ({
+export const decryptKeystores = async ({
   keystores,
   passwords,
   onOpened,
-}: KeystorePaths): Promise<OpenedKeys> => {
-  const { found, passedOver } = findAll(keystores);
-  // Read once: it may come from a pipe.
-  const forAll = isFolder(passwords, '--password-file')
+}: KeystorePaths): Promise<DecryptedKeys> => {
+  const { found, passedOver: skipped } = findKeystores(keystores);
+  // Read it only once, because it may be a pipe.
+  const sharedPassword = isFolder(passwords, '--password-file')
     ? undefined
-    : bounded(passwords, '--password-file', maxPasswordBytes);
-  const asked = found.map((one, index) => ({
-    ...one,
+    : readNonEmpty(passwords, '--password-file', maxPasswordBytes);
+  const entries = found.map((keystore, index) => ({
+    ...keystore,
     index,
-    password: forAll ?? passwordFor({ ...one, passwords }),
+    password: sharedPassword ?? readPassword({ ...keystore, passwords }),
   }));
   const bls = await loadBls();
   const plaintext = Buffer.alloc(found.length * (secretBytes * 2 + 1), '\n');
   const failures: unknown[] = [];
   let opened = 0;
-  await mapConcurrently(asked, mostAtOnce, async ({ index, file, text, publicKey, password }) => {
-    if (failures.length > 0) return;
-    try {
-      const { secret } = await openKeystore(text, password).catch((cause: unknown) => {
-        throw invalid(
-          `${file} does not open: ${(cause as Error).name === 'ZodError' ? 'it is no keystore of version 4' : (cause as Error).message}`,
-        );
-      });
-      plaintext.write(secret.toString('hex'), index * (secretBytes * 2 + 1), 'latin1');
-      const derived = secret.length === secretBytes ? publicKeyOf(bls, secret) : null;
-      secret.fill(0);
-      if (derived !== publicKey) {
-        throw invalid(`${file} says that its key is ${publicKey}, and it is ${derived ?? 'none'}`);
+  await mapConcurrently(
+    entries,
+    maxConcurrent,
+    async ({ index, file, text, publicKey, password }) => {
+      if (failures.length > 0) return;
+      try {
+        const { secret } = await openKeystore(text, password).catch((cause: unknown) => {
+          throw invalidKeystore(
+            `${file} does not open: ${(cause as Error).name === 'ZodError' ? 'it is no keystore of version 4' : (cause as Error).message}`,
+          );
+        });
+        plaintext.write(secret.toString('hex'), index * (secretBytes * 2 + 1), 'latin1');
+        const derived = secret.length === secretBytes ? derivePublicKey(bls, secret) : null;
+        secret.fill(0);
+        if (derived !== publicKey) {
+          throw invalidKeystore(
+            `${file} says that its key is ${publicKey}, and it is ${derived ?? 'none'}`,
+          );
+        }
+        opened += 1;
+        onOpened?.(opened, entries.length);
+      } catch (error) {
+        failures.push(error);
       }
-      opened += 1;
-      onOpened?.(opened, asked.length);
-    } catch (error) {
-      failures.push(error);
-    }
-  });
+    },
+  );
   if (failures.length > 0) {
     plaintext.fill(0);
     throw failures[0];
   }
   const forImport = JSON.stringify({
-    keystores: asked.map(({ text }) => text),
-    passwords: asked.map(({ password }) => password.replaceAll('\n', '')),
+    keystores: entries.map(({ text }) => text),
+    passwords: entries.map(({ password }) => password.replaceAll('\n', '')),
   });
-  const publicKeys = found.map((one) => one.publicKey);
-  return { plaintext, publicKeys, forImport, set: keySetOf(publicKeys), passedOver };
+  const publicKeys = found.map((keystore) => keystore.publicKey);
+  return { plaintext, publicKeys, forImport, set: hashKeySet(publicKeys), passedOver: skipped };
 };
 
-const publicKeyOf = (
+const derivePublicKey = (
   bls: (secret: Buffer) => { publicKey: string },
   secret: Buffer,
 ): string | null => {

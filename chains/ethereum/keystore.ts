@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import * as z from 'zod';
 import { randomHex } from '../../adapters/os/clock.ts';
 
-/** A secret key under a password, as EIP-2335 writes it (keystore version 4). */
+/** A password-protected secret key, as defined by EIP-2335 (keystore version 4). */
 
 const hex = z.string().regex(/^([0-9a-fA-F]{2}){1,512}$/);
 const kdf = z.discriminatedUnion('function', [
@@ -43,33 +43,39 @@ const keystore = z.object({
 
 const keyBytes = 32;
 /**
- * Stretching adds nothing to a password of 256 random bits, and a thousand keys must be read by the
- * client in seconds.
+ * Key stretching adds nothing to a password of 256 random bits, and the client must decrypt a
+ * thousand keys in seconds.
  */
 const iterations = 1_024;
 const maxScryptBytes = 1_100_000_000;
 
-/** Control characters are taken out and the rest is normalised, as the standard wants it. */
-const passwordOf = (text: string): Buffer =>
+/** Normalizes to NFKD and removes control characters, as the standard requires. */
+const normalizePassword = (text: string): Buffer =>
   Buffer.from(
     [...text.normalize('NFKD')]
-      .filter((one) => {
-        const code = one.codePointAt(0) ?? 0;
+      .filter((character) => {
+        const code = character.codePointAt(0) ?? 0;
         return code > 0x1f && (code < 0x7f || code > 0x9f);
       })
       .join(''),
     'utf8',
   );
 
-const derived = async (of: z.infer<typeof kdf>, password: string): Promise<Buffer> => {
-  const salt = Buffer.from(of.params.salt, 'hex');
-  if (of.function === 'pbkdf2') {
-    return promisify(pbkdf2)(passwordOf(password), salt, of.params.c, keyBytes, 'sha256');
+const deriveKey = async (config: z.infer<typeof kdf>, password: string): Promise<Buffer> => {
+  const salt = Buffer.from(config.params.salt, 'hex');
+  if (config.function === 'pbkdf2') {
+    return promisify(pbkdf2)(
+      normalizePassword(password),
+      salt,
+      config.params.c,
+      keyBytes,
+      'sha256',
+    );
   }
-  const { n, r, p } = of.params;
+  const { n, r, p } = config.params;
   return new Promise((resolve, reject) => {
     scrypt(
-      passwordOf(password),
+      normalizePassword(password),
       salt,
       keyBytes,
       { N: n, r, p, maxmem: maxScryptBytes },
@@ -81,21 +87,21 @@ const derived = async (of: z.infer<typeof kdf>, password: string): Promise<Buffe
   });
 };
 
-const checksumOf = (key: Buffer, message: Buffer): string =>
+const computeChecksum = (key: Buffer, message: Buffer): string =>
   createHash('sha256').update(key.subarray(16, 32)).update(message).digest('hex');
 
 /**
- * The secret in a keystore. The caller wipes it.
- * @throws Error when it is no keystore, or the password is not its own.
+ * Decrypts a keystore. The caller wipes the secret.
+ * @throws Error if it is not a keystore, or the password is wrong.
  */
 export const openKeystore = async (
   text: string,
   password: string,
 ): Promise<{ publicKey: string; secret: Buffer }> => {
   const { crypto, pubkey } = keystore.parse(JSON.parse(text));
-  const key = await derived(crypto.kdf, password);
+  const key = await deriveKey(crypto.kdf, password);
   const message = Buffer.from(crypto.cipher.message, 'hex');
-  if (checksumOf(key, message) !== crypto.checksum.message.toLowerCase()) {
+  if (computeChecksum(key, message) !== crypto.checksum.message.toLowerCase()) {
     throw new Error('the password is not that of the keystore');
   }
   const cipher = createDecipheriv(
@@ -109,11 +115,11 @@ export const openKeystore = async (
   };
 };
 
-const uuidOf = (text: string): string =>
+const formatUuid = (text: string): string =>
   `${text.slice(0, 8)}-${text.slice(8, 12)}-4${text.slice(13, 16)}-a${text.slice(17, 20)}-${text.slice(20, 32)}`;
 
-/** A secret under a random password, for a client that takes keystores only. */
-export const sealKeystore = async (of: {
+/** Encrypts a secret with a random password, for a client that accepts only keystores. */
+export const sealKeystore = async (keyPair: {
   publicKey: string;
   secret: Buffer;
 }): Promise<{ keystore: string; password: string }> => {
@@ -125,20 +131,20 @@ export const sealKeystore = async (of: {
     salt: randomHex(32),
   } as const;
   const iv = randomHex(16);
-  const key = await derived({ function: 'pbkdf2', params }, password);
+  const key = await deriveKey({ function: 'pbkdf2', params }, password);
   const cipher = createCipheriv('aes-128-ctr', key.subarray(0, 16), Buffer.from(iv, 'hex'));
-  const message = Buffer.concat([cipher.update(of.secret), cipher.final()]);
-  const written = {
+  const message = Buffer.concat([cipher.update(keyPair.secret), cipher.final()]);
+  const document = {
     crypto: {
       kdf: { function: 'pbkdf2', params, message: '' },
-      checksum: { function: 'sha256', params: {}, message: checksumOf(key, message) },
+      checksum: { function: 'sha256', params: {}, message: computeChecksum(key, message) },
       cipher: { function: 'aes-128-ctr', params: { iv }, message: message.toString('hex') },
     },
     description: '',
-    pubkey: of.publicKey.replace(/^0x/, ''),
+    pubkey: keyPair.publicKey.replace(/^0x/, ''),
     path: '',
-    uuid: uuidOf(randomHex(16)),
+    uuid: formatUuid(randomHex(16)),
     version: 4,
   };
-  return { keystore: JSON.stringify(written), password };
+  return { keystore: JSON.stringify(document), password };
 };

@@ -3,17 +3,20 @@ import type { Lanes } from '../chain.ts';
 import { ethereumMark } from './mark.ts';
 
 /**
- * Custody `gate`: each key has an order of blocks and one of votes. A block is above by its slot, a
- * vote by its target, with no lower source.
+ * Active-active: each key has one lane for blocks and one for votes. Blocks are ordered by slot,
+ * and votes by target, with a source that never falls.
  */
 
 export const blockLane = (publicKey: string): string => `${publicKey}block`;
 export const voteLane = (publicKey: string): string => `${publicKey}vote`;
 
-const blockPart = (mark: Watermark): Watermark => ({ kind: 'slot', slot: ethereumMark(mark).slot });
-const votePart = (mark: Watermark): Watermark => ({ ...ethereumMark(mark), slot: 0 });
+const blockPart = (watermark: Watermark): Watermark => ({
+  kind: 'slot',
+  slot: ethereumMark(watermark).slot,
+});
+const votePart = (watermark: Watermark): Watermark => ({ ...ethereumMark(watermark), slot: 0 });
 
-/** What of a mark is asked of its lane. */
+/** Extracts the part of a watermark that each lane decides. */
 export const partOf = { block: blockPart, vote: votePart } as const;
 
 export const lanesOf = (publicKeys: readonly string[]): Lanes => ({
@@ -22,14 +25,14 @@ export const lanesOf = (publicKeys: readonly string[]): Lanes => ({
     { lane: voteLane(key), part: votePart },
   ]),
   combine: (parts) => {
-    let whole: Watermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
+    let combined: Watermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
     for (const part of parts) {
-      whole =
+      combined =
         maxWatermark(
-          whole,
+          combined,
           part.kind === 'slot' ? { kind: 'eip3076', slot: part.slot, source: 0, target: 0 } : part,
-        ) ?? whole;
+        ) ?? combined;
     }
-    return whole;
+    return combined;
   },
 });

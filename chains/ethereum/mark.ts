@@ -2,13 +2,13 @@ import type { z } from 'zod';
 import { eip3076, type Watermark } from '../../core/safety/watermark.ts';
 
 /**
- * The watermark of a set of keys that move together: the highest of each over all of them. Rounding
- * up is safe.
+ * The watermark of a set of keys that move together: the maximum of each field over all keys.
+ * Rounding up is safe.
  */
 export type EthereumMark = z.infer<typeof eip3076>;
 
-/** @throws when it is the mark of another chain. */
-export const ethereumMark = (mark: Watermark): EthereumMark => eip3076.parse(mark);
+/** @throws if the watermark is of another kind. */
+export const ethereumMark = (watermark: Watermark): EthereumMark => eip3076.parse(watermark);
 
-export const epochOf = (slot: number, slotsPerEpoch: number): number =>
+export const toEpoch = (slot: number, slotsPerEpoch: number): number =>
   Math.floor(slot / slotsPerEpoch);

@@ -8,85 +8,89 @@ import {
 } from '../probe.ts';
 import type { Endpoint } from '../round-cache.ts';
 import { beacon } from './beacon.ts';
-import { configOf } from './config.ts';
-import { epochOf } from './mark.ts';
-import { isActive, landsWithin, lastIn, readSync, sampleOf } from './probe.ts';
+import { parseConfig } from './config.ts';
+import { toEpoch } from './mark.ts';
+import { isActive, inclusionDelay, findLastSigned, readSync, sampleKeys } from './probe.ts';
 
 /**
- * Whether the newest vote that the keys owed has landed. A key votes once an epoch, so blocks that
- * are only the newest tell nothing of one key: the chain says for which slot its vote was due, and
- * the blocks after that slot are read.
+ * Checks whether the keys' latest due vote was included. A key votes once per epoch, so the most
+ * recent blocks alone say nothing about it. This looks up the slot of its duty, and reads the
+ * blocks after that slot.
  */
 
-/** Blocks after a slot in which its votes are looked for. */
-const readAfter = 4;
+/** How many blocks after a slot are searched for its votes. */
+const inclusionSlots = 4;
 
-const lookAt = async (
+const observe = async (
   config: ValidatorConfig,
-  at: Endpoint,
-  before: PreviousProbe | null,
+  endpoint: Endpoint,
+  previous: PreviousProbe | null,
 ): Promise<ProbeReading> => {
-  const chain = configOf(config.chain);
+  const chain = parseConfig(config.chain);
   const { slotsPerEpoch } = chain;
-  const { headSlot: head } = await readSync(config, at);
-  const known = before?.memory.head ?? null;
-  if (before !== null && known !== null && head <= known) {
-    return unchangedHead(before, known, config.policy.haltAfterMs);
+  const { headSlot: head } = await readSync(config, endpoint);
+  const previousHead = previous?.memory.head ?? null;
+  if (previous !== null && previousHead !== null && head <= previousHead) {
+    return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
   }
-  const indices = (await beacon.validators(at, sampleOf(chain)))
+  const indices = (await beacon.validators(endpoint, sampleKeys(chain)))
     .filter(isActive)
     .map(({ index }) => index);
-  if (indices.length === 0) return unobservable('None of the keys is an active validator.', before);
-  const epoch = epochOf(head, slotsPerEpoch);
+  if (indices.length === 0)
+    return unobservable('None of the keys is an active validator.', previous);
+  const epoch = toEpoch(head, slotsPerEpoch);
   const epochs = epoch === 0 ? [0] : [epoch - 1, epoch];
   const duties = (
-    await Promise.all(epochs.map((one) => beacon.duties(at, { epoch: one, indices })))
+    await Promise.all(
+      epochs.map((dutyEpoch) => beacon.duties(endpoint, { epoch: dutyEpoch, indices })),
+    )
   ).flat();
-  const due = Math.max(
-    ...duties.map(({ slot }) => slot).filter((slot) => slot <= head - landsWithin),
+  const dueSlot = Math.max(
+    ...duties.map(({ slot }) => slot).filter((slot) => slot <= head - inclusionDelay),
   );
-  if (!Number.isFinite(due)) return unobservable('No vote was due yet.', before);
-  const owed = duties.filter(({ slot }) => slot === due);
-  for (let slot = due + 1; slot <= Math.min(head, due + readAfter); slot += 1) {
-    const block = await beacon.block(at, slot);
+  if (!Number.isFinite(dueSlot)) return unobservable('No vote was due yet.', previous);
+  const dueDuties = duties.filter(({ slot }) => slot === dueSlot);
+  for (let slot = dueSlot + 1; slot <= Math.min(head, dueSlot + inclusionSlots); slot += 1) {
+    const block = await beacon.block(endpoint, slot);
     if (
       block !== null &&
-      (await lastIn(at, { block, duties: owed, indices: [], slotsPerEpoch })) !== null
+      (await findLastSigned(endpoint, { block, duties: dueDuties, indices: [], slotsPerEpoch })) !==
+        null
     ) {
-      return advancedHead(head, due, true, `Voted for slot ${due}, head ${head}.`);
+      return advancedHead(head, dueSlot, true, `Voted for slot ${dueSlot}, head ${head}.`);
     }
   }
-  const seen = await beacon.live(at, {
-    epoch: epochOf(due, slotsPerEpoch),
-    indices: owed.map((one) => one.validator_index),
+  const isLive = await beacon.live(endpoint, {
+    epoch: toEpoch(dueSlot, slotsPerEpoch),
+    indices: dueDuties.map((duty) => duty.validator_index),
   });
-  if (seen === true) {
+  if (isLive === true) {
     return advancedHead(
       head,
-      due,
+      dueSlot,
       true,
-      `Its vote for slot ${due} did not land, but the node has seen the key at work in that epoch.`,
+      `Its vote for slot ${dueSlot} did not land, but the node has seen the key at work in that epoch.`,
     );
   }
   return advancedHead(
     head,
-    before?.memory.lastSigned ?? null,
+    previous?.memory.lastSigned ?? null,
     false,
-    `Its newest vote, for slot ${due}, did not land; head ${head}.`,
+    `Its newest vote, for slot ${dueSlot}, did not land; head ${head}.`,
   );
 };
 
-export const newestVote = async (
+export const probeLatestVote = async (
   config: ValidatorConfig,
-  at: Endpoint,
-  before: PreviousProbe | null,
+  endpoint: Endpoint,
+  previous: PreviousProbe | null,
 ): Promise<ProbeReading> => {
   try {
-    return await lookAt(config, at, before);
+    return await observe(config, endpoint, previous);
   } catch (error) {
     return unobservable(
       `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-      before,
+      previous,
     );
   }
 };

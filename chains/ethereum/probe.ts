@@ -9,45 +9,45 @@ import {
 import { createEndpoint, type Endpoint } from '../round-cache.ts';
 import {
   beacon,
-  bitAt,
+  isBitSet,
   type BeaconBlock,
   type AttesterDuty,
   type Sync,
   type Validator,
   type BeaconVote,
 } from './beacon.ts';
-import { configOf, type EthereumConfig } from './config.ts';
-import { epochOf } from './mark.ts';
+import { parseConfig, type EthereumConfig } from './config.ts';
+import { toEpoch } from './mark.ts';
 
 /**
- * Ethereum from outside: do the votes that the keys owe land in blocks? The keys move together, so
- * one that votes speaks for all.
+ * Probes Ethereum: are the keys' due votes included in blocks? The keys move together, so one that
+ * votes represents all.
  */
 
-/** So many keys are looked at, spread over all: as many as fit into one request. */
+/** The size of the evenly spread key sample: as many as fit in one request. */
 const maxKeys = 40;
-/** Most blocks read in one look. */
+/** Maximum number of blocks read in one probe. */
 const maxBlocks = 8;
-/** A vote may take two blocks to land; it is not missed before. */
-export const landsWithin = 2;
-/** So many slots with a duty must pass without a vote: one is missed now and then by anybody. */
-const missedSlots = 2;
-/** A chain that has not finalised for so many epochs is in trouble itself. */
-const finalityLag = 4;
+/** A vote may take two blocks to be included, and does not count as missed before that. */
+export const inclusionDelay = 2;
+/** How many slots with a duty must pass without a vote. Any validator misses one occasionally. */
+const minMissedSlots = 2;
+/** A chain that has not finalized for more epochs than this is itself unhealthy. */
+const maxFinalityLag = 4;
 
-export const sampleOf = ({ publicKeys }: EthereumConfig): string[] => {
+export const sampleKeys = ({ publicKeys }: EthereumConfig): string[] => {
   const step = Math.max(1, publicKeys.length / maxKeys);
   return Array.from(
     { length: Math.min(maxKeys, publicKeys.length) },
-    (_, at) => publicKeys[Math.floor(at * step)] ?? '',
+    (_, index) => publicKeys[Math.floor(index * step)] ?? '',
   );
 };
 
-export const readSync = async (config: ValidatorConfig, at: Endpoint): Promise<Sync> => {
-  const { genesisValidatorsRoot } = configOf(config.chain);
-  const found = await beacon.genesisRoot(at);
-  if (found !== genesisValidatorsRoot) throw new Error(`it is on the chain of ${found}`);
-  const sync = await beacon.sync(at);
+export const readSync = async (config: ValidatorConfig, endpoint: Endpoint): Promise<Sync> => {
+  const { genesisValidatorsRoot } = parseConfig(config.chain);
+  const actualRoot = await beacon.genesisRoot(endpoint);
+  if (actualRoot !== genesisValidatorsRoot) throw new Error(`it is on the chain of ${actualRoot}`);
+  const sync = await beacon.sync(endpoint);
   if (!sync.synced) throw new Error('it is syncing');
   return sync;
 };
@@ -55,10 +55,10 @@ export const readSync = async (config: ValidatorConfig, at: Endpoint): Promise<S
 export const isActive = ({ status }: Validator): boolean => status.startsWith('active');
 
 /**
- * Whether this vote holds the duty. Since Electra one vote spans several committees of its slot, in
- * the order of their indices.
+ * Whether this aggregate includes the duty. Since Electra, an aggregate spans several committees of
+ * its slot, in index order.
  */
-const holds = (
+const includesDuty = (
   vote: BeaconVote,
   duty: AttesterDuty,
   sizes: ReadonlyMap<number, number>,
@@ -67,95 +67,99 @@ const holds = (
   if (vote.committee_bits === undefined) {
     return (
       vote.data.index === duty.committee_index &&
-      bitAt(vote.aggregation_bits, duty.validator_committee_index)
+      isBitSet(vote.aggregation_bits, duty.validator_committee_index)
     );
   }
-  if (!bitAt(vote.committee_bits, duty.committee_index)) return false;
+  if (!isBitSet(vote.committee_bits, duty.committee_index)) return false;
   let offset = 0;
   for (let index = 0; index < duty.committee_index; index += 1) {
-    if (!bitAt(vote.committee_bits, index)) continue;
+    if (!isBitSet(vote.committee_bits, index)) continue;
     const size = sizes.get(index);
     if (size === undefined) {
       throw new Error(`the size of committee ${index} in slot ${duty.slot} is not told`);
     }
     offset += size;
   }
-  return bitAt(vote.aggregation_bits, offset + duty.validator_committee_index);
+  return isBitSet(vote.aggregation_bits, offset + duty.validator_committee_index);
 };
 
-interface DutiesSeen {
+interface DutyScan {
   readonly duties: readonly AttesterDuty[];
   /**
-   * Highest slot of a vote or block of these keys in the blocks that were read; null when there is
-   * none.
+   * The highest slot of a vote or block by these keys in the blocks read; null if there is none.
    */
   readonly lastSigned: number | null;
 }
 
-/** What the keys owed from `from` on, and what of it stands in the blocks `from` to `to`. */
+/** The keys' duties since `dutiesFrom`, and the last one included in blocks `from` to `to`. */
 const readVotes = async (
-  at: Endpoint,
-  of: {
+  endpoint: Endpoint,
+  options: {
     indices: readonly number[];
     from: number;
     dutiesFrom: number;
     to: number;
     slotsPerEpoch: number;
   },
-): Promise<DutiesSeen> => {
+): Promise<DutyScan> => {
   const duties: AttesterDuty[] = [];
-  const first = epochOf(of.dutiesFrom, of.slotsPerEpoch);
-  const last = epochOf(of.to, of.slotsPerEpoch);
+  const first = toEpoch(options.dutiesFrom, options.slotsPerEpoch);
+  const last = toEpoch(options.to, options.slotsPerEpoch);
   for (let epoch = first; epoch <= last; epoch += 1) {
-    duties.push(...(await beacon.duties(at, { epoch, indices: of.indices })));
+    duties.push(...(await beacon.duties(endpoint, { epoch, indices: options.indices })));
   }
   let lastSigned: number | null = null;
-  for (let slot = of.from; slot <= of.to; slot += 1) {
-    const block = await beacon.block(at, slot);
-    const landed = block === null ? null : await lastIn(at, { ...of, block, duties });
+  for (let slot = options.from; slot <= options.to; slot += 1) {
+    const block = await beacon.block(endpoint, slot);
+    const landed =
+      block === null ? null : await findLastSigned(endpoint, { ...options, block, duties });
     lastSigned = landed === null ? lastSigned : Math.max(lastSigned ?? 0, landed);
   }
   return { duties, lastSigned };
 };
 
-export const lastIn = async (
-  at: Endpoint,
-  of: {
+export const findLastSigned = async (
+  endpoint: Endpoint,
+  options: {
     block: BeaconBlock;
     duties: readonly AttesterDuty[];
     indices: readonly number[];
     slotsPerEpoch: number;
   },
 ): Promise<number | null> => {
-  const { block, duties } = of;
-  const found: number[] = of.indices.includes(block.proposer_index) ? [block.slot] : [];
+  const { block, duties } = options;
+  const signedSlots: number[] = options.indices.includes(block.proposer_index) ? [block.slot] : [];
   const sizes = new Map<number, ReadonlyMap<number, number>>();
   for (const vote of block.body.attestations) {
-    const owed = duties.filter(({ slot }) => slot === vote.data.slot);
-    if (owed.length === 0) continue;
+    const slotDuties = duties.filter(({ slot }) => slot === vote.data.slot);
+    if (slotDuties.length === 0) continue;
     const { slot } = vote.data;
     if (vote.committee_bits !== undefined && !sizes.has(slot)) {
-      sizes.set(slot, await beacon.committeeSizes(at, slot, epochOf(slot, of.slotsPerEpoch)));
+      sizes.set(
+        slot,
+        await beacon.committeeSizes(endpoint, slot, toEpoch(slot, options.slotsPerEpoch)),
+      );
     }
-    if (owed.some((duty) => holds(vote, duty, sizes.get(slot) ?? new Map()))) found.push(slot);
+    if (slotDuties.some((duty) => includesDuty(vote, duty, sizes.get(slot) ?? new Map())))
+      signedSlots.push(slot);
   }
-  return found.length === 0 ? null : Math.max(...found);
+  return signedSlots.length === 0 ? null : Math.max(...signedSlots);
 };
 
-const slashedOf = (all: readonly Validator[]): string | undefined => {
-  const slashed = all.filter(({ validator }) => validator.slashed);
+const describeSlashing = (validators: readonly Validator[]): string | undefined => {
+  const slashed = validators.filter(({ validator }) => validator.slashed);
   return slashed[0] === undefined
     ? undefined
-    : `${slashed.length} of ${all.length} keys are slashed, first ${slashed[0].validator.pubkey}.`;
+    : `${slashed.length} of ${validators.length} keys are slashed, first ${slashed[0].validator.pubkey}.`;
 };
 
 /**
- * No vote landed though some were owed: whatever speaks against the keys being down makes it
- * unknown.
+ * Votes were due but none was included. The result is `failing`, unless something suggests that the
+ * keys are not down.
  */
-const silent = async (
-  at: Endpoint,
-  of: {
+const classifySilence = async (
+  endpoint: Endpoint,
+  options: {
     indices: readonly number[];
     head: number;
     lastSigned: number | null;
@@ -163,20 +167,21 @@ const silent = async (
     slotsPerEpoch: number;
   },
 ): Promise<{ observation: 'failing' | 'unobservable'; sentence: string }> => {
-  const { head, lastSigned, missed, slotsPerEpoch } = of;
-  const epoch = epochOf(head, slotsPerEpoch);
-  const doubt = (sentence: string) => ({ observation: 'unobservable', sentence }) as const;
-  if (missed < missedSlots) {
-    return doubt(`A vote was not seen in ${missed} slot; one may be missed by anybody.`);
+  const { head, lastSigned, missed, slotsPerEpoch } = options;
+  const epoch = toEpoch(head, slotsPerEpoch);
+  const inconclusive = (message: string) =>
+    ({ observation: 'unobservable', sentence: message }) as const;
+  if (missed < minMissedSlots) {
+    return inconclusive(`A vote was not seen in ${missed} slot; one may be missed by anybody.`);
   }
-  const finalized = await beacon.finalizedEpoch(at);
-  if (epoch - finalized > finalityLag) {
-    return doubt(`The chain has not finalised since epoch ${finalized}.`);
+  const finalized = await beacon.finalizedEpoch(endpoint);
+  if (epoch - finalized > maxFinalityLag) {
+    return inconclusive(`The chain has not finalised since epoch ${finalized}.`);
   }
-  // Seen at work elsewhere than in blocks: it may only be that its votes do not get in.
-  const explained = lastSigned !== null && epochOf(lastSigned, slotsPerEpoch) >= epoch;
-  if (!explained && (await beacon.live(at, { epoch, indices: of.indices })) === true) {
-    return doubt(
+  // If the keys are live outside blocks, their votes may just not be getting included.
+  const explained = lastSigned !== null && toEpoch(lastSigned, slotsPerEpoch) >= epoch;
+  if (!explained && (await beacon.live(endpoint, { epoch, indices: options.indices })) === true) {
+    return inconclusive(
       `No vote landed in ${missed} slots, but the node has seen the keys at work in epoch ${epoch}.`,
     );
   }
@@ -192,134 +197,140 @@ interface SlotWindow {
 }
 
 /**
- * Which blocks to read and which duties to ask for; nodes tell duties of this epoch and the one
- * before.
+ * Which blocks to read and which duties to request. Nodes serve duties for the current and the
+ * previous epoch.
  */
-const windowOf = (of: {
+const getSlotWindow = (options: {
   head: number;
   now: number;
   before: PreviousProbe | null;
   slotsPerEpoch: number;
 }): SlotWindow => {
-  const { head, before, slotsPerEpoch } = of;
-  const known = before?.memory.head ?? null;
-  const from = Math.max(1, head - maxBlocks + 1, known === null ? 0 : known + 1);
-  const lastSigned = before?.memory.lastSigned ?? null;
+  const { head, before: previous, slotsPerEpoch } = options;
+  const previousHead = previous?.memory.head ?? null;
+  const from = Math.max(1, head - maxBlocks + 1, previousHead === null ? 0 : previousHead + 1);
+  const lastSigned = previous?.memory.lastSigned ?? null;
   const counted =
-    before?.memory.counts?.['since'] ?? (lastSigned === null ? undefined : lastSigned + 1);
-  // What could have landed in blocks that were not read is not known to be missed.
-  const unread = counted === undefined || (known !== null && from > known + 1);
+    previous?.memory.counts?.['since'] ?? (lastSigned === null ? undefined : lastSigned + 1);
+  // A vote that could be in an unread block does not count as missed.
+  const unread = counted === undefined || (previousHead !== null && from > previousHead + 1);
   const since = unread ? Math.max(0, from - 1) : Math.max(counted, (lastSigned ?? -1) + 1);
   const dutiesFrom = Math.max(
     0,
     Math.min(since, from),
-    (epochOf(of.now, slotsPerEpoch) - 1) * slotsPerEpoch,
+    (toEpoch(options.now, slotsPerEpoch) - 1) * slotsPerEpoch,
   );
   return { head, from, dutiesFrom, lastSigned, since };
 };
 
-const judge = async (
-  at: Endpoint,
-  of: SlotWindow & {
+const evaluate = async (
+  endpoint: Endpoint,
+  options: SlotWindow & {
     indices: readonly number[];
     slotsPerEpoch: number;
     before: PreviousProbe | null;
   },
 ): Promise<ProbeReading> => {
-  const { head, since, before } = of;
-  const seen = await readVotes(at, { ...of, to: head });
+  const { head, since, before: previous } = options;
+  const scan = await readVotes(endpoint, { ...options, to: head });
   const lastSigned =
-    seen.lastSigned === null ? of.lastSigned : Math.max(seen.lastSigned, of.lastSigned ?? 0);
-  const lookOf = (
+    scan.lastSigned === null
+      ? options.lastSigned
+      : Math.max(scan.lastSigned, options.lastSigned ?? 0);
+  const buildReading = (
     observation: 'signing' | 'failing' | 'unobservable',
-    sentence: string,
+    message: string,
   ): ProbeReading => ({
-    result: { observation, head, lastSigned, sentence },
+    result: { observation, head, lastSigned, sentence: message },
     memory: { head, lastSigned, stillMs: 0, observation, counts: { since } },
   });
-  if (seen.lastSigned !== null) {
-    return lookOf('signing', `Voted for slot ${lastSigned}, head ${head}.`);
+  if (scan.lastSigned !== null) {
+    return buildReading('signing', `Voted for slot ${lastSigned}, head ${head}.`);
   }
   const missed = new Set(
-    seen.duties
+    scan.duties
       .map(({ slot }) => slot)
-      .filter((slot) => slot >= since && slot <= head - landsWithin),
+      .filter((slot) => slot >= since && slot <= head - inclusionDelay),
   ).size;
   if (missed === 0) {
-    // Nothing was owed: it is as it was.
-    const was = before?.memory.observation === 'signing' ? 'signing' : 'unobservable';
-    return lookOf(was, `No vote was due since slot ${since}, head ${head}.`);
+    // No duty was due, so keep the previous observation.
+    const carriedOver = previous?.memory.observation === 'signing' ? 'signing' : 'unobservable';
+    return buildReading(carriedOver, `No vote was due since slot ${since}, head ${head}.`);
   }
-  const { observation, sentence } = await silent(at, { ...of, lastSigned, missed });
-  return lookOf(observation, sentence);
+  const { observation, sentence: message } = await classifySilence(endpoint, {
+    ...options,
+    lastSigned,
+    missed,
+  });
+  return buildReading(observation, message);
 };
 
-const lookAt = async (
+const observe = async (
   config: ValidatorConfig,
-  at: Endpoint,
-  before: PreviousProbe | null,
+  endpoint: Endpoint,
+  previous: PreviousProbe | null,
 ): Promise<ProbeReading> => {
-  const chain = configOf(config.chain);
+  const chain = parseConfig(config.chain);
   const { slotsPerEpoch } = chain;
-  const { headSlot: head, nowSlot: now } = await readSync(config, at);
-  if (!(await beacon.healthy(at))) throw new Error('it says that it is not well');
-  const known = before?.memory.head ?? null;
-  if (before !== null && known !== null && head <= known) {
-    return unchangedHead(before, known, config.policy.haltAfterMs);
+  const { headSlot: head, nowSlot: now } = await readSync(config, endpoint);
+  if (!(await beacon.healthy(endpoint))) throw new Error('it says that it is not well');
+  const previousHead = previous?.memory.head ?? null;
+  if (previous !== null && previousHead !== null && head <= previousHead) {
+    return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
   }
-  const all = await beacon.validators(at, sampleOf(chain));
-  const slashed = slashedOf(all);
-  const told = (found: ProbeReading): ProbeReading =>
-    slashed === undefined ? found : { ...found, result: { ...found.result, slashed } };
-  const indices = all.filter(isActive).map(({ index }) => index);
+  const validators = await beacon.validators(endpoint, sampleKeys(chain));
+  const slashed = describeSlashing(validators);
+  const withSlashing = (reading: ProbeReading): ProbeReading =>
+    slashed === undefined ? reading : { ...reading, result: { ...reading.result, slashed } };
+  const indices = validators.filter(isActive).map(({ index }) => index);
   if (indices.length === 0) {
-    return told(unobservable('None of the keys is an active validator.', before));
+    return withSlashing(unobservable('None of the keys is an active validator.', previous));
   }
-  return told(
-    await judge(at, {
-      ...windowOf({ head, now, before, slotsPerEpoch }),
+  return withSlashing(
+    await evaluate(endpoint, {
+      ...getSlotWindow({ head, now, before: previous, slotsPerEpoch }),
       indices,
       slotsPerEpoch,
-      before,
+      before: previous,
     }),
   );
 };
 
 export const ethereumProbe: ChainProbe = {
-  observe: async (config, at, before) => {
+  observe: async (config, endpoint, previous) => {
     try {
-      return await lookAt(config, at, before);
+      return await observe(config, endpoint, previous);
     } catch (error) {
       return unobservable(
         `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-        before,
+        previous,
       );
     }
   },
   findSignature: async (config, url, above, signal) => {
     try {
-      const chain = configOf(config.chain);
+      const chain = parseConfig(config.chain);
       const { slotsPerEpoch } = chain;
-      const at = createEndpoint(url, signal);
-      const { headSlot, nowSlot } = await readSync(config, at);
-      const indices = (await beacon.validators(at, sampleOf(chain)))
+      const endpoint = createEndpoint(url, signal);
+      const { headSlot, nowSlot } = await readSync(config, endpoint);
+      const indices = (await beacon.validators(endpoint, sampleKeys(chain)))
         .filter(isActive)
         .map(({ index }) => index);
       if (indices.length === 0) return { signed: false, head: nowSlot, whole: false };
       const from = Math.max(above + 1, headSlot - maxBlocks + 1);
-      // A vote is older than its block, by an epoch at most.
+      // A vote is at most an epoch older than its block.
       const dutiesFrom = Math.max(
         above + 1,
         from - slotsPerEpoch,
-        (epochOf(nowSlot, slotsPerEpoch) - 1) * slotsPerEpoch,
+        (toEpoch(nowSlot, slotsPerEpoch) - 1) * slotsPerEpoch,
       );
       const last =
         from > headSlot
           ? null
-          : (await readVotes(at, { indices, from, dutiesFrom, to: headSlot, slotsPerEpoch }))
+          : (await readVotes(endpoint, { indices, from, dutiesFrom, to: headSlot, slotsPerEpoch }))
               .lastSigned;
       const signed = last !== null && last > above;
-      // A sample of the keys tells that they sign, and not that none of them did.
+      // A sample can show that the keys sign, but not that none of them did.
       return {
         signed,
         head: nowSlot,
@@ -329,7 +340,7 @@ export const ethereumProbe: ChainProbe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  // The slot of now and not of the newest block: a vote is signed for it either way.
+  // The current slot, not the latest block's, because a vote is signed for it either way.
   getHead: (config, url, signal) =>
     readSync(config, createEndpoint(url, signal))
       .then(({ nowSlot }) => nowSlot)

@@ -1,21 +1,21 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
-import { config, configOf, pastedKeys } from './config.ts';
+import { config, parseConfig, normalizePastedKeys } from './config.ts';
 
 export const rules: ChainRules = {
   kind: 'ethereum',
   config,
-  pasted: { publicKeys: pastedKeys },
+  pasted: { publicKeys: normalizePastedKeys },
   keysOf: (chain) => {
-    const { genesisValidatorsRoot, publicKeys } = configOf(chain);
+    const { genesisValidatorsRoot, publicKeys } = parseConfig(chain);
     return publicKeys.map((key) => `${genesisValidatorsRoot} ${key}`);
   },
-  duty: (chain) => ({ kind: 'eip3076', slotsPerEpoch: configOf(chain).slotsPerEpoch }),
-  // A client that holds its keys may wake from a freeze and sign before it is told to give them up.
+  duty: (chain) => ({ kind: 'eip3076', slotsPerEpoch: parseConfig(chain).slotsPerEpoch }),
+  // A client that holds its keys may wake from a freeze and sign before the guard deletes them.
   guardSigns: (chain) => chain['mode'] === 'signer',
-  arbiter: (chain) => configOf(chain).mode === 'signer',
-  // Each key votes once an epoch; its blocks are too few to count.
+  arbiter: (chain) => parseConfig(chain).mode === 'signer',
+  // Each key votes once per epoch. Its blocks are too rare to count.
   signaturesPerHour: (chain, blockMs = 12_000) => {
-    const { publicKeys, slotsPerEpoch } = configOf(chain);
+    const { publicKeys, slotsPerEpoch } = parseConfig(chain);
     return (publicKeys.length * 3_600_000) / (slotsPerEpoch * blockMs);
   },
   risk: {
@@ -28,7 +28,8 @@ export const rules: ChainRules = {
       'https://github.com/ethereum/consensus-specs/blob/dev/specs/electra/beacon-chain.md',
       'https://ethereum.org/en/developers/docs/consensus-mechanisms/pos/rewards-and-penalties/',
     ],
-    // A standby must not be quicker than the chain can tell: two slots without a vote are 24 s.
+    // A failover must not be faster than the chain can show a failure: two slots without a vote
+    // take 24 s.
     policy: {
       mode: 'approve',
       evidence: ['relinquished', 'stopped', 'powered-off'],

@@ -7,7 +7,7 @@ const status = z.object({ version: z.object({ version: z.string() }) });
 
 export const clientCheck: ClientCheck = {
   release: async (node, signal) => {
-    const told = await callRpc(nodeOf(node).rpc, { method: 'status', params: [] }, signal);
-    return { name: 'nearcore', version: status.parse(told).version.version };
+    const reply = await callRpc(nodeOf(node).rpc, { method: 'status', params: [] }, signal);
+    return { name: 'nearcore', version: status.parse(reply).version.version };
   },
 };

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { ChainConfig } from '../../core/config/config.ts';
 
-/** NEAR's part of `validators.yaml`, and of the guard's file. */
+/** NEAR's part of `validators.yaml` and of the guard's configuration. */
 
 const account = z
   .string()
@@ -12,7 +12,7 @@ const publicKey = z
 
 export const config = z.strictObject({
   kind: z.literal('near'),
-  /** `mainnet`, `testnet`, …: a vantage on another chain tells nothing. */
+  /** `mainnet`, `testnet`, …. A vantage on another chain is ignored. */
   chainId: z.string().min(1).max(50).describe('Chain id (mainnet or testnet)'),
   /** The staking pool. */
   accountId: account.describe('Account of the staking pool'),
@@ -24,8 +24,8 @@ export const node = z.strictObject({
   accountId: account,
   publicKey,
   /**
-   * Folder of `config.json`, in which `validator_key_file` is `validator_key.json` of the guard's
-   * folder of keys.
+   * The folder of `config.json`. Its `validator_key_file` must point to `validator_key.json` in the
+   * guard's key folder.
    */
   home: z.string().regex(/^\/[\w./-]{1,299}$/, 'expected a path of plain letters'),
   /** The node's own RPC on loopback. */
@@ -33,5 +33,5 @@ export const node = z.strictObject({
 });
 export type NearNode = z.infer<typeof node>;
 
-export const configOf = (chain: ChainConfig): NearChain => config.parse(chain);
+export const parseConfig = (chain: ChainConfig): NearChain => config.parse(chain);
 export const nodeOf = (chain: ChainConfig): NearNode => node.parse(chain);

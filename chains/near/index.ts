@@ -1,9 +1,9 @@
 import type { Chain } from '../chain.ts';
-import { configOf, node, nodeOf } from './config.ts';
+import { parseConfig, node, nodeOf } from './config.ts';
 import { nearProbe } from './probe.ts';
 import { rules } from './rules.ts';
 
-const publicKeyIn = (text: string): unknown => {
+const readPublicKey = (text: string): unknown => {
   try {
     return (JSON.parse(text) as { public_key?: unknown } | null)?.public_key;
   } catch {
@@ -21,7 +21,7 @@ export const near: Chain = {
   setup: {
     node: (chain) => ({
       kind: 'near',
-      accountId: configOf(chain).accountId,
+      accountId: parseConfig(chain).accountId,
       publicKey: 'ed25519:PUBLIC_KEY',
       home: '/home/near/.near',
       rpc: 'http://127.0.0.1:3030',
@@ -29,10 +29,10 @@ export const near: Chain = {
     seal: 'validator_key.json',
   },
   standbyRuns: true,
-  // config.json, for a planned restart.
+  // The driver edits config.json for a planned restart.
   getWritablePaths: (chain) => [nodeOf(chain).home],
   isForeignKey: (text, chain) => {
-    const found = publicKeyIn(text);
-    return typeof found === 'string' && found !== nodeOf(chain).publicKey;
+    const publicKey = readPublicKey(text);
+    return typeof publicKey === 'string' && publicKey !== nodeOf(chain).publicKey;
   },
 };

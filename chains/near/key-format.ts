@@ -2,18 +2,18 @@ import * as z from 'zod';
 import { jsonBy } from '../../core/parse.ts';
 import { queryVantages, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
-import { configOf } from './config.ts';
+import { parseConfig } from './config.ts';
 import { findKeyFault, keyFile } from './own-key.ts';
 
-const named = z.object({ account_id: z.string().max(64), public_key: z.string().max(200) });
-const list = z.array(named).prefault([]);
+const stakedKey = z.object({ account_id: z.string().max(64), public_key: z.string().max(200) });
+const list = z.array(stakedKey).prefault([]);
 const validators = z.object({
-  current_validators: z.array(named),
+  current_validators: z.array(stakedKey),
   next_validators: list,
   current_proposals: list,
 });
 
-/** The public key is named with its account: `ACCOUNT ed25519:KEY`. */
+/** The public key includes its account: `ACCOUNT ed25519:KEY`. */
 export const nearKey: KeyFormat = {
   description: 'validator_key.json',
   read: (text) => {
@@ -24,16 +24,16 @@ export const nearKey: KeyFormat = {
     return { plaintext: Buffer.from(text), publicKey: `${file.account_id} ${file.public_key}` };
   },
   findMismatch: async (publicKey, config, signal) => {
-    const { accountId } = configOf(config.chain);
+    const { accountId } = parseConfig(config.chain);
     if (!publicKey.startsWith(`${accountId} `)) return `one of ${accountId}`;
-    const answers = await queryVantages(config, async (url) =>
+    const responses = await queryVantages(config, async (url) =>
       validators.parse(await callRpc(url, { method: 'validators', params: [null] }, signal)),
     );
-    const staked = answers
-      .flatMap((answer) => Object.values(answer).flat())
-      .filter((one) => one.account_id === accountId)
-      .map((one) => `${accountId} ${one.public_key}`);
-    // The chain names no key of a pool that has not staked yet.
+    const staked = responses
+      .flatMap((response) => Object.values(response).flat())
+      .filter((entry) => entry.account_id === accountId)
+      .map((entry) => `${accountId} ${entry.public_key}`);
+    // The chain lists no key for a pool that has not staked yet.
     return staked.includes(publicKey) ? null : (staked[0] ?? null);
   },
 };

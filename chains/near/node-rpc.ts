@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { RpcRefused, type RpcCall } from '../rpc.ts';
 
-/** What a NEAR RPC says, parsed. @throws Error when it says nothing that can be read. */
+/** Typed queries to a NEAR RPC. Each throws if the response cannot be parsed. */
 
 const height = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const count = height.prefault(0);
@@ -14,11 +14,14 @@ const status = z.looseObject({
 });
 export type Status = z.infer<typeof status>;
 
-/** Of `status` by JSON-RPC, or of GET /status. */
+/** Parses the result of JSON-RPC `status` or of GET /status. */
 export const readStatus = (value: unknown): Status => status.parse(value);
 
-export const statusAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<Status> =>
-  readStatus(await ask(url, { method: 'status', params: [] }, signal));
+export const fetchStatus = async (
+  call: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<Status> => readStatus(await call(url, { method: 'status', params: [] }, signal));
 
 const validator = z.looseObject({
   account_id: z.string(),
@@ -40,7 +43,7 @@ const validators = z.looseObject({
   prev_epoch_kickout: z.array(kickout).max(10_000).prefault([]),
 });
 
-/** Blocks, chunks and endorsements of the present epoch. */
+/** Blocks, chunks and endorsements of the current epoch. */
 export interface Work {
   readonly epochStart: number;
   readonly produced: number;
@@ -49,42 +52,42 @@ export interface Work {
 }
 
 /**
- * Why an account that works no more was put out in the last epoch, by nearcore's name for it; null
- * when it was not.
+ * An account that is not a current validator. `kickedOut` is nearcore's reason for removing it in
+ * the last epoch, or null.
  */
-export interface Out {
+export interface Inactive {
   readonly kickedOut: string | null;
 }
 
-const kickoutName = (reason: string | object | undefined): string | null => {
+const getKickoutName = (reason: string | object | undefined): string | null => {
   if (reason === undefined) return null;
   return typeof reason === 'string' ? reason : (Object.keys(reason)[0] ?? '');
 };
 
-/** What it has done; or, when the account is none of the present validators, why. */
-export const workAt = async (
-  ask: RpcCall,
-  of: { url: string; account: string },
+/** The account's work in this epoch, or why it is not a current validator. */
+export const fetchWork = async (
+  call: RpcCall,
+  query: { url: string; account: string },
   signal: AbortSignal,
-): Promise<Work | Out> => {
-  const told = validators.parse(
-    await ask(of.url, { method: 'validators', params: [null] }, signal),
+): Promise<Work | Inactive> => {
+  const reply = validators.parse(
+    await call(query.url, { method: 'validators', params: [null] }, signal),
   );
-  const { current_validators: current, epoch_start_height: epochStart } = told;
-  const found = current.filter(({ account_id: account }) => account === of.account);
-  if (found.length > 1) throw new Error(`${of.account} is named ${found.length} times`);
-  const [one] = found;
-  if (one === undefined) {
-    const reason = told.prev_epoch_kickout.find(
-      ({ account_id: account }) => account === of.account,
+  const { current_validators: current, epoch_start_height: epochStart } = reply;
+  const matches = current.filter(({ account_id: account }) => account === query.account);
+  if (matches.length > 1) throw new Error(`${query.account} is named ${matches.length} times`);
+  const [entry] = matches;
+  if (entry === undefined) {
+    const reason = reply.prev_epoch_kickout.find(
+      ({ account_id: account }) => account === query.account,
     )?.reason;
-    return { kickedOut: kickoutName(reason) };
+    return { kickedOut: getKickoutName(reason) };
   }
   const produced =
-    one.num_produced_blocks + one.num_produced_chunks + one.num_produced_endorsements;
+    entry.num_produced_blocks + entry.num_produced_chunks + entry.num_produced_endorsements;
   const expected =
-    one.num_expected_blocks + one.num_expected_chunks + one.num_expected_endorsements;
-  return { epochStart, produced, expected, slashed: one.is_slashed };
+    entry.num_expected_blocks + entry.num_expected_chunks + entry.num_expected_endorsements;
+  return { epochStart, produced, expected, slashed: entry.is_slashed };
 };
 
 const block = z.looseObject({
@@ -97,32 +100,34 @@ const block = z.looseObject({
 const chunk = z.looseObject({ author: z.string() });
 
 /**
- * Who made the block and the new chunks of this height. A height may have no block. `whole` is
- * false when some author was not told.
+ * The authors of the block and new chunks at this height. A height may have no block. `whole` is
+ * false if an author could not be read.
  */
-export const authorsAt = async (
-  ask: RpcCall,
-  of: { url: string; height: number },
+export const fetchAuthors = async (
+  call: RpcCall,
+  query: { url: string; height: number },
   signal: AbortSignal,
 ): Promise<{ authors: string[]; whole: boolean }> => {
-  let found: z.infer<typeof block>;
+  let header: z.infer<typeof block>;
   try {
-    found = block.parse(
-      await ask(of.url, { method: 'block', params: { block_id: of.height } }, signal),
+    header = block.parse(
+      await call(query.url, { method: 'block', params: { block_id: query.height } }, signal),
     );
   } catch (error) {
     if (error instanceof RpcRefused) return { authors: [], whole: false };
     throw error;
   }
-  if (found.header.height !== of.height) {
-    throw new Error(`asked for block ${of.height}, got ${found.header.height}`);
+  if (header.header.height !== query.height) {
+    throw new Error(`asked for block ${query.height}, got ${header.header.height}`);
   }
-  const fresh = found.chunks.filter(({ height_included: included }) => included === of.height);
+  const newChunks = header.chunks.filter(
+    ({ height_included: included }) => included === query.height,
+  );
   const chunks = await Promise.all(
-    fresh.map(async ({ chunk_hash: hash }) => {
+    newChunks.map(async ({ chunk_hash: hash }) => {
       try {
         return chunk.parse(
-          await ask(of.url, { method: 'chunk', params: { chunk_id: hash } }, signal),
+          await call(query.url, { method: 'chunk', params: { chunk_id: hash } }, signal),
         ).author;
       } catch {
         return null;
@@ -130,7 +135,7 @@ export const authorsAt = async (
     }),
   );
   return {
-    authors: [found.author, ...chunks.filter((one) => one !== null)],
+    authors: [header.author, ...chunks.filter((author) => author !== null)],
     whole: !chunks.includes(null),
   };
 };

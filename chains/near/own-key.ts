@@ -4,7 +4,7 @@ import { decodeText } from '../../adapters/os/text-file.ts';
 import { base58, fromBase58 } from '../base58.ts';
 import type { NearNode } from './config.ts';
 
-/** near-cli writes `private_key`, and neard reads both names. */
+/** near-cli writes `private_key`, and neard accepts both names. */
 export const keyFile = z.object({
   account_id: z.string().max(64),
   public_key: z.string().max(200),
@@ -12,7 +12,7 @@ export const keyFile = z.object({
   private_key: z.string().optional(),
 });
 
-/** @returns why the file's secret does not give its `public_key`, or null. */
+/** @returns why the file's secret does not match its `public_key`, or null. */
 export const findKeyFault = (
   file: z.infer<typeof keyFile>,
 ): { readonly field: string; readonly message: string } | null => {
@@ -22,15 +22,18 @@ export const findKeyFault = (
     return { field: 'secret_key', message: 'secret_key is no Ed25519 key of 64 bytes' };
   }
   const derived = rawPublicKeyOf(privateKeyOf(pair.subarray(0, 32)));
-  const fits =
+  const matches =
     derived.equals(pair.subarray(32)) && file.public_key === `ed25519:${base58(derived)}`;
   pair.fill(0);
-  return fits ? null : { field: 'public_key', message: 'public_key does not belong to secret_key' };
+  return matches
+    ? null
+    : { field: 'public_key', message: 'public_key does not belong to secret_key' };
 };
 
 /**
- * The sealed `validator_key.json` as neard reads it. An earlier release sealed the file unread, and
- * neard signs with the secret whatever `public_key` says, so the public key is derived.
+ * Validates the sealed `validator_key.json`, and returns it as text for neard. An earlier release
+ * sealed the file without parsing it, and neard signs with the secret regardless of `public_key`,
+ * so the public key is derived.
  * @throws Error KeyInvalid unless it is the key of this node's validator.
  */
 export const readOwnKey = (sealed: Buffer, { accountId, publicKey }: NearNode): string => {

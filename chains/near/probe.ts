@@ -12,46 +12,44 @@ import {
 import { findBestWindow } from '../quiet-time.ts';
 import { withCache, type Endpoint } from '../round-cache.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
-import { configOf, type NearChain } from './config.ts';
-import { authorsAt, statusAt, workAt, type Out, type Work } from './node-rpc.ts';
+import { parseConfig, type NearChain } from './config.ts';
+import { fetchAuthors, fetchStatus, fetchWork, type Inactive, type Work } from './node-rpc.ts';
 import { maintenanceWindows } from './windows.ts';
 
-/**
- * NEAR from outside: does the head move, and is the work that was expected of the validator done?
- */
+/** Probes NEAR: does the head advance, and does the validator do its expected work? */
 
-/** Most blocks looked at in one look. */
+/** Maximum number of blocks read in one probe. */
 const maxBlocks = 8;
 
-/** As fast as blocks come; whoever waits looks again. */
+/** The shortest block time. A caller that waits must check again afterwards. */
 const blockMs = 600;
-/** Three minutes: time for a neard that must be started anew. */
+/** Three minutes, enough for neard to restart. */
 const quietBlocks = 300;
 
-interface NearLook {
+interface ProbeConfig {
   readonly chain: NearChain;
   readonly policy: Pick<Policy, 'haltAfterMs'>;
 }
 
-/** @throws Error when this vantage cannot tell. */
+/** @throws Error if this vantage is unusable. */
 const readHead = async (
-  { chain }: NearLook,
-  ask: RpcCall,
+  { chain }: ProbeConfig,
+  call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<number> => {
-  const { chain_id: chainId, sync_info: sync } = await statusAt(ask, url, signal);
+  const { chain_id: chainId, sync_info: sync } = await fetchStatus(call, url, signal);
   if (chainId !== chain.chainId) throw new Error(`it is on chain ${chainId}`);
   if (sync.syncing) throw new Error('it is syncing');
   return sync.latest_block_height;
 };
 
-/** What was expected and done since the look before. Counters begin anew with each epoch. */
-const since = (
+/** The work expected and produced since the previous probe. Counters reset with each epoch. */
+const getWorkSince = (
   work: Work,
-  before: PreviousProbe | null,
+  previous: PreviousProbe | null,
 ): { expected: number; produced: number } => {
-  const counts = before?.memory.counts;
+  const counts = previous?.memory.counts;
   if (counts === undefined || counts['epochStart'] !== work.epochStart) {
     return { expected: work.expected, produced: work.produced };
   }
@@ -61,39 +59,50 @@ const since = (
   };
 };
 
-const judge = (of: { head: number; work: Work; before: PreviousProbe | null }): ProbeReading => {
-  const { head, work, before } = of;
+const evaluate = (input: {
+  head: number;
+  work: Work;
+  before: PreviousProbe | null;
+}): ProbeReading => {
+  const { head, work, before: previous } = input;
   const counts = { epochStart: work.epochStart, expected: work.expected, produced: work.produced };
-  const { expected, produced } = since(work, before);
+  const { expected, produced } = getWorkSince(work, previous);
   const missed = expected - produced;
-  const last = before?.memory.lastSigned ?? null;
-  const told = (look: ProbeReading): ProbeReading => ({
+  const last = previous?.memory.lastSigned ?? null;
+  const withCounts = (reading: ProbeReading): ProbeReading => ({
     result: work.slashed
-      ? { ...look.result, slashed: 'The validator is marked as slashed.' }
-      : look.result,
-    memory: { ...look.memory, counts },
+      ? { ...reading.result, slashed: 'The validator is marked as slashed.' }
+      : reading.result,
+    memory: { ...reading.memory, counts },
   });
   if (produced < 0 || missed < 0) {
     return unobservable(`It says that ${produced} of ${expected} was done.`, null);
   }
-  // Nothing was due: what was seen before still holds, and is not counted twice as a failure.
-  if (expected === 0 && before?.memory.observation !== 'signing') {
-    return told(unobservable(`Nothing was due up to ${head}.`, before));
+  // Nothing was due: `signing` still holds, and a failure is not counted twice.
+  if (expected === 0 && previous?.memory.observation !== 'signing') {
+    return withCounts(unobservable(`Nothing was due up to ${head}.`, previous));
   }
-  if (expected === 0) return told(advancedHead(head, last, true, `Nothing was due up to ${head}.`));
-  const sentence = `${produced} of ${expected} blocks, chunks and endorsements, head ${head}.`;
+  if (expected === 0)
+    return withCounts(advancedHead(head, last, true, `Nothing was due up to ${head}.`));
+  const message = `${produced} of ${expected} blocks, chunks and endorsements, head ${head}.`;
   return missed > produced
-    ? told(advancedHead(head, last, false, sentence))
-    : told(advancedHead(head, head, true, sentence));
+    ? withCounts(advancedHead(head, last, false, message))
+    : withCounts(advancedHead(head, head, true, message));
 };
 
-const isOut = (account: string, { kickedOut }: Out, before: PreviousProbe | null): ProbeReading => {
-  if (kickedOut === null) return unobservable(`${account} is no validator of this epoch.`, before);
+const observeInactive = (
+  account: string,
+  { kickedOut }: Inactive,
+  previous: PreviousProbe | null,
+): ProbeReading => {
+  if (kickedOut === null)
+    return unobservable(`${account} is no validator of this epoch.`, previous);
   const { result, memory } = unobservable(
     `${account} was kicked out in the last epoch: ${kickedOut}.`,
-    before,
+    previous,
   );
-  // Its name while nothing is slashed for: a chain that begins with it may keep it.
+  // nearcore calls the reason `_UnusedSlashed` while slashing is off, and may keep that name once
+  // it is on.
   return /^(_Unused)?Slashed$/.test(kickedOut)
     ? { result: { ...result, slashed: `Kicked out: ${kickedOut}.` }, memory }
     : { result, memory };
@@ -101,54 +110,54 @@ const isOut = (account: string, { kickedOut }: Out, before: PreviousProbe | null
 
 const probe = {
   look: async (
-    config: NearLook,
-    { url, signal, cache: answers }: Endpoint,
-    before: PreviousProbe | null,
+    config: ProbeConfig,
+    { url, signal, cache }: Endpoint,
+    previous: PreviousProbe | null,
   ): Promise<ProbeReading> => {
     try {
-      const ask = withCache(answers, callRpc);
-      const head = await readHead(config, ask, url, signal);
-      const known = before?.memory.head ?? null;
-      if (before !== null && known !== null && head <= known) {
-        return unchangedHead(before, known, config.policy.haltAfterMs);
+      const call = withCache(cache, callRpc);
+      const head = await readHead(config, call, url, signal);
+      const previousHead = previous?.memory.head ?? null;
+      if (previous !== null && previousHead !== null && head <= previousHead) {
+        return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
       }
-      const work = await workAt(ask, { url, account: config.chain.accountId }, signal);
-      if ('kickedOut' in work) return isOut(config.chain.accountId, work, before);
-      return judge({ head, work, before });
+      const work = await fetchWork(call, { url, account: config.chain.accountId }, signal);
+      if ('kickedOut' in work) return observeInactive(config.chain.accountId, work, previous);
+      return evaluate({ head, work, before: previous });
     } catch (error) {
       return unobservable(
         `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-        before,
+        previous,
       );
     }
   },
-  /** Blocks and chunks name their author; endorsements do not. */
+  /** Blocks and chunks name their author, but endorsements do not. */
   landed: async (
-    config: NearLook,
+    config: ProbeConfig,
     url: string,
     above: number,
     signal: AbortSignal,
   ): Promise<SignatureSearch> => {
     try {
       const head = await readHead(config, callRpc, url, signal);
-      let whole = head <= above + maxBlocks;
+      let isComplete = head <= above + maxBlocks;
       for (let height = head; height > Math.max(above, head - maxBlocks); height -= 1) {
-        const seen = await authorsAt(callRpc, { url, height }, signal);
-        if (seen.authors.includes(config.chain.accountId)) {
+        const authored = await fetchAuthors(callRpc, { url, height }, signal);
+        if (authored.authors.includes(config.chain.accountId)) {
           return { signed: true, head, whole: true };
         }
-        whole &&= seen.whole;
+        isComplete &&= authored.whole;
       }
-      return { signed: false, head, whole };
+      return { signed: false, head, whole: isComplete };
     } catch {
       return { signed: false, head: null, whole: false };
     }
   },
-  head: (config: NearLook, url: string, signal: AbortSignal): Promise<number | null> =>
+  head: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
     readHead(config, callRpc, url, signal).catch(() => null),
-  /** Endorsements are in no window: the chain counts blocks and chunks. */
+  /** Windows consider only blocks and chunks, not endorsements. */
   quietIn: async (
-    config: NearLook,
+    config: ProbeConfig,
     url: string,
     withinMs: DurationMs,
     signal: AbortSignal,
@@ -168,15 +177,16 @@ const probe = {
   },
 };
 
-const seenOf = ({ chain, policy }: ValidatorConfig): NearLook => ({
-  chain: configOf(chain),
+const toProbeConfig = ({ chain, policy }: ValidatorConfig): ProbeConfig => ({
+  chain: parseConfig(chain),
   policy,
 });
 
 export const nearProbe: ChainProbe = {
-  observe: (config, at, before) => probe.look(seenOf(config), at, before),
-  findSignature: (config, url, above, signal) => probe.landed(seenOf(config), url, above, signal),
-  getHead: (config, url, signal) => probe.head(seenOf(config), url, signal),
+  observe: (config, endpoint, previous) => probe.look(toProbeConfig(config), endpoint, previous),
+  findSignature: (config, url, above, signal) =>
+    probe.landed(toProbeConfig(config), url, above, signal),
+  getHead: (config, url, signal) => probe.head(toProbeConfig(config), url, signal),
   getQuietDelay: (config, url, withinMs, signal) =>
-    probe.quietIn(seenOf(config), url, withinMs, signal),
+    probe.quietIn(toProbeConfig(config), url, withinMs, signal),
 };

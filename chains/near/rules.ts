@@ -1,11 +1,11 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
-import { config, configOf } from './config.ts';
+import { config, parseConfig } from './config.ts';
 
 export const rules: ChainRules = {
   kind: 'near',
   config,
   keysOf: (chain) => {
-    const { chainId, accountId } = configOf(chain);
+    const { chainId, accountId } = parseConfig(chain);
     return [`${chainId} ${accountId}`];
   },
   duty: () => ({ kind: 'slot' }),
@@ -19,8 +19,8 @@ export const rules: ChainRules = {
       'https://docs.near.org/protocol/network/validators',
       'https://github.com/near/nearcore/issues/11264',
     ],
-    // A kick-out costs more than a double block: it may act alone, with the same proof as
-    // everywhere.
+    // A kick-out costs more than a double block, so failover is automatic. It needs the same proof
+    // as on every chain.
     policy: {
       mode: 'auto',
       evidence: ['relinquished', 'stopped', 'powered-off'],

@@ -5,9 +5,9 @@ import { nodeOf } from './config.ts';
 
 export const clientCheck: ClientCheck = {
   release: async (node, signal) => {
-    const ask = async (method: string): Promise<string> =>
+    const query = async (method: string): Promise<string> =>
       z.string().parse(await callRpc(nodeOf(node).rpc, { method, params: [] }, signal));
-    const name = (await ask('system_name')).replace(/^Parity /, '');
-    return { name, version: await ask('system_version') };
+    const name = (await query('system_name')).replace(/^Parity /, '');
+    return { name, version: await query('system_version') };
   },
 };

@@ -8,8 +8,8 @@ const keysText = z
   .string()
   .regex(/^0x([0-9a-f]{2}){64,400}$/, 'expected the keys that author_rotateKeysWithOwner printed');
 /**
- * `distinct-keys`: each node has keys of its own, and the stash says on chain which count.
- * `insert-key`: one set of keys moves.
+ * `distinct-keys`: each node has its own keys, and the stash selects on chain which ones count.
+ * `insert-key`: one set of keys moves between nodes.
  */
 const mode = z.enum(['distinct-keys', 'insert-key']).prefault('distinct-keys');
 
@@ -20,8 +20,8 @@ export const config = z.strictObject({
   stash: hash.describe('Public key of the stash account, in hexadecimal'),
   mode,
   /**
-   * A validator authors one block in so many of the active set, on average; after so many times
-   * that without one it is failing.
+   * On average, a validator authors one block in N, where N is the size of the active set. It is
+   * failing after `patience` times N blocks without one.
    */
   patience: z.number().int().min(3).max(100).prefault(8),
 });
@@ -32,21 +32,18 @@ export const node = z.strictObject({
   kind: z.literal('polkadot'),
   mode,
   stash: hash,
-  /** Of this node with distinct keys, of the validator with insert-key. */
+  /** This node's keys with distinct-keys, or the validator's with insert-key. */
   sessionKeys: keysText,
   /** The BABE key among them. */
   babeKey: hash,
   /** The node's own RPC on loopback, with `--rpc-methods unsafe`. */
   rpc: z.url({ protocol: /^http$/ }),
-  /**
-   * With distinct keys: the RPC of another node of the chain, asked what a node that is down cannot
-   * tell.
-   */
+  /** With distinct-keys: the RPC of another node on the chain, queried while this node is down. */
   witness: z.url({ protocol: /^https?$/ }).optional(),
 });
 export type PolkadotNode = z.infer<typeof node>;
 
-export const configOf = (chain: ChainConfig): PolkadotConfig => config.parse(chain);
+export const parseConfig = (chain: ChainConfig): PolkadotConfig => config.parse(chain);
 export const nodeOf = (chain: ChainConfig): PolkadotNode => node.parse(chain);
 
 /** The sealed key of mode insert-key. */

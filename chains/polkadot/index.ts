@@ -1,5 +1,5 @@
 import type { Chain } from '../chain.ts';
-import { configOf, node } from './config.ts';
+import { parseConfig, node } from './config.ts';
 import { polkadotProbe } from './probe.ts';
 import { rules } from './rules.ts';
 
@@ -13,8 +13,8 @@ export const polkadot: Chain = {
   setup: {
     node: (chain) => ({
       kind: 'polkadot',
-      mode: configOf(chain).mode,
-      stash: configOf(chain).stash,
+      mode: parseConfig(chain).mode,
+      stash: parseConfig(chain).stash,
       sessionKeys: '0xSESSION_KEYS',
       babeKey: '0xBABE_KEY',
       rpc: 'http://127.0.0.1:9944',

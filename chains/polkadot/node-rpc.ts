@@ -8,7 +8,7 @@ import {
   severityIn,
 } from './storage.ts';
 
-/** What a Substrate RPC says, parsed. @throws Error when it says nothing that can be read. */
+/** Typed queries to a Substrate RPC. Each throws if the response cannot be parsed. */
 
 const hash = z.string().regex(/^0x[0-9a-f]{64}$/);
 const number = z
@@ -42,124 +42,132 @@ const stored = z
   .nullable();
 
 export const healthAt = async (
-  ask: RpcCall,
+  call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<z.infer<typeof health>> =>
-  health.parse(await ask(url, { method: 'system_health', params: [] }, signal));
+  health.parse(await call(url, { method: 'system_health', params: [] }, signal));
 
-/** `Full`, `Authority`, …; also in capitals, as older nodes write them. */
+/** Roles are `Full`, `Authority` and so on. Older nodes write them in upper case. */
 export const isAuthorityAt = async (
-  ask: RpcCall,
+  call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<boolean> =>
   roles
-    .parse(await ask(url, { method: 'system_nodeRoles', params: [] }, signal))
+    .parse(await call(url, { method: 'system_nodeRoles', params: [] }, signal))
     .some((role) => role.toLowerCase() === 'authority');
 
-export const hashAt = async (
-  ask: RpcCall,
-  of: { url: string; height: number },
+export const fetchBlockHash = async (
+  call: RpcCall,
+  query: { url: string; height: number },
   signal: AbortSignal,
 ): Promise<string> =>
-  hash.parse(await ask(of.url, { method: 'chain_getBlockHash', params: [of.height] }, signal));
+  hash.parse(
+    await call(query.url, { method: 'chain_getBlockHash', params: [query.height] }, signal),
+  );
 
-/** Of the block with this hash, or of the best one. */
+/** The header of the block with this hash, or of the best block. */
 export const headerAt = async (
-  ask: RpcCall,
-  of: { url: string; hash?: string },
+  call: RpcCall,
+  query: { url: string; hash?: string },
   signal: AbortSignal,
 ): Promise<Header> =>
   header.parse(
-    await ask(
-      of.url,
-      { method: 'chain_getHeader', params: of.hash === undefined ? [] : [of.hash] },
+    await call(
+      query.url,
+      { method: 'chain_getHeader', params: query.hash === undefined ? [] : [query.hash] },
       signal,
     ),
   );
 
 export const finalizedAt = async (
-  ask: RpcCall,
+  call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<Header> =>
   headerAt(
-    ask,
+    call,
     {
       url,
-      hash: hash.parse(await ask(url, { method: 'chain_getFinalizedHead', params: [] }, signal)),
+      hash: hash.parse(await call(url, { method: 'chain_getFinalizedHead', params: [] }, signal)),
     },
     signal,
   );
 
-/** Null when nothing is stored there. */
+/** Returns null if the key has no value. */
 export const storedAt = async (
-  ask: RpcCall,
-  of: { url: string; key: string; hash?: string },
+  call: RpcCall,
+  query: { url: string; key: string; hash?: string },
   signal: AbortSignal,
 ): Promise<string | null> =>
   stored.parse(
-    await ask(
-      of.url,
-      { method: 'state_getStorage', params: of.hash === undefined ? [of.key] : [of.key, of.hash] },
+    await call(
+      query.url,
+      {
+        method: 'state_getStorage',
+        params: query.hash === undefined ? [query.key] : [query.key, query.hash],
+      },
       signal,
     ),
   );
 
-export interface Authored {
-  /** Public key of the author's stash; null when the block names none. */
+export interface Authorship {
+  /** The public key of the author's stash; null if the block names no author. */
   readonly author: string | null;
   readonly validators: readonly string[];
 }
 
-/** Who authored a block: the set of validators is the one of its parent. */
-export const authoredAt = async (
-  ask: RpcCall,
-  of: { url: string; header: Header },
+/** Finds a block's author, using the validator set of its parent. */
+export const fetchAuthorship = async (
+  call: RpcCall,
+  query: { url: string; header: Header },
   signal: AbortSignal,
-): Promise<Authored> => {
-  const found = await storedAt(
-    ask,
-    { url: of.url, key: sessionValidators, hash: of.header.parentHash },
+): Promise<Authorship> => {
+  const value = await storedAt(
+    call,
+    { url: query.url, key: sessionValidators, hash: query.header.parentHash },
     signal,
   );
-  const validators = accountsOf(found ?? '');
-  const index = authorityIn(of.header.digest.logs);
+  const validators = accountsOf(value ?? '');
+  const index = authorityIn(query.header.digest.logs);
   return { validators, author: index === null ? null : (validators[index] ?? null) };
 };
 
 /**
- * The severity of an offence for which this validator is disabled in the era of this block; null
- * when there is none.
+ * The severity of the offence for which this validator is disabled in this block's era, or null.
  */
-export const offenceAt = async (
-  ask: RpcCall,
-  of: { url: string; hash: string; index: number },
+export const fetchOffenceSeverity = async (
+  call: RpcCall,
+  query: { url: string; hash: string; index: number },
   signal: AbortSignal,
 ): Promise<number | null> => {
-  const found = await storedAt(
-    ask,
-    { url: of.url, key: disabledValidators, hash: of.hash },
+  const value = await storedAt(
+    call,
+    { url: query.url, key: disabledValidators, hash: query.hash },
     signal,
   );
-  return found === null ? null : severityIn(found, of.index);
+  return value === null ? null : severityIn(value, query.index);
 };
 
 export const hasSessionKeysAt = async (
-  ask: RpcCall,
-  of: { url: string; keys: string },
+  call: RpcCall,
+  query: { url: string; keys: string },
   signal: AbortSignal,
 ): Promise<boolean> =>
   z
     .boolean()
-    .parse(await ask(of.url, { method: 'author_hasSessionKeys', params: [of.keys] }, signal));
+    .parse(
+      await call(query.url, { method: 'author_hasSessionKeys', params: [query.keys] }, signal),
+    );
 
 export const hasKeyAt = async (
-  ask: RpcCall,
-  of: { url: string; key: string; type: string },
+  call: RpcCall,
+  query: { url: string; key: string; type: string },
   signal: AbortSignal,
 ): Promise<boolean> =>
   z
     .boolean()
-    .parse(await ask(of.url, { method: 'author_hasKey', params: [of.key, of.type] }, signal));
+    .parse(
+      await call(query.url, { method: 'author_hasKey', params: [query.key, query.type] }, signal),
+    );

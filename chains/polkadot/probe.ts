@@ -9,62 +9,70 @@ import {
 } from '../probe.ts';
 import { withCache, type Endpoint } from '../round-cache.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
-import { configOf } from './config.ts';
+import { parseConfig } from './config.ts';
 import {
-  authoredAt,
+  fetchAuthorship,
   finalizedAt,
-  hashAt,
+  fetchBlockHash,
   headerAt,
   healthAt,
-  offenceAt,
+  fetchOffenceSeverity,
   type Header,
 } from './node-rpc.ts';
 
 /**
- * Polkadot from outside: does finality move, and does the validator author blocks? One of hundreds
- * authors a block in half an hour, and nothing else that it signs names it on chain: until it is
- * long overdue, its silence tells nothing.
+ * Probes Polkadot: does finality advance, and does the validator author blocks? With hundreds of
+ * validators, each authors about one block in half an hour, and nothing else that it signs names it
+ * on chain. So silence means nothing until a block is long overdue.
  */
 
-/** Most blocks looked at in one look. */
+/** Maximum number of blocks read in one probe. */
 const maxBlocks = 8;
 
-/** The last final block. @throws Error when this vantage cannot tell. */
+/** The last finalized block. @throws Error if this vantage is unusable. */
 const readHead = async (
   config: ValidatorConfig,
-  ask: RpcCall,
+  call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<Header> => {
-  const { genesisHash } = configOf(config.chain);
-  const genesis = await hashAt(ask, { url, height: 0 }, signal);
+  const { genesisHash } = parseConfig(config.chain);
+  const genesis = await fetchBlockHash(call, { url, height: 0 }, signal);
   if (genesis !== genesisHash) throw new Error(`it is on the chain ${genesis}`);
-  const { isSyncing, peers, shouldHavePeers } = await healthAt(ask, url, signal);
+  const { isSyncing, peers, shouldHavePeers } = await healthAt(call, url, signal);
   if (isSyncing) throw new Error('it is syncing');
   if (shouldHavePeers && peers === 0) throw new Error('it has no peers');
-  return finalizedAt(ask, url, signal);
+  return finalizedAt(call, url, signal);
 };
 
 interface Scan {
   readonly last: number | null;
-  /** Its place in the set of validators of the newest block; -1 when it has none. */
+  /** The stash's index in the latest block's validator set, or -1. */
   readonly index: number;
   readonly size: number;
 }
 
-/** From the head down to `from`: the blocks that the stash authored. */
-const scan = async (
-  of: { ask: RpcCall; url: string; stash: string; head: Header; from: number },
+/** Searches from the head down to `from` for a block that the stash authored. */
+const scanBlocks = async (
+  options: { ask: RpcCall; url: string; stash: string; head: Header; from: number },
   signal: AbortSignal,
 ): Promise<Scan> => {
-  let header = of.head;
-  let found: Scan | null = null;
+  let header = options.head;
+  let result: Scan | null = null;
   for (;;) {
-    const { author, validators } = await authoredAt(of.ask, { url: of.url, header }, signal);
-    found ??= { last: null, index: validators.indexOf(of.stash), size: validators.length };
-    if (author === of.stash) return { ...found, last: header.number };
-    if (header.number <= of.from) return found;
-    const parent = await headerAt(of.ask, { url: of.url, hash: header.parentHash }, signal);
+    const { author, validators } = await fetchAuthorship(
+      options.ask,
+      { url: options.url, header },
+      signal,
+    );
+    result ??= { last: null, index: validators.indexOf(options.stash), size: validators.length };
+    if (author === options.stash) return { ...result, last: header.number };
+    if (header.number <= options.from) return result;
+    const parent = await headerAt(
+      options.ask,
+      { url: options.url, hash: header.parentHash },
+      signal,
+    );
     if (parent.number !== header.number - 1) {
       throw new Error(`the parent of ${header.number} is ${parent.number}`);
     }
@@ -73,76 +81,78 @@ const scan = async (
 };
 
 /**
- * The chain keeps offences by their time, and what follows by validator: disabled until the era
- * ends. The set is the one of the parent.
+ * The chain indexes offences by time, but their consequence by validator: it is disabled until the
+ * era ends. The index refers to the parent's validator set.
  */
-const slashedOf = async (
-  of: { ask: RpcCall; url: string; hash: string; index: number },
+const describeSlashing = async (
+  options: { ask: RpcCall; url: string; hash: string; index: number },
   signal: AbortSignal,
 ): Promise<string | undefined> => {
-  const severity = await offenceAt(of.ask, of, signal);
+  const severity = await fetchOffenceSeverity(options.ask, options, signal);
   if (severity === null) return undefined;
   return `Disabled in this era for an offence (two signatures, or a vote for what is invalid) of severity ${+(severity * 100).toFixed(6)} %.`;
 };
 
-const look = async (
+const observe = async (
   config: ValidatorConfig,
-  { url, signal, cache: answers }: Endpoint,
-  before: PreviousProbe | null,
+  { url, signal, cache }: Endpoint,
+  previous: PreviousProbe | null,
 ): Promise<ProbeReading> => {
-  const ask = withCache(answers, callRpc);
-  const { stash, patience } = configOf(config.chain);
-  const head = await readHead(config, ask, url, signal);
-  const known = before?.memory.head ?? null;
-  if (before !== null && known !== null && head.number <= known) {
-    return unchangedHead(before, known, config.policy.haltAfterMs);
+  const call = withCache(cache, callRpc);
+  const { stash, patience } = parseConfig(config.chain);
+  const head = await readHead(config, call, url, signal);
+  const previousHead = previous?.memory.head ?? null;
+  if (previous !== null && previousHead !== null && head.number <= previousHead) {
+    return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
   }
-  const from = Math.max(1, head.number - maxBlocks + 1, (known ?? 0) + 1);
-  const { last, index, size } = await scan({ ask, url, stash, head, from }, signal);
-  // From here on every block was looked at, and none was its own. A block that was not looked at
-  // may have been.
-  const whole = known !== null && from === known + 1;
-  const since = last ?? (whole ? (before?.memory.counts?.['since'] ?? from) : from);
-  const lastSigned = last ?? before?.memory.lastSigned ?? null;
+  const from = Math.max(1, head.number - maxBlocks + 1, (previousHead ?? 0) + 1);
+  const { last, index, size } = await scanBlocks({ ask: call, url, stash, head, from }, signal);
+  // Every block from `since` on was read, and the validator authored none. A gap resets the count,
+  // because it may have authored an unread block.
+  const isContiguous = previousHead !== null && from === previousHead + 1;
+  const since = last ?? (isContiguous ? (previous?.memory.counts?.['since'] ?? from) : from);
+  const lastSigned = last ?? previous?.memory.lastSigned ?? null;
   const slashed =
-    index === -1 ? undefined : await slashedOf({ ask, url, hash: head.parentHash, index }, signal);
-  const told = ({ result, memory }: ProbeReading): ProbeReading => ({
+    index === -1
+      ? undefined
+      : await describeSlashing({ ask: call, url, hash: head.parentHash, index }, signal);
+  const withScan = ({ result, memory }: ProbeReading): ProbeReading => ({
     result: slashed === undefined ? result : { ...result, slashed },
     memory: { ...memory, head: head.number, lastSigned, counts: { since } },
   });
   if (last !== null) {
-    return told(
+    return withScan(
       advancedHead(head.number, last, true, `Authored ${last}, final head ${head.number}.`),
     );
   }
-  if (index === -1) return told(unobservable(`${stash} is not in the active set.`, before));
-  const due = patience * size;
-  if (head.number - since >= due) {
-    return told(
+  if (index === -1) return withScan(unobservable(`${stash} is not in the active set.`, previous));
+  const maxGap = patience * size;
+  if (head.number - since >= maxGap) {
+    return withScan(
       advancedHead(
         head.number,
         lastSigned,
         false,
-        `No block of its own from ${since} to ${head.number}; ${due} are more than chance.`,
+        `No block of its own from ${since} to ${head.number}; ${maxGap} are more than chance.`,
       ),
     );
   }
-  return told(
+  return withScan(
     unobservable(
-      `No block of its own since ${since}: nothing can be told before ${since + due}.`,
-      before,
+      `No block of its own since ${since}: nothing can be told before ${since + maxGap}.`,
+      previous,
     ),
   );
 };
 
 export const polkadotProbe: ChainProbe = {
-  observe: async (config, at, before) => {
+  observe: async (config, endpoint, previous) => {
     try {
-      return await look(config, at, before);
+      return await observe(config, endpoint, previous);
     } catch (error) {
       return unobservable(
         `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-        before,
+        previous,
       );
     }
   },
@@ -151,8 +161,8 @@ export const polkadotProbe: ChainProbe = {
       const head = await readHead(config, callRpc, url, signal);
       if (head.number <= above) return { signed: false, head: head.number, whole: true };
       const from = Math.max(above + 1, head.number - maxBlocks + 1);
-      const { last } = await scan(
-        { ask: callRpc, url, stash: configOf(config.chain).stash, head, from },
+      const { last } = await scanBlocks(
+        { ask: callRpc, url, stash: parseConfig(config.chain).stash, head, from },
         signal,
       );
       return {

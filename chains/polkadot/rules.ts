@@ -1,11 +1,11 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
-import { config, configOf } from './config.ts';
+import { config, parseConfig } from './config.ts';
 
 export const rules: ChainRules = {
   kind: 'polkadot',
   config,
   keysOf: (chain) => {
-    const { genesisHash, stash } = configOf(chain);
+    const { genesisHash, stash } = parseConfig(chain);
     return [`${genesisHash} ${stash}`];
   },
   duty: () => ({ kind: 'slot' }),
@@ -23,13 +23,15 @@ export const rules: ChainRules = {
     timing: { coolDownMs: 3_600_000 },
   },
   check: ({ chain, policy }) => {
-    if (configOf(chain).mode !== 'insert-key') return null;
-    const weak = policy.evidence.find((kind) => kind === 'lapsed' || kind === 'relinquished');
-    if (weak !== undefined) {
+    if (parseConfig(chain).mode !== 'insert-key') return null;
+    const weakEvidence = policy.evidence.find(
+      (kind) => kind === 'lapsed' || kind === 'relinquished',
+    );
+    if (weakEvidence !== undefined) {
       return {
         field: 'policy.evidence',
-        message: `${weak} cannot be accepted with chain.mode insert-key: one more vote with a key that moved is slashed, and only a stopped machine makes none`,
-        fix: `Take ${weak} out of policy.evidence, or use chain.mode distinct-keys.`,
+        message: `${weakEvidence} cannot be accepted with chain.mode insert-key: one more vote with a key that moved is slashed, and only a stopped machine makes none`,
+        fix: `Take ${weakEvidence} out of policy.evidence, or use chain.mode distinct-keys.`,
       };
     }
     if (policy.mode === 'auto') {

@@ -15,7 +15,7 @@ import {
 
 /**
  * Validates the sealed keys of mode insert-key. The secrets are left to the node: its keystore may
- * add a password to each, and signs with none that does not give its public key.
+ * add a password to each, and it never signs with one that does not match its public key.
  */
 
 type SessionKey = z.infer<typeof keyList>['keys'][number];
@@ -30,7 +30,7 @@ export const parseSessionKeys = (sealed: Buffer, sessionKeys: string): SessionKe
   }
   const keys = keyList.safeParse(value).data?.keys;
   if (!keys) throw new Error('KeyInvalid: the key is no list of type, suri and public');
-  // The session keys are all public keys one after the other, in the order of the runtime.
+  // The session keys are the concatenated public keys, in the order of the runtime.
   const publicKeys = keys.map((key) => key.public.slice(2));
   const unmatched = publicKeys.reduce((rest, key) => rest.replace(key, ''), sessionKeys);
   if (unmatched !== '0x' || publicKeys.join('').length !== sessionKeys.length - 2) {
@@ -42,19 +42,19 @@ export const parseSessionKeys = (sealed: Buffer, sessionKeys: string): SessionKe
 };
 
 /**
- * The configuration names only the stash, so the chain decides whose keys these are. Keys that the
+ * The configuration names only the stash, so the chain decides who owns these keys. Keys that the
  * stash has replaced stay valid: they count for two more sessions, and the holder keeps them.
- * @throws Error KeyInvalid when the chain assigns them to another stash.
+ * @throws Error KeyInvalid if the chain assigns them to another stash.
  */
 export const requireOwnSessionKeys = async (
-  ask: RpcCall,
+  call: RpcCall,
   { rpc: url, stash, sessionKeys }: PolkadotNode,
   keys: readonly SessionKey[],
   signal: AbortSignal,
 ): Promise<void> => {
   const babeKey = keys.find(({ type }) => type === 'babe')?.public;
   if (babeKey === undefined) throw new Error('KeyInvalid: the keys include none of type babe');
-  const read = (key: string): Promise<string | null> => storedAt(ask, { url, key }, signal);
+  const read = (key: string): Promise<string | null> => storedAt(call, { url, key }, signal);
   const [registered, queued, authorities, validators] = await Promise.all([
     read(babeKeyOwner(babeKey)),
     read(queuedKeys),

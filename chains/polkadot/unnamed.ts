@@ -4,23 +4,23 @@ import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.
 import { replaceDurably } from '../../adapters/os/durable.ts';
 
 /**
- * When the chain was last seen to name the keys of this node nowhere. What the stash sets counts
- * from the session after next, so for a session after that the node can author nothing, and may be
- * started after a reboot without asking.
+ * Records when this node's keys were last seen to be unregistered on chain. New keys take effect in
+ * the session after next, so the node cannot author for at least one more session. Within that time
+ * it may start after a reboot without querying the chain.
  */
 
-/** A session of Kusama has an hour, one of Polkadot four. */
-const holdsMs = durationMs(50 * 60_000);
-const againMs = durationMs(60_000);
+/** A session lasts one hour on Kusama, and four on Polkadot. */
+const validForMs = durationMs(50 * 60_000);
+const refreshMs = durationMs(60_000);
 
 export class Unnamed {
   readonly #file: string;
   readonly #clock: Pick<Clock, 'epochMs'>;
   #seenMs: number | null = null;
 
-  constructor(of: { readonly stateDir: string; readonly clock: Pick<Clock, 'epochMs'> }) {
-    this.#file = join(of.stateDir, 'unnamed');
-    this.#clock = of.clock;
+  constructor(options: { readonly stateDir: string; readonly clock: Pick<Clock, 'epochMs'> }) {
+    this.#file = join(options.stateDir, 'unnamed');
+    this.#clock = options.clock;
   }
 
   #isWithin(lengthMs: DurationMs): boolean {
@@ -36,19 +36,18 @@ export class Unnamed {
     }
   }
 
-  /** True while it surely can author nothing. */
+  /** True while the node certainly cannot author. */
   get holds(): boolean {
-    return this.#isWithin(holdsMs);
+    return this.#isWithin(validForMs);
   }
 
-  /** It is time to look again. */
   get isOld(): boolean {
-    return !this.#isWithin(againMs);
+    return !this.#isWithin(refreshMs);
   }
 
-  /** Just now. A disk that takes nothing costs a question after the next reboot. */
-  note(isUnnamed: boolean): void {
-    this.#seenMs = isUnnamed ? this.#clock.epochMs() : null;
+  /** Records the result of a check made just now. */
+  note(isUnregistered: boolean): void {
+    this.#seenMs = isUnregistered ? this.#clock.epochMs() : null;
     try {
       if (this.#seenMs === null) {
         rmSync(this.#file, { force: true });
@@ -61,7 +60,7 @@ export class Unnamed {
         });
       }
     } catch {
-      // It is only asked for again.
+      // A failed write only means that the chain must be queried again after a reboot.
     }
   }
 }

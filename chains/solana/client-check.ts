@@ -8,7 +8,7 @@ const reply = z.object({ 'solana-core': z.string() });
 export const clientCheck: ClientCheck = {
   release: async (node, signal) => {
     const { client, rpc } = nodeOf(node);
-    const told = reply.parse(await callRpc(rpc, { method: 'getVersion' }, signal));
-    return { name: client, version: told['solana-core'] };
+    const version = reply.parse(await callRpc(rpc, { method: 'getVersion' }, signal));
+    return { name: client, version: version['solana-core'] };
   },
 };

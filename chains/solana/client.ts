@@ -3,29 +3,32 @@ import type { SolanaNode } from './config.ts';
 import type { SolanaConsensus } from './saved-votes.ts';
 
 /**
- * The commands of the two clients. Every one of them is bounded; true only when it ended with 0.
+ * The admin commands of Agave and Firedancer. Each has a timeout, and returns true only on exit
+ * code 0.
  */
 
 export interface EarlierVotes {
   readonly consensus: SolanaConsensus;
-  /** The ledger has the saved votes. Otherwise the floor has passed. */
+  /**
+   * True if the ledger has the saved votes. Otherwise the chain has passed the starting watermark.
+   */
   readonly isSaved: boolean;
 }
 
 export interface Client {
-  /** Takes the voters away (Agave), then the staked identity. */
+  /** Removes the authorized voters (Agave), then switches to the spare identity. */
   toSpare(timeoutMs: number): Promise<boolean>;
   addVoter(key: Buffer, timeoutMs: number): Promise<boolean>;
-  toStaked(key: Buffer, of: { remembered: EarlierVotes; timeoutMs: number }): Promise<boolean>;
+  toStaked(key: Buffer, options: { remembered: EarlierVotes; timeoutMs: number }): Promise<boolean>;
 }
 
-const tower = ({ consensus, isSaved }: EarlierVotes): string[] =>
+const towerFlags = ({ consensus, isSaved }: EarlierVotes): string[] =>
   consensus === 'tower' && isSaved ? ['--require-tower'] : [];
-const history = ({ consensus, isSaved }: EarlierVotes): string[] =>
+const historyFlags = ({ consensus, isSaved }: EarlierVotes): string[] =>
   consensus === 'alpenglow' && !isSaved ? ['--do-not-require-vote-history'] : [];
 
 const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): Client => {
-  const ask = async (
+  const runAdmin = async (
     args: readonly string[],
     timeoutMs: number,
     input?: Buffer,
@@ -34,22 +37,27 @@ const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): 
       .exitCode === 0;
   return {
     toSpare: async (timeoutMs) => {
-      // Without a voter no vote is signed, even by a replay that has read the old identity already.
-      const voters = await ask(['authorized-voter', 'remove-all'], timeoutMs / 2);
-      const identity = await ask(['set-identity', spareKeypair], timeoutMs / 2);
+      // Without a voter, no vote is signed, even by a replay thread that has already read the old
+      // identity.
+      const voters = await runAdmin(['authorized-voter', 'remove-all'], timeoutMs / 2);
+      const identity = await runAdmin(['set-identity', spareKeypair], timeoutMs / 2);
       return voters && identity;
     },
-    // One that is there already is refused.
+    // Adding a voter that is already present fails, so remove all first.
     addVoter: async (key, timeoutMs) =>
-      (await ask(['authorized-voter', 'remove-all'], timeoutMs / 2)) &&
-      ask(['authorized-voter', 'add'], timeoutMs / 2, key),
-    toStaked: (key, { remembered, timeoutMs }) =>
-      ask(['set-identity', ...tower(remembered), ...history(remembered)], timeoutMs, key),
+      (await runAdmin(['authorized-voter', 'remove-all'], timeoutMs / 2)) &&
+      runAdmin(['authorized-voter', 'add'], timeoutMs / 2, key),
+    toStaked: (key, { remembered: earlierVotes, timeoutMs }) =>
+      runAdmin(
+        ['set-identity', ...towerFlags(earlierVotes), ...historyFlags(earlierVotes)],
+        timeoutMs,
+        key,
+      ),
   };
 };
 
 const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: RunProgram): Client => {
-  const set = async (
+  const setIdentity = async (
     args: readonly string[],
     timeoutMs: number,
     input?: Buffer,
@@ -61,14 +69,15 @@ const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: RunP
       })
     ).exitCode === 0;
   return {
-    // A change that was cut off leaves a lock behind, which only --force takes.
+    // An interrupted switch leaves a lock behind, which only --force overrides.
     toSpare: async (timeoutMs) =>
-      (await set([spareKeypair], timeoutMs / 2)) || set([spareKeypair, '--force'], timeoutMs / 2),
-    // Its voters stand in its configuration file.
+      (await setIdentity([spareKeypair], timeoutMs / 2)) ||
+      setIdentity([spareKeypair, '--force'], timeoutMs / 2),
+    // Firedancer reads its voters from its configuration file.
     addVoter: async () => true,
-    toStaked: async (key, { remembered, timeoutMs }) =>
-      (await set([...tower(remembered), '-'], timeoutMs / 2, key)) ||
-      set([...tower(remembered), '--force', '-'], timeoutMs / 2, key),
+    toStaked: async (key, { remembered: earlierVotes, timeoutMs }) =>
+      (await setIdentity([...towerFlags(earlierVotes), '-'], timeoutMs / 2, key)) ||
+      setIdentity([...towerFlags(earlierVotes), '--force', '-'], timeoutMs / 2, key),
   };
 };
 

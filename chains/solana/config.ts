@@ -1,19 +1,22 @@
 import * as z from 'zod';
 import type { ChainConfig } from '../../core/config/config.ts';
 
-/** Solana's part of `validators.yaml`, and of the guard's file. */
+/** Solana's part of `validators.yaml` and of the guard's configuration. */
 
 const pubkey = z.string().regex(/^[1-9A-HJ-NP-Za-km-z]{32,44}$/, 'expected a public key in base58');
 const absolute = z.string().regex(/^\/[\w./-]{1,299}$/, 'expected a path of plain letters');
 
 export const config = z.strictObject({
   kind: z.literal('solana'),
-  /** `solana genesis-hash`: a vantage on another cluster tells nothing. */
+  /** From `solana genesis-hash`. A vantage on another cluster is ignored. */
   genesisHash: pubkey.describe('Genesis hash of the cluster (solana genesis-hash)'),
   voteAccount: pubkey.describe('Vote account'),
   /** The staked identity, which pays for the votes. */
   identity: pubkey.describe('Staked identity (solana-keygen pubkey)'),
-  /** Below this, an identity that does not vote has run out of money, which no failover cures. */
+  /**
+   * Below this balance, an identity that does not vote is assumed to be out of funds, which a
+   * failover cannot fix.
+   */
   minBalanceLamports: z.number().int().min(0).max(Number.MAX_SAFE_INTEGER).prefault(20_000_000),
 });
 export type SolanaChain = z.infer<typeof config>;
@@ -24,24 +27,24 @@ export const node = z
     client: z.enum(['agave', 'firedancer']),
     /** The program, without arguments: `agave-validator` (also Jito's), or `fdctl`. */
     command: z.array(z.string().min(1).max(500)).min(1).max(5),
-    /** Where `admin.rpc` and the tower files are. */
+    /** The folder with `admin.rpc` and the tower files. */
     ledger: absolute,
     /** Firedancer: the file the validator was started with. */
     configFile: absolute.optional(),
-    /** The staked identity. Its key is never in a file of this node. */
+    /** The staked identity. Its key is never stored in a file on this node. */
     identity: pubkey,
-    /** This node's own identity without stake: what it starts with, and goes back to. */
+    /** This node's own unstaked identity, which it starts with and returns to. */
     spareIdentity: pubkey,
-    /** Its keypair; the node's `--identity` is this file too. */
+    /** The spare identity's keypair file. The node's `--identity` must be this file too. */
     spareKeypair: absolute,
     /** The node's own RPC on loopback. */
     rpc: z.url({ protocol: /^http$/ }),
   })
-  .refine((one) => one.client !== 'firedancer' || one.configFile !== undefined, {
+  .refine((settings) => settings.client !== 'firedancer' || settings.configFile !== undefined, {
     path: ['configFile'],
     message: 'is needed with client firedancer',
   })
-  .refine((one) => one.identity !== one.spareIdentity, {
+  .refine((settings) => settings.identity !== settings.spareIdentity, {
     path: ['spareIdentity'],
     message: 'must not be the staked identity',
   });

@@ -4,8 +4,8 @@ import { keysOf } from './keys.ts';
 import { solanaProbe } from './probe.ts';
 import { rules } from './rules.ts';
 
-/** True for a whole keypair of another identity; what is none is told when it is used. */
-const isAnothers = (text: string, identity: string): boolean => {
+/** True for a valid keypair of another identity. An invalid one is reported when it is used. */
+const isForeignKeypair = (text: string, identity: string): boolean => {
   try {
     const keys = keysOf(Buffer.from(text));
     keys.drop();
@@ -39,7 +39,7 @@ export const solana: Chain = {
   noOlderClient:
     'The holder hands over its tower in its own client’s format, which an older one may not read.',
   getCommands: (chain) => ({ command: nodeOf(chain).command }),
-  // The tower.
+  // The driver writes the tower there.
   getWritablePaths: (chain) => [nodeOf(chain).ledger],
-  isForeignKey: (text, chain) => isAnothers(text, nodeOf(chain).identity),
+  isForeignKey: (text, chain) => isForeignKeypair(text, nodeOf(chain).identity),
 };

@@ -2,112 +2,124 @@ import * as z from 'zod';
 import { RpcRefused, type RpcCall } from '../rpc.ts';
 import type { SolanaConsensus } from './saved-votes.ts';
 
-/** What a Solana RPC says, parsed. @throws Error when it says nothing that can be read. */
+/** Typed queries to a Solana RPC. Each throws if the response cannot be parsed. */
 
 const slot = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const identity = z.object({ identity: z.string().max(44) });
 
-export const identityAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<string> =>
-  identity.parse(await ask(url, { method: 'getIdentity' }, signal)).identity;
+export const identityAt = async (
+  call: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<string> => identity.parse(await call(url, { method: 'getIdentity' }, signal)).identity;
 
 export const slotAt = async (
-  ask: RpcCall,
+  call: RpcCall,
   url: string,
   signal: AbortSignal,
   commitment: 'confirmed' | 'finalized' = 'confirmed',
 ): Promise<number> =>
-  slot.parse(await ask(url, { method: 'getSlot', params: [{ commitment }] }, signal));
+  slot.parse(await call(url, { method: 'getSlot', params: [{ commitment }] }, signal));
 
 const noSuchMethod = -32601;
 const noLeaderSlots = -32022;
-const refusedAs =
+const onRpcError =
   (code: number, value: unknown) =>
   (error: unknown): unknown => {
     if (error instanceof RpcRefused && error.code === code) return value;
     throw error;
   };
 
-/** A cluster has this certificate once it has migrated. */
+/** A cluster has this certificate once it has migrated to Alpenglow. */
 export const consensusAt = async (
-  ask: RpcCall,
+  call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<SolanaConsensus> => {
-  const told = await ask(url, { method: 'getAgGenesisCert' }, signal).catch(
-    refusedAs(noSuchMethod, null),
+  const certificate = await call(url, { method: 'getAgGenesisCert' }, signal).catch(
+    onRpcError(noSuchMethod, null),
   );
-  return z.object({}).nullable().parse(told) === null ? 'tower' : 'alpenglow';
+  return z.object({}).nullable().parse(certificate) === null ? 'tower' : 'alpenglow';
 };
 
 const samples = z.tuple([z.object({ numSlots: slot.min(1), samplePeriodSecs: slot.min(1) })]);
 
-/** How long slots took in the last minute. */
-export const slotMsAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<number> => {
+/** The average slot time over the last minute. */
+export const fetchSlotMs = async (
+  call: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<number> => {
   const [last] = samples.parse(
-    await ask(url, { method: 'getRecentPerformanceSamples', params: [1] }, signal),
+    await call(url, { method: 'getRecentPerformanceSamples', params: [1] }, signal),
   );
   return Math.ceil((last.samplePeriodSecs * 1_000) / last.numSlots);
 };
 
-/** @throws RpcRefused -32005 when the node is behind. */
-export const healthAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<void> => {
-  z.literal('ok').parse(await ask(url, { method: 'getHealth' }, signal));
+/** @throws RpcRefused -32005 if the node is behind. */
+export const healthAt = async (call: RpcCall, url: string, signal: AbortSignal): Promise<void> => {
+  z.literal('ok').parse(await call(url, { method: 'getHealth' }, signal));
 };
 
-export const genesisAt = async (ask: RpcCall, url: string, signal: AbortSignal): Promise<string> =>
-  z.string().parse(await ask(url, { method: 'getGenesisHash' }, signal));
+export const fetchGenesisHash = async (
+  call: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<string> => z.string().parse(await call(url, { method: 'getGenesisHash' }, signal));
 
 const epoch = z.looseObject({ absoluteSlot: slot, slotIndex: slot, slotsInEpoch: slot });
 
-/** The first slot of the present epoch, and of the next. */
-export const epochAt = async (
-  ask: RpcCall,
+/** The head, and the first slots of the current and the next epoch. */
+export const fetchEpoch = async (
+  call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<{ head: number; start: number; end: number }> => {
-  const told = epoch.parse(
-    await ask(url, { method: 'getEpochInfo', params: [{ commitment: 'confirmed' }] }, signal),
+  const info = epoch.parse(
+    await call(url, { method: 'getEpochInfo', params: [{ commitment: 'confirmed' }] }, signal),
   );
-  const start = told.absoluteSlot - told.slotIndex;
-  return { head: told.absoluteSlot, start, end: start + told.slotsInEpoch };
+  const start = info.absoluteSlot - info.slotIndex;
+  return { head: info.absoluteSlot, start, end: start + info.slotsInEpoch };
 };
 
 const schedule = z.record(z.string(), z.array(slot).max(500_000)).nullable();
 
 /**
- * Slots in which this identity is the leader, in the epoch that begins with `start`; null when that
- * epoch is not planned yet.
+ * This identity's leader slots in the epoch that begins at `start`; null if that epoch is not
+ * scheduled yet.
  */
-export const leaderSlotsAt = async (
-  ask: RpcCall,
-  of: { url: string; identity: string; start: number },
+export const fetchLeaderSlots = async (
+  call: RpcCall,
+  query: { url: string; identity: string; start: number },
   signal: AbortSignal,
 ): Promise<number[] | null> => {
-  const params = [of.start, { commitment: 'confirmed', identity: of.identity }];
-  const told = schedule.parse(
-    await ask(of.url, { method: 'getLeaderSchedule', params }, signal).catch(
-      refusedAs(noLeaderSlots, {}),
+  const params = [query.start, { commitment: 'confirmed', identity: query.identity }];
+  const leaders = schedule.parse(
+    await call(query.url, { method: 'getLeaderSchedule', params }, signal).catch(
+      onRpcError(noLeaderSlots, {}),
     ),
   );
-  return told === null ? null : (told[of.identity] ?? []).map((index) => of.start + index);
+  return leaders === null
+    ? null
+    : (leaders[query.identity] ?? []).map((index) => query.start + index);
 };
 
 const balance = z.looseObject({ value: z.number().min(0) });
 
-export const balanceAt = async (
-  ask: RpcCall,
-  of: { url: string; account: string },
+export const fetchBalance = async (
+  call: RpcCall,
+  query: { url: string; account: string },
   signal: AbortSignal,
 ): Promise<number> =>
   balance.parse(
-    await ask(
-      of.url,
-      { method: 'getBalance', params: [of.account, { commitment: 'confirmed' }] },
+    await call(
+      query.url,
+      { method: 'getBalance', params: [query.account, { commitment: 'confirmed' }] },
       signal,
     ),
   ).value;
 
-/** Stake is larger than a whole number of JavaScript can be; only whether there is any is used. */
+/** Stake can exceed JavaScript's safe integers, so only whether it is zero is used. */
 const account = z.looseObject({
   votePubkey: z.string(),
   nodePubkey: z.string(),
@@ -126,34 +138,36 @@ export interface VoteAccount {
   readonly lastVote: number;
   readonly node: string;
   readonly staked: boolean;
-  /** It is among the vote accounts of this epoch. */
+  /** True if it is one of this epoch's vote accounts. */
   readonly admitted: boolean;
   readonly delinquent: boolean;
-  /** All the credits it has ever earned. */
+  /** The total credits that it has ever earned. */
   readonly credits: number;
 }
 
-/** Null when the cluster knows no such vote account. */
-export const voteAccountAt = async (
-  ask: RpcCall,
-  of: { url: string; vote: string },
+/** Returns null if the cluster has no such vote account. */
+export const fetchVoteAccount = async (
+  call: RpcCall,
+  query: { url: string; vote: string },
   signal: AbortSignal,
 ): Promise<VoteAccount | null> => {
-  const params = [{ commitment: 'confirmed', votePubkey: of.vote, keepUnstakedDelinquents: true }];
+  const params = [
+    { commitment: 'confirmed', votePubkey: query.vote, keepUnstakedDelinquents: true },
+  ];
   const { current, delinquent } = accounts.parse(
-    await ask(of.url, { method: 'getVoteAccounts', params }, signal),
+    await call(query.url, { method: 'getVoteAccounts', params }, signal),
   );
-  const found = [...current, ...delinquent].filter(({ votePubkey }) => votePubkey === of.vote);
-  if (found.length > 1) throw new Error(`${of.vote} is named ${found.length} times`);
-  const [one] = found;
-  if (one === undefined) return null;
+  const matches = [...current, ...delinquent].filter(({ votePubkey }) => votePubkey === query.vote);
+  if (matches.length > 1) throw new Error(`${query.vote} is named ${matches.length} times`);
+  const [entry] = matches;
+  if (entry === undefined) return null;
   return {
-    lastVote: one.lastVote,
-    node: one.nodePubkey,
-    staked: one.activatedStake > 0,
-    admitted: one.epochVoteAccount,
-    delinquent: current.every(({ votePubkey }) => votePubkey !== of.vote),
-    credits: one.epochCredits.findLast(([epoch]) => Number.isSafeInteger(epoch))?.[1] ?? 0,
+    lastVote: entry.lastVote,
+    node: entry.nodePubkey,
+    staked: entry.activatedStake > 0,
+    admitted: entry.epochVoteAccount,
+    delinquent: current.every(({ votePubkey }) => votePubkey !== query.vote),
+    credits: entry.epochCredits.findLast(([epoch]) => Number.isSafeInteger(epoch))?.[1] ?? 0,
   };
 };
 
@@ -168,12 +182,12 @@ const parsedAccount = z.object({
 
 /** The identity of a vote account, and its voters for this epoch and those already scheduled. */
 export const voteAuthoritiesAt = async (
-  ask: RpcCall,
+  call: RpcCall,
   { url, vote }: { url: string; vote: string },
   signal: AbortSignal,
 ): Promise<{ node: string; voters: string[] }> => {
   const params = [vote, { commitment: 'confirmed', encoding: 'jsonParsed' }];
-  const reply = parsedAccount.parse(await ask(url, { method: 'getAccountInfo', params }, signal));
+  const reply = parsedAccount.parse(await call(url, { method: 'getAccountInfo', params }, signal));
   const { nodePubkey, authorizedVoters } = reply.value.data.parsed.info;
   return { node: nodePubkey, voters: authorizedVoters.map((entry) => entry.authorizedVoter) };
 };

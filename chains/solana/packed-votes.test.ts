@@ -5,7 +5,7 @@ import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
 import { towerOf, voteHistoryOf } from '../../test/system/chains/fakes/solana/saved.ts';
 import { t } from '../../test/support/core.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
-import { areVotes } from './saved-votes.ts';
+import { isValidVotesFile } from './saved-votes.ts';
 
 const me = pairOf();
 const historyOf = (slots: number): Buffer => voteHistoryOf(me, 450_000_000, slots);
@@ -26,8 +26,8 @@ test('one of 400 slots does not fit, and none arrives', async () => {
 
 test('an older guard reads what fits as it is, and takes nothing that is packed', () => {
   expect(packVotes(towerOf(me, 5))).toEqual(towerOf(me, 5));
-  expect(areVotes(packVotes(historyOf(89)), me.address, 'alpenglow')).toBe(true);
-  expect(areVotes(packVotes(historyOf(90)), me.address, 'alpenglow')).toBe(false);
+  expect(isValidVotesFile(packVotes(historyOf(89)), me.address, 'alpenglow')).toBe(true);
+  expect(isValidVotesFile(packVotes(historyOf(90)), me.address, 'alpenglow')).toBe(false);
 });
 
 test.each<[string, () => Buffer]>([

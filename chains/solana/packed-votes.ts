@@ -1,32 +1,35 @@
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import { areVotes, formats, type SolanaConsensus } from './saved-votes.ts';
+import { isValidVotesFile, formats, type SolanaConsensus } from './saved-votes.ts';
 
 /**
- * Saved votes on their way through the node's report. A vote history grows by 180 bytes with each
- * slot above its root, and names each block three times or more, so it compresses well.
+ * Compresses saved votes for the node's report. A vote history grows by 180 bytes per slot above
+ * its root, and repeats each block id at least three times, so it compresses well.
  */
 
-/** What a report holds (core/safety/report.ts). */
-const reportBytes = 16_384;
-/** No larger history would fit, and the guard must not spend its time on one. */
-const largestPackedBytes = 1_000_000;
+/** The limit in core/safety/report.ts. */
+const maxReportBytes = 16_384;
+/** A larger history would not fit even compressed, so the guard does not spend time on it. */
+const maxCompressibleBytes = 1_000_000;
 
-/** What fits stays as it is: an older guard reads only that, and else waits for the floor. */
+/**
+ * Votes that fit are left uncompressed. An older guard reads only that form, and otherwise waits
+ * for the starting watermark.
+ */
 export const packVotes = (votes: Buffer): Buffer =>
-  votes.length <= reportBytes || votes.length > largestPackedBytes
+  votes.length <= maxReportBytes || votes.length > maxCompressibleBytes
     ? votes
     : brotliCompressSync(votes, { params: { [constants.BROTLI_PARAM_QUALITY]: 6 } });
 
-/** Null unless the holder of this identity signed them. */
+/** Returns null unless this identity signed the votes. */
 export const unpackVotes = (
-  handed: Buffer,
+  packed: Buffer,
   identity: string,
   consensus: SolanaConsensus,
 ): Buffer | null => {
-  if (areVotes(handed, identity, consensus)) return handed;
+  if (isValidVotesFile(packed, identity, consensus)) return packed;
   try {
-    const votes = brotliDecompressSync(handed, { maxOutputLength: formats[consensus].maxBytes });
-    return areVotes(votes, identity, consensus) ? votes : null;
+    const votes = brotliDecompressSync(packed, { maxOutputLength: formats[consensus].maxBytes });
+    return isValidVotesFile(votes, identity, consensus) ? votes : null;
   } catch {
     return null;
   }

@@ -14,83 +14,84 @@ import { withCache, type Endpoint } from '../round-cache.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
 import { configOf, type SolanaChain } from './config.ts';
 import {
-  balanceAt,
+  fetchBalance,
   consensusAt,
-  epochAt,
-  genesisAt,
+  fetchEpoch,
+  fetchGenesisHash,
   healthAt,
-  leaderSlotsAt,
+  fetchLeaderSlots,
   slotAt,
-  slotMsAt,
-  voteAccountAt,
+  fetchSlotMs,
+  fetchVoteAccount,
   type VoteAccount,
 } from './node-rpc.ts';
 
-/**
- * Solana from outside: does the head move, and do the votes of the vote account land and earn
- * credits?
- */
+/** Probes Solana: does the head advance, and do the vote account's votes land and earn credits? */
 
 /**
- * A vote further behind the head than this is not of now; a healthy one is one or two slots behind.
+ * A vote further behind the head than this is stale. A healthy validator is one or two slots
+ * behind.
  */
 const freshSlots = 32;
-/** Fewer new slots than this tell nothing: forks and skipped leaders keep votes back that long. */
-const tellingSlots = 8;
+/**
+ * Fewer new slots are inconclusive, because forks and skipped leaders can delay votes that long.
+ */
+const minConclusiveSlots = 8;
 
-/** As slots are meant to be at most; whoever waits looks again. */
-const longestSlotMs = 400;
-/** Two minutes: `--min-idle-time 2` of the operators' guide. */
+/** The longest target slot time. A caller that waits must check again afterwards. */
+const maxSlotMs = 400;
+/** Two minutes, as in `--min-idle-time 2` from the operators' guide. */
 const quietMs = 120_000;
 
 /**
- * Under Alpenglow each epoch takes an admission ticket from the vote account: 1.6 SOL with slots of
- * 400 ms, less with shorter ones. The rent of its 3,762 bytes must stay.
+ * Under Alpenglow, each epoch charges the vote account an admission ticket: 1.6 SOL with slots of
+ * 400 ms, and less with shorter ones. The rent for its 3,762 bytes must remain.
  */
 const ticketLamports = 1_600_000_000 + 27_074_400;
 
-interface SolanaLook {
+interface ProbeConfig {
   readonly chain: SolanaChain;
   readonly policy: Pick<Policy, 'haltAfterMs'>;
 }
 
-/** @throws Error when this vantage cannot tell. */
+/** @throws Error if this vantage is unusable. */
 const readHead = async (
-  { chain }: SolanaLook,
-  ask: RpcCall,
+  { chain }: ProbeConfig,
+  call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<number> => {
-  const genesis = await genesisAt(ask, url, signal);
+  const genesis = await fetchGenesisHash(call, url, signal);
   if (genesis !== chain.genesisHash) {
     throw new Error(`it is on the cluster ${genesis.slice(0, 44)}`);
   }
-  await healthAt(ask, url, signal);
-  return slotAt(ask, url, signal);
+  await healthAt(call, url, signal);
+  return slotAt(call, url, signal);
 };
 
-const why = (error: unknown): string =>
+const formatError = (error: unknown): string =>
   `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`;
 
-const isVoting = (account: VoteAccount, head: number, before: PreviousProbe | null): boolean => {
-  const was = before?.memory.lastSigned ?? null;
-  if (was === null) return head - account.lastVote <= freshSlots;
-  const credits = before?.memory.counts?.['credits'];
-  // Late votes land without earning anything; a delinquent that catches up earns again.
+const isVoting = (account: VoteAccount, head: number, previous: PreviousProbe | null): boolean => {
+  const previousVote = previous?.memory.lastSigned ?? null;
+  if (previousVote === null) return head - account.lastVote <= freshSlots;
+  const credits = previous?.memory.counts?.['credits'];
+  // Late votes land without earning credits. A delinquent validator that catches up earns them
+  // again.
   return (
-    account.lastVote > was &&
+    account.lastVote > previousVote &&
     (!account.delinquent || (credits !== undefined && account.credits > credits))
   );
 };
 
-/** A warning to add to a sentence, or nothing. It never changes what is observed. */
-const ticketWarning = async (
+/** A warning to append to the message, or an empty string. It never changes the observation. */
+const getTicketWarning = async (
   { voteAccount }: SolanaChain,
-  { url, signal, cache: answers }: Endpoint,
+  { url, signal, cache }: Endpoint,
 ): Promise<string> => {
   try {
-    if ((await consensusAt(withCache(answers, callRpc), url, signal)) === 'tower') return '';
-    const lamports = await balanceAt(callRpc, { url, account: voteAccount }, signal);
+    if ((await consensusAt(withCache(cache, callRpc), url, signal)) === 'tower') return '';
+    const lamports = await fetchBalance(callRpc, { url, account: voteAccount }, signal);
     return lamports >= ticketLamports
       ? ''
       : ` LowTicket: the vote account has ${lamports} lamports, and the next epoch's admission needs up to ${ticketLamports}; send it some.`;
@@ -99,24 +100,24 @@ const ticketWarning = async (
   }
 };
 
-const admission = 'It needs active stake, a BLS key and the money for its admission ticket.';
+const admissionHint = 'It needs active stake, a BLS key and the money for its admission ticket.';
 
-const judge = async (
-  config: SolanaLook,
-  of: { head: number; account: VoteAccount; before: PreviousProbe | null },
-  at: Endpoint,
+const evaluate = async (
+  config: ProbeConfig,
+  input: { head: number; account: VoteAccount; before: PreviousProbe | null },
+  endpoint: Endpoint,
 ): Promise<ProbeReading> => {
-  const { head, account, before } = of;
-  const { url, signal } = at;
+  const { head, account, before: previous } = input;
+  const { url, signal } = endpoint;
   const { chain } = config;
   const counts = { credits: account.credits };
-  const told = (look: ProbeReading): ProbeReading => ({
-    ...look,
-    memory: { ...look.memory, counts },
+  const withCounts = (reading: ProbeReading): ProbeReading => ({
+    ...reading,
+    memory: { ...reading.memory, counts },
   });
-  if (isVoting(account, head, before)) {
-    const warning = await ticketWarning(chain, at);
-    return told(
+  if (isVoting(account, head, previous)) {
+    const warning = await getTicketWarning(chain, endpoint);
+    return withCounts(
       advancedHead(
         head,
         account.lastVote,
@@ -126,34 +127,37 @@ const judge = async (
     );
   }
   if (!account.admitted) {
-    return told(
+    return withCounts(
       unobservable(
-        `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover cures nothing. ${admission}`,
-        before,
+        `NotAdmitted: ${chain.voteAccount} has no vote in this epoch, and a failover cures nothing. ${admissionHint}`,
+        previous,
       ),
     );
   }
-  const known = before?.memory.head ?? null;
-  if (known !== null && head - known < tellingSlots) {
-    // With its head, this reading counts as too early and not as a vantage that is down.
-    const { result, memory } = unobservable(`Only ${head - known} slots since ${known}.`, before);
-    return told({ result: { ...result, head }, memory });
+  const previousHead = previous?.memory.head ?? null;
+  if (previousHead !== null && head - previousHead < minConclusiveSlots) {
+    // Including the head marks this reading as too early, not as a vantage that is down.
+    const { result, memory } = unobservable(
+      `Only ${head - previousHead} slots since ${previousHead}.`,
+      previous,
+    );
+    return withCounts({ result: { ...result, head }, memory });
   }
-  const lamports = await balanceAt(callRpc, { url, account: chain.identity }, signal);
-  // Under Alpenglow a vote is no transaction, and the identity pays nothing for it.
+  const lamports = await fetchBalance(callRpc, { url, account: chain.identity }, signal);
+  // Under Alpenglow a vote is not a transaction, so it costs the identity nothing.
   if (
     lamports < chain.minBalanceLamports &&
     (await consensusAt(callRpc, url, signal).catch(() => 'tower')) === 'tower'
   ) {
-    return told(
+    return withCounts(
       unobservable(
         `LowBalance: ${chain.identity} has ${lamports} lamports left to pay for votes; send it some, a failover cures nothing.`,
-        before,
+        previous,
       ),
     );
   }
   const state = account.delinquent ? 'delinquent' : 'current';
-  return told(
+  return withCounts(
     advancedHead(
       head,
       account.lastVote,
@@ -165,83 +169,94 @@ const judge = async (
 
 const probe = {
   look: async (
-    config: SolanaLook,
-    { url, signal, cache: answers }: Endpoint,
-    before: PreviousProbe | null,
+    config: ProbeConfig,
+    { url, signal, cache }: Endpoint,
+    previous: PreviousProbe | null,
   ): Promise<ProbeReading> => {
     try {
-      const head = await readHead(config, withCache(answers, callRpc), url, signal);
-      const known = before?.memory.head ?? null;
-      if (before !== null && known !== null && head <= known) {
-        return unchangedHead(before, known, config.policy.haltAfterMs);
+      const head = await readHead(config, withCache(cache, callRpc), url, signal);
+      const previousHead = previous?.memory.head ?? null;
+      if (previous !== null && previousHead !== null && head <= previousHead) {
+        return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
       }
-      const account = await voteAccountAt(callRpc, { url, vote: config.chain.voteAccount }, signal);
+      const account = await fetchVoteAccount(
+        callRpc,
+        { url, vote: config.chain.voteAccount },
+        signal,
+      );
       if (account === null) {
         return unobservable(
           `${config.chain.voteAccount} is no vote account of this cluster.`,
-          before,
+          previous,
         );
       }
       if (account.node !== config.chain.identity) {
         return unobservable(
           `${config.chain.voteAccount} votes by ${account.node}, not ${config.chain.identity}.`,
-          before,
+          previous,
         );
       }
       if (!account.staked) {
-        return unobservable(`${config.chain.voteAccount} has no stake in this epoch.`, before);
+        return unobservable(`${config.chain.voteAccount} has no stake in this epoch.`, previous);
       }
-      return await judge(config, { head, account, before }, { url, signal, cache: answers });
+      return await evaluate(config, { head, account, before: previous }, { url, signal, cache });
     } catch (error) {
-      return unobservable(why(error), before);
+      return unobservable(formatError(error), previous);
     }
   },
   landed: async (
-    config: SolanaLook,
+    config: ProbeConfig,
     url: string,
     above: number,
     signal: AbortSignal,
   ): Promise<SignatureSearch> => {
     try {
       const head = await readHead(config, callRpc, url, signal);
-      const account = await voteAccountAt(callRpc, { url, vote: config.chain.voteAccount }, signal);
+      const account = await fetchVoteAccount(
+        callRpc,
+        { url, vote: config.chain.voteAccount },
+        signal,
+      );
       if (account === null) throw new Error('no such vote account');
       return { signed: account.lastVote > above, head, whole: true };
     } catch {
       return { signed: false, head: null, whole: false };
     }
   },
-  head: (config: SolanaLook, url: string, signal: AbortSignal): Promise<number | null> =>
+  head: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
     readHead(config, callRpc, url, signal).catch(() => null),
-  /** Votes are due always; what is looked for is where no leader slot is. */
+  /** Votes are always due, so this looks for a window without leader slots. */
   quietIn: async (
-    config: SolanaLook,
+    config: ProbeConfig,
     url: string,
     withinMs: DurationMs,
     signal: AbortSignal,
   ): Promise<number | null> => {
     try {
       await readHead(config, callRpc, url, signal);
-      const { head, start, end } = await epochAt(callRpc, url, signal);
-      const of = { url, identity: config.chain.identity };
+      const { head, start, end } = await fetchEpoch(callRpc, url, signal);
+      const query = { url, identity: config.chain.identity };
       const slotMs = Math.min(
-        longestSlotMs,
-        await slotMsAt(callRpc, url, signal).catch(() => Infinity),
+        maxSlotMs,
+        await fetchSlotMs(callRpc, url, signal).catch(() => Infinity),
       );
       const quietSlots = Math.ceil(quietMs / slotMs);
       const within = Math.floor(withinMs / slotMs);
-      const due = await leaderSlotsAt(callRpc, { ...of, start }, signal);
-      if (due === null) return null;
-      const later =
+      const leaderSlots = await fetchLeaderSlots(callRpc, { ...query, start }, signal);
+      if (leaderSlots === null) return null;
+      const nextEpochSlots =
         head + within + quietSlots < end
           ? null
-          : await leaderSlotsAt(callRpc, { ...of, start: end }, signal);
-      const known = later === null ? end : end + (end - start);
-      const best = findBestWindow(findGaps([...due, ...(later ?? [])], { head, end: known }), {
-        head,
-        within,
-        enough: quietSlots,
-      });
+          : await fetchLeaderSlots(callRpc, { ...query, start: end }, signal);
+      const scheduleEnd = nextEpochSlots === null ? end : end + (end - start);
+      const best = findBestWindow(
+        findGaps([...leaderSlots, ...(nextEpochSlots ?? [])], { head, end: scheduleEnd }),
+        {
+          head,
+          within,
+          enough: quietSlots,
+        },
+      );
       return best === null ? null : (best.start - head) * slotMs;
     } catch {
       return null;
@@ -249,15 +264,16 @@ const probe = {
   },
 };
 
-const seenOf = ({ chain, policy }: ValidatorConfig): SolanaLook => ({
+const toProbeConfig = ({ chain, policy }: ValidatorConfig): ProbeConfig => ({
   chain: configOf(chain),
   policy,
 });
 
 export const solanaProbe: ChainProbe = {
-  observe: (config, at, before) => probe.look(seenOf(config), at, before),
-  findSignature: (config, url, above, signal) => probe.landed(seenOf(config), url, above, signal),
-  getHead: (config, url, signal) => probe.head(seenOf(config), url, signal),
+  observe: (config, endpoint, previous) => probe.look(toProbeConfig(config), endpoint, previous),
+  findSignature: (config, url, above, signal) =>
+    probe.landed(toProbeConfig(config), url, above, signal),
+  getHead: (config, url, signal) => probe.head(toProbeConfig(config), url, signal),
   getQuietDelay: (config, url, withinMs, signal) =>
-    probe.quietIn(seenOf(config), url, withinMs, signal),
+    probe.quietIn(toProbeConfig(config), url, withinMs, signal),
 };

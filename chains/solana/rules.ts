@@ -2,8 +2,8 @@ import type { ChainRules } from '../../core/config/chain-rules.ts';
 import { config, configOf } from './config.ts';
 
 /**
- * Votes that were signed and have not landed are older than this many slots, or bind nobody: what
- * operators wait without the tower.
+ * How long operators wait without the tower. After this many slots, a signed vote that never landed
+ * no longer binds.
  */
 export const slotsWithoutTower = 200;
 
@@ -12,7 +12,7 @@ export const rules: ChainRules = {
   config,
   keysOf: (chain) => {
     const { genesisHash, identity, voteAccount } = configOf(chain);
-    // Two identities with the voter key of one vote account would both vote.
+    // Two identities with the same vote account's voter key would both vote.
     return [...new Set([identity, voteAccount])].map((key) => `${genesisHash} ${key}`);
   },
   duty: () => ({ kind: 'slot' }),
@@ -32,8 +32,8 @@ export const rules: ChainRules = {
       watermarkMargin: slotsWithoutTower,
       maxLag: 50,
     },
-    // Without the tower the next holder waits two hundred slots, some 80 s, before its first vote;
-    // its landing is to be seen after that.
+    // Without the tower, the next holder waits 200 slots (about 80 s) before its first vote, which
+    // must then land.
     timing: { coolDownMs: 600_000, verifyDeadlineMs: 240_000 },
   },
   check: ({ policy }) =>

@@ -5,7 +5,14 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
 import { towerOf } from '../../test/system/chains/fakes/solana/saved.ts';
 import { keysOf } from './keys.ts';
-import { hasVotes, areVotes, readVotes, setAside, votesFile, writeVotes } from './saved-votes.ts';
+import {
+  hasVotes,
+  isValidVotesFile,
+  readVotes,
+  setAside,
+  votesFile,
+  writeVotes,
+} from './saved-votes.ts';
 
 const me = pairOf();
 const other = pairOf();
@@ -24,7 +31,7 @@ const changed = (change: (bytes: Buffer) => void): Buffer => {
 };
 
 test('a tower that the identity signed holds', () => {
-  expect(areVotes(tower, me.address, 'tower')).toBe(true);
+  expect(isValidVotesFile(tower, me.address, 'tower')).toBe(true);
 });
 test.each<[string, Buffer]>([
   ['of another identity', towerOf(other, 5)],
@@ -41,7 +48,7 @@ test.each<[string, Buffer]>([
   ['too large', Buffer.concat([tower, Buffer.alloc(16_384)])],
   ['empty', Buffer.alloc(0)],
 ])('one %s does not', (_, bytes) => {
-  expect(areVotes(bytes, me.address, 'tower')).toBe(false);
+  expect(isValidVotesFile(bytes, me.address, 'tower')).toBe(false);
   writeFileSync(votesFile(ledger, me.address, 'tower'), bytes);
   expect(readVotes(ledger, me.address, 'tower')).toBe(null);
 });

@@ -6,34 +6,38 @@ import { replaceForUser } from '../../adapters/os/users-file.ts';
 import { fromBase58 } from '../base58.ts';
 
 /**
- * What a validator remembers of its own votes: the tower, or under Alpenglow the vote history.
- * Agave writes it before each vote leaves, signed with the identity: 4 bytes version, 64 bytes
- * signature, 8 bytes length, and the data, which begins with the identity.
+ * A validator's record of its own votes: the tower, or under Alpenglow the vote history. Agave
+ * writes it before sending each vote, signed with the identity. The layout is a 4-byte version, a
+ * 64-byte signature, an 8-byte length, and the data, which begins with the identity.
  */
 
-/** A tower has about 2 KB. A vote history grows while the cluster finalises nothing. */
+/** A tower is about 2 KB. A vote history grows while the cluster finalizes nothing. */
 export const formats = {
   tower: { name: 'tower', prefix: 'tower-1_9', version: 1, maxBytes: 16_384 },
   alpenglow: { name: 'vote history', prefix: 'vote_history', version: 0, maxBytes: 16_000_000 },
 } as const;
 export type SolanaConsensus = keyof typeof formats;
-const both = ['tower', 'alpenglow'] as const;
-const headBytes = 4 + 64 + 8;
+const consensusKinds = ['tower', 'alpenglow'] as const;
+const headerBytes = 4 + 64 + 8;
 
 export const votesFile = (ledger: string, identity: string, consensus: SolanaConsensus): string =>
   join(ledger, `${formats[consensus].prefix}-${identity}.bin`);
 
-/** True when the holder of this identity signed these bytes. It does not tell how old they are. */
-export const areVotes = (bytes: Buffer, identity: string, consensus: SolanaConsensus): boolean => {
+/** True if this identity signed these bytes. They may still be stale. */
+export const isValidVotesFile = (
+  bytes: Buffer,
+  identity: string,
+  consensus: SolanaConsensus,
+): boolean => {
   const { version, maxBytes } = formats[consensus];
   if (
     bytes.length > maxBytes ||
-    bytes.length < headBytes + 32 ||
+    bytes.length < headerBytes + 32 ||
     bytes.readUInt32LE(0) !== version
   ) {
     return false;
   }
-  const data = bytes.subarray(headBytes);
+  const data = bytes.subarray(headerBytes);
   if (bytes.readBigUInt64LE(68) !== BigInt(data.length)) return false;
   const key = fromBase58(identity);
   return (
@@ -43,7 +47,7 @@ export const areVotes = (bytes: Buffer, identity: string, consensus: SolanaConse
   );
 };
 
-/** Null when there is no file that holds. */
+/** Returns null if there is no valid file. */
 export const readVotes = (
   ledger: string,
   identity: string,
@@ -53,13 +57,13 @@ export const readVotes = (
     const file = votesFile(ledger, identity, consensus);
     if (statSync(file).size > formats[consensus].maxBytes) return null;
     const bytes = readFileSync(file);
-    return areVotes(bytes, identity, consensus) ? bytes : null;
+    return isValidVotesFile(bytes, identity, consensus) ? bytes : null;
   } catch {
     return null;
   }
 };
 
-/** Once there is a vote history, agave leaves the tower as it is. */
+/** Once there is a vote history, agave stops updating the tower. */
 export const newestVotes = (ledger: string, identity: string): Buffer | null =>
   readVotes(
     ledger,
@@ -67,22 +71,22 @@ export const newestVotes = (ledger: string, identity: string): Buffer | null =>
     existsSync(votesFile(ledger, identity, 'alpenglow')) ? 'alpenglow' : 'tower',
   );
 
-const filesIn = (ledger: string, identity: string): string[] =>
-  both
+const listVoteFiles = (ledger: string, identity: string): string[] =>
+  consensusKinds
     .map((consensus) => votesFile(ledger, identity, consensus))
     .filter((file) => existsSync(file));
 
 export const hasVotes = (ledger: string, identity: string): boolean =>
-  filesIn(ledger, identity).length > 0;
+  listVoteFiles(ledger, identity).length > 0;
 
-/** Changes with each vote, however large the file is. */
+/** A cheap fingerprint that changes with each vote, regardless of the file's size. */
 export const stampOf = (ledger: string, identity: string): string =>
-  filesIn(ledger, identity)
+  listVoteFiles(ledger, identity)
     .map((file) => statSync(file))
     .map(({ ino, size, mtimeMs }) => `${ino} ${size} ${mtimeMs}`)
     .join();
 
-/** Puts them where the validator looks, for the validator's user. Durable when it returns. */
+/** Writes the votes where the validator reads them, owned by its user. Durable on return. */
 export const writeVotes = (
   ledger: string,
   identity: string,
@@ -93,7 +97,10 @@ export const writeVotes = (
   replaceForUser(votesFile(ledger, identity, consensus), bytes, { uid, gid, mode: 0o600 });
 };
 
-/** Files of an earlier term lack the votes of other nodes since. They are kept for people. */
+/**
+ * Files from an earlier term lack the votes that other nodes have cast since. They are kept for
+ * operators to inspect.
+ */
 export const setAside = (ledger: string, identity: string): void => {
-  for (const file of filesIn(ledger, identity)) renameSync(file, `${file}.old`);
+  for (const file of listVoteFiles(ledger, identity)) renameSync(file, `${file}.old`);
 };

@@ -4,14 +4,14 @@ import type { ChainConfig } from '../../core/config/config.ts';
 const path = z.string().startsWith('/').max(300);
 
 /**
- * `chain` in validators.yaml. Any daemon: progress and head are numbers in JSON documents, found by
- * JSON pointer (RFC 6901).
+ * `chain` in validators.yaml, for any daemon. Progress and head are numbers in JSON documents,
+ * located by JSON pointer (RFC 6901).
  */
 export const config = z.strictObject({
   kind: z.literal('systemd'),
   progressPath: path.describe('Path on each vantage of the document that shows its own last duty'),
   progressPointer: path.describe('JSON pointer to that number'),
-  // When it stands still too, it is not this validator's failure.
+  // If the head stalls too, the failure is not this validator's.
   headPath: path.describe('Path of the document that shows the head of the whole chain'),
   headPointer: path.describe('JSON pointer to that number'),
 });
@@ -22,22 +22,25 @@ const argv = z.array(z.string().min(1).max(500)).min(1).max(30);
 /** `chain` in the guard's configuration. */
 export const node = z.strictObject({
   kind: z.literal('systemd'),
-  /** Prints {"synced": boolean, "height": number}; asked on active and standby alike. */
+  /** Prints {"synced": boolean, "height": number}. Runs on both holder and standby. */
   healthCommand: argv,
   /** Exits 0 once the daemon is ready to sign. */
   readinessCommand: argv,
-  /** Prints the last duty's number after the stop, or null when the daemon cannot tell. */
+  /** Prints the last duty's number after the stop, or null if the daemon does not know it. */
   watermarkCommand: argv.nullable(),
-  /** Must exit 0 before activation: a shared state store is fenced, a channel state is whole. */
+  /**
+   * Must exit 0 before activation, for example once a shared state store is fenced or a channel
+   * state is complete.
+   */
   stateCheckCommand: argv.nullable(),
   /**
-   * How long the daemon stays down after its guard ended in a term that it had opened, in
-   * milliseconds: until what it signed before is too old to be signed again. 0 only where it has
-   * each signature on the disk before that leaves.
+   * How long the daemon stays down, in milliseconds, when its guard restarts in a term that it had
+   * activated. By then, earlier duties must be too old to be signed again. Use 0 only if the daemon
+   * saves each signature to disk before releasing it.
    */
   restMs: z.number().int().min(0).max(86_400_000).prefault(0),
 });
 export type SystemdNode = z.infer<typeof node>;
 
-export const configOf = (chain: ChainConfig): SystemdConfig => config.parse(chain);
+export const parseConfig = (chain: ChainConfig): SystemdConfig => config.parse(chain);
 export const nodeOf = (chain: ChainConfig): SystemdNode => node.parse(chain);

@@ -1,5 +1,5 @@
 import type { Vault } from '../../adapters/aws/vault.ts';
-import { configOf as ethereumConfig } from '../../chains/ethereum/config.ts';
+import { parseConfig as ethereumConfig } from '../../chains/ethereum/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { cometbftKey } from '../../chains/cometbft/key-format.ts';
-import { keysInKeystores } from '../../chains/ethereum/keystore-files.ts';
+import { decryptKeystores } from '../../chains/ethereum/keystore-files.ts';
 import { UnsupportedKey, type ParsedKey } from '../../chains/key-format.ts';
 import { findKeyFormat, keyFormats } from '../../chains/key-formats.ts';
 import type { ChainConfig } from '../../core/config/config.ts';
@@ -161,7 +161,7 @@ export const readKeystores = async (
       progress(`Opened ${opened} of ${all} keystores.`);
     }
   };
-  const { plaintext, publicKeys, set, passedOver, forImport } = await keysInKeystores({
+  const { plaintext, publicKeys, set, passedOver, forImport } = await decryptKeystores({
     keystores,
     passwords,
     onOpened,

@@ -1,7 +1,7 @@
-import { historyOf } from '../../chains/ethereum/eip3076.ts';
+import { toHistory } from '../../chains/ethereum/eip3076.ts';
 import { writeInterchange } from '../../chains/ethereum/interchange.ts';
 import {
-  askKeymanager,
+  callKeymanager,
   type KeymanagerPlace,
   type KeymanagerRequest,
 } from '../../chains/ethereum/keymanager-api.ts';
@@ -24,7 +24,7 @@ export const keymanagerExchanges = async (
   const secret = Buffer.alloc(32, 7);
   const { publicKey } = (await loadBls())(secret);
   const { keystore, password } = await sealKeystore({ publicKey, secret });
-  const history = historyOf({ kind: 'eip3076', slot: 10, source: 1, target: 2 });
+  const history = toHistory({ kind: 'eip3076', slot: 10, source: 1, target: 2 });
   const floor = writeInterchange(new Map([[publicKey, history]]), genesisValidatorsRoot);
   const path = '/eth/v1/keystores';
   const list = { method: 'GET', path } as const;
@@ -50,7 +50,7 @@ export const keymanagerExchanges = async (
   ];
   const exchanges: KeymanagerExchange[] = [];
   for (const [what, request] of requests) {
-    const { status, text } = await askKeymanager(place, request, new AbortController().signal);
+    const { status, text } = await callKeymanager(place, request, new AbortController().signal);
     exchanges.push({ what, status, body: jsonIn(text) ?? null });
   }
   return exchanges;

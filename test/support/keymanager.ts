@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { merge, noHistory, type KeyHistory } from '../../chains/ethereum/eip3076.ts';
+import { mergeHistories, noHistory, type KeyHistory } from '../../chains/ethereum/eip3076.ts';
 import type { Messages } from '../../chains/ethereum/floor.ts';
 import { readInterchange, writeMessages } from '../../chains/ethereum/interchange.ts';
 import { openKeystore } from '../../chains/ethereum/keystore.ts';
@@ -170,7 +170,7 @@ export class TestClient {
       [
         ...blocks.map((block) => ({ block, vote: null })),
         ...votes.map((vote) => ({ block: null, vote })),
-      ].reduce<KeyHistory>(merge, noHistory);
+      ].reduce<KeyHistory>(mergeHistories, noHistory);
     return new Map([...this.#messages].map(([key, one]) => [key, highestOf(one)]));
   }
 

@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { SecretKey } from '@chainsafe/blst';
 
-/** BLS12-381 by blst. It is native code, so it is loaded where keys are, and nowhere else. */
+/** BLS12-381 through blst. It is native code, so it is loaded only where keys are used. */
 
 export interface BlsKey {
-  /** `0x` and 96 hex. */
+  /** `0x` and 96 hex digits. */
   readonly publicKey: string;
-  /** `0x` and 192 hex. @param root 32 bytes. */
+  /** Returns `0x` and 192 hex digits. @param root 32 bytes. */
   readonly sign: (root: Buffer) => string;
 }
 
@@ -17,31 +17,32 @@ interface Blst {
 
 let loaded: Blst | null = null;
 
-// No literal: bundles carry no native code. The guard has its own copy beside it.
+// Not a string literal, so that bundlers leave the native code out. The guard ships its own copy.
 const library = ['@chainsafe', 'blst'].join('/');
 
-/** The copy beside the program, where `npm run bundle:guard` puts one; null when there is none. */
-export const blstBeside = (programs: readonly (string | undefined)[]): string | null =>
+/** The copy that `npm run bundle:guard` puts beside the program, or null. */
+export const findBundledBlst = (programs: readonly (string | undefined)[]): string | null =>
   programs
     .flatMap((program) => (program === undefined ? [] : [join(dirname(program), 'blst.node')]))
     .find((file) => existsSync(file)) ?? null;
 
-/** @throws when it is not for this machine. */
-export const blstIn = (file: string): Blst => {
+/** @throws if the file was not built for this machine. */
+export const loadBlstFile = (file: string): Blst => {
   const module: { exports: Partial<Blst> } = { exports: {} };
   process.dlopen(module, file);
-  const { SecretKey: found } = module.exports;
-  if (found === undefined) throw new Error(`${file} is no blst`);
-  return { SecretKey: found };
+  const { SecretKey: secretKey } = module.exports;
+  if (secretKey === undefined) throw new Error(`${file} is no blst`);
+  return { SecretKey: secretKey };
 };
 
 /**
  * Loads the library. Signing itself is synchronous.
- * @throws when there is none for this machine.
+ * @throws if there is no build for this machine.
  */
 export const loadBls = async (): Promise<(secret: Buffer) => BlsKey> => {
-  const beside = blstBeside([process.argv[1], process.execPath]);
-  const blst = (loaded ??= beside === null ? ((await import(library)) as Blst) : blstIn(beside));
+  const bundled = findBundledBlst([process.argv[1], process.execPath]);
+  const blst = (loaded ??=
+    bundled === null ? ((await import(library)) as Blst) : loadBlstFile(bundled));
   return (secret) => {
     const key: SecretKey = blst.SecretKey.fromBytes(secret);
     return { publicKey: key.toPublicKey().toHex(), sign: (root) => key.sign(root).toHex() };
@@ -51,20 +52,20 @@ export const loadBls = async (): Promise<(secret: Buffer) => BlsKey> => {
 const secretBytes = 32;
 
 /**
- * The secret keys of a key file: 64 hex each, one a line. The caller wipes them.
- * @throws Error when it is not so; it never says what stands there.
+ * Parses a key file with 64 hex digits per line. The caller wipes the result.
+ * @throws Error on any other content. The message never quotes the file.
  */
-export const secretsOf = (file: Buffer): Buffer[] => {
+export const parseSecrets = (file: Buffer): Buffer[] => {
   const lines = file
     .toString('latin1')
     .split(/\s+/)
-    .filter((one) => one !== '');
-  const whole = lines.map((one) => one.replace(/^0x/, ''));
-  const wrong = whole.findIndex((one) => !/^[0-9a-fA-F]{64}$/.test(one));
-  if (wrong !== -1 || whole.length === 0) {
+    .filter((line) => line !== '');
+  const hexKeys = lines.map((line) => line.replace(/^0x/, ''));
+  const invalidIndex = hexKeys.findIndex((hex) => !/^[0-9a-fA-F]{64}$/.test(hex));
+  if (invalidIndex !== -1 || hexKeys.length === 0) {
     throw new Error(
-      `the key file has no secret key of ${secretBytes * 2} hex digits in line ${wrong + 1}`,
+      `the key file has no secret key of ${secretBytes * 2} hex digits in line ${invalidIndex + 1}`,
     );
   }
-  return whole.map((one) => Buffer.from(one, 'hex'));
+  return hexKeys.map((hex) => Buffer.from(hex, 'hex'));
 };

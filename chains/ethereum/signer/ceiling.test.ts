@@ -29,7 +29,7 @@ class Holder {
 
   sign(mark: EthereumMark): void {
     if (this.ceiling.allows(mark)) this.signed = join(this.signed, mark);
-    else this.ceiling.ask(mark);
+    else this.ceiling.request(mark);
   }
 
   send(): void {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import oracle from '../fixtures/roots.json' with { type: 'json' };
 import { rooted, signRequest, signingRootOf } from './duties.ts';
-import { bitlistRoot, hexOf, merkleize, uint64Root, vectorRoot } from './ssz.ts';
+import { bitlistRoot, toHex, merkleize, uint64Root, vectorRoot } from './ssz.ts';
 
 /** Roots as @lodestar/types and @chainsafe/ssz compute them. */
 
@@ -37,7 +37,7 @@ const contribution = {
 
 const rootOf = (body: unknown): string => {
   const request = signRequest.parse(body);
-  return hexOf(
+  return toHex(
     signingRootOf({
       duty: rooted(request, epochOf),
       fork: request.fork_info,
@@ -190,12 +190,12 @@ describe('roots', () => {
   });
   test('an empty bit list has the root of nothing with its length', () => {
     // sha256 of the root of 8 zero chunks and of zero.
-    expect(hexOf(bitlistRoot('0x01', 2048))).toBe(
-      hexOf(merkleize([merkleize([], 8), uint64Root(0)])),
+    expect(toHex(bitlistRoot('0x01', 2048))).toBe(
+      toHex(merkleize([merkleize([], 8), uint64Root(0)])),
     );
   });
   test('a number is little-endian in 32 bytes', () => {
-    expect(hexOf(uint64Root('258'))).toBe(`0x0201${'00'.repeat(30)}`);
-    expect(hexOf(vectorRoot('0x0102'))).toBe(`0x0102${'00'.repeat(30)}`);
+    expect(toHex(uint64Root('258'))).toBe(`0x0201${'00'.repeat(30)}`);
+    expect(toHex(vectorRoot('0x0102'))).toBe(`0x0102${'00'.repeat(30)}`);
   });
 });

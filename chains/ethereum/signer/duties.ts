@@ -4,7 +4,7 @@ import { byteList, count, hexBytes, root, signature, uint64 } from './fields.ts'
 import {
   bitlistRoot,
   byteListRoot,
-  bytesOf,
+  fromHex,
   containerRoot,
   progressiveBitlistRoot,
   progressiveContainerRoot,
@@ -13,8 +13,8 @@ import {
 } from './ssz.ts';
 
 /**
- * What a validator client asks to have signed, in the bodies of Web3Signer's API, and the root of
- * each by the consensus specification.
+ * The signing requests of the Web3Signer API, and the root of each according to the consensus
+ * specification.
  */
 
 const bits = z.string().regex(/^0x([0-9a-fA-F]{2}){1,20000}$/);
@@ -54,14 +54,14 @@ const contribution = z.object({
 });
 
 /**
- * Only the header of a block can be checked without its fork's whole format; clients send it since
+ * Only a block's header can be verified without its fork's full format. Clients send it since
  * Bellatrix.
  */
 const beaconBlock = z.object({ version: z.string().max(20), block_header: header });
 
 const authBytes = 4_096;
-/** A later fork may give the same fields another root, so only this one is signed. */
-const ofGloas = <S extends z.ZodType>(data: S) =>
+/** A later fork may hash the same fields differently, so only Gloas is accepted. */
+const gloasOnly = <S extends z.ZodType>(data: S) =>
   z.object({ version: z.string().regex(/^gloas$/i), data });
 
 const duty = z.discriminatedUnion('type', [
@@ -108,7 +108,7 @@ const duty = z.discriminatedUnion('type', [
   }),
   z.object({
     type: z.literal('PAYLOAD_ATTESTATION_MESSAGE'),
-    payload_attestation_message: ofGloas(
+    payload_attestation_message: gloasOnly(
       z.object({
         beacon_block_root: root,
         slot: count,
@@ -119,7 +119,7 @@ const duty = z.discriminatedUnion('type', [
   }),
   z.object({
     type: z.literal('PROPOSER_PREFERENCES'),
-    proposer_preferences: ofGloas(
+    proposer_preferences: gloasOnly(
       z.object({
         dependent_root: root,
         proposal_slot: count,
@@ -131,24 +131,25 @@ const duty = z.discriminatedUnion('type', [
   }),
   z.object({
     type: z.literal('BUILDER_REQUEST_AUTH'),
-    builder_request_auth: ofGloas(z.object({ data: byteList(authBytes), slot: count })),
+    builder_request_auth: gloasOnly(z.object({ data: byteList(authBytes), slot: count })),
   }),
   z.object({
     type: z.literal('EXECUTION_PAYLOAD_ENVELOPE'),
-    execution_payload_envelope: ofGloas(envelope),
+    execution_payload_envelope: gloasOnly(envelope),
   }),
 ]);
 export type SigningRequest = z.infer<typeof duty>;
 
-/** It is signed for builders, under the genesis fork version, and names no chain. */
+/** Builder messages are signed under the genesis fork version, and name no chain. */
 export const isForBuilders = ({ type }: SigningRequest): boolean =>
   type === 'VALIDATOR_REGISTRATION' || type === 'BUILDER_REQUEST_AUTH';
 
-/** The address to which this signature tells builders to pay. */
-export const feeRecipientOf = (of: SigningRequest): string | undefined => {
-  if (of.type === 'VALIDATOR_REGISTRATION') return of.validator_registration.fee_recipient;
-  return of.type === 'PROPOSER_PREFERENCES'
-    ? of.proposer_preferences.data.fee_recipient
+/** The address that this signature instructs builders to pay. */
+export const feeRecipientOf = (request: SigningRequest): string | undefined => {
+  if (request.type === 'VALIDATOR_REGISTRATION')
+    return request.validator_registration.fee_recipient;
+  return request.type === 'PROPOSER_PREFERENCES'
+    ? request.proposer_preferences.data.fee_recipient
     : undefined;
 };
 
@@ -169,10 +170,10 @@ export const signRequest = z.intersection(
 export type SignRequest = z.infer<typeof signRequest>;
 
 /**
- * What a duty is: its root, its domain, and the epoch by which the fork's version is chosen (null:
- * none, the genesis one).
+ * A duty's root, its domain, and the epoch that selects the fork version (null for the genesis
+ * version).
  */
-export interface Rooted {
+export interface RootedDuty {
   readonly objectRoot: Buffer;
   readonly domainType: string;
   readonly epoch: number | null;
@@ -196,163 +197,176 @@ const domains = {
   BUILDER_REQUEST_AUTH: '0b000001',
 } as const satisfies Record<SigningRequest['type'], string>;
 
-// 2048 members of a committee; since Electra of all 64 committees of a slot together.
+// A committee has up to 2048 members. Since Electra, an aggregate covers all 64 committees of a
+// slot.
 const committeeBits = 2_048;
 const allCommitteesBits = 131_072;
 
-const checkpointRoot = (of: z.infer<typeof checkpoint>): Buffer =>
-  containerRoot(uint64Root(of.epoch), bytesOf(of.root));
+const checkpointRoot = (value: z.infer<typeof checkpoint>): Buffer =>
+  containerRoot(uint64Root(value.epoch), fromHex(value.root));
 
-export const attestationRoot = (of: z.infer<typeof attestationData>): Buffer =>
+export const attestationRoot = (vote: z.infer<typeof attestationData>): Buffer =>
   containerRoot(
-    uint64Root(of.slot),
-    uint64Root(of.index),
-    bytesOf(of.beacon_block_root),
-    checkpointRoot(of.source),
-    checkpointRoot(of.target),
+    uint64Root(vote.slot),
+    uint64Root(vote.index),
+    fromHex(vote.beacon_block_root),
+    checkpointRoot(vote.source),
+    checkpointRoot(vote.target),
   );
 
-const headerRoot = (of: z.infer<typeof header>): Buffer =>
+const headerRoot = (value: z.infer<typeof header>): Buffer =>
   containerRoot(
-    uint64Root(of.slot),
-    uint64Root(of.proposer_index),
-    bytesOf(of.parent_root),
-    bytesOf(of.state_root),
-    bytesOf(of.body_root),
+    uint64Root(value.slot),
+    uint64Root(value.proposer_index),
+    fromHex(value.parent_root),
+    fromHex(value.state_root),
+    fromHex(value.body_root),
   );
 
-const aggregateRoot = (of: z.infer<typeof aggregate>): Buffer =>
-  of.committee_bits === undefined
+const aggregateRoot = (value: z.infer<typeof aggregate>): Buffer =>
+  value.committee_bits === undefined
     ? containerRoot(
-        bitlistRoot(of.aggregation_bits, committeeBits),
-        attestationRoot(of.data),
-        vectorRoot(of.signature),
+        bitlistRoot(value.aggregation_bits, committeeBits),
+        attestationRoot(value.data),
+        vectorRoot(value.signature),
       )
     : containerRoot(
-        bitlistRoot(of.aggregation_bits, allCommitteesBits),
-        attestationRoot(of.data),
-        vectorRoot(of.signature),
-        vectorRoot(of.committee_bits),
+        bitlistRoot(value.aggregation_bits, allCommitteesBits),
+        attestationRoot(value.data),
+        vectorRoot(value.signature),
+        vectorRoot(value.committee_bits),
       );
 
-/** Gloas keeps the fields of Electra, and hashes them in another way. */
-const gloasAggregateRoot = (of: z.infer<typeof aggregate>): Buffer => {
-  if (of.committee_bits === undefined) throw new RangeError('an aggregate without committee_bits');
+/** Gloas keeps Electra's fields, but hashes them differently. */
+const gloasAggregateRoot = (value: z.infer<typeof aggregate>): Buffer => {
+  if (value.committee_bits === undefined)
+    throw new RangeError('an aggregate without committee_bits');
   return progressiveContainerRoot(
-    progressiveBitlistRoot(of.aggregation_bits, allCommitteesBits),
-    attestationRoot(of.data),
-    vectorRoot(of.signature),
-    vectorRoot(of.committee_bits),
+    progressiveBitlistRoot(value.aggregation_bits, allCommitteesBits),
+    attestationRoot(value.data),
+    vectorRoot(value.signature),
+    vectorRoot(value.committee_bits),
   );
 };
 
-const aggregateAndProofRoot = (of: z.infer<typeof aggregateAndProof>, fork = ''): Buffer =>
+const aggregateAndProofRoot = (value: z.infer<typeof aggregateAndProof>, fork = ''): Buffer =>
   containerRoot(
-    uint64Root(of.aggregator_index),
-    fork.toLowerCase() === 'gloas' ? gloasAggregateRoot(of.aggregate) : aggregateRoot(of.aggregate),
-    vectorRoot(of.selection_proof),
+    uint64Root(value.aggregator_index),
+    fork.toLowerCase() === 'gloas'
+      ? gloasAggregateRoot(value.aggregate)
+      : aggregateRoot(value.aggregate),
+    vectorRoot(value.selection_proof),
   );
 
-const contributionRoot = (of: z.infer<typeof contribution>): Buffer =>
+const contributionRoot = (value: z.infer<typeof contribution>): Buffer =>
   containerRoot(
-    uint64Root(of.slot),
-    bytesOf(of.beacon_block_root),
-    uint64Root(of.subcommittee_index),
-    vectorRoot(of.aggregation_bits),
-    vectorRoot(of.signature),
+    uint64Root(value.slot),
+    fromHex(value.beacon_block_root),
+    uint64Root(value.subcommittee_index),
+    vectorRoot(value.aggregation_bits),
+    vectorRoot(value.signature),
   );
 
-type RootedObject = Omit<Rooted, 'domainType'>;
+type RootedObject = Omit<RootedDuty, 'domainType'>;
 type GloasRequest = Extract<
   SigningRequest,
   { type: `${'PAYLOAD' | 'PROPOSER' | 'BUILDER' | 'EXECUTION'}_${string}` }
 >;
 
-const gloasObjectOf = (of: GloasRequest, epochOf: (slot: number) => number): RootedObject => {
-  switch (of.type) {
+const hashGloasObject = (
+  request: GloasRequest,
+  toEpoch: (slot: number) => number,
+): RootedObject => {
+  switch (request.type) {
     case 'PAYLOAD_ATTESTATION_MESSAGE': {
-      const { data } = of.payload_attestation_message;
+      const { data } = request.payload_attestation_message;
       const objectRoot = containerRoot(
-        bytesOf(data.beacon_block_root),
+        fromHex(data.beacon_block_root),
         uint64Root(data.slot),
         uint64Root(Number(data.payload_present)),
         uint64Root(Number(data.blob_data_available)),
       );
-      return { objectRoot, epoch: epochOf(data.slot) };
+      return { objectRoot, epoch: toEpoch(data.slot) };
     }
     case 'PROPOSER_PREFERENCES': {
-      const { data } = of.proposer_preferences;
+      const { data } = request.proposer_preferences;
       const objectRoot = containerRoot(
-        bytesOf(data.dependent_root),
+        fromHex(data.dependent_root),
         uint64Root(data.proposal_slot),
         uint64Root(data.validator_index),
         vectorRoot(data.fee_recipient),
         uint64Root(data.target_gas_limit),
       );
-      return { objectRoot, epoch: epochOf(data.proposal_slot) };
+      return { objectRoot, epoch: toEpoch(data.proposal_slot) };
     }
     case 'BUILDER_REQUEST_AUTH': {
-      const { data, slot } = of.builder_request_auth.data;
+      const { data, slot } = request.builder_request_auth.data;
       return {
         objectRoot: containerRoot(byteListRoot(data, authBytes), uint64Root(slot)),
         epoch: null,
       };
     }
     case 'EXECUTION_PAYLOAD_ENVELOPE': {
-      const { data } = of.execution_payload_envelope;
-      return { objectRoot: envelopeRoot(data), epoch: epochOf(data.payload.slot_number) };
+      const { data } = request.execution_payload_envelope;
+      return { objectRoot: envelopeRoot(data), epoch: toEpoch(data.payload.slot_number) };
     }
   }
 };
 
-const objectOf = (of: SigningRequest, epochOf: (slot: number) => number): RootedObject => {
-  switch (of.type) {
+const hashObject = (request: SigningRequest, toEpoch: (slot: number) => number): RootedObject => {
+  switch (request.type) {
     case 'PAYLOAD_ATTESTATION_MESSAGE':
     case 'PROPOSER_PREFERENCES':
     case 'BUILDER_REQUEST_AUTH':
     case 'EXECUTION_PAYLOAD_ENVELOPE':
-      return gloasObjectOf(of, epochOf);
+      return hashGloasObject(request, toEpoch);
     case 'VOLUNTARY_EXIT': {
-      const { epoch, validator_index: index } = of.voluntary_exit;
+      const { epoch, validator_index: index } = request.voluntary_exit;
       return { objectRoot: containerRoot(uint64Root(epoch), uint64Root(index)), epoch };
     }
     case 'ATTESTATION':
-      return { objectRoot: attestationRoot(of.attestation), epoch: of.attestation.target.epoch };
+      return {
+        objectRoot: attestationRoot(request.attestation),
+        epoch: request.attestation.target.epoch,
+      };
     case 'BLOCK_V2':
       return {
-        objectRoot: headerRoot(of.beacon_block.block_header),
-        epoch: epochOf(of.beacon_block.block_header.slot),
+        objectRoot: headerRoot(request.beacon_block.block_header),
+        epoch: toEpoch(request.beacon_block.block_header.slot),
       };
     case 'AGGREGATION_SLOT':
       return {
-        objectRoot: uint64Root(of.aggregation_slot.slot),
-        epoch: epochOf(of.aggregation_slot.slot),
+        objectRoot: uint64Root(request.aggregation_slot.slot),
+        epoch: toEpoch(request.aggregation_slot.slot),
       };
     case 'AGGREGATE_AND_PROOF':
       return {
-        objectRoot: aggregateAndProofRoot(of.aggregate_and_proof),
-        epoch: epochOf(of.aggregate_and_proof.aggregate.data.slot),
+        objectRoot: aggregateAndProofRoot(request.aggregate_and_proof),
+        epoch: toEpoch(request.aggregate_and_proof.aggregate.data.slot),
       };
     case 'AGGREGATE_AND_PROOF_V2':
       return {
         objectRoot: aggregateAndProofRoot(
-          of.aggregate_and_proof.data,
-          of.aggregate_and_proof.version,
+          request.aggregate_and_proof.data,
+          request.aggregate_and_proof.version,
         ),
-        epoch: epochOf(of.aggregate_and_proof.data.aggregate.data.slot),
+        epoch: toEpoch(request.aggregate_and_proof.data.aggregate.data.slot),
       };
     case 'RANDAO_REVEAL':
-      return { objectRoot: uint64Root(of.randao_reveal.epoch), epoch: of.randao_reveal.epoch };
+      return {
+        objectRoot: uint64Root(request.randao_reveal.epoch),
+        epoch: request.randao_reveal.epoch,
+      };
     case 'SYNC_COMMITTEE_MESSAGE':
       return {
-        objectRoot: bytesOf(of.sync_committee_message.beacon_block_root),
-        epoch: epochOf(of.sync_committee_message.slot),
+        objectRoot: fromHex(request.sync_committee_message.beacon_block_root),
+        epoch: toEpoch(request.sync_committee_message.slot),
       };
     case 'SYNC_COMMITTEE_SELECTION_PROOF': {
-      const { slot, subcommittee_index: index } = of.sync_aggregator_selection_data;
+      const { slot, subcommittee_index: index } = request.sync_aggregator_selection_data;
       return {
         objectRoot: containerRoot(uint64Root(slot), uint64Root(index)),
-        epoch: epochOf(slot),
+        epoch: toEpoch(slot),
       };
     }
     case 'SYNC_COMMITTEE_CONTRIBUTION_AND_PROOF': {
@@ -360,14 +374,19 @@ const objectOf = (of: SigningRequest, epochOf: (slot: number) => number): Rooted
         aggregator_index: index,
         contribution: part,
         selection_proof: proof,
-      } = of.contribution_and_proof;
+      } = request.contribution_and_proof;
       return {
         objectRoot: containerRoot(uint64Root(index), contributionRoot(part), vectorRoot(proof)),
-        epoch: epochOf(part.slot),
+        epoch: toEpoch(part.slot),
       };
     }
     case 'VALIDATOR_REGISTRATION': {
-      const { fee_recipient: fee, gas_limit: gas, timestamp, pubkey } = of.validator_registration;
+      const {
+        fee_recipient: fee,
+        gas_limit: gas,
+        timestamp,
+        pubkey,
+      } = request.validator_registration;
       return {
         objectRoot: containerRoot(
           vectorRoot(fee),
@@ -381,39 +400,39 @@ const objectOf = (of: SigningRequest, epochOf: (slot: number) => number): Rooted
   }
 };
 
-export const rooted = (of: SigningRequest, epochOf: (slot: number) => number): Rooted => ({
-  ...objectOf(of, epochOf),
-  domainType: domains[of.type],
+export const rooted = (request: SigningRequest, toEpoch: (slot: number) => number): RootedDuty => ({
+  ...hashObject(request, toEpoch),
+  domainType: domains[request.type],
 });
 
 /**
- * The root that is signed: of the object and of the domain, which binds it to its kind, its fork
- * and its chain.
+ * The root that is signed. It combines the object with the domain, which binds it to its type, fork
+ * and chain.
  */
-export const signingRootOf = (of: {
-  readonly duty: Rooted;
+export const signingRootOf = (options: {
+  readonly duty: RootedDuty;
   readonly fork: z.infer<typeof forkInfo> | undefined;
   readonly genesisForkVersion: string;
   /** For exits. */
   readonly capellaForkVersion?: string | undefined;
 }): Buffer => {
-  const { objectRoot, domainType, epoch } = of.duty;
-  // Registrations are for relays, on every fork alike.
-  let forkVersion = of.genesisForkVersion;
+  const { objectRoot, domainType, epoch } = options.duty;
+  // Relay registrations are the same on every fork.
+  let forkVersion = options.genesisForkVersion;
   let chain: Buffer = Buffer.alloc(32);
-  if (epoch !== null && of.fork !== undefined) {
-    const { fork } = of.fork;
+  if (epoch !== null && options.fork !== undefined) {
+    const { fork } = options.fork;
     forkVersion = BigInt(epoch) < BigInt(fork.epoch) ? fork.previous_version : fork.current_version;
-    chain = bytesOf(of.fork.genesis_validators_root);
+    chain = fromHex(options.fork.genesis_validators_root);
   }
   // EIP-7044: since Deneb an exit is signed under Capella's version, whichever fork the client names.
   if (domainType === domains.VOLUNTARY_EXIT) {
-    if (of.capellaForkVersion === undefined) {
+    if (options.capellaForkVersion === undefined) {
       throw new Error('the beacon node has not told CAPELLA_FORK_VERSION');
     }
-    forkVersion = of.capellaForkVersion;
+    forkVersion = options.capellaForkVersion;
   }
   const forkDataRoot = containerRoot(vectorRoot(forkVersion), chain);
-  const domain = Buffer.concat([bytesOf(domainType), forkDataRoot.subarray(0, 28)]);
+  const domain = Buffer.concat([fromHex(domainType), forkDataRoot.subarray(0, 28)]);
   return containerRoot(objectRoot, domain);
 };

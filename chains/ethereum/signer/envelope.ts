@@ -11,7 +11,7 @@ import {
   vectorRoot,
 } from './ssz.ts';
 
-/** Since Gloas, a proposer that builds its own block signs the execution payload apart from it. */
+/** Since Gloas, a proposer that builds its own block signs the execution payload separately. */
 
 const address = hexBytes(20);
 const pubkey = hexBytes(48);
@@ -64,57 +64,59 @@ export const envelope = z.object({
   parent_beacon_block_root: root,
 });
 
-const listRoot = <T>(list: readonly T[], fieldsOf: (one: T) => Buffer[]): Buffer =>
-  progressiveListRoot(list.map((one) => containerRoot(...fieldsOf(one))));
+const listRoot = <T>(list: readonly T[], getFields: (item: T) => Buffer[]): Buffer =>
+  progressiveListRoot(list.map((item) => containerRoot(...getFields(item))));
 
-const payloadRoot = (of: z.infer<typeof payload>): Buffer =>
+const payloadRoot = (value: z.infer<typeof payload>): Buffer =>
   progressiveContainerRoot(
-    ...[of.parent_hash, of.fee_recipient, of.state_root, of.receipts_root].map(vectorRoot),
-    ...[of.logs_bloom, of.prev_randao].map(vectorRoot),
-    ...[of.block_number, of.gas_limit, of.gas_used, of.timestamp].map(uint64Root),
-    byteListRoot(of.extra_data, extraDataBytes),
-    uint256Root(of.base_fee_per_gas),
-    vectorRoot(of.block_hash),
-    progressiveListRoot(of.transactions.map(progressiveBytesRoot)),
-    listRoot(of.withdrawals, (one) => [
-      uint64Root(one.index),
-      uint64Root(one.validator_index),
-      vectorRoot(one.address),
-      uint64Root(one.amount),
+    ...[value.parent_hash, value.fee_recipient, value.state_root, value.receipts_root].map(
+      vectorRoot,
+    ),
+    ...[value.logs_bloom, value.prev_randao].map(vectorRoot),
+    ...[value.block_number, value.gas_limit, value.gas_used, value.timestamp].map(uint64Root),
+    byteListRoot(value.extra_data, extraDataBytes),
+    uint256Root(value.base_fee_per_gas),
+    vectorRoot(value.block_hash),
+    progressiveListRoot(value.transactions.map(progressiveBytesRoot)),
+    listRoot(value.withdrawals, (item) => [
+      uint64Root(item.index),
+      uint64Root(item.validator_index),
+      vectorRoot(item.address),
+      uint64Root(item.amount),
     ]),
-    uint64Root(of.blob_gas_used),
-    uint64Root(of.excess_blob_gas),
-    progressiveBytesRoot(of.block_access_list),
-    uint64Root(of.slot_number),
+    uint64Root(value.blob_gas_used),
+    uint64Root(value.excess_blob_gas),
+    progressiveBytesRoot(value.block_access_list),
+    uint64Root(value.slot_number),
   );
 
-const depositFields = (of: z.infer<typeof deposit>): Buffer[] => [
-  vectorRoot(of.pubkey),
-  vectorRoot(of.withdrawal_credentials),
-  uint64Root(of.amount),
-  vectorRoot(of.signature),
+const depositFields = (value: z.infer<typeof deposit>): Buffer[] => [
+  vectorRoot(value.pubkey),
+  vectorRoot(value.withdrawal_credentials),
+  uint64Root(value.amount),
+  vectorRoot(value.signature),
 ];
 
-const requestsRoot = (of: z.infer<typeof requests>): Buffer =>
+const requestsRoot = (value: z.infer<typeof requests>): Buffer =>
   progressiveContainerRoot(
-    listRoot(of.deposits, (one) => [...depositFields(one), uint64Root(one.index)]),
-    listRoot(of.withdrawals, (one) => [
-      vectorRoot(one.source_address),
-      vectorRoot(one.validator_pubkey),
-      uint64Root(one.amount),
+    listRoot(value.deposits, (item) => [...depositFields(item), uint64Root(item.index)]),
+    listRoot(value.withdrawals, (item) => [
+      vectorRoot(item.source_address),
+      vectorRoot(item.validator_pubkey),
+      uint64Root(item.amount),
     ]),
-    listRoot(of.consolidations, (one) =>
-      [one.source_address, one.source_pubkey, one.target_pubkey].map(vectorRoot),
+    listRoot(value.consolidations, (item) =>
+      [item.source_address, item.source_pubkey, item.target_pubkey].map(vectorRoot),
     ),
-    listRoot(of.builder_deposits, depositFields),
-    listRoot(of.builder_exits, (one) => [one.source_address, one.pubkey].map(vectorRoot)),
+    listRoot(value.builder_deposits, depositFields),
+    listRoot(value.builder_exits, (item) => [item.source_address, item.pubkey].map(vectorRoot)),
   );
 
-export const envelopeRoot = (of: z.infer<typeof envelope>): Buffer =>
+export const envelopeRoot = (value: z.infer<typeof envelope>): Buffer =>
   progressiveContainerRoot(
-    payloadRoot(of.payload),
-    requestsRoot(of.execution_requests),
-    uint64Root(of.builder_index),
-    vectorRoot(of.beacon_block_root),
-    vectorRoot(of.parent_beacon_block_root),
+    payloadRoot(value.payload),
+    requestsRoot(value.execution_requests),
+    uint64Root(value.builder_index),
+    vectorRoot(value.beacon_block_root),
+    vectorRoot(value.parent_beacon_block_root),
   );

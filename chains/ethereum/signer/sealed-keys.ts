@@ -1,28 +1,32 @@
 import { BatonError } from '../../../core/errors.ts';
-import { secretsOf, type BlsKey } from './bls.ts';
+import { parseSecrets, type BlsKey } from './bls.ts';
 
-/** One key of a set, by its public key. */
+/** One key of a set. */
 export interface SealedKey extends BlsKey {
   /** The caller wipes it. */
   readonly secret: Buffer;
 }
 
 /**
- * The keys of a sealed file, in its order. @param file the caller wipes it.
- * @throws BatonError KeyInvalid when they are not exactly `publicKeys`, each once; no secret is
- * left then.
+ * Parses the keys of an unsealed file, in order. @param file the caller wipes it.
+ * @throws BatonError KeyInvalid unless they are exactly `publicKeys`, each once. The secrets are
+ * wiped in that case.
  */
 export const sealedKeys = (
   file: Buffer,
   publicKeys: readonly string[],
   bls: (secret: Buffer) => BlsKey,
 ): SealedKey[] => {
-  const secrets = secretsOf(file);
+  const secrets = parseSecrets(file);
   try {
     const keys = secrets.map((secret) => ({ ...bls(secret), secret }));
-    const names = new Set(keys.map(({ publicKey }) => publicKey));
-    const missing = publicKeys.find((one) => !names.has(one));
-    if (missing === undefined && names.size === publicKeys.length && keys.length === names.size) {
+    const derived = new Set(keys.map(({ publicKey }) => publicKey));
+    const missing = publicKeys.find((publicKey) => !derived.has(publicKey));
+    if (
+      missing === undefined &&
+      derived.size === publicKeys.length &&
+      keys.length === derived.size
+    ) {
       return keys;
     }
     throw new BatonError(

@@ -3,14 +3,14 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo, Socket } from 'node:net';
 import type { BlsOutcome } from './signer.ts';
 
-/** The signer over HTTP, in the API of Web3Signer, on loopback only. */
+/** Serves the signer over HTTP with the Web3Signer API, on loopback only. */
 
-/** Since Gloas a request may hold a whole execution payload, in hex. */
+/** Since Gloas, a request may contain an entire execution payload in hex. */
 const maxBodyBytes = 8_000_000;
 const headersTimeoutMs = 5_000;
 const requestTimeoutMs = 10_000;
 
-const bodyOf = async (request: IncomingMessage): Promise<unknown> => {
+const readBody = async (request: IncomingMessage): Promise<unknown> => {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -26,23 +26,23 @@ const reply = (response: ServerResponse, status: number, body: unknown): void =>
 };
 
 const signPath = /^\/api\/v1\/eth2\/sign\/((?:0x)?[0-9a-fA-F]{96})$/;
-// A page in a browser on this machine must not reach it by another name.
-const ownHost = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/;
+// Prevents DNS rebinding: a web page on this machine must not reach the signer under another name.
+const localHostPattern = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/;
 
-/** What is served: its keys, and a signature for each duty that may be signed. */
+/** What the server exposes: the public keys, and signatures for allowed duties. */
 export interface Served {
   readonly publicKeys: readonly string[];
   readonly admits: (caller: Socket) => Promise<boolean>;
   readonly sign: (publicKey: string, body: unknown) => BlsOutcome | Promise<BlsOutcome>;
 }
 
-const answer = async (
+const handleRequest = async (
   signer: Served,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> => {
   const path = (request.url ?? '').split('?')[0] ?? '';
-  if (!ownHost.test(request.headers.host ?? '')) {
+  if (!localHostPattern.test(request.headers.host ?? '')) {
     reply(response, 400, { message: 'not for this host' });
     return;
   }
@@ -67,7 +67,7 @@ const answer = async (
   }
   let body: unknown;
   try {
-    body = await bodyOf(request);
+    body = await readBody(request);
   } catch {
     reply(response, 400, { message: 'the body is no JSON of a duty' });
     return;
@@ -77,8 +77,11 @@ const answer = async (
   else reply(response, outcome.status, { message: outcome.reason });
 };
 
-/** Serves until the signal. @returns once it listens. @param of.port 0 takes a free one. */
-export const serveSigner = async (of: {
+/**
+ * Serves until the signal aborts. Resolves once it is listening. @param options.port 0 picks a free
+ * port.
+ */
+export const serveSigner = async (options: {
   signer: Served;
   port: number;
   signal: AbortSignal;
@@ -86,10 +89,10 @@ export const serveSigner = async (of: {
   const server: Server = createServer(
     { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs },
     (request, response) => {
-      answer(of.signer, request, response).catch(() => response.destroy());
+      handleRequest(options.signer, request, response).catch(() => response.destroy());
     },
   );
-  server.listen(of.port, '127.0.0.1');
+  server.listen(options.port, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const ended = once(server, 'close').then(() => undefined);
@@ -97,7 +100,7 @@ export const serveSigner = async (of: {
     server.closeAllConnections();
     server.close();
   };
-  if (of.signal.aborted) stop();
-  else of.signal.addEventListener('abort', stop, { once: true });
+  if (options.signal.aborted) stop();
+  else options.signal.addEventListener('abort', stop, { once: true });
   return { port, ended };
 };

@@ -21,7 +21,7 @@ import {
   voteOf,
   type TestVote,
 } from '../../../test/support/ethereum.ts';
-import { blstBeside, blstIn, loadBls } from './bls.ts';
+import { findBundledBlst, loadBlstFile, loadBls } from './bls.ts';
 import type { EthereumSigner, BlsOutcome } from './signer.ts';
 
 useEthereumFolder();
@@ -208,14 +208,14 @@ describe('the library', () => {
       .map((one) => join(built, name, one)),
   );
   test('is taken from beside the guard, where there is one', () => {
-    expect(blstBeside([undefined, join(folder, 'guard.mjs')])).toBe(null);
+    expect(findBundledBlst([undefined, join(folder, 'guard.mjs')])).toBe(null);
     copyFileSync(file, join(folder, 'blst.node'));
-    expect(blstBeside([undefined, join(folder, 'guard.mjs')])).toBe(join(folder, 'blst.node'));
-    const key = blstIn(join(folder, 'blst.node')).SecretKey.fromBytes(
+    expect(findBundledBlst([undefined, join(folder, 'guard.mjs')])).toBe(join(folder, 'blst.node'));
+    const key = loadBlstFile(join(folder, 'blst.node')).SecretKey.fromBytes(
       Buffer.from(secrets[0], 'hex'),
     );
     expect(key.toPublicKey().toHex()).toBe(first);
-    expect(() => blstIn(join(folder, 'none'))).toThrow();
+    expect(() => loadBlstFile(join(folder, 'none'))).toThrow();
   });
 });
 

@@ -1,13 +1,13 @@
 import { covers } from '../../../core/safety/watermark.ts';
 import {
   join,
-  judgeBlock,
-  judgeVote,
+  checkBlock,
+  checkVote,
   noHistory,
   type KeyHistory,
   type SlashingVerdict,
 } from '../eip3076.ts';
-import { epochOf, type EthereumMark } from '../mark.ts';
+import { toEpoch, type EthereumMark } from '../mark.ts';
 import type { BlsKey } from './bls.ts';
 import {
   isForBuilders,
@@ -18,22 +18,22 @@ import {
   type SignRequest,
 } from './duties.ts';
 import { sealedKeys } from './sealed-keys.ts';
-import { hexOf } from './ssz.ts';
+import { toHex } from './ssz.ts';
 import type { HistoryStore } from './store.ts';
 
 /**
- * Signs the duties of a set of keys: blocks and votes while the gate is open and once each; what
- * cannot be slashed whenever a key is loaded.
+ * Signs the duties of a set of keys. Blocks and votes are signed once each, while the gate is open.
+ * Messages that cannot be slashed are signed whenever a key is loaded.
  */
 
-/** What may be signed once only: a block or a vote of one key. */
+/** A message that may be signed only once: a block or a vote of one key. */
 export interface Slashable {
-  /** `0x` and 96 hex in lower case. */
+  /** `0x` and 96 lower-case hex digits. */
   readonly key: string;
   readonly kind: 'block' | 'vote';
-  /** With zero for what it does not say. */
+  /** Fields that do not apply are zero. */
   readonly mark: EthereumMark;
-  /** `0x` and 64 hex. */
+  /** `0x` and 64 hex digits. */
   readonly signingRoot: string;
 }
 
@@ -41,33 +41,36 @@ export type BlsOutcome =
   | {
       readonly ok: true;
       readonly signature: string;
-      /** Null for what cannot be slashed. */
+      /** Null for a message that cannot be slashed. */
       readonly slashable: Slashable | null;
     }
-  /** The HTTP status as Web3Signer gives it. */
+  /** `status` is the HTTP status that Web3Signer would return. */
   | { readonly ok: false; readonly status: 400 | 404 | 412 | 500; readonly reason: string };
 
 export interface SignerOptions {
   readonly publicKeys: readonly string[];
-  /** `0x` and 64 hex in lower case. */
+  /** `0x` and 64 lower-case hex digits. */
   readonly genesisValidatorsRoot: string;
   readonly genesisForkVersion: () => string;
-  /** Without it no exit is signed. */
+  /** Without it, no exit is signed. */
   readonly capellaForkVersion?: () => string | undefined;
   readonly slotsPerEpoch: number;
   readonly store: HistoryStore;
   /**
-   * The one mark over all keys, as the fence document reads it. Kept at or above every message
-   * before it is signed.
+   * The single watermark over all keys, which the fence document reads. It is raised to cover each
+   * message before that is signed.
    */
   readonly mark: {
-    /** Null also when it may be older than the last one. */
+    /** Null if it is missing or may be stale. */
     load(): EthereumMark | null;
-    /** All that is known of it. */
+    /** The value on disk, even if stale. */
     known(): EthereumMark | null;
-    save(mark: EthereumMark): void;
+    save(watermark: EthereumMark): void;
   };
-  /** The hold rule, asked before each block or vote and again before its signature leaves. */
+  /**
+   * Whether this node may sign. Checked before each block or vote, and again before its signature
+   * is released.
+   */
   readonly isOpen: () => boolean;
 }
 
@@ -77,7 +80,7 @@ const refused = (status: 400 | 404 | 412 | 500, reason: string): BlsOutcome => (
   reason,
 });
 
-/** What a duty may be slashed for, or null. */
+/** The position of a block or vote; null for a duty that cannot be slashed. */
 export const slashable = (duty: SigningRequest): EthereumMark | null => {
   if (duty.type === 'BLOCK_V2') {
     return { kind: 'eip3076', slot: duty.beacon_block.block_header.slot, source: 0, target: 0 };
@@ -93,33 +96,32 @@ export const slashable = (duty: SigningRequest): EthereumMark | null => {
 
 export class EthereumSigner {
   readonly #options: SignerOptions;
-  readonly #known: ReadonlySet<string>;
+  readonly #publicKeys: ReadonlySet<string>;
   #keys: ReadonlyMap<string, BlsKey> = new Map();
-  #mark: EthereumMark | null = null;
+  #watermark: EthereumMark | null = null;
 
   constructor(options: SignerOptions) {
     this.#options = options;
-    this.#known = new Set(options.publicKeys);
+    this.#publicKeys = new Set(options.publicKeys);
   }
 
   /**
-   * Raises what is on the disk to at least the floor.
-   * @throws when the disk cannot be read or written.
+   * Raises the state on disk to at least `floor`.
+   * @throws if the disk cannot be read or written.
    */
   raise(floor: EthereumMark): void {
-    const { mark } = this.#options;
-    const before = mark.known();
-    // A key of which there is no record may have signed all that is known of any of them.
-    const unknown = join(before, floor);
-    if (unknown !== before || mark.load() === null) mark.save(unknown);
-    this.#mark = unknown;
+    const { mark: watermarkFile } = this.#options;
+    const previous = watermarkFile.known();
+    // A key without a history may have signed anything up to the watermark over all keys.
+    const unknown = join(previous, floor);
+    if (unknown !== previous || watermarkFile.load() === null) watermarkFile.save(unknown);
+    this.#watermark = unknown;
     this.#options.store.open({ keys: this.#options.publicKeys, floor, unknown });
   }
 
   /**
-   * Takes the keys in. The caller wipes `file`.
-   * @throws BatonError KeyInvalid when they are not exactly the keys of this validator, or an error
-   * of the disk.
+   * Loads the keys. The caller wipes `file`.
+   * @throws BatonError KeyInvalid unless they are exactly this validator's keys, or a disk error.
    */
   load(file: Buffer, floor: EthereumMark, bls: (secret: Buffer) => BlsKey): void {
     this.raise(floor);
@@ -134,30 +136,30 @@ export class EthereumSigner {
     return this.#keys.size > 0;
   }
 
-  /** Drops the keys. From here on nothing can be signed. */
+  /** Drops the keys. Nothing more can be signed. */
   unload(): void {
     this.#keys = new Map();
     this.#options.store.close();
   }
 
-  /** The highest that may have been signed here, or null when nothing ever was. */
+  /** The highest position that may have been signed here, or null if there is none. */
   watermark(): EthereumMark | null {
-    return this.#mark ?? this.#options.mark.load();
+    return this.#watermark ?? this.#options.mark.load();
   }
 
-  /** Also on a standby: its clients have their duties ready. */
+  /** Also served on a standby, so that its clients have their duties ready. */
   get publicKeys(): readonly string[] {
     return this.#options.publicKeys;
   }
 
   /**
-   * Signs one duty or says why not. Synchronous from the check to the durable advance, so both are
-   * one step.
-   * @param body the request of Web3Signer's API, parsed from JSON.
+   * Signs one duty, or returns a refusal. It is synchronous from the check to the durable write, so
+   * the two are atomic.
+   * @param body the Web3Signer request, parsed from JSON.
    */
   sign(publicKey: string, body: unknown): BlsOutcome {
-    const name = publicKey.toLowerCase().replace(/^(0x)?/, '0x');
-    if (!this.#known.has(name)) return refused(404, 'no such key');
+    const keyId = publicKey.toLowerCase().replace(/^(0x)?/, '0x');
+    if (!this.#publicKeys.has(keyId)) return refused(404, 'no such key');
     const parsed = signRequest.safeParse(body);
     if (!parsed.success) {
       return refused(
@@ -165,17 +167,17 @@ export class EthereumSigner {
         `cannot be verified: ${parsed.error.issues[0]?.path.join('.') || 'type'} is not as it must be`,
       );
     }
-    const root = this.#rootOf(parsed.data);
+    const root = this.#computeRoot(parsed.data);
     if (!Buffer.isBuffer(root)) return root;
-    const key = this.#keys.get(name);
+    const key = this.#keys.get(keyId);
     if (key === undefined) return refused(412, 'this node does not hold the lease');
     if (slashable(parsed.data) === null) {
       return { ok: true, signature: key.sign(root), slashable: null };
     }
-    return this.#signOnce({ name, key, duty: parsed.data, root });
+    return this.#signOnce({ name: keyId, key, duty: parsed.data, root });
   }
 
-  #rootOf(request: SignRequest): Buffer | BlsOutcome {
+  #computeRoot(request: SignRequest): Buffer | BlsOutcome {
     const { genesisValidatorsRoot, genesisForkVersion, slotsPerEpoch } = this.#options;
     const { fork_info: fork } = request;
     if (
@@ -186,14 +188,14 @@ export class EthereumSigner {
     }
     if (
       request.type === 'ATTESTATION' &&
-      epochOf(request.attestation.slot, slotsPerEpoch) !== request.attestation.target.epoch
+      toEpoch(request.attestation.slot, slotsPerEpoch) !== request.attestation.target.epoch
     ) {
       return refused(400, 'cannot be verified: the slot of the vote is not in its target epoch');
     }
     let root: Buffer;
     try {
       root = signingRootOf({
-        duty: rooted(request, (slot) => epochOf(slot, slotsPerEpoch)),
+        duty: rooted(request, (slot) => toEpoch(slot, slotsPerEpoch)),
         fork,
         genesisForkVersion: genesisForkVersion(),
         capellaForkVersion: this.#options.capellaForkVersion?.(),
@@ -201,65 +203,68 @@ export class EthereumSigner {
     } catch (error) {
       return refused(400, `cannot be verified: ${(error as Error).message}`);
     }
-    const given = request.signingRoot ?? request.signing_root;
-    return given === undefined || given.toLowerCase() === hexOf(root)
+    const claimedRoot = request.signingRoot ?? request.signing_root;
+    return claimedRoot === undefined || claimedRoot.toLowerCase() === toHex(root)
       ? root
-      : refused(400, `the signing root is ${hexOf(root)}, not ${given}`);
+      : refused(400, `the signing root is ${toHex(root)}, not ${claimedRoot}`);
   }
 
-  #signOnce(of: { name: string; key: BlsKey; duty: SigningRequest; root: Buffer }): BlsOutcome {
+  #signOnce(options: {
+    name: string;
+    key: BlsKey;
+    duty: SigningRequest;
+    root: Buffer;
+  }): BlsOutcome {
     const { store, isOpen } = this.#options;
     if (!isOpen()) return refused(412, 'this node does not hold the lease');
-    const history = store.get(of.name);
+    const history = store.get(options.name);
     if (history === undefined) return refused(412, 'the record of what was signed is closed');
-    const { verdict, next } = this.#judge(history, of.duty, hexOf(of.root));
+    const { verdict, next } = this.#checkDuty(history, options.duty, toHex(options.root));
     if (verdict === 'refuse') {
       return refused(412, 'a message at or above this one may have been signed');
     }
     try {
-      if (verdict === 'sign') this.#advance(of.name, next, of.duty);
+      if (verdict === 'sign') this.#advance(options.name, next, options.duty);
     } catch {
-      // What the disk holds now is not known: nothing more is signed until the keys are loaded
-      // anew.
+      // The state on disk is now unknown, so sign nothing until the keys are loaded again.
       this.unload();
       return refused(500, 'the record of what was signed could not be written');
     }
-    const signature = of.key.sign(of.root);
-    // The machine may have been frozen between the check and here.
-    const mark = slashable(of.duty);
-    const kind = of.duty.type === 'BLOCK_V2' ? 'block' : 'vote';
-    if (!isOpen() || mark === null) return refused(412, 'the lease ran out while signing');
+    const signature = options.key.sign(options.root);
+    // The machine may have been frozen since the first check.
+    const position = slashable(options.duty);
+    const kind = options.duty.type === 'BLOCK_V2' ? 'block' : 'vote';
+    if (!isOpen() || position === null) return refused(412, 'the lease ran out while signing');
     return {
       ok: true,
       signature,
-      slashable: { key: of.name, kind, mark, signingRoot: hexOf(of.root) },
+      slashable: { key: options.name, kind, mark: position, signingRoot: toHex(options.root) },
     };
   }
 
   /**
-   * The last block or vote of this key is never given again. A disk that does not take it stops the
-   * signer.
+   * Ensures that this key's last block or vote is never repeated. A failed write stops the signer.
    */
-  bar(name: string, kind: Slashable['kind']): void {
+  bar(keyId: string, kind: Slashable['kind']): void {
     const { store } = this.#options;
-    const history = store.get(name) ?? noHistory;
-    const known = history[kind];
-    if (known === null || known.signingRoot === null) return;
+    const history = store.get(keyId) ?? noHistory;
+    const last = history[kind];
+    if (last === null || last.signingRoot === null) return;
     try {
-      store.advance(name, { ...history, [kind]: { ...known, signingRoot: null } });
+      store.advance(keyId, { ...history, [kind]: { ...last, signingRoot: null } });
     } catch {
       this.unload();
     }
   }
 
-  #judge(
+  #checkDuty(
     history: KeyHistory,
     duty: SigningRequest,
     signingRoot: string,
   ): { verdict: SlashingVerdict; next: KeyHistory } {
     if (duty.type === 'BLOCK_V2') {
       const block = { slot: duty.beacon_block.block_header.slot, signingRoot };
-      return { verdict: judgeBlock(history.block, block), next: { ...history, block } };
+      return { verdict: checkBlock(history.block, block), next: { ...history, block } };
     }
     if (duty.type !== 'ATTESTATION') return { verdict: 'refuse', next: history };
     const vote = {
@@ -267,19 +272,20 @@ export class EthereumSigner {
       target: duty.attestation.target.epoch,
       signingRoot,
     };
-    return { verdict: judgeVote(history.vote, vote), next: { ...history, vote } };
+    return { verdict: checkVote(history.vote, vote), next: { ...history, vote } };
   }
 
-  // The one mark goes first: whatever stops between the two leaves it too high, never too low.
-  #advance(name: string, next: KeyHistory, duty: SigningRequest): void {
-    const before = this.#mark;
-    const own = slashable(duty);
-    if (before === null || own === null) throw new Error('the mark is not loaded');
-    if (!covers(before, own)) {
-      const raised = join(before, own);
+  // Write the overall watermark first: a crash between the two writes leaves it too high, never too
+  // low.
+  #advance(keyId: string, next: KeyHistory, duty: SigningRequest): void {
+    const previous = this.#watermark;
+    const position = slashable(duty);
+    if (previous === null || position === null) throw new Error('the mark is not loaded');
+    if (!covers(previous, position)) {
+      const raised = join(previous, position);
       this.#options.mark.save(raised);
-      this.#mark = raised;
+      this.#watermark = raised;
     }
-    this.#options.store.advance(name, next);
+    this.#options.store.advance(keyId, next);
   }
 }

@@ -12,7 +12,7 @@ import {
   useEthereumFolder,
   voteOf,
 } from '../../../test/support/ethereum.ts';
-import { HistoryStore, historiesOf, storeDisk as real, type StoreDisk } from './store.ts';
+import { HistoryStore, parseHistories, storeDisk as real, type StoreDisk } from './store.ts';
 
 /**
  * The record on the disk: what is called in which order, what a crash leaves, and what stops the
@@ -166,7 +166,7 @@ describe('after a crash', () => {
     });
     store.close();
     expect(
-      historiesOf(readFileSync(fileOf(), 'utf8'), { file: 'f', chain: chainRoot }).get(first),
+      parseHistories(readFileSync(fileOf(), 'utf8'), { file: 'f', chain: chainRoot }).get(first),
     ).toEqual({
       block: { slot: 40, signingRoot: chainRoot },
       vote: { source: 1, target: 5, signingRoot: chainRoot },

@@ -13,20 +13,20 @@ import * as z from 'zod';
 import { BatonError } from '../../../core/errors.ts';
 import { syncFolder } from '../../../adapters/os/durable.ts';
 import { Tag, tagDisk, type TagDisk } from '../../../adapters/os/tag.ts';
-import { historyOf, merge, noHistory, raise, type KeyHistory } from '../eip3076.ts';
+import { toHistory, mergeHistories, noHistory, raiseHistory, type KeyHistory } from '../eip3076.ts';
 import type { EthereumMark } from '../mark.ts';
 
 /**
- * What each key has signed, on the disk: a line for each message, appended and synced before the
- * signature leaves. Rewritten as a whole when it is opened or raised. A last line without its end
- * is of a write that never returned: its signature never left.
+ * The on-disk history of each key: one line per message, appended and synced before the signature
+ * is released. The file is rewritten when it is opened or raised. An unterminated last line comes
+ * from a write that never returned, so its signature was never released.
  *
- * A tag beside it names the hash of all that was written. A record that does not hold as much was
- * put back from a copy: each key then begins above the one mark over all of them, which costs those
- * that had not voted yet their vote of this epoch.
+ * A tag beside the file holds the hash of everything written. A file that holds less was restored
+ * from a copy. Each key then starts above the watermark over all keys, so keys that had not yet
+ * voted lose this epoch's vote.
  */
 
-/** The calls to the disk, so that their order can be tested. */
+/** The file system calls, injected so that tests can check their order. */
 export interface StoreDisk extends TagDisk {
   readonly openSync: typeof openSync;
   readonly writeSync: (fd: number, text: string) => number;
@@ -53,65 +53,59 @@ const signingRoot = z
   .string()
   .regex(/^0x[0-9a-f]{64}$/)
   .nullable();
-const head = z.strictObject({
+const headerSchema = z.strictObject({
   baton: z.literal('eip3076'),
   chain: z.string().regex(/^0x[0-9a-f]{64}$/),
 });
-const line = z.strictObject({
+const lineSchema = z.strictObject({
   key: z.string().regex(/^0x[0-9a-f]{96}$/),
   block: z.strictObject({ slot: count, signingRoot }).nullable(),
   vote: z.strictObject({ source: count, target: count, signingRoot }).nullable(),
 });
 
-const broken = (file: string, cause: unknown): BatonError =>
+const unreadableError = (file: string, cause: unknown): BatonError =>
   new BatonError('GuardRefused', `the record of what was signed, ${file}, cannot be read`, {
     cause,
     fix: 'Do not put a copy there: it lacks the last signatures, and keys would sign twice. Switch over to another node, then remove the file.',
   });
 
-/**
- * What the text of a store says.
- * @throws BatonError GuardRefused when any whole line of it is not as it was written.
- */
-export const historiesOf = (
+/** @throws BatonError GuardRefused if any complete line is corrupt. */
+export const parseHistories = (
   text: string,
-  of: { file: string; chain: string },
+  options: { file: string; chain: string },
 ): Map<string, KeyHistory> => {
-  const found = new Map<string, KeyHistory>();
+  const histories = new Map<string, KeyHistory>();
   try {
-    const whole = text
+    const completeLines = text
       .slice(0, text.lastIndexOf('\n') + 1)
       .split('\n')
       .slice(0, -1);
-    const [first, ...rest] = whole;
-    const { chain } = head.parse(JSON.parse(first ?? ''));
-    if (chain !== of.chain) throw new Error(`it is of chain ${chain}`);
-    for (const one of rest) {
-      const { key, block, vote } = line.parse(JSON.parse(one));
-      found.set(key, merge(found.get(key) ?? noHistory, { block, vote }));
+    const [first, ...rest] = completeLines;
+    const { chain } = headerSchema.parse(JSON.parse(first ?? ''));
+    if (chain !== options.chain) throw new Error(`it is of chain ${chain}`);
+    for (const row of rest) {
+      const { key, block, vote } = lineSchema.parse(JSON.parse(row));
+      histories.set(key, mergeHistories(histories.get(key) ?? noHistory, { block, vote }));
     }
   } catch (cause) {
-    throw broken(of.file, cause);
+    throw unreadableError(options.file, cause);
   }
-  return found;
+  return histories;
 };
 
-const lineOf = (key: string, { block, vote }: KeyHistory): string =>
+const formatLine = (key: string, { block, vote }: KeyHistory): string =>
   `${JSON.stringify({ key, block, vote })}\n`;
 
-/**
- * An earlier guard reads no further field there, so the space before the end of the line says that
- * a tag stands beside the file.
- */
-const headOf = (chain: string): string => `${JSON.stringify({ baton: 'eip3076', chain })} \n`;
+/** Older guards reject extra header fields, so a trailing space marks the file as having a tag. */
+const formatHeader = (chain: string): string => `${JSON.stringify({ baton: 'eip3076', chain })} \n`;
 const isTagged = (text: string): boolean => text.slice(0, text.indexOf('\n')).endsWith(' ');
 
-const wordOf = (hash: Hash): string => hash.copy().digest('hex').slice(0, 16);
+const toTagLabel = (hash: Hash): string => hash.copy().digest('hex').slice(0, 16);
 
-/** True when these lines, or the first of them, are all that the tag knows of. */
-const holds = (text: string, word: string): boolean => {
+/** True if the tag's hash matches these lines, or a prefix of them. */
+const hasPrefixWithHash = (text: string, label: string): boolean => {
   const hash = createHash('sha256');
-  return (text.match(/[^\n]*\n/gy) ?? []).some((one) => wordOf(hash.update(one)) === word);
+  return (text.match(/[^\n]*\n/gy) ?? []).some((row) => toTagLabel(hash.update(row)) === label);
 };
 
 export class HistoryStore {
@@ -119,25 +113,25 @@ export class HistoryStore {
   readonly #chain: string;
   readonly #disk: StoreDisk;
   readonly #tag: Tag;
-  /** Of all that the file holds. */
+  /** The hash of the file's entire content. */
   #hash = createHash('sha256');
   #histories: Map<string, KeyHistory> = new Map();
-  /** Where lines are appended; null while it is not open, and for good once the disk has failed. */
+  /** The append handle. Null while the store is closed, which it also is after a failed write. */
   #fd: number | null = null;
 
-  /** @param of.chain genesis validators root, `0x` and 64 hex in lower case. */
-  constructor(of: { file: string; chain: string; disk?: StoreDisk }) {
-    this.#file = of.file;
-    this.#chain = of.chain;
-    this.#disk = of.disk ?? storeDisk;
-    this.#tag = new Tag(of.file, this.#disk);
-    this.#disk.mkdirSync(dirname(of.file), { recursive: true, mode: 0o700 });
+  /** @param options.chain the genesis validators root, as `0x` and 64 lower-case hex digits. */
+  constructor(options: { file: string; chain: string; disk?: StoreDisk }) {
+    this.#file = options.file;
+    this.#chain = options.chain;
+    this.#disk = options.disk ?? storeDisk;
+    this.#tag = new Tag(options.file, this.#disk);
+    this.#disk.mkdirSync(dirname(options.file), { recursive: true, mode: 0o700 });
   }
 
-  /** Null when there is no file. @throws BatonError GuardRefused. */
+  /** Returns null if there is no file. @throws BatonError GuardRefused. */
   load(): ReadonlyMap<string, KeyHistory> | null {
     const text = this.#read();
-    return text === null ? null : historiesOf(text, { file: this.#file, chain: this.#chain });
+    return text === null ? null : parseHistories(text, { file: this.#file, chain: this.#chain });
   }
 
   #read(): string | null {
@@ -145,45 +139,50 @@ export class HistoryStore {
       return this.#disk.readFileSync(this.#file, 'utf8');
     } catch (cause) {
       if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return null;
-      throw broken(this.#file, cause);
+      throw unreadableError(this.#file, cause);
     }
   }
 
-  /** True when nothing was signed since this was written. */
-  #isLast(text: string): boolean {
-    const { words, own } = this.#tag.read();
-    return words.length === 0 ? !isTagged(text) : own !== null && holds(text, own);
+  /** True if nothing was signed after this text was written. */
+  #isCurrent(text: string): boolean {
+    const { words: labels, own } = this.#tag.read();
+    return labels.length === 0 ? !isTagged(text) : own !== null && hasPrefixWithHash(text, own);
   }
 
   /**
-   * Opens for these keys, each at least at the floor, durable when it returns.
-   * @param of.unknown the floor for a key of which the file has no record, or one that may not be
-   * the last.
-   * @throws when the disk cannot be read or written: then nothing may be signed.
+   * Opens the store for these keys, and durably raises each to at least `floor`.
+   * @param options.unknown the watermark for a key whose history is missing or may be stale.
+   * @throws if the disk cannot be read or written, in which case nothing may be signed.
    */
-  open(of: { keys: readonly string[]; floor: EthereumMark; unknown: EthereumMark }): void {
+  open(options: { keys: readonly string[]; floor: EthereumMark; unknown: EthereumMark }): void {
     this.close();
     const text = this.#read();
-    const kept =
+    const histories =
       text === null
         ? new Map<string, KeyHistory>()
-        : historiesOf(text, { file: this.#file, chain: this.#chain });
-    const isLast = text !== null && this.#isLast(text);
-    for (const key of of.keys) {
-      const known = kept.get(key) ?? noHistory;
-      const isKnown = isLast && kept.has(key);
-      kept.set(key, raise(isKnown ? known : merge(known, historyOf(of.unknown)), of.floor));
+        : parseHistories(text, { file: this.#file, chain: this.#chain });
+    const isCurrent = text !== null && this.#isCurrent(text);
+    for (const key of options.keys) {
+      const history = histories.get(key) ?? noHistory;
+      const isKnown = isCurrent && histories.has(key);
+      histories.set(
+        key,
+        raiseHistory(
+          isKnown ? history : mergeHistories(history, toHistory(options.unknown)),
+          options.floor,
+        ),
+      );
     }
-    this.#replace(kept);
-    this.#histories = kept;
+    this.#replace(histories);
+    this.#histories = histories;
     this.#fd = this.#disk.openSync(this.#file, 'a', 0o600);
   }
 
   #replace(histories: ReadonlyMap<string, KeyHistory>): void {
     const temporary = `${this.#file}.tmp`;
     const text = [
-      headOf(this.#chain),
-      ...[...histories].map(([key, history]) => lineOf(key, history)),
+      formatHeader(this.#chain),
+      ...[...histories].map(([key, history]) => formatLine(key, history)),
     ].join('');
     this.#hash = createHash('sha256').update(text);
     const fd = this.#disk.openSync(temporary, 'w', 0o600);
@@ -192,8 +191,8 @@ export class HistoryStore {
     } finally {
       this.#disk.closeSync(fd);
     }
-    // A power cut before this leaves a record that its tag does not know, which costs some keys a
-    // vote.
+    // A power cut before the rename leaves a file that does not match its tag, which costs some
+    // keys a vote.
     this.#disk.renameSync(temporary, this.#file);
     syncFolder(dirname(this.#file), this.#disk);
   }
@@ -202,8 +201,8 @@ export class HistoryStore {
     if (this.#disk.writeSync(fd, text) !== Buffer.byteLength(text)) {
       throw new Error('the disk took only a part of what was signed');
     }
-    // Before the sync, which on a file system with a journal takes the new name along.
-    this.#tag.write(wordOf(this.#hash));
+    // Rename the tag before the sync, which on a journaling file system also persists the new name.
+    this.#tag.write(toTagLabel(this.#hash));
     this.#disk.fsyncSync(fd);
   }
 
@@ -213,15 +212,15 @@ export class HistoryStore {
   }
 
   /**
-   * The new history of a key, on the disk when it returns.
-   * @throws when the disk did not take it. What it holds is then not known: the store is closed,
-   * and nothing more is signed.
+   * Saves a key's new history. Durable on return.
+   * @throws if the write fails. The state on disk is then unknown, so the store closes and nothing
+   * more is signed.
    */
   advance(key: string, history: KeyHistory): void {
     const fd = this.#fd;
     if (fd === null) throw new Error('the record of what was signed is closed');
     try {
-      const line = lineOf(key, history);
+      const line = formatLine(key, history);
       this.#hash.update(line);
       this.#write(fd, line);
       this.#histories.set(key, history);

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { keyOf, putItem } from '../../../adapters/aws/items.ts';
 import { KeyClaims } from '../../../adapters/aws/key-claims.ts';
-import { keySetOf } from '../../../chains/ethereum/key-set.ts';
+import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { listKeys } from '../../../cli/admission/keys.ts';
 import { apply } from '../../../cli/commands/apply.ts';
 import { gate } from '../../../cli/commands/gate.ts';
@@ -507,7 +507,7 @@ describe.each(['release', 'gate'])('sets of Ethereum keys under custody %s', (cu
     await records().vaults.stage(id as ValidatorId, {
       box,
       dataKey: box,
-      publicKey: keySetOf(publicKeys),
+      publicKey: hashKeySet(publicKeys),
     });
     return run('apply', fileFor(id, hubKey, { custody, chain }), '--yes', '--attest', statement);
   };

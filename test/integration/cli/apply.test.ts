@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { cometbftKey } from '../../../chains/cometbft/key-format.ts';
-import { keySetOf } from '../../../chains/ethereum/key-set.ts';
+import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
 import { privateKeyOf, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import {
   baton,
@@ -310,7 +310,7 @@ describe('seal', () => {
     expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
     expect(await records().readVault(hub)).toBe(undefined);
     expect(await baton('seal', 'hub-1', '--key-file', keys, '--password-file', password)).toBe(0);
-    const publicKey = keySetOf([vector.publicKey]);
+    const publicKey = hashKeySet([vector.publicKey]);
     expect(told).toMatchObject({ sealed: true, publicKey });
     expect(
       await inWords('seal', 'hub-1', '--key-file', keys, '--password-file', password, '--replace'),

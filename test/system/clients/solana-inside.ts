@@ -6,9 +6,9 @@ import type { PreviousProbe } from '../../../chains/probe.ts';
 import { createEndpoint } from '../../../chains/round-cache.ts';
 import { callRpc } from '../../../chains/rpc.ts';
 import { keysOf } from '../../../chains/solana/keys.ts';
-import { genesisAt, slotAt, slotMsAt } from '../../../chains/solana/node-rpc.ts';
+import { fetchGenesisHash, slotAt, fetchSlotMs } from '../../../chains/solana/node-rpc.ts';
 import { solanaProbe } from '../../../chains/solana/probe.ts';
-import { areVotes, readVotes, stampOf } from '../../../chains/solana/saved-votes.ts';
+import { isValidVotesFile, readVotes, stampOf } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from '../chains/fakes/solana/agave-validator.ts';
 import { endKept, keptProcess } from '../../support/kept-process.ts';
@@ -57,7 +57,7 @@ const checkReaders = async (identity: string, voteAccount: string): Promise<Sola
 };
 
 const checkProbe = async (identity: string, voteAccount: string): Promise<void> => {
-  const genesisHash = await genesisAt(callRpc, url, signal);
+  const genesisHash = await fetchGenesisHash(callRpc, url, signal);
   const config = { ...configOf(), chain: { kind: 'solana', genesisHash, voteAccount, identity } };
   let before: PreviousProbe | null = null;
   for (let looks = 0; looks < 3; looks += 1) {
@@ -99,7 +99,7 @@ const checkVoter = async (identity: string): Promise<void> => {
 const checkTower = (identity: string): string => {
   const tower = readVotes(ledger, identity, 'tower');
   assert.ok(tower, 'the tower is not read');
-  assert.equal(areVotes(tower.subarray(0, -1), identity, 'tower'), false);
+  assert.equal(isValidVotesFile(tower.subarray(0, -1), identity, 'tower'), false);
   ok(`its tower of ${tower.length} bytes is read`);
   return tower.toString('base64');
 };
@@ -112,7 +112,7 @@ flags.push(...(consensus === 'alpenglow' ? ['--alpenglow'] : ['--ticks-per-slot'
 const validator = keptProcess(folder, 'validator', [...command, ...flags]);
 try {
   // It takes its first sample after a minute.
-  await soon('a sample of slots', async () => (await slotMsAt(callRpc, url, signal)) > 0);
+  await soon('a sample of slots', async () => (await fetchSlotMs(callRpc, url, signal)) > 0);
   await soon('a final slot', async () => (await slotAt(callRpc, url, signal, 'finalized')) > 0);
   const { identity } = keysOf(keyIn('validator'));
   const voteAccount = keysOf(keyIn('vote-account')).identity;

@@ -1,15 +1,15 @@
 import { RpcRefused, type RpcCall } from '../../../chains/rpc.ts';
 import {
-  balanceAt,
+  fetchBalance,
   consensusAt,
-  epochAt,
-  genesisAt,
+  fetchEpoch,
+  fetchGenesisHash,
   healthAt,
   identityAt,
-  leaderSlotsAt,
+  fetchLeaderSlots,
   slotAt,
-  slotMsAt,
-  voteAccountAt,
+  fetchSlotMs,
+  fetchVoteAccount,
 } from '../../../chains/solana/node-rpc.ts';
 
 /** All that Baton asks a Solana node: put to the real one, to its recording, and to the stand-in. */
@@ -40,23 +40,23 @@ export const readingsOf = async (
   signal: AbortSignal,
 ) => {
   await healthAt(ask, url, signal);
-  const epoch = await epochAt(ask, url, signal);
+  const epoch = await fetchEpoch(ask, url, signal);
   const { start, end } = epoch;
   return {
     epoch,
     version: await ask(url, { method: 'getVersion' }, signal),
     identity: await identityAt(ask, url, signal),
-    genesis: await genesisAt(ask, url, signal),
+    genesis: await fetchGenesisHash(ask, url, signal),
     consensus: await consensusAt(ask, url, signal),
     finalized: await slotAt(ask, url, signal, 'finalized'),
     confirmed: await slotAt(ask, url, signal),
-    slotMs: await slotMsAt(ask, url, signal),
-    lamports: await balanceAt(ask, { url, account: voteAccount }, signal),
-    account: await voteAccountAt(ask, { url, vote: voteAccount }, signal),
-    strangersAccount: await voteAccountAt(ask, { url, vote: stranger }, signal),
-    leads: await leaderSlotsAt(ask, { url, identity, start }, signal),
-    strangerLeads: await leaderSlotsAt(ask, { url, identity: stranger, start }, signal),
-    leadsLater: await leaderSlotsAt(ask, { url, identity, start: end * 10 }, signal),
+    slotMs: await fetchSlotMs(ask, url, signal),
+    lamports: await fetchBalance(ask, { url, account: voteAccount }, signal),
+    account: await fetchVoteAccount(ask, { url, vote: voteAccount }, signal),
+    strangersAccount: await fetchVoteAccount(ask, { url, vote: stranger }, signal),
+    leads: await fetchLeaderSlots(ask, { url, identity, start }, signal),
+    strangerLeads: await fetchLeaderSlots(ask, { url, identity: stranger, start }, signal),
+    leadsLater: await fetchLeaderSlots(ask, { url, identity, start: end * 10 }, signal),
   };
 };
 

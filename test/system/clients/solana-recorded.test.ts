@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { callRpc, RpcRefused, type RpcCall } from '../../../chains/rpc.ts';
 import { packVotes } from '../../../chains/solana/packed-votes.ts';
-import { areVotes, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
+import { isValidVotesFile, type SolanaConsensus } from '../../../chains/solana/saved-votes.ts';
 import { SolanaCluster } from '../chains/fakes/solana/server.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { agave } from './solana-build.ts';
@@ -92,8 +92,8 @@ describe.each(['tower', 'alpenglow'] as const)('%s', (consensus) => {
 test('a real tower holds for its identity alone, and fits into a report as it is', () => {
   const { tower: text = '', identity, voteAccount } = recordingOf('tower');
   const tower = Buffer.from(text, 'base64');
-  expect(areVotes(tower, identity, 'tower')).toBe(true);
-  expect(areVotes(tower, voteAccount, 'tower')).toBe(false);
-  expect(areVotes(tower, identity, 'alpenglow')).toBe(false);
+  expect(isValidVotesFile(tower, identity, 'tower')).toBe(true);
+  expect(isValidVotesFile(tower, voteAccount, 'tower')).toBe(false);
+  expect(isValidVotesFile(tower, identity, 'alpenglow')).toBe(false);
   expect(packVotes(tower)).toEqual(tower);
 });

@@ -1,7 +1,7 @@
 import {
   isInterchange,
-  markOfExport,
-  markOfInterchange,
+  getExportWatermark,
+  getInterchangeWatermark,
   readInterchange,
 } from '../../../../chains/ethereum/interchange.ts';
 import { Keymanager } from '../../../../chains/ethereum/keymanager.ts';
@@ -79,7 +79,7 @@ const interchange = target<string>({
   about: 'chains/ethereum/interchange.ts readInterchange, markOfInterchange, markOfExport',
   make: (random, valid) => jsonText(random, exported(random), valid),
   run: (text) => {
-    const mark = markOfInterchange(text);
+    const mark = getInterchangeWatermark(text);
     hold(isInterchange(JSON.parse(text)), 'a mark of what is no export');
     // One key may stand there twice, with votes in only one of them: then the mark may be higher.
     const least = highestIn(text);
@@ -108,7 +108,12 @@ const exportOf = target<string>({
   about: 'chains/ethereum/interchange.ts markOfExport',
   make: (random, valid) => jsonText(random, exported(random), valid),
   run: (text) => {
-    const mark = markOfExport({ text, publicKeys: keys, genesisValidatorsRoot: chain, floor });
+    const mark = getExportWatermark({
+      text,
+      publicKeys: keys,
+      genesisValidatorsRoot: chain,
+      floor,
+    });
     hold(
       mark.slot >= floor.slot && mark.source >= floor.source && mark.target >= floor.target,
       'a mark below the floor that was given',
@@ -151,7 +156,7 @@ const keymanager = target<Replies>({
       tokenFile: null,
       clock: systemClock,
       timeoutMs: 1_000,
-      ask: async (_, { method }) => ({ status, text: method === 'GET' ? list : remove }),
+      call: async (_, { method }) => ({ status, text: method === 'GET' ? list : remove }),
     });
     const given = await manager.give({
       publicKeys: keys,
