@@ -30,13 +30,13 @@ export const forEachLane = <T>(
 ): Promise<T[]> => mapAll(listLanes(config), maxConcurrency, action);
 
 /** Reads the lane that is opened last. If it exists, all lanes do. */
-export const readLast = (
+export const readLastLane = (
   { arbiter }: Pick<Context, 'arbiter'>,
   config: ValidatorConfig,
 ): Promise<Arbiter | undefined> =>
   arbiter.read(config.id, undefined, listLanes(config).at(-1)?.lane);
 
-export interface WholeArbiter {
+export interface CombinedArbiter {
   /** `open` while any lane is open. */
   readonly phase: Arbiter['phase'];
   readonly watermark: Watermark;
@@ -49,7 +49,7 @@ export interface WholeArbiter {
 export const combineLanes = (
   config: ValidatorConfig,
   lanes: readonly (Arbiter | undefined)[],
-): WholeArbiter | undefined => {
+): CombinedArbiter | undefined => {
   const items = lanes.filter((item) => item !== undefined);
   const [first] = items;
   if (first === undefined || items.length < lanes.length) return undefined;
@@ -63,10 +63,10 @@ export const combineLanes = (
 };
 
 /** @returns undefined if any lane is missing. */
-export const readWhole = async (
+export const readArbiter = async (
   { arbiter }: Pick<Context, 'arbiter'>,
   config: ValidatorConfig,
-): Promise<WholeArbiter | undefined> =>
+): Promise<CombinedArbiter | undefined> =>
   combineLanes(
     config,
     await forEachLane(config, ({ lane }) => arbiter.read(config.id, undefined, lane)),

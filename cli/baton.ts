@@ -8,7 +8,7 @@ import { registerLocal } from './local/command.ts';
 import { version } from '../adapters/os/installation.ts';
 import type { Context } from './context.ts';
 import type { GlobalOptions } from './global-options.ts';
-import { outputFor, type Output } from './output.ts';
+import { createOutput, type Output } from './output.ts';
 import type { Program, Run, RunHere } from './program/action.ts';
 import { registerCompletion } from './program/completion.ts';
 import { registerControls } from './program/controls.ts';
@@ -19,9 +19,9 @@ import { registerMoves } from './program/moves.ts';
 import { registerInit, registerSetup } from './program/setup.ts';
 import { registerUpkeep } from './program/upkeep.ts';
 
-type MakeContext = (output: Output, options: GlobalOptions) => Context | Promise<Context>;
+type ContextFactory = (output: Output, options: GlobalOptions) => Context | Promise<Context>;
 
-const fromSettings: MakeContext = async (output, options) =>
+const contextFromSettings: ContextFactory = async (output, options) =>
   (await import('./context.ts')).connect(output, options);
 
 const exitCodeHelp = `
@@ -39,10 +39,10 @@ Exit codes:
   10  recover or node add needs a manual step, which it has printed
 `;
 
-/** The command line. `make` builds the context only when a command needs AWS. */
-export const programFor = (
-  make: MakeContext = fromSettings,
-  outputOf: (options: { json: boolean; verbose: boolean }) => Output = outputFor,
+/** Builds the command line. `createContext` is called only when a command needs AWS. */
+export const buildProgram = (
+  createContext: ContextFactory = contextFromSettings,
+  makeOutput: (options: { json: boolean; verbose: boolean }) => Output = createOutput,
 ): Program => {
   const program = new Command('baton')
     .description('Moves the right to sign to a healthy standby. Never lets two nodes sign.')
@@ -54,21 +54,21 @@ export const programFor = (
     .option('--settings <file>', 'read BATON_ and AWS_ variables from a .env file')
     .version(version())
     .addHelpText('after', exitCodeHelp)
-    // Before the commands, which inherit both. `runProgram` tells the mistake.
+    // Commands inherit both settings, so they come first. `runProgram` reports usage errors.
     .exitOverride()
     .configureOutput({ outputError: () => undefined });
 
   const runHere: RunHere =
     (action) =>
     async (...args) => {
-      const output = outputOf(program.opts());
+      const output = makeOutput(program.opts());
       try {
         output.answer(await action(output, ...args));
       } catch (error) {
         output.failure(error);
       }
     };
-  const connect = async (output: Output): Promise<Context> => make(output, program.opts());
+  const connect = async (output: Output): Promise<Context> => createContext(output, program.opts());
   const run: Run = (action) =>
     runHere(async (output, ...args) => action(await connect(output), ...args));
 
@@ -88,21 +88,21 @@ export const programFor = (
   return program;
 };
 
-/** Runs one command line. A usage mistake is told like any other bad input. */
+/** Runs one command line. A usage error is reported like any other bad input. */
 const runProgram = async (args: readonly string[]): Promise<void> => {
-  const program = programFor();
+  const program = buildProgram();
   try {
     await program.parseAsync(args, { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     if (error.exitCode === 0) return;
-    const name = program.commands.find((one) => one.name() === program.args[0])?.name();
+    const name = program.commands.find((command) => command.name() === program.args[0])?.name();
     const message =
       error.code === 'commander.help'
         ? 'no known command was given'
         : error.message.replace(/^error: /, '').replaceAll('\n', ' ');
     const fix = name === undefined ? 'baton --help' : `baton ${name} --help`;
-    outputFor({ json: args.includes('--json'), verbose: false }).failure(
+    createOutput({ json: args.includes('--json'), verbose: false }).failure(
       new BatonError('InputInvalid', message, { fix }),
     );
   }
@@ -110,7 +110,7 @@ const runProgram = async (args: readonly string[]): Promise<void> => {
 
 export const main = async (): Promise<void> => {
   const streams = [process.stdout, process.stderr];
-  // `baton status | head` closes the pipe early, which is no failure.
+  // `baton status | head` closes the pipe early, which is not a failure.
   for (const stream of streams) {
     stream.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;

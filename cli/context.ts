@@ -31,54 +31,50 @@ import { oneLine } from '../core/safety/text.ts';
 import type { Clock } from '../core/safety/time.ts';
 import { systemClock, randomHex } from '../adapters/os/clock.ts';
 import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
-import type { StackLook } from './doctor/stack-reader.ts';
-import { lookBySdk } from './doctor/stack-reader-aws.ts';
+import type { StackReader } from './doctor/stack-reader.ts';
+import { createStackReader } from './doctor/stack-reader-aws.ts';
 import type { GlobalOptions } from './global-options.ts';
 import type { Output } from './output.ts';
-import { loadSettings, variablesOfStack } from './settings.ts';
-import { askAtTerminal, confirmAtTerminal } from './terminal.ts';
+import { loadSettings, readStackVariables } from './settings.ts';
+import { promptAtTerminal, confirmAtTerminal } from './terminal.ts';
 
-/** What every command works with. Tests build their own. */
+/** The dependencies of every command. Tests build their own. */
 export interface Context {
-  /** For a command that reads it in batches. */
+  /** For commands that read in batches. */
   readonly table: Table;
   readonly lease: LeaseStore;
   readonly records: Records;
-  /** Failovers that started by themselves, by chain. */
+  /** The hourly count of automatic failovers, by chain. */
   readonly limits: StartsSeen;
-  /** Of custody gate: what decides each signature, and who may ask it. */
+  /** Active-active: the arbiter decides each signature, and only members may query it. */
   readonly arbiter: ArbiterStore;
   readonly members: MemberStore;
   readonly approvals: Approvals;
-  /** Where what waits is answered. */
+  /** Submits an approver's decision. */
   readonly answers: Answers;
   readonly alertTests: AlertTests;
   readonly fenceTests: Pick<FenceTests, 'read'>;
   readonly fenceTester: Pick<FenceTester, 'run'>;
   readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption' | 'adopt'>;
   readonly chains: Chains;
-  /** What AWS says of the stack and the machines. */
-  readonly look: StackLook;
+  /** Reads the state of the stack and its machines from AWS. */
+  readonly stackReader: StackReader;
   readonly keys: Keys;
-  /** Validators' own keys that lie in KMS. */
+  /** Validator keys that are held in KMS. */
   readonly kmsKeys: Pick<KmsKeys, 'read' | 'policy' | 'check'>;
   readonly workflow: Workflow;
-  /** Where a requester asks for a move or a notice. */
+  /** Submits a requester's request for a move or a notification. */
   readonly requests: Requests;
   readonly secrets: Pick<StackSecrets, 'look' | 'lock'>;
   readonly clock: Clock;
   readonly output: Output;
-  /** The caller's ARN, as STS tells it. */
+  /** The caller's ARN, from STS. */
   readonly whoAmI: () => Promise<string>;
-  /**
-   * Asks a person for a yes, or for exactly this word; false when there is no terminal to ask at.
-   */
-  readonly confirm: (question: string, word?: string) => Promise<boolean>;
-  /**
-   * Asks a person for a line, without spaces around it; null when there is no terminal to ask at.
-   */
+  /** Prompts for a yes, or for exactly the expected text. Returns false if there is no terminal. */
+  readonly confirm: (question: string, expected?: string) => Promise<boolean>;
+  /** Prompts for a line and trims it. Returns null if there is no terminal. */
   readonly ask: (question: string) => Promise<string | null>;
-  /** Aborts when somebody interrupts the command, instead of ending it. */
+  /** Makes SIGINT and SIGTERM abort the returned signal instead of ending the process. */
   readonly interrupted: () => AbortSignal;
 }
 
@@ -99,27 +95,27 @@ const notSet = (field: string): BatonError =>
     },
   );
 
-const interrupted = (): AbortSignal => {
+const abortOnInterrupt = (): AbortSignal => {
   const controller = new AbortController();
-  const end = (): void => {
+  const abort = (): void => {
     controller.abort();
   };
-  process.once('SIGINT', end);
-  process.once('SIGTERM', end);
+  process.once('SIGINT', abort);
+  process.once('SIGTERM', abort);
   return controller.signal;
 };
 
-const endpointAt = (url: string): ApprovalsEndpoint =>
+const createEndpoint = (url: string): ApprovalsEndpoint =>
   new ApprovalsEndpoint({
     url,
     region: process.env['AWS_REGION'] ?? process.env['AWS_DEFAULT_REGION'],
     clock: systemClock,
   });
 
-/** Only who answers needs the endpoint: it is looked for at the first answer. */
-const answersAt = (url: string | undefined): Answers => ({
+/** Only approvers need the endpoint, so a missing URL fails at the first decision. */
+const createDecisionClient = (url: string | undefined): Answers => ({
   give: async (request) => {
-    if (url !== undefined && url !== '') return endpointAt(url).give(request);
+    if (url !== undefined && url !== '') return createEndpoint(url).give(request);
     throw new BatonError(
       'InputInvalid',
       'BATON_APPROVALS_URL is not set: approve, deny and attest need it',
@@ -131,17 +127,20 @@ const answersAt = (url: string | undefined): Answers => ({
   },
 });
 
-const topicHere = (): string | undefined => {
+const findTopicArn = (): string | undefined => {
   const topic = process.env['BATON_TOPIC'];
   return topic?.startsWith('arn:') === true ? topic : undefined;
 };
 
 /**
- * A stack of the first release has no route for requests. Its requesters still hold the rights
- * themselves.
+ * A stack of the first release has no route for requests, and its requesters still hold the
+ * permissions themselves.
  */
-const byOwnRights = async (context: Context, request: PersonRequest): Promise<RequestReply> => {
-  const topic = topicHere();
+const runWithCallerRights = async (
+  context: Context,
+  request: PersonRequest,
+): Promise<RequestReply> => {
+  const topic = findTopicArn();
   if (topic === undefined && request.want !== 'move') throw notSet('BATON_TOPIC');
   const notify = new Notify({ client: sns(), topic: topic ?? '' });
   return carryOut(await context.whoAmI(), request, { ...context, randomHex, notify });
@@ -150,25 +149,26 @@ const byOwnRights = async (context: Context, request: PersonRequest): Promise<Re
 /** A script that only starts moves may have no BATON_APPROVALS_URL: the stack's outputs give it. */
 const sendRequest = async (
   context: Context,
-  given: string | undefined,
+  configuredUrl: string | undefined,
   request: PersonRequest,
 ): Promise<RequestReply> => {
   try {
-    const url = given ?? (await variablesOfStack(context.look.stack))['BATON_APPROVALS_URL'];
-    return await endpointAt(url ?? '').request(request);
+    const url =
+      configuredUrl ?? (await readStackVariables(context.stackReader.stack))['BATON_APPROVALS_URL'];
+    return await createEndpoint(url ?? '').request(request);
   } catch (error) {
     // The roles of the first release may not read the outputs either.
     const mayNotRead =
       error instanceof BatonError &&
       error.field === '--stack' &&
       (error.cause as Error | undefined)?.name === 'AccessDenied';
-    if (error instanceof RouteMissing || mayNotRead) return byOwnRights(context, request);
+    if (error instanceof RouteMissing || mayNotRead) return runWithCallerRights(context, request);
     throw error;
   }
 };
 
-const lookHere = (home: Home, keyId: string): StackLook =>
-  lookBySdk({
+const createHomeReader = (home: Home, keyId: string): StackReader =>
+  createStackReader({
     elsewhere: elsewhere({ home, sts: sts(), purpose: 'doctor' }, (place) => ({
       ssm: ssm(place),
       ec2: ec2(place),
@@ -185,18 +185,18 @@ const lookHere = (home: Home, keyId: string): StackLook =>
     },
     stack: home.stack,
     keyId,
-    topic: topicHere(),
+    topic: findTopicArn(),
     clock: systemClock,
   });
 
 /** @throws BatonError InputInvalid when BATON_KMS_KEY or BATON_STATE_MACHINE is not set. */
 export const contextFromEnvironment = (output: Output): Context => {
-  const found = environment.safeParse(process.env);
-  if (!found.success) throw notSet(String(found.error.issues[0]?.path[0] ?? 'environment'));
+  const parsed = environment.safeParse(process.env);
+  if (!parsed.success) throw notSet(String(parsed.error.issues[0]?.path[0] ?? 'environment'));
   const client = dynamo();
-  const table = found.data.BATON_TABLE;
+  const table = parsed.data.BATON_TABLE;
   const identity = sts();
-  const home = homeBy(found.data.BATON_STATE_MACHINE, found.data.BATON_KMS_KEY);
+  const home = homeBy(parsed.data.BATON_STATE_MACHINE, parsed.data.BATON_KMS_KEY);
   const context: Context = {
     table: { client, table },
     lease: new LeaseStore({ client, table }),
@@ -205,7 +205,7 @@ export const contextFromEnvironment = (output: Output): Context => {
     arbiter: new ArbiterStore({ client, table }),
     members: new MemberStore({ client, table }),
     approvals: new Approvals({ client, table }),
-    answers: answersAt(found.data.BATON_APPROVALS_URL),
+    answers: createDecisionClient(parsed.data.BATON_APPROVALS_URL),
     alertTests: new AlertTests({ client, table }),
     fenceTests: new FenceTests({ client, table }),
     fenceTester: new FenceTester({
@@ -214,12 +214,12 @@ export const contextFromEnvironment = (output: Output): Context => {
     }),
     tableCheck: new TableCheck({ client, table }),
     chains,
-    look: lookHere(home, found.data.BATON_KMS_KEY),
-    keys: new Keys({ client: kms(), keyId: found.data.BATON_KMS_KEY }),
+    stackReader: createHomeReader(home, parsed.data.BATON_KMS_KEY),
+    keys: new Keys({ client: kms(), keyId: parsed.data.BATON_KMS_KEY }),
     kmsKeys: new KmsKeys({ clientFor: kms }),
-    workflow: new Workflow({ client: sfn(), stateMachine: found.data.BATON_STATE_MACHINE }),
+    workflow: new Workflow({ client: sfn(), stateMachine: parsed.data.BATON_STATE_MACHINE }),
     requests: {
-      request: (request) => sendRequest(context, found.data.BATON_APPROVALS_URL, request),
+      request: (request) => sendRequest(context, parsed.data.BATON_APPROVALS_URL, request),
     },
     secrets: new StackSecrets({
       ssm: ssm(),
@@ -231,8 +231,8 @@ export const contextFromEnvironment = (output: Output): Context => {
     output,
     whoAmI: () => whoAmI(identity),
     confirm: confirmAtTerminal,
-    ask: askAtTerminal,
-    interrupted,
+    ask: promptAtTerminal,
+    interrupted: abortOnInterrupt,
   };
   return context;
 };
@@ -246,44 +246,49 @@ export const connect = async (output: Output, options: GlobalOptions): Promise<C
 export const parseValidator = (text: string): ValidatorId =>
   parseWith(validatorId, text, { what: 'VALIDATOR', code: 'InputInvalid' });
 
-const words = z.string().overwrite(oneLine).min(1).max(1_000);
+const statementSchema = z.string().overwrite(oneLine).min(1).max(1_000);
 
 /**
- * What a person states, as the records can hold it.
- * @throws BatonError InputInvalid: an item that is longer could be written and never read.
+ * Validates a reason or statement that will be stored.
+ * @throws BatonError InputInvalid, because an item with a longer text could be written but never
+ * read.
  */
-export const parseWords = (text: string, option: string): string =>
-  parseWith(words, text, { what: option, code: 'InputInvalid', fix: `Shorten ${option}.` });
+export const parseFreeText = (text: string, option: string): string =>
+  parseWith(statementSchema, text, {
+    what: option,
+    code: 'InputInvalid',
+    fix: `Shorten ${option}.`,
+  });
 
-/** @throws BatonError ApprovalInvalid unless `--yes` was given, or the person agrees. */
+/** @throws BatonError ApprovalInvalid unless `--yes` was given or the operator confirms. */
 export const requireYes = async (
   { confirm }: Pick<Context, 'confirm'>,
   yes: boolean | undefined,
   question: string,
-  word?: string,
+  expected?: string,
 ): Promise<void> => {
-  if (yes || (await confirm(question, word))) return;
+  if (yes || (await confirm(question, expected))) return;
   throw new BatonError('ApprovalInvalid', 'nothing was changed: it was not confirmed', {
     fix: 'Add --yes to skip the confirmation.',
   });
 };
 
 /** @throws BatonError ValidatorUnknown. */
-export const configOf = async (
+export const loadConfig = async (
   { records }: Pick<Context, 'records'>,
   validator: ValidatorId,
 ): Promise<{ config: ValidatorConfig; hash: string }> => {
-  const found = await records.readConfig(validator);
-  if (!found) {
+  const stored = await records.readConfig(validator);
+  if (!stored) {
     throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
       fix: 'Type `baton status` for the known ones, or `baton apply validators.yaml` to add it.',
     });
   }
-  return found;
+  return stored;
 };
 
-/** @throws BatonError NothingToMove: with custody gate every member signs. */
-export const needRelease = ({ id, custody }: ValidatorConfig): void => {
+/** @throws BatonError NothingToMove for an active-active validator, where every member signs. */
+export const requireReleaseCustody = ({ id, custody }: ValidatorConfig): void => {
   if (custody === 'release') return;
   throw new BatonError(
     'NothingToMove',

@@ -51,7 +51,7 @@ const notReached: readonly ErrorCode[] = [
   'UpgradeStopped',
 ];
 
-export const exitCodeOf = (code: ErrorCode): number => {
+export const toExitCode = (code: ErrorCode): number => {
   if (badInput.includes(code)) return exitCodes.badInput;
   if (unreachable.includes(code)) return exitCodes.unreachable;
   if (notReached.includes(code)) return exitCodes.notReached;

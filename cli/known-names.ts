@@ -3,8 +3,8 @@ import { validatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { isStackSpecified, type GlobalOptions } from './global-options.ts';
-import { outputFor } from './output.ts';
-import { readText, valueOf } from './plan/text.ts';
+import { createOutput } from './output.ts';
+import { readValidatorsText, parseYaml } from './plan/text.ts';
 
 /**
  * Names for shell completion: from the stack if one is specified, or else from ./validators.yaml.
@@ -26,7 +26,7 @@ const fromFile = async (): Promise<NameSource> => {
   const file = 'validators.yaml';
   const { validators } = z
     .object({ validators: z.array(namesSchema) })
-    .parse(valueOf(await readText(file), file));
+    .parse(parseYaml(await readValidatorsText(file), file));
   return {
     ids: validators.map(({ id }) => id),
     readConfig: async (id) => validators.find((validator) => validator.id === id),
@@ -35,7 +35,7 @@ const fromFile = async (): Promise<NameSource> => {
 
 const fromStack = async (options: GlobalOptions): Promise<NameSource> => {
   const { connect } = await import('./context.ts');
-  const { records } = await connect(outputFor(options), options);
+  const { records } = await connect(createOutput(options), options);
   return {
     ids: await records.readFleet(),
     readConfig: async (id) => (await records.readConfig(validatorId.parse(id)))?.config,
@@ -43,7 +43,7 @@ const fromStack = async (options: GlobalOptions): Promise<NameSource> => {
 };
 
 /** Never fails and never waits long, because it runs when the user presses Tab. */
-export const knownNames = async (
+export const listKnownNames = async (
   kind: 'validator' | 'node',
   typed: readonly string[],
   options: GlobalOptions,

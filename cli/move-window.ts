@@ -79,4 +79,5 @@ export const parseWindow = (text: string, nowMs: EpochMs): MoveWindow => {
 };
 
 /** The timestamp format of Step Functions. */
-export const instantOf = (atMs: EpochMs): string => `${new Date(atMs).toISOString().slice(0, 19)}Z`;
+export const formatInstant = (atMs: EpochMs): string =>
+  `${new Date(atMs).toISOString().slice(0, 19)}Z`;

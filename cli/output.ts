@@ -1,7 +1,7 @@
 import { BatonError } from '../core/errors.ts';
 import { utcMoments, withoutSpans } from '../core/approvals/moments.ts';
-import { printable, printableJson } from '../core/safety/text.ts';
-import { exitCodeOf, exitCodes } from './exit-codes.ts';
+import { toPrintable, toPrintableJson } from '../core/safety/text.ts';
+import { toExitCode, exitCodes } from './exit-codes.ts';
 import type { JsonOutput, OutputName } from './json/index.ts';
 
 /**
@@ -14,14 +14,14 @@ export interface CommandResult<Name extends OutputName = OutputName> {
   readonly exitCode?: number;
 }
 
-/** Where a command writes. `progress` never mixes with the answer: it goes to stderr. */
+/** Where a command writes. `progress` goes to stderr, so it never mixes with the result. */
 export interface Output {
   answer(result: CommandResult): void;
   failure(error: unknown): void;
   progress(line: string): void;
   /**
-   * One of many answers: on a terminal in the place of the one before, elsewhere only what is new
-   * in it. `at` says when.
+   * Shows one of a series of results. A terminal is redrawn, and any other output gets only what
+   * has changed. `at` is the timestamp.
    */
   show(result: CommandResult, at: string): void;
 }
@@ -30,7 +30,7 @@ interface Streams {
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
   readonly setExitCode: (code: number) => void;
-  /** True for a screen that can be drawn over. */
+  /** True if the screen can be redrawn. */
   readonly terminal: boolean;
 }
 
@@ -49,36 +49,36 @@ const withLocalTime = (utc: string): string => {
   return `${utc} (${moment.toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit', timeZoneName: 'short' })})`;
 };
 
-/** A person at a terminal reads their own time beside each moment in UTC. */
-const textOf = (lines: readonly string[], { terminal }: Streams): string =>
-  printable(
+/** On a terminal, each UTC time is followed by the local time. */
+const formatLines = (lines: readonly string[], { terminal }: Streams): string =>
+  toPrintable(
     `${terminal ? lines.join('\n').replaceAll(utcMoments, withLocalTime) : lines.join('\n')}\n`,
   );
 
-const drawOver = '\u001B[H\u001B[2J';
+const clearScreen = '\u001B[H\u001B[2J';
 
 /**
- * What is new in each answer: its lines that did not stand in the one before, or the whole object
- * when it is another one.
+ * Without a terminal, prints only the lines that the previous result lacked, or the whole JSON
+ * object if it has changed.
  */
-const showing = (options: { json: boolean }, streams: Streams): Output['show'] => {
-  let before: readonly string[] = [];
+const createLiveView = (options: { json: boolean }, streams: Streams): Output['show'] => {
+  let previous: readonly string[] = [];
   return ({ lines, json }, at) => {
     if (streams.terminal && !options.json) {
-      streams.out(`${drawOver}${textOf([at, ...lines], streams)}`);
+      streams.out(`${clearScreen}${formatLines([at, ...lines], streams)}`);
       return;
     }
-    const now = options.json ? [printableJson(json)] : lines.map(printable);
-    const fresh = now.filter((line) => !before.includes(withoutSpans(line)));
-    before = now.map(withoutSpans);
+    const current = options.json ? [toPrintableJson(json)] : lines.map(toPrintable);
+    const fresh = current.filter((line) => !previous.includes(withoutSpans(line)));
+    previous = current.map(withoutSpans);
     if (fresh.length > 0) streams.out(`${(options.json ? fresh : [at, ...fresh]).join('\n')}\n`);
   };
 };
 
-const describe = (
+const describeError = (
   error: unknown,
 ): { code: string; message: string; fix: string; field?: string; exitCode: number } => {
-  if (error instanceof BatonError) return { ...error.toJSON(), exitCode: exitCodeOf(error.code) };
+  if (error instanceof BatonError) return { ...error.toJSON(), exitCode: toExitCode(error.code) };
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   return {
     code: 'Unexpected',
@@ -88,22 +88,22 @@ const describe = (
   };
 };
 
-/** @param streams where it writes; the process by default. */
-export const outputFor = (
+export const createOutput = (
   options: { json: boolean; verbose: boolean },
   streams: Streams = processStreams,
 ): Output => ({
   answer: ({ lines, json, exitCode }) => {
-    streams.out(options.json ? `${printableJson(json)}\n` : textOf(lines, streams));
+    streams.out(options.json ? `${toPrintableJson(json)}\n` : formatLines(lines, streams));
     streams.setExitCode(exitCode ?? exitCodes.done);
   },
   failure: (error) => {
-    const { exitCode, ...told } = describe(error);
-    if (options.json) streams.out(`${printableJson({ error: told })}\n`);
-    else streams.err(printable(`${told.code}: ${told.message}\n  next: ${told.fix}\n`));
-    if (options.verbose && error instanceof Error) streams.err(printable(`${error.stack ?? ''}\n`));
+    const { exitCode, ...details } = describeError(error);
+    if (options.json) streams.out(`${toPrintableJson({ error: details })}\n`);
+    else streams.err(toPrintable(`${details.code}: ${details.message}\n  next: ${details.fix}\n`));
+    if (options.verbose && error instanceof Error)
+      streams.err(toPrintable(`${error.stack ?? ''}\n`));
     streams.setExitCode(exitCode);
   },
-  progress: (line) => streams.err(`${printable(line)}\n`),
-  show: showing(options, streams),
+  progress: (line) => streams.err(`${toPrintable(line)}\n`),
+  show: createLiveView(options, streams),
 });

@@ -6,7 +6,7 @@ import type { AwsCredentials } from '../adapters/aws/reach.ts';
 import { BatonError } from '../core/errors.ts';
 import { readTextFile } from '../adapters/os/text-file.ts';
 import type { GlobalOptions } from './global-options.ts';
-import { askAtTerminal } from './terminal.ts';
+import { promptAtTerminal } from './terminal.ts';
 
 /**
  * Determines which stack a command uses, and stores the result in the environment, where the SDK
@@ -59,7 +59,7 @@ const findRegion = async (): Promise<string | undefined> => {
 export const profileCredentials = (profile: string): (() => Promise<AwsCredentials>) =>
   defaultProvider({
     profile,
-    mfaCodeProvider: async (serial) => (await askAtTerminal(`Code of ${serial}:`)) ?? '',
+    mfaCodeProvider: async (serial) => (await promptAtTerminal(`Code of ${serial}:`)) ?? '',
   });
 
 /** An MFA code works only once, so all clients share the session that it opens. */
@@ -122,7 +122,7 @@ const describeStackError = (stack: string, cause: unknown): BatonError => {
   });
 };
 
-export const variablesOfStack = async (
+export const readStackVariables = async (
   stack: string,
 ): Promise<Record<string, string | undefined>> => {
   const { Stacks: [described] = [] } = await newClient()
@@ -194,6 +194,9 @@ export const loadSettings = async (options: GlobalOptions): Promise<void> => {
     });
   }
   if (!usesVariables) {
-    Object.assign(env, await variablesOfStack(options.stack ?? env['BATON_STACK'] ?? defaultStack));
+    Object.assign(
+      env,
+      await readStackVariables(options.stack ?? env['BATON_STACK'] ?? defaultStack),
+    );
   }
 };

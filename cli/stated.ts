@@ -1,12 +1,12 @@
 import { BatonError } from '../core/errors.ts';
 import { isPlaceholder } from '../core/approvals/statement.ts';
-import { parseWords, type Context } from './context.ts';
+import { parseFreeText, type Context } from './context.ts';
 
 /**
  * Reads a reason or statement from its option, or else from a prompt.
  * @throws BatonError InputInvalid if it is empty, or is one of Baton's own examples.
  */
-export const wordsFor = async (
+export const readFreeText = async (
   context: Pick<Context, 'ask'>,
   given: string | undefined,
   { option, question }: { readonly option: string; readonly question: string },
@@ -19,5 +19,5 @@ export const wordsFor = async (
       fix,
     });
   }
-  return parseWords(text, option);
+  return parseFreeText(text, option);
 };

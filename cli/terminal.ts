@@ -24,7 +24,7 @@ export const openPrompt = (): Prompt => {
 };
 
 /** Reads one line and trims it. Returns null if there is no terminal. */
-export const askAtTerminal = async (question: string): Promise<string | null> => {
+export const promptAtTerminal = async (question: string): Promise<string | null> => {
   if (!process.stdin.isTTY) return null;
   const prompt = openPrompt();
   try {
@@ -39,5 +39,5 @@ export const isYes = (line: string | null): boolean => /^y(es)?$/i.test(line ?? 
 /** Prompts for a yes, or for exactly the expected text. Returns false if there is no terminal. */
 export const confirmAtTerminal = async (question: string, expected?: string): Promise<boolean> =>
   expected === undefined
-    ? isYes(await askAtTerminal(`${question} [y/N]`))
-    : (await askAtTerminal(question)) === expected;
+    ? isYes(await promptAtTerminal(`${question} [y/N]`))
+    : (await promptAtTerminal(question)) === expected;

@@ -12,7 +12,7 @@ import {
 } from '../test/support/core.ts';
 import { holdsRows, largest, long, many } from '../test/support/schema.ts';
 import { plan } from './failover/plan.ts';
-import { approvalRecord, shownRecord, waitingRecord } from './safety/approval.ts';
+import { approvalRecord, displayRecord, waitingRecord } from './safety/approval.ts';
 import { evidence } from './safety/evidence.ts';
 import { attemptId, executionName, nextTerm, nodeId, term, validatorId } from './safety/ids.ts';
 import { lease } from './safety/lease.ts';
@@ -225,8 +225,8 @@ describe('what people see of it', () => {
   });
   test('what the message in Slack is made of is all but the token; the evidence is for it alone', () => {
     const { token: _token, ...shown } = recordOf({ accepts: ['relinquished'] });
-    expect(shownRecord.parse(shown)).toEqual(shown);
-    expect(shownRecord.safeParse(recordOf()).success).toBe(false);
+    expect(displayRecord.parse(shown)).toEqual(shown);
+    expect(displayRecord.safeParse(recordOf()).success).toBe(false);
     expect(waitingRecord.safeParse(shown).success).toBe(false);
     expect(approvalRecord.safeParse({ ...recordOf(), accepts: ['guessed'] }).success).toBe(false);
     expect(approvalRecord.parse(recordOf({ accepts: ['stopped', 'lapsed'] })).accepts).toEqual([

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { clientCheck as cometbft } from '../chains/cometbft/client-check.ts';
 import { clientCheck as ethereum } from '../chains/ethereum/client-check.ts';
-import { judgeClients } from '../cli/doctor/judge-client.ts';
+import { checkClients } from '../cli/doctor/judge-client.ts';
 import type { ClientSeen } from '../core/guard/client.ts';
 import { amber, configOf } from '../test/support/core.ts';
 import { launchOf, watchClient } from './client-watch.ts';
@@ -110,7 +110,7 @@ test('doctor fails with the fix when the node cannot prove a stop, and passes on
       audit: async () => obstacles.shift() ?? null,
       launch: () => launch(''),
       write: async (value) => {
-        findings.push(judgeClients(config, { [amber]: { value } }));
+        findings.push(checkClients(config, { [amber]: { value } }));
       },
       clock: {
         sleep: async () => {

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { jsonBy } from '../../core/parse.ts';
 import { noticeKinds, type NoticeKind } from '../../core/approvals/notice.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
-import { printable } from '../../core/safety/text.ts';
+import { toPrintable } from '../../core/safety/text.ts';
 
 /**
  * What a message of the topic says, whoever published it: a notice of Baton, an alarm of
@@ -64,7 +64,7 @@ export const cut = (text: string, longest: number): string => {
     text.length <= longest
       ? text
       : `${text.slice(0, longest - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
-  return printable(short.toWellFormed());
+  return toPrintable(short.toWellFormed());
 };
 
 const keyOf = (stack: string, what: string, name: string): string => {

@@ -5,7 +5,7 @@ import { parseWith } from '../../core/parse.ts';
 import { decide } from '../../core/approvals/count-answer.ts';
 import {
   approvalRecord,
-  shownRecord,
+  displayRecord,
   waitingRecord,
   type ApprovalRecord,
   type Decision,
@@ -29,7 +29,7 @@ import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify
 const pointer = z.strictObject({ open: z.string().regex(/^[a-f0-9]{32}$/) });
 /** All but the token: people have no use for it, and IAM can hold them to exactly these fields. */
 const shownFields = Object.keys(waitingRecord.shape);
-const messageFields = Object.keys(shownRecord.shape);
+const messageFields = Object.keys(displayRecord.shape);
 const looksOf = (id: string): string => `looks#${id}`;
 /**
  * Each lost race is an answer of somebody else that was counted, and a quorum is at most 10: one
@@ -103,7 +103,7 @@ export class Approvals {
   async shown(id: string, signal?: AbortSignal): Promise<ShownRecord | undefined> {
     const pk = keyOf.approval(id);
     const item = await readItem(this.#table, pk, signal, { only: messageFields });
-    return item && fromItem(item, shownRecord, pk, { id });
+    return item && fromItem(item, displayRecord, pk, { id });
   }
 
   /** The newest record of this validator, whatever its state. */

@@ -6,18 +6,18 @@ import {
 import { parseWith } from '../../core/parse.ts';
 import {
   arbiter,
-  claimed,
-  judgeNotClosed,
-  judgeNotOpened,
-  judgeRefused,
+  claimedSignature,
+  resolveRefusedClose,
+  resolveRefusedOpen,
+  resolveRefusedClaim,
   type Arbiter,
   type ArbiterOutcome,
   type ClaimOutcome,
-  type Closing,
+  type CloseRequest,
   type DutyClaim,
   type Lane,
-  type Opening,
-  type Raising,
+  type OpenRequest,
+  type RaiseRequest,
   type Unknown,
 } from '../../core/safety/arbiter.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
@@ -98,7 +98,7 @@ const compile = (
 });
 
 export const compileOpening = (
-  { validator, lane, attempt, floor }: Opening,
+  { validator, lane, attempt, floor }: OpenRequest,
   table: string,
 ): UpdateItemCommandInput =>
   compile(
@@ -141,7 +141,7 @@ export const compileClaim = (
 };
 
 export const compileRaising = (
-  { validator, lane, attempt, version, watermark: raised }: Raising,
+  { validator, lane, attempt, version, watermark: raised }: RaiseRequest,
   table: string,
 ): UpdateItemCommandInput =>
   compile(
@@ -158,7 +158,7 @@ export const compileRaising = (
   );
 
 export const compileClosing = (
-  { validator, lane, attempt }: Closing,
+  { validator, lane, attempt }: CloseRequest,
   table: string,
 ): UpdateItemCommandInput =>
   compile(
@@ -197,7 +197,7 @@ export class ArbiterStore {
    * Opens it with what may have been signed before, if there is none. Never throws: trouble is
    * `unknown`.
    */
-  async open(opening: Opening, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
+  async open(opening: OpenRequest, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
     const write = () => {
       parseWith(watermark, opening.floor, mine('Open'));
       return compileOpening(opening, this.#table.table);
@@ -206,7 +206,7 @@ export class ArbiterStore {
     if (answer.outcome === 'unknown') return answer;
     return answer.accepted
       ? { outcome: 'done', item: answer.item, earlier: false }
-      : judgeNotOpened(answer.item, opening);
+      : resolveRefusedOpen(answer.item, opening);
   }
 
   /**
@@ -216,12 +216,12 @@ export class ArbiterStore {
   async claim(claim: DutyClaim, signal?: AbortSignal): Promise<ClaimOutcome | Unknown> {
     const write = () => {
       parseWith(watermark, claim.duty, mine('Claim'));
-      parseWith(claimed, claim.claimed, mine('Claim'));
+      parseWith(claimedSignature, claim.claimed, mine('Claim'));
       return compileClaim(claim, this.#table.table);
     };
     const answer = await this.#send(claim, write, signal);
     if (answer.outcome === 'unknown') return answer;
-    const judged = judgeRefused(answer.item, claim);
+    const judged = resolveRefusedClaim(answer.item, claim);
     if (!answer.accepted) return judged;
     // What is stored must be what was sent: it is all that the other signers will be told.
     if (judged.outcome !== 'repeat' || judged.claimed.signature !== claim.claimed.signature) {
@@ -231,7 +231,7 @@ export class ArbiterStore {
   }
 
   /** Raises the watermark of a restored arbiter. Never throws: an error is `unknown`. */
-  async raise(raising: Raising, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
+  async raise(raising: RaiseRequest, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
     const write = () => {
       parseWith(watermark, raising.watermark, mine('Raise'));
       return compileRaising(raising, this.#table.table);
@@ -244,14 +244,14 @@ export class ArbiterStore {
   }
 
   /** Closes it for ever: a fence for all signers at once. Never throws: trouble is `unknown`. */
-  async close(closing: Closing, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
+  async close(closing: CloseRequest, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
     const answer = await this.#send(
       closing,
       () => compileClosing(closing, this.#table.table),
       signal,
     );
     if (answer.outcome === 'unknown') return answer;
-    if (!answer.accepted) return judgeNotClosed(answer.item);
+    if (!answer.accepted) return resolveRefusedClose(answer.item);
     if (answer.item.phase !== 'closed') {
       return { outcome: 'unknown', cause: new Error('the answer says that it is open') };
     }

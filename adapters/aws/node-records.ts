@@ -4,7 +4,11 @@ import { clientSeen, type ClientSeen } from '../../core/guard/client.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { nodeReport, type NodeReport } from '../../core/safety/report.ts';
 import type { ReportCondition, WriteReply } from '../../core/safety/sole-writer.ts';
-import { rest, type PlacedReport, type TableClaim } from '../../core/safety/table-identity.ts';
+import {
+  tableClaim,
+  type PlacedReport,
+  type TableClaim,
+} from '../../core/safety/table-identity.ts';
 import { keyOf, putIf, putItem, readParsed, type Table } from './items.ts';
 import { exactly, putReport } from './report.ts';
 
@@ -38,7 +42,7 @@ export const nodeRecords = (table: Table) => ({
     node: NodeId,
     signal?: AbortSignal,
   ): Promise<PlacedReport | undefined> {
-    const claim = await readParsed(table, keyOf.rest(validator, node), rest, signal);
+    const claim = await readParsed(table, keyOf.rest(validator, node), tableClaim, signal);
     const report = await readReport(table, { validator, node }, signal);
     return report && claim ? { ...report, rest: claim } : report;
   },

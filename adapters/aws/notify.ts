@@ -1,6 +1,6 @@
 import { PublishCommand, type SNSClient } from '@aws-sdk/client-sns';
 import type { Notice } from '../../core/approvals/notice.ts';
-import { printable, oneLine } from '../../core/safety/text.ts';
+import { toPrintable, oneLine } from '../../core/safety/text.ts';
 import { withSignal } from './signal.ts';
 
 const longestSubject = 100;
@@ -41,7 +41,7 @@ export class Notify {
         new PublishCommand({
           TopicArn: this.#topic,
           Subject: oneLine(notice.subject).slice(0, longestSubject),
-          Message: printable(notice.message),
+          Message: toPrintable(notice.message),
           MessageAttributes: attributesOf(notice),
         }),
         withSignal(signal),

@@ -2,7 +2,7 @@ import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
 import {
   adoptCommand,
-  adoptedHere,
+  getAdoption,
   adoption,
   tableId,
   type Adoption,
@@ -116,7 +116,7 @@ export class TableCheck {
       const lock = lockOf(found);
       const facts = factsOf(found);
       if (lock.state === 'unsafe' || !facts?.restored) return lock;
-      if (adoptedHere(facts, await this.adoption(signal))) return lock;
+      if (getAdoption(facts, await this.adoption(signal))) return lock;
       const sentence = `The table was ${restoredText(facts.restored)}, and nobody has adopted it: nobody is released.`;
       return { state: 'unsafe', sentence, next: adoptCommand };
     } catch (cause) {

@@ -3,7 +3,7 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import {
   appendVotes,
   recordedVote,
-  votesAt,
+  toRecordedVotes,
   type RecordedVote,
 } from '../../core/safety/recorded-votes.ts';
 import { watermark } from '../../core/safety/watermark.ts';
@@ -33,7 +33,7 @@ export class VoteLog {
   async readImported(validator: ValidatorId, signal?: AbortSignal): Promise<RecordedVote[]> {
     const pk = keyOf.vault(validator);
     const item = await readItem(this.#table, pk, signal, { only: ['pk', 'watermark'] });
-    return votesAt(null, item && fromItem(item, importedState, pk).watermark);
+    return toRecordedVotes(null, item && fromItem(item, importedState, pk).watermark);
   }
 
   /** Idempotent. @throws BatonError LeaseUnreachable or LeaseInvalid. */

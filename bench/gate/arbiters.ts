@@ -5,7 +5,12 @@ import { join } from 'node:path';
 import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
 import { limits } from '../../adapters/aws/clients.ts';
 import type { ClaimDuty, ReadArbiter } from '../../chains/arbiter-client.ts';
-import { applyClaim, applyOpen, type Arbiter, type Opening } from '../../core/safety/arbiter.ts';
+import {
+  applyClaim,
+  applyOpen,
+  type Arbiter,
+  type OpenRequest,
+} from '../../core/safety/arbiter.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { localCredentials } from '../../local/dynamo.ts';
 import { answered } from '../answered.ts';
@@ -14,7 +19,7 @@ import type { Counted, Ready } from './table.ts';
 /** Who decides the claims of a bench. */
 
 export interface BenchArbiter {
-  open(opening: Opening): Promise<void>;
+  open(opening: OpenRequest): Promise<void>;
   readonly claim: ClaimDuty;
   readonly look: ReadArbiter;
   /** What it was asked since this was asked before. */
@@ -64,7 +69,7 @@ export const assumedArbiter = (
   latencyMs: DurationMs,
 ): BenchArbiter => {
   const items = new Map<string, Arbiter>();
-  const nameOf = ({ validator, lane = '' }: Pick<Opening, 'validator' | 'lane'>): string =>
+  const nameOf = ({ validator, lane = '' }: Pick<OpenRequest, 'validator' | 'lane'>): string =>
     `${validator}#${lane}`;
   let counted = { writes: 0, reads: 0 };
   return {

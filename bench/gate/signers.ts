@@ -10,7 +10,7 @@ import { EthereumMemberDriver } from '../../chains/ethereum/member-driver.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
 import { SignerHost } from '../../chains/ethereum/signer/host.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
-import type { Opening } from '../../core/safety/arbiter.ts';
+import type { OpenRequest } from '../../core/safety/arbiter.ts';
 import {
   attemptId,
   nodeId,
@@ -227,7 +227,7 @@ export const signersOf: Readonly<Record<ChainName, (wanted: Wanted) => Promise<S
 };
 
 /** What is to be opened before these keys can be signed with in custody `gate`. */
-export const openingsOf: Readonly<Record<ChainName, (keys: number) => Promise<Opening[]>>> = {
+export const openingsOf: Readonly<Record<ChainName, (keys: number) => Promise<OpenRequest[]>>> = {
   cometbft: async (keys) =>
     Array.from({ length: keys }, (_, index) => ({
       validator: validatorAt(index),

@@ -3,7 +3,7 @@ import { getChain } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { votesAt } from '../../core/safety/recorded-votes.ts';
+import { toRecordedVotes } from '../../core/safety/recorded-votes.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Context } from '../context.ts';
 import { requireSilence } from '../require-silence.ts';
@@ -49,7 +49,7 @@ export interface AdmissionRequest {
   /**
    * Its own nodes may be signing with the keys that it already has, so the chain cannot be silent.
    */
-  readonly signsHere?: boolean;
+  readonly maySignHere?: boolean;
 }
 
 export interface Admission extends SelectedKey {
@@ -151,7 +151,7 @@ const hasMatchingKey = async (context: Context, config: ValidatorConfig): Promis
 
 const planAllKeys = async (
   context: Context,
-  { config, purpose, stored, signsHere }: AdmissionRequest,
+  { config, purpose, stored, maySignHere: signsHere }: AdmissionRequest,
   reclaim: readonly string[],
 ): Promise<AdmissionPlan> => {
   const mayPromote =
@@ -206,7 +206,7 @@ export const checkAdmission = async (
 };
 
 /** Runs the checks of `checkAdmission` on the keys that one validator already has. */
-export const checkOne = async (
+export const checkExistingKeys = async (
   context: Context,
   request: AdmissionRequest & { readonly purpose: 'restore' | 'export' | 'use' },
 ): Promise<Admission> => {
@@ -258,7 +258,7 @@ export const withClaims = async <T>(
       signedBefore.push(...(await takeOver()).filter((watermark) => watermark !== undefined));
     }
     // The starting watermark may be lowered later, but never below these votes.
-    const votes = signedBefore.flatMap((watermark) => votesAt(null, watermark));
+    const votes = signedBefore.flatMap((watermark) => toRecordedVotes(null, watermark));
     await context.records.votes.append(config.id, votes);
     await prepare?.(signedBefore);
     isCommitting = true;

@@ -5,7 +5,7 @@ import { attemptId } from '../../core/safety/ids.ts';
 import { raiseWatermark } from '../../core/safety/lease.ts';
 import { covers, dutyOf, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { forEachLane, readLast } from '../arbiter-lanes.ts';
+import { forEachLane, readLastLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import type { Admission } from './admit.ts';
 
@@ -15,7 +15,7 @@ import type { Admission } from './admit.ts';
  */
 
 /** Ignores watermarks of another kind of chain. */
-export const highestMark = (
+export const highestWatermark = (
   config: ValidatorConfig,
   watermarks: readonly (Watermark | null | undefined)[],
 ): Watermark | null => {
@@ -90,7 +90,7 @@ export interface PastDuties {
   readonly isSilent: boolean;
 }
 
-export const raiseFloorTo = async (
+export const raiseStartingWatermark = async (
   context: Context,
   { config, vault, staged, mustBeSilent }: Admission,
   history: PastDuties,
@@ -98,8 +98,8 @@ export const raiseFloorTo = async (
   // The starting watermark already covers the imported state of a key that the validator has,
   // unless operators lowered it on purpose.
   const imported = (staged ?? mustBeSilent) ? vault?.watermark : undefined;
-  const recorded = highestMark(config, [imported, ...history.signedBefore]);
-  const floor = highestMark(config, [recorded, history.floor]);
+  const recorded = highestWatermark(config, [imported, ...history.signedBefore]);
+  const floor = highestWatermark(config, [recorded, history.floor]);
   if (config.custody === 'release') {
     // All keys share one watermark, so the margin would cost the other keys duties at the next
     // move.
@@ -109,7 +109,7 @@ export const raiseFloorTo = async (
   }
   if (!floor || !mustBeSilent) return;
   const stored = (await context.records.readConfig(config.id))?.config;
-  if (stored && (await readLast(context, stored))?.phase === 'closed') {
+  if (stored && (await readLastLane(context, stored))?.phase === 'closed') {
     throw new BatonError('ArbiterClosed', `the arbiter of ${config.id} is closed`, {
       fix: 'Enrol the keys under another id: docs/active-active.md.',
     });

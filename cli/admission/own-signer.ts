@@ -7,7 +7,7 @@ import {
   idleReportTimeoutMs,
   waitForNewReports,
 } from '../../functions/queries/reports.ts';
-import { readWhole } from '../arbiter-lanes.ts';
+import { readArbiter } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 
 /** The chain cannot be silent while the validator's own nodes sign. These functions detect that. */
@@ -41,7 +41,7 @@ export const explainsSignatures = async (
   context: Context,
   config: ValidatorConfig,
 ): Promise<boolean> => {
-  const before = await readWhole(context, config);
+  const before = await readArbiter(context, config);
   if (!before) return false;
   const height = getLastCoveredHeight(before.watermark, getDutyNumbering(config));
   const signed = await context.chains.hasSignedAbove(
@@ -51,6 +51,6 @@ export const explainsSignatures = async (
   );
   if (signed === false) return true;
   // A member claims each duty before it sends the signature.
-  if ((await readWhole(context, config))?.writes !== before.writes) return true;
+  if ((await readArbiter(context, config))?.writes !== before.writes) return true;
   return signed === null && isSigningHere(context, config);
 };

@@ -11,7 +11,7 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { readAllVotes } from '../../functions/queries/recorded-votes.ts';
 import { mapAll } from '../../adapters/os/map-concurrently.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
-import { closeLanes, readWhole } from '../arbiter-lanes.ts';
+import { closeLanes, readArbiter } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import {
   describeKeys,
@@ -162,7 +162,7 @@ const requireFenced = async (
 
   if (config.custody === 'gate') {
     const narrowed = narrowToKeys(config, keys);
-    const arbiter = await readWhole(context, narrowed);
+    const arbiter = await readArbiter(context, narrowed);
     if (arbiter?.phase === 'closed') return async () => [arbiter.watermark];
     if (!arbiter) throw unfinished;
     if (isDropped && hasKeySet(config)) {

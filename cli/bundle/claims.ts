@@ -221,7 +221,7 @@ const checkLaterApprovals = (records: readonly BundleRecord[]): Claim[] =>
     });
 
 /** @returns the result of each check. The bundle is sound if none is broken. */
-export const claimsOf = (records: readonly BundleRecord[]): Claim[] => {
+export const checkClaims = (records: readonly BundleRecord[]): Claim[] => {
   const recorded = findPlan(records);
   return [
     checkRecordCounts(records),

@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { canonicalJson, hashOf } from '../../core/canonical.ts';
 import {
   bundleFormat,
-  bundleOf,
+  formatBundle,
   checkBundle,
-  longestBundle,
+  maxBundleLength,
   withoutSecrets,
   type BundleRecord,
 } from './format.ts';
@@ -20,7 +20,7 @@ const joinLines = (lines: readonly string[]): string => `${lines.join('\n')}\n`;
 /** Built once for the whole file. If that threw here, no test would report it. */
 const formatOrEmpty = (): { text: string; last: string } => {
   try {
-    const { text, last } = bundleOf(records);
+    const { text, last } = formatBundle(records);
     return { text, last };
   } catch {
     return { text: '', last: '' };
@@ -80,7 +80,7 @@ describe('a bundle', () => {
     });
   });
   test('without records is invalid', () => {
-    expect(findProblem(bundleOf([]).text)).toEqual([
+    expect(findProblem(formatBundle([]).text)).toEqual([
       1,
       'it is not a header of format baton-bundle/1',
     ]);
@@ -173,11 +173,11 @@ describe('checkBundle rejects', () => {
     expect(findProblem(changed)).toEqual(why);
   });
   test('a file that is too long, before parsing it', () => {
-    expect(findProblem(`${'x'.repeat(longestBundle)}\n`)).toEqual([
+    expect(findProblem(`${'x'.repeat(maxBundleLength)}\n`)).toEqual([
       null,
       'it is longer than 64000000 characters',
     ]);
-    expect(findProblem('x'.repeat(longestBundle))).toEqual([1, noHead]);
+    expect(findProblem('x'.repeat(maxBundleLength))).toEqual([1, noHead]);
   });
   test('a wrong record number, even if all hashes are correct', () => {
     const before = hashOf('baton-bundle/1');
@@ -217,7 +217,7 @@ describe('checkBundle rejects', () => {
   });
   test('neither a kind of one or twenty letters, nor deeply nested content', () => {
     for (const kind of ['e', 'e'.repeat(20)]) {
-      expect(findProblem(bundleOf([{ kind, content: { a: [{ b: null }] } }]).text)).toBe(null);
+      expect(findProblem(formatBundle([{ kind, content: { a: [{ b: null }] } }]).text)).toBe(null);
     }
   });
 });
@@ -232,7 +232,7 @@ describe('every single change is detected', () => {
   test('a record that is changed, removed, moved, added or truncated', () => {
     fc.assert(
       fc.property(someRecords, fc.nat(), fc.nat(), word, (some, at, other, letters) => {
-        const whole = bundleOf(some).text;
+        const whole = formatBundle(some).text;
         expect(checkBundle(whole)).toMatchObject({ ok: true });
         const all = splitLines(whole);
         const [one, two] = [at % all.length, other % all.length];

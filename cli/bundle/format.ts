@@ -19,12 +19,12 @@ export const bundleFormat = 'baton-bundle/1';
  * Limits on the file's length (in UTF-16 code units) and its records. Both exceed what the longest
  * workflow history needs.
  */
-export const longestBundle = 64_000_000;
-export const mostRecords = 40_000;
+export const maxBundleLength = 64_000_000;
+export const maxRecords = 40_000;
 
 const hash = z.string().regex(/^[a-f0-9]{64}$/);
 const kind = z.string().regex(/^[a-z]{1,20}$/);
-const count = z.number().int().min(1).max(mostRecords);
+const count = z.number().int().min(1).max(maxRecords);
 
 const headSchema = z.strictObject({
   format: z.literal(bundleFormat),
@@ -60,7 +60,7 @@ const countKinds = (kinds: readonly string[]): Record<string, number> => {
 };
 
 /** @returns the text of the file, and the hash of its last record. */
-export const bundleOf = (
+export const formatBundle = (
   records: readonly BundleRecord[],
 ): { readonly text: string; readonly last: string } => {
   let last = hashOf(bundleFormat);
@@ -100,8 +100,8 @@ const invalid = (line: number | null, why: string): BundleCheck => ({ ok: false,
 
 /** @returns the file's records, or the first invalid line and the reason. */
 export const checkBundle = (text: string): BundleCheck => {
-  if (text.length > longestBundle) {
-    return invalid(null, `it is longer than ${longestBundle} characters`);
+  if (text.length > maxBundleLength) {
+    return invalid(null, `it is longer than ${maxBundleLength} characters`);
   }
   const [first, ...lines] = text.split('\n');
   const head = parseCanonicalLine(headSchema, first);

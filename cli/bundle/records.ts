@@ -6,7 +6,7 @@ import { jsonBy } from '../../core/parse.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { timingsOf } from '../report/timings.ts';
+import { computeTimings } from '../report/timings.ts';
 import { withoutSecrets, type BundleRecord } from './format.ts';
 
 /** Turns what is known about one execution into bundle records. Does no I/O. */
@@ -44,13 +44,13 @@ const findStateOutputs = (events: readonly FullEvent[], state: string): Record<s
   );
 
 /** The input that the execution was started with. */
-export const inputIn = (events: readonly FullEvent[]): Record<string, unknown> | undefined => {
+export const findInput = (events: readonly FullEvent[]): Record<string, unknown> | undefined => {
   const [first] = events;
   return first && parseDetail(first, 'input');
 };
 
 /** Ids of the approval records that the events mention. */
-export const approvalIdsIn = (events: readonly FullEvent[]): string[] => {
+export const findApprovalIds = (events: readonly FullEvent[]): string[] => {
   const found = new Set<string>();
   const id = /"approvalId":"([a-f0-9]{32})"/g;
   for (const { details } of events) {
@@ -185,9 +185,9 @@ const roundTrip = (value: unknown): Record<string, unknown> =>
   JSON.parse(JSON.stringify(value)) as Record<string, unknown>;
 
 /** @returns the records, without task tokens and key material. */
-export const bundleRecords = (sources: BundleSources): BundleRecord[] => {
+export const buildRecords = (sources: BundleSources): BundleRecord[] => {
   const { events, stored, lease, end } = sources;
-  const input = inputIn(events);
+  const input = findInput(events);
   const records: BundleRecord[] = [
     {
       kind: 'bundle',
@@ -207,7 +207,7 @@ export const bundleRecords = (sources: BundleSources): BundleRecord[] => {
     ...sources.reports.map((report) => ({ kind: 'node', content: { ...report } })),
     {
       kind: 'timings',
-      content: { startedMs: end.startedMs ?? null, ...timingsOf(sources.workflowEvents) },
+      content: { startedMs: end.startedMs ?? null, ...computeTimings(sources.workflowEvents) },
     },
     ...requestRecords(events),
     ...events.map(eventRecord),

@@ -4,12 +4,16 @@ import { BatonError } from '../../core/errors.ts';
 import { mayAsk } from '../../core/guard/member.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { isAdmitted, needsAdoption, reportsVoid } from '../../core/safety/member-table.ts';
 import {
-  adoptedHere,
-  placeOf,
+  isAdmitted,
+  needsAdoption,
+  reportsVoidMembership,
+} from '../../core/safety/member-table.ts';
+import {
+  getAdoption,
+  locateGuard,
   type Adoption,
-  type GuardPlace,
+  type GuardLocation,
   type PlacedReport,
   type TableFacts,
 } from '../../core/safety/table-identity.ts';
@@ -18,64 +22,64 @@ import { dutyOf } from '../../core/safety/watermark.ts';
 import { readPlacedReports } from '../../functions/queries/table-identity.ts';
 import { checkAdmission, requireSilentKeys, type AdmissionRequest } from '../admission/admit.ts';
 import { requireIdentity } from '../adopted-table.ts';
-import { readWhole } from '../arbiter-lanes.ts';
+import { readArbiter } from '../arbiter-lanes.ts';
 import { nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { CommandResult } from '../output.ts';
-import { changesOf } from '../plan/changes.ts';
+import { diffFile } from '../plan/changes.ts';
 import { raiseArbiter } from '../raise-arbiter.ts';
-import { wordsFor } from '../stated.ts';
+import { readFreeText } from '../stated.ts';
 
 /**
- * A restored table becomes the one that releases: what it is, which node rests on it, and the way
- * back to a holder that signs.
+ * `baton adopt-table`: shows which nodes use a restored table, allows key releases from it, and
+ * prints the steps that get a holder signing again.
  */
 
 export interface AdoptOptions {
   readonly yes?: boolean;
-  /** A machine that can never sign again, by its id or its name. */
+  /** The id or name of a machine that can never sign again. */
   readonly without?: string;
   readonly statement?: string;
 }
 
-type Stated = Adoption['without'][number];
+type ExcludedNode = Adoption['without'][number];
 
 interface ValidatorInTable {
   readonly config: ValidatorConfig;
   readonly lease: Lease | undefined;
   readonly reports: Readonly<Record<string, PlacedReport | undefined>>;
-  /** Custody `gate`: the nodes whose membership is void in this table. */
+  /** Active-active: the nodes whose membership is void in this table. */
   readonly voidMembers: readonly ValidatorConfig['nodes'][number][];
 }
 
 const readMs = durationMs(10_000);
-const shortestStatement = 20;
+const minStatementLength = 20;
 
 interface ConfigsToAdopt {
   readonly configs: readonly ValidatorConfig[];
-  /** What is said of validators that only the file has, or only the table. */
+  /** Messages about validators that are only in the file, or only in the table. */
   readonly others: readonly string[];
 }
 
 /**
- * The configurations of the file, which must be those of the table.
+ * Loads the file's configurations, which must equal those in the table.
  * @throws BatonError TableReplaced or InputInvalid.
  */
-const heldAgainst = async (context: Context, file: string): Promise<ConfigsToAdopt> => {
-  const { changes, kept } = await changesOf(context, file);
-  const other = changes.find(({ kind }) => kind === 'change');
-  if (other) {
+const loadMatchingConfigs = async (context: Context, file: string): Promise<ConfigsToAdopt> => {
+  const { changes, kept } = await diffFile(context, file);
+  const changed = changes.find(({ kind }) => kind === 'change');
+  if (changed) {
     throw new BatonError(
       'TableReplaced',
-      `${other.config.id} is configured differently in this table: it may lack a node that was added after the backup`,
-      { field: other.config.id, fix: `baton apply ${file}` },
+      `${changed.config.id} is configured differently in this table: it may lack a node that was added after the backup`,
+      { field: changed.config.id, fix: `baton apply ${file}` },
     );
   }
-  const later = changes.filter(({ kind }) => kind === 'enrol').map(({ config }) => config.id);
+  const notInTable = changes.filter(({ kind }) => kind === 'enrol').map(({ config }) => config.id);
   return {
     configs: changes.filter(({ kind }) => kind === 'unchanged').map(({ config }) => config),
     others: [
-      ...later.map(
+      ...notInTable.map(
         (id) =>
           `${id}: not in this table. Stop its guards, then enrol it again: baton apply ${file}`,
       ),
@@ -87,7 +91,7 @@ const heldAgainst = async (context: Context, file: string): Promise<ConfigsToAdo
   };
 };
 
-const readOne = async (
+const readValidator = async (
   context: Context,
   config: ValidatorConfig,
   table: TableFacts,
@@ -101,73 +105,74 @@ const readOne = async (
   for (const node of config.custody === 'gate' ? config.nodes : []) {
     if (!mayAsk(await context.members.read(config.id, node.id, signal))) continue;
     const admission = await context.members.readAdmission(config.id, node.id, signal);
-    if (!isAdmitted(table, admission) || reportsVoid(reports[node.id])) voidMembers.push(node);
+    if (!isAdmitted(table, admission) || reportsVoidMembership(reports[node.id]))
+      voidMembers.push(node);
   }
   return { config, lease, reports, voidMembers };
 };
 
 /** A closed arbiter signs nothing in either table, so there is nothing to adopt. */
 const isClosed = async (context: Context, config: ValidatorConfig): Promise<boolean> =>
-  config.custody === 'gate' && (await readWhole(context, config))?.phase === 'closed';
+  config.custody === 'gate' && (await readArbiter(context, config))?.phase === 'closed';
 
 /**
- * Everywhere this machine is a node.
+ * Finds the machine, and every validator that it is a node of.
  * @throws BatonError HolderUnknown, InputInvalid or TableReplaced.
  */
-const machineOf = (
-  seen: readonly ValidatorInTable[],
+const findMachine = (
+  validators: readonly ValidatorInTable[],
   name: string,
   table: TableFacts,
-): { readonly node: string; readonly of: readonly Pick<Stated, 'validator' | 'node'>[] } => {
-  const found = seen.flatMap((one) =>
-    one.config.nodes
+): { readonly node: string; readonly of: readonly Pick<ExcludedNode, 'validator' | 'node'>[] } => {
+  const matches = validators.flatMap((validator) =>
+    validator.config.nodes
       .filter((node) => node.id === name || node.name === name)
-      .map(({ id }) => ({ one, id })),
+      .map(({ id }) => ({ one: validator, id })),
   );
-  const [first] = found;
+  const [first] = matches;
   if (!first) {
     throw new BatonError('HolderUnknown', `${name} is not a node in the file`, {
       field: '--without',
       fix: 'Give its name or its id as the file has it.',
     });
   }
-  if (found.some(({ id }) => id !== first.id)) {
+  if (matches.some(({ id }) => id !== first.id)) {
     throw new BatonError('InputInvalid', `${name} is the name of several machines`, {
       field: '--without',
       fix: `Give the id, for example ${first.id}.`,
     });
   }
-  const here = found.find(({ one, id }) => one.reports[id]?.rest?.table === table.id);
-  if (here) {
+  const reporting = matches.find(({ one, id }) => one.reports[id]?.rest?.table === table.id);
+  if (reporting) {
     throw new BatonError(
       'InputInvalid',
       `${name} reports to this table, so it needs no statement`,
       {
         field: '--without',
-        fix: `baton status ${here.one.config.id}`,
+        fix: `baton status ${reporting.one.config.id}`,
       },
     );
   }
   return {
     node: first.id,
-    of: found.map(({ one, id }) => ({ validator: one.config.id, node: id })),
+    of: matches.map(({ one, id }) => ({ validator: one.config.id, node: id })),
   };
 };
 
 /**
- * What a person states of a machine that is gone. Nothing that can be copied is enough: its name is
- * typed again.
+ * Takes the operator's statement that a machine is gone. The operator must also type the machine's
+ * id at a terminal, so a pasted command is not enough.
  */
-const stated = async (
+const confirmExclusion = async (
   context: Context,
-  of: { seen: readonly ValidatorInTable[]; table: TableFacts; by: string },
+  input: { seen: readonly ValidatorInTable[]; table: TableFacts; by: string },
   options: AdoptOptions,
-): Promise<Stated[]> => {
+): Promise<ExcludedNode[]> => {
   const { without, statement } = options;
   if (without === undefined) return [];
   const question = 'Where is the machine now, and why can it never start again?';
-  const words = (await wordsFor(context, statement, { option: '--statement', question })).trim();
-  if (words.length < shortestStatement || /…|\.\.\./.test(words)) {
+  const text = (await readFreeText(context, statement, { option: '--statement', question })).trim();
+  if (text.length < minStatementLength || /…|\.\.\./.test(text)) {
     throw new BatonError(
       'InputInvalid',
       'expected what was done with the machine, in at least 20 characters',
@@ -177,23 +182,23 @@ const stated = async (
       },
     );
   }
-  const machine = machineOf(of.seen, without, of.table);
-  const stake = `If ${without} can sign after all, two nodes sign and the stake is lost. Type ${machine.node} to state that it never can:`;
-  if (!(await context.confirm(stake, machine.node))) {
+  const machine = findMachine(input.seen, without, input.table);
+  const warning = `If ${without} can sign after all, two nodes sign and the stake is lost. Type ${machine.node} to state that it never can:`;
+  if (!(await context.confirm(warning, machine.node))) {
     throw new BatonError('InputInvalid', `${machine.node} was not typed: nothing was written`, {
       field: '--without',
       fix: 'Run it again at a terminal.',
     });
   }
-  return machine.of.map((one) => ({
-    ...one,
-    statement: words,
-    by: of.by,
+  return machine.of.map((entry) => ({
+    ...entry,
+    statement: text,
+    by: input.by,
     atMs: context.clock.epochMs(),
   }));
 };
 
-const placeText: Readonly<Record<GuardPlace, string>> = {
+const placeText: Readonly<Record<GuardLocation, string>> = {
   here: 'uses this table',
   elsewhere: 'uses ANOTHER table',
   unknown: 'has not reported that it uses this table',
@@ -203,7 +208,7 @@ interface AdoptionStatus {
   readonly validator: ValidatorId;
   readonly nodes: readonly {
     readonly name: string;
-    readonly place: GuardPlace;
+    readonly place: GuardLocation;
     readonly without: boolean;
   }[];
   /** What is left to do, or null. */
@@ -214,18 +219,18 @@ const findMissing = (nodes: AdoptionStatus['nodes']): string | undefined =>
   nodes.find(({ place, without }) => place !== 'here' && !without)?.name;
 
 /**
- * The recorded active was given its term before the copy, and gives it up when its guard starts
- * here.
+ * The holder got its term before the backup, and relinquishes it when its guard starts with this
+ * table. It then needs a new term.
  */
-const nextOf = (
+const findNextCommand = (
   { config, lease, reports, voidMembers }: ValidatorInTable,
   nodes: AdoptionStatus['nodes'],
   file: string,
 ): string | null => {
   const missing = findMissing(nodes);
   if (missing !== undefined) {
-    const then = config.custody === 'gate' ? `adopt-table ${file}` : `status ${config.id}`;
-    return `start the guard of ${missing} with this table, then: baton ${then}`;
+    const command = config.custody === 'gate' ? `adopt-table ${file}` : `status ${config.id}`;
+    return `start the guard of ${missing} with this table, then: baton ${command}`;
   }
   const toAdd = voidMembers.filter(({ name }) =>
     nodes.some((node) => node.name === name && !node.without),
@@ -241,24 +246,24 @@ const nextOf = (
     : null;
 };
 
-const tellOne = (
-  seen: ValidatorInTable,
-  { table, without, file }: { table: TableFacts; without: readonly Stated[]; file: string },
+const buildStatus = (
+  validator: ValidatorInTable,
+  { table, without, file }: { table: TableFacts; without: readonly ExcludedNode[]; file: string },
 ): AdoptionStatus => {
-  const { config, reports } = seen;
+  const { config, reports } = validator;
   const nodes = config.nodes.map(({ id, name }) => ({
     name,
-    place: placeOf(reports[id], table),
-    without: without.some((one) => one.validator === config.id && one.node === id),
+    place: locateGuard(reports[id], table),
+    without: without.some((excluded) => excluded.validator === config.id && excluded.node === id),
   }));
   return {
     validator: config.id,
     nodes,
-    next: nextOf(seen, nodes, file),
+    next: findNextCommand(validator, nodes, file),
   };
 };
 
-const linesOf = ({ config }: ValidatorInTable, { nodes, next }: AdoptionStatus): string[] => [
+const formatStatus = ({ config }: ValidatorInTable, { nodes, next }: AdoptionStatus): string[] => [
   `${config.id}:`,
   ...nodes.map(({ place, without }, index) => {
     const label = nodeLabel(config, config.nodes[index]?.id ?? '');
@@ -281,16 +286,15 @@ const admitKeys = async (
     const isSigning = config.nodes.some(
       ({ id }, index) => reports[id]?.signing === true && nodes[index]?.without !== true,
     );
-    return { config, purpose: 'adopt', signsHere: isSigning || findMissing(nodes) !== undefined };
+    return { config, purpose: 'adopt', maySignHere: isSigning || findMissing(nodes) !== undefined };
   });
   await requireSilentKeys(context, await checkAdmission(context, requests));
 };
 
 /**
- * Shows which table this is and who rests on it, asks, and then lets Baton release in it each
- * validator of which every node does.
- * @throws BatonError TableReplaced when the file is not what the table holds; nothing is written
- * then.
+ * Shows which nodes use this table and asks for confirmation. Baton may then release a validator's
+ * key from this table, once all of its nodes use it.
+ * @throws BatonError TableReplaced if the file differs from the table. Nothing is written then.
  */
 export const adoptTable = async (
   context: Context,
@@ -298,55 +302,57 @@ export const adoptTable = async (
   options: AdoptOptions,
 ): Promise<CommandResult<'adopt-table'>> => {
   const table = await requireIdentity(context);
-  const { configs, others } = await heldAgainst(context, file);
-  const seen: ValidatorInTable[] = [];
+  const { configs, others } = await loadMatchingConfigs(context, file);
+  const entries: ValidatorInTable[] = [];
   for (const config of configs) {
-    if (!(await isClosed(context, config))) seen.push(await readOne(context, config, table));
+    if (!(await isClosed(context, config)))
+      entries.push(await readValidator(context, config, table));
   }
-  const found = await context.tableCheck.adoption(context.clock.timeout(readMs));
-  const before = adoptedHere(table, found);
+  const adoption = await context.tableCheck.adoption(context.clock.timeout(readMs));
+  const before = getAdoption(table, adoption);
   const by = await context.whoAmI();
-  const what = `This table is ${table.id}, ${table.restored ? restoredText(table.restored) : 'and was never restored'}.`;
-  const added = await stated(context, { seen, table, by }, options);
+  const tableLine = `This table is ${table.id}, ${table.restored ? restoredText(table.restored) : 'and was never restored'}.`;
+  const added = await confirmExclusion(context, { seen: entries, table, by }, options);
   const without = [
     ...(before?.without ?? []).filter(
-      (one) =>
-        !added.some(({ validator, node }) => validator === one.validator && node === one.node),
+      (earlier) =>
+        !added.some(
+          ({ validator, node }) => validator === earlier.validator && node === earlier.node,
+        ),
     ),
     ...added,
   ];
-  const told = seen.map((one) => tellOne(one, { table, without, file }));
-  const unadopted = seen.filter(
+  const statuses = entries.map((entry) => buildStatus(entry, { table, without, file }));
+  const unadopted = entries.filter(
     ({ config: { id, custody, nodes }, reports }) =>
-      custody === 'gate' &&
-      needsAdoption({ validator: id, nodes, table, adoption: found, reports }),
+      custody === 'gate' && needsAdoption({ validator: id, nodes, table, adoption, reports }),
   );
-  // An arbiter's floor holds only if no member can still sign through the previous table.
+  // A raised arbiter is safe only if no member can still sign through the previous table.
   const toRaise = unadopted.filter(({ config }) =>
-    told.some(
+    statuses.some(
       ({ validator, nodes }) => validator === config.id && findMissing(nodes) === undefined,
     ),
   );
-  const leased = seen.filter(({ config }) => config.custody === 'release');
+  const leased = entries.filter(({ config }) => config.custody === 'release');
   const adopting = [...leased, ...toRaise].map(({ config }) => config.id);
   const validators = [...new Set([...(before?.validators ?? []), ...adopting])];
   const waiting = unadopted
     .filter((validator) => !toRaise.includes(validator))
     .map(({ config }) => `${config.id} is not adopted until each of its nodes uses this table.`);
-  const status = waiting.length > 0 ? { exitCode: exitCodes.refused } : {};
+  const exit = waiting.length > 0 ? { exitCode: exitCodes.refused } : {};
   const lines = [
-    what,
-    ...seen.flatMap((one, index) => linesOf(one, told[index] as AdoptionStatus)),
+    tableLine,
+    ...entries.flatMap((entry, index) => formatStatus(entry, statuses[index] as AdoptionStatus)),
     ...others,
   ];
-  const json = { table: table.id, restored: table.restored !== null, validators: told };
-  const known =
+  const json = { table: table.id, restored: table.restored !== null, validators: statuses };
+  const isAlreadyAdopted =
     added.length === 0 &&
     toRaise.length === 0 &&
     (table.restored === null || validators.length === before?.validators.length);
-  if (known || (waiting.length > 0 && adopting.length === 0 && added.length === 0)) {
+  if (isAlreadyAdopted || (waiting.length > 0 && adopting.length === 0 && added.length === 0)) {
     const outcome = waiting.length > 0 ? waiting : ['There is nothing to adopt.'];
-    return { lines: [...lines, ...outcome], json: { ...json, adopted: false }, ...status };
+    return { lines: [...lines, ...outcome], json: { ...json, adopted: false }, ...exit };
   }
   for (const line of lines) context.output.progress(line);
   if (
@@ -363,7 +369,7 @@ export const adoptTable = async (
   }
   const isNew = ({ config }: ValidatorInTable): boolean =>
     before?.validators.includes(config.id) !== true;
-  await admitKeys(context, [...leased.filter(isNew), ...toRaise], told);
+  await admitKeys(context, [...leased.filter(isNew), ...toRaise], statuses);
   const raised: string[] = [];
   for (const { config, reports } of toRaise) {
     const floor = await raiseArbiter(context, config, Object.values(reports));
@@ -372,15 +378,15 @@ export const adoptTable = async (
   if (
     !(await context.tableCheck.adopt(
       { table: table.id, validators, without, by, atMs: context.clock.epochMs() },
-      found,
+      adoption,
     ))
   ) {
     throw new BatonError('PlanChanged', 'somebody else adopted it in the meantime', {
       fix: `baton adopt-table ${file}`,
     });
   }
-  const next = told.flatMap((one) =>
-    one.next === null ? [] : [`  ${one.validator}, next: ${one.next}`],
+  const next = statuses.flatMap((result) =>
+    result.next === null ? [] : [`  ${result.validator}, next: ${result.next}`],
   );
   return {
     lines: [

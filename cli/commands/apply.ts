@@ -3,54 +3,67 @@ import { BatonError } from '../../core/errors.ts';
 import { isPlaceholder } from '../../core/approvals/statement.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { checkAdmission, requireSilentKeys, type Admission } from '../admission/admit.ts';
-import { type Context, parseWords } from '../context.ts';
+import { type Context, parseFreeText } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import {
-  changeLines,
-  changesOf,
-  keptLines,
+  formatChange,
+  diffFile,
+  formatKept,
   requirePlan,
   type Change,
   type Changes,
 } from '../plan/changes.ts';
-import { floorToAsk, requireAccepted, withFloor, type FarFloor } from '../plan/floors.ts';
-import { readFloor, writeChange, writeEnrolment, type Floor } from '../plan/write.ts';
+import {
+  findFarWatermark,
+  requireAccepted,
+  withWatermarkWarning,
+  type FarWatermark,
+} from '../plan/floors.ts';
+import {
+  readStartingWatermark,
+  writeChange,
+  writeEnrolment,
+  type StartingWatermark,
+} from '../plan/write.ts';
 
-const shortestAttest = 20;
+const minStatementLength = 20;
 
 export interface ApplyOptions {
   readonly yes?: boolean;
-  /** The statement of a person that no other copy of the key can sign; needed to enrol. */
+  /** The operator's statement that no other copy of the key can sign. Required to enrol. */
   readonly attest?: string;
   /**
-   * First digits of the id that `baton plan` printed: nothing is written when the file or the table
-   * is not as it was then.
+   * The first digits of the id that `baton plan` printed. Nothing is written if the file or the
+   * table has changed since.
    */
   readonly plan?: string;
-  /** A floor far above the head that was told and is meant: its height. */
+  /** Accepts a starting watermark far above the chain head, by the height that `apply` reported. */
   readonly acceptFloor?: string;
   /** Exported validators, comma-separated, whose key has been fenced in the other stack. */
   readonly reclaim?: string;
 }
 
 /**
- * What a person states to enrol: asked at the terminal where no option says it. Empty where nobody
- * is enrolled, or nobody can be asked.
+ * The statement that enrolment requires, from `--attest` or a prompt. Empty if no validator is
+ * being enrolled, or there is no terminal.
  */
-const statementFor = async (
+const readStatement = async (
   context: Context,
   enrolling: readonly ValidatorConfig[],
   { attest }: ApplyOptions,
 ): Promise<string> => {
-  if (attest !== undefined) return parseWords(attest, '--attest');
+  if (attest !== undefined) return parseFreeText(attest, '--attest');
   if (enrolling.length === 0) return '';
-  const said = await context.ask(
+  const typed = await context.ask(
     `${atStake}\nWhere was the key until now, and what did you do so that no other copy of it can sign?`,
   );
-  return said === null || said === '' ? '' : parseWords(said, '--attest');
+  return typed === null || typed === '' ? '' : parseFreeText(typed, '--attest');
 };
 
-/** @throws BatonError InputInvalid: a node may sign by these words. */
+/**
+ * A node may sign on the strength of this statement, so it must say something.
+ * @throws BatonError InputInvalid.
+ */
 const requireStatement = (
   action: string,
   configs: readonly ValidatorConfig[],
@@ -59,8 +72,8 @@ const requireStatement = (
   if (configs.length === 0) return;
   const names = configs.map(({ id }) => id).join(', ');
   const field = '--attest';
-  const fix = `Say after ${field} where the key was, and what you did so that no copy of it can sign (at least ${shortestAttest} characters).`;
-  if (statement.length < shortestAttest) {
+  const fix = `Say after ${field} where the key was, and what you did so that no copy of it can sign (at least ${minStatementLength} characters).`;
+  if (statement.length < minStatementLength) {
     throw new BatonError(
       'InputInvalid',
       `${action} ${names} needs your statement that no other copy of the key can sign`,
@@ -76,40 +89,40 @@ const requireStatement = (
   }
 };
 
-const asked = async (
+const confirmChanges = async (
   context: Context,
   changes: Changes,
   options: ApplyOptions,
 ): Promise<boolean> => {
-  for (const line of [...changes.changes.flatMap(changeLines), ...keptLines(changes.kept)]) {
+  for (const line of [...changes.changes.flatMap(formatChange), ...formatKept(changes.kept)]) {
     context.output.progress(line);
   }
   return options.yes || (await context.confirm('Write this?'));
 };
 
-const floorsToAsk = async (
+const findFarWatermarks = async (
   context: Context,
   changes: readonly Change[],
-): Promise<Map<string, FarFloor>> => {
-  const found = new Map<string, FarFloor>();
+): Promise<Map<string, FarWatermark>> => {
+  const watermarks = new Map<string, FarWatermark>();
   for (const change of changes) {
-    const far = await floorToAsk(context, change);
-    if (far) found.set(change.config.id, far);
+    const far = await findFarWatermark(context, change);
+    if (far) watermarks.set(change.config.id, far);
   }
-  return found;
+  return watermarks;
 };
 
-const readFloors = async (
+const readStartingWatermarks = async (
   context: Context,
   admissions: readonly Admission[],
-): Promise<Map<string, Floor>> => {
-  const floors = new Map<string, Floor>();
+): Promise<Map<string, StartingWatermark>> => {
+  const watermarks = new Map<string, StartingWatermark>();
   for (const admission of admissions)
-    floors.set(admission.config.id, await readFloor(context, admission));
-  return floors;
+    watermarks.set(admission.config.id, await readStartingWatermark(context, admission));
+  return watermarks;
 };
 
-/** A staged key makes a change of an unchanged configuration. */
+/** A staged key counts as a change, even if the configuration is the same. */
 const withStagedKey = (change: Change, admission: Admission | undefined): Change => {
   if (!admission?.staged) return change;
   return {
@@ -119,9 +132,7 @@ const withStagedKey = (change: Change, admission: Admission | undefined): Change
   };
 };
 
-/**
- * Where the chain cannot confirm that the new keys are silent, only the operator's statement is left.
- */
+/** If the chain cannot confirm that the new keys are silent, the operator's statement must do. */
 const confirmSilence = async (
   context: Context,
   admissions: readonly Admission[],
@@ -130,27 +141,32 @@ const confirmSilence = async (
   if (await requireSilentKeys(context, admissions)) return 'confirmed';
   const configs = admissions.flatMap(({ mustBeSilent }) => mustBeSilent ?? []);
   const statement =
-    options.attest || (await statementFor(context, configs, { yes: options.yes === true }));
+    options.attest || (await readStatement(context, configs, { yes: options.yes === true }));
   requireStatement('giving a new key to', configs, statement);
   const isAccepted = options.yes || (await context.confirm('Enrol on your word alone?'));
   return isAccepted ? 'attested' : 'declined';
 };
 
-/** Validates all of the file, shows what would change, asks, and only then writes. */
+/**
+ * `baton apply`: validates the whole file, shows what would change, asks for confirmation, and only
+ * then writes.
+ */
 export const apply = async (
   context: Context,
   file: string,
   options: ApplyOptions,
 ): Promise<CommandResult<'apply'>> => {
-  const read = await changesOf(context, file);
-  const { id } = read;
+  const stored = await diffFile(context, file);
+  const { id } = stored;
   if (options.plan !== undefined) requirePlan(id, options.plan, file);
-  const enrolling = read.changes.filter(({ kind }) => kind === 'enrol').map(({ config }) => config);
-  const attest = await statementFor(context, enrolling, options);
+  const enrolling = stored.changes
+    .filter(({ kind }) => kind === 'enrol')
+    .map(({ config }) => config);
+  const attest = await readStatement(context, enrolling, options);
   requireStatement('enrolling', enrolling, attest);
   const admissions = await checkAdmission(
     context,
-    read.changes.map(({ config, kind, before }) => ({
+    stored.changes.map(({ config, kind, before }) => ({
       config,
       purpose: kind === 'enrol' ? 'enrol' : 'change',
       stored: before,
@@ -159,19 +175,21 @@ export const apply = async (
   );
   const admitted = new Map(admissions.map((admission) => [admission.config.id, admission]));
   const newKeys = admissions.filter(({ mustBeSilent }) => mustBeSilent);
-  for (const { low } of (await readFloors(context, newKeys)).values()) {
+  for (const { warning: low } of (await readStartingWatermarks(context, newKeys)).values()) {
     if (low !== null) context.output.progress(`! ${low}`);
   }
-  const planned = read.changes.map((change) =>
+  const planned = stored.changes.map((change) =>
     withStagedKey(change, admitted.get(change.config.id)),
   );
-  const far = await floorsToAsk(context, planned);
-  const changes = planned.map((change) => withFloor(change, far.get(change.config.id) ?? null));
-  const todo = changes.filter(({ kind }) => kind !== 'unchanged');
+  const far = await findFarWatermarks(context, planned);
+  const changes = planned.map((change) =>
+    withWatermarkWarning(change, far.get(change.config.id) ?? null),
+  );
+  const pending = changes.filter(({ kind }) => kind !== 'unchanged');
   const json = { changes: changes.map(({ config, kind }) => ({ validator: config.id, kind })) };
-  if (todo.length === 0) {
+  if (pending.length === 0) {
     return {
-      lines: [...changes.flatMap(changeLines), 'Nothing to do.'],
+      lines: [...changes.flatMap(formatChange), 'Nothing to do.'],
       json: { ...json, applied: false },
     };
   }
@@ -180,19 +198,22 @@ export const apply = async (
     json: { ...json, applied: false },
     exitCode: 4,
   };
-  if (!(await asked(context, { ...read, changes }, options))) return refused;
-  for (const floor of far.values()) {
-    await requireAccepted(context, floor, { accepted: options.acceptFloor, mayAsk: !options.yes });
+  if (!(await confirmChanges(context, { ...stored, changes }, options))) return refused;
+  for (const watermark of far.values()) {
+    await requireAccepted(context, watermark, {
+      accepted: options.acceptFloor,
+      mayPrompt: !options.yes,
+    });
   }
   const silence = await confirmSilence(context, admissions, { ...options, attest });
   if (silence === 'declined') return refused;
   // The operator may have taken an hour, and the old signer may have signed until a moment ago.
-  const floors = await readFloors(context, newKeys);
-  requirePlan((await changesOf(context, file)).id, id, file);
+  const watermarks = await readStartingWatermarks(context, newKeys);
+  requirePlan((await diffFile(context, file)).id, id, file);
   const written: string[] = [];
-  for (const change of todo) {
+  for (const change of pending) {
     const admission = admitted.get(change.config.id);
-    const floor = floors.get(change.config.id)?.floor;
+    const floor = watermarks.get(change.config.id)?.floor;
     written.push(
       change.kind === 'enrol' && admission && floor
         ? await writeEnrolment(context, change, admission, { floor, statement: attest, written })

@@ -4,8 +4,8 @@ import { BatonError } from '../../core/errors.ts';
 import type { AnswerReply, AnswerRequest } from '../../core/approvals/answer.ts';
 import { configOf, recordOf, run, v } from '../../test/support/core.ts';
 import { contextFromEnvironment, type Context } from '../context.ts';
-import { outputFor } from '../output.ts';
-import { answer, type AnswerOptions } from './approve.ts';
+import { createOutput } from '../output.ts';
+import { answer, type DecisionOptions } from './approve.ts';
 
 const reply: AnswerReply = {
   state: 'approved',
@@ -15,7 +15,7 @@ const reply: AnswerReply = {
   validator: v,
 };
 const plan = 'f'.repeat(12);
-const approval: AnswerOptions = { answer: 'approve', purpose: 'approval', plan };
+const approval: DecisionOptions = { answer: 'approve', purpose: 'approval', plan };
 
 /** Records what was sent, and how often the pending request was read from the table. */
 const setUp = (
@@ -51,7 +51,7 @@ const setUp = (
 };
 
 describe('a decision', () => {
-  test.each<[AnswerOptions, Partial<AnswerReply>, string[], Record<string, unknown>]>([
+  test.each<[DecisionOptions, Partial<AnswerReply>, string[], Record<string, unknown>]>([
     [
       approval,
       {},
@@ -103,7 +103,7 @@ describe('a decision', () => {
     await answer(yes.context, 'hub-1', unnamed);
     expect([no.sent.length, yes.sent.length]).toEqual([0, 1]);
   });
-  test.each<[string, AnswerOptions, ReturnType<typeof recordOf> | null, string]>([
+  test.each<[string, DecisionOptions, ReturnType<typeof recordOf> | null, string]>([
     ['too few digits', { ...approval, plan: 'fffffff' }, recordOf(), 'PlanChanged'],
     ['digits that are none', { ...approval, plan: 'F'.repeat(12) }, recordOf(), 'PlanChanged'],
     ['nothing that waits', { answer: 'approve', purpose: 'approval' }, null, 'ApprovalUnknown'],
@@ -137,7 +137,7 @@ describe('a decision', () => {
 });
 
 describe('the environment', () => {
-  const output = outputFor({ json: false, verbose: false });
+  const output = createOutput({ json: false, verbose: false });
   const withUrl = (url: string | undefined): Context => {
     vi.stubEnv('BATON_KMS_KEY', 'key');
     vi.stubEnv(

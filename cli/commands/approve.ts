@@ -12,39 +12,39 @@ import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.t
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
-import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
+import { loadConfig, parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import { isYes } from '../terminal.ts';
 
-export interface AnswerOptions {
+export interface DecisionOptions {
   readonly answer: 'approve' | 'deny';
   readonly purpose: ApprovalRecord['purpose'];
   /**
-   * First digits of the plan hash, as the message shows it: proves that the person saw this plan
-   * and no other.
+   * The first digits of the plan hash, as the approval request shows it. They prove that the
+   * approver saw exactly this plan.
    */
   readonly plan?: string;
-  /** Of a script: a person is asked at the terminal. */
+  /** For scripts. Without it, the operator is prompted. */
   readonly statement?: string;
 }
 
-/** While somebody waits at the terminal, the chain is looked at again so often. */
+/** How often the chain is probed again while an operator waits at the terminal. */
 const maxTries = 12;
-const againMs = durationMs(10_000);
+const retryMs = durationMs(10_000);
 
-const nothingWaits = (validator: ValidatorId, purpose: string): BatonError =>
+const nothingPending = (validator: ValidatorId, purpose: string): BatonError =>
   new BatonError('ApprovalUnknown', `${validator} has no pending ${purpose}`, {
     fix: `baton status ${validator}`,
   });
 
-/** The plan that is answered: the one that was typed, or the one that waits now. */
-const planOf = (
+/** The plan that the decision applies to: the one given with `--plan`, or else the pending one. */
+const resolvePlanHash = (
   validator: ValidatorId,
   record: WaitingRecord | undefined,
-  { answer, purpose, plan }: AnswerOptions,
+  { answer, purpose, plan }: DecisionOptions,
 ): string => {
   if (plan !== undefined && planDigits.test(plan)) return plan;
-  if (record?.purpose !== purpose) throw nothingWaits(validator, purpose);
+  if (record?.purpose !== purpose) throw nothingPending(validator, purpose);
   if (plan === undefined) return record.planHash;
   const digits = record.planHash.slice(0, shownDigits);
   throw new BatonError(
@@ -58,24 +58,24 @@ const planOf = (
 };
 
 /**
- * The risk first, then what was done, then the name of the node: typed, so that it is the one that
- * the person means.
+ * Shows the risk, and prompts for what the operator did. The operator must type the node's name, to
+ * show that they mean the node being fenced.
  */
-const askStatement = async (context: Context, record: WaitingRecord): Promise<string> => {
+const promptStatement = async (context: Context, record: WaitingRecord): Promise<string> => {
   const names = nodeNamesOf(record);
   context.output.progress(record.sentence);
   context.output.progress(`${atStake} Attest only to what you did and checked yourself.`);
-  const deed = await context.ask('What did you do?');
+  const action = await context.ask('What did you do?');
   const typed =
-    deed === null ? null : await context.ask('Type the name of the node that you stopped:');
-  if (deed === null || typed === null) {
+    action === null ? null : await context.ask('Type the name of the node that you stopped:');
+  if (action === null || typed === null) {
     throw new BatonError('InputInvalid', 'there is no terminal to ask for your statement', {
       field: '--statement',
       fix: `Type baton attest ${record.validator} at a terminal. In a script, use --statement and name the node in it.`,
     });
   }
   if (names.length === 0 || names.some((name) => name.toLowerCase() === typed.toLowerCase())) {
-    return parseWords(withNode(deed, typed), 'What you did');
+    return parseFreeText(withNode(action, typed), 'What you did');
   }
   throw new BatonError(
     'InputInvalid',
@@ -87,10 +87,10 @@ const askStatement = async (context: Context, record: WaitingRecord): Promise<st
 };
 
 /**
- * For somebody at the terminal the chain is looked at again until it has gone on; and who is told
- * that it cannot confirm anything may insist.
+ * For an attestation at a terminal. Retries while the chain still shows recent signatures. If the
+ * chain cannot confirm anything, the operator may attest anyway.
  */
-const giveWaiting = async (
+const submitWithRetries = async (
   context: Context,
   request: AnswerRequest,
   tries = 1,
@@ -101,8 +101,8 @@ const giveWaiting = async (
     if (!(error instanceof BatonError)) throw error;
     if (error.code === 'HolderSigns' && tries < maxTries) {
       context.output.progress(`Not counted yet: ${error.message} Looking again.`);
-      await context.clock.sleep(againMs);
-      return giveWaiting(context, request, tries + 1);
+      await context.clock.sleep(retryMs);
+      return submitWithRetries(context, request, tries + 1);
     }
     if (error.code !== 'ProbeFailed' || tries > maxTries) throw error;
     context.output.progress(`Not counted yet: ${error.message}`);
@@ -113,19 +113,22 @@ const giveWaiting = async (
     ) {
       throw error;
     }
-    return giveWaiting(
+    return submitWithRetries(
       context,
-      { ...request, statement: parseWords(`${request.statement}; ${unseenWords}`, 'What you did') },
+      {
+        ...request,
+        statement: parseFreeText(`${request.statement}; ${unseenWords}`, 'What you did'),
+      },
       maxTries + 1,
     );
   }
 };
 
 /**
- * Whoever types the digits of a plan has read it. Whoever does not is shown the plan, and asked if
- * there is a terminal.
+ * For an approver who did not give the plan's digits: shows the plan, and prompts if there is a
+ * terminal.
  */
-const isMeant = async (
+const confirmPlan = async (
   { output, ask }: Context,
   { planHash, validator, sentence, execution, state }: WaitingRecord,
 ): Promise<boolean> => {
@@ -136,33 +139,35 @@ const isMeant = async (
 };
 
 /**
- * Sends a person's answer to the endpoint, which knows by the signature who it is, counts it, and
- * tells the execution.
+ * `baton approve`, `deny` and `attest`: sends the decision to the approvals endpoint, which
+ * identifies the caller by the request's signature, counts the decision and notifies the execution.
  */
 export const answer = async (
   context: Context,
   name: string,
-  options: AnswerOptions,
+  options: DecisionOptions,
 ): Promise<CommandResult<'approve'>> => {
-  const given =
-    options.statement === undefined ? undefined : parseWords(options.statement, '--statement');
-  const { config } = await configOf(context, parseValidator(name));
-  const asks =
-    options.purpose === 'attestation' && options.answer === 'approve' && given === undefined;
+  const givenStatement =
+    options.statement === undefined ? undefined : parseFreeText(options.statement, '--statement');
+  const { config } = await loadConfig(context, parseValidator(name));
+  const needsPrompt =
+    options.purpose === 'attestation' &&
+    options.answer === 'approve' &&
+    givenStatement === undefined;
   const hasDigits = options.plan !== undefined && planDigits.test(options.plan);
-  const record = hasDigits && !asks ? undefined : await context.approvals.waiting(config.id);
-  const plan = planOf(config.id, record, options);
-  if (asks && (record?.purpose !== 'attestation' || record.state !== 'pending')) {
-    throw nothingWaits(config.id, 'attestation');
+  const record = hasDigits && !needsPrompt ? undefined : await context.approvals.waiting(config.id);
+  const plan = resolvePlanHash(config.id, record, options);
+  if (needsPrompt && (record?.purpose !== 'attestation' || record.state !== 'pending')) {
+    throw nothingPending(config.id, 'attestation');
   }
-  if (asks && record && !isPending(record, context.clock.epochMs())) {
+  if (needsPrompt && record && !isPending(record, context.clock.epochMs())) {
     throw new BatonError('ApprovalExpired', 'the time to answer has passed', {
       fix: `baton status ${config.id}`,
     });
   }
-  const statement = asks && record ? await askStatement(context, record) : given;
+  const statement = needsPrompt && record ? await promptStatement(context, record) : givenStatement;
   if (record && options.purpose === 'approval' && options.answer === 'approve') {
-    if (!(await isMeant(context, record))) {
+    if (!(await confirmPlan(context, record))) {
       throw new BatonError('ApprovalInvalid', 'you did not approve; the plan is still pending', {
         fix: `To end it: baton deny ${config.id}`,
       });
@@ -175,8 +180,8 @@ export const answer = async (
     plan,
     ...(statement === undefined ? {} : { statement }),
   };
-  const { validator, state, counted, quorum, execution } = await (asks
-    ? giveWaiting(context, request)
+  const { validator, state, counted, quorum, execution } = await (needsPrompt
+    ? submitWithRetries(context, request)
     : context.answers.give(request));
   if (!record) {
     context.output.progress(`Plan ${plan.slice(0, shownDigits)}, execution ${execution}.`);
@@ -187,10 +192,12 @@ export const answer = async (
       json: { validator, state, counted, quorum },
     };
   }
-  const yes = options.purpose === 'approval' ? 'Approved' : 'Attested';
+  const outcome = options.purpose === 'approval' ? 'Approved' : 'Attested';
   return {
     lines: [
-      state === 'approved' ? `${yes}; your answer is counted.` : 'Denied; your answer is counted.',
+      state === 'approved'
+        ? `${outcome}; your answer is counted.`
+        : 'Denied; your answer is counted.',
 
       `  next: baton status ${validator}`,
     ],

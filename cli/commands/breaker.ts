@@ -13,24 +13,24 @@ import { readFreeze } from '../../functions/queries/breaker.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { wordsFor } from '../stated.ts';
-import { chainLines, lift, readChains } from './held-back.ts';
+import { readFreeText } from '../stated.ts';
+import { formatHourlyLimits, liftHourlyLimit, readHourlyLimits } from './held-back.ts';
 
 export interface BreakerOptions {
-  /** The newest suspicion that was looked into, as it was typed. */
+  /** The number of the newest suspicion that the operator has investigated, as typed. */
   readonly clear?: string;
   /** Stops every failover. */
   readonly trip?: boolean;
-  /** A validator of the chain whose failovers may all start. */
+  /** A validator whose chain gets its hourly limit lifted. */
   readonly lift?: string;
   readonly reason?: string;
 }
 
-/** For `baton status`: nothing while the breaker is closed. */
-export const frozenLines = (frozen: { readonly sentence: string } | null): string[] =>
+/** For `baton status`. Empty while the breaker is closed. */
+export const formatFrozen = (frozen: { readonly sentence: string } | null): string[] =>
   frozen === null ? [] : [`${frozen.sentence} ${whileFrozen}`, '  next: baton breaker'];
 
-const nextLines = ({ open, last }: Frozen): string[] => {
+const formatNextSteps = ({ open, last }: Frozen): string[] => {
   if (last === null) return [];
   const onlyStops = open.length > 0 && open.every(isStop);
   return onlyStops
@@ -41,28 +41,31 @@ const nextLines = ({ open, last }: Frozen): string[] => {
       ];
 };
 
-const mostAtOnce = 20;
+const maxConcurrency = 20;
 
 /**
- * Validators whose holder is fenced, or is being fenced: a freeze leaves them so. Null when nobody
- * can tell.
+ * Validators whose holder is fenced or being fenced. They stay that way while the breaker is open.
+ * @returns null if not every lease can be read.
  */
-const readHalfway = async ({ records, lease }: Context): Promise<readonly string[] | null> => {
+const findInterruptedFailovers = async ({
+  records,
+  lease,
+}: Context): Promise<readonly string[] | null> => {
   const fleet = await records.readFleet().catch(() => null);
   if (fleet === null) return null;
-  const read = await mapConcurrently(fleet, mostAtOnce, (validator) =>
+  const leases = await mapConcurrently(fleet, maxConcurrency, (validator) =>
     lease.read(validator).then(
       (found) => ({ validator, phase: found?.phase ?? null }),
       () => null,
     ),
   );
-  if (read.includes(null)) return null;
-  return read.flatMap((one) =>
-    one?.phase === 'FENCING' || one?.phase === 'FENCED' ? [one.validator] : [],
+  if (leases.includes(null)) return null;
+  return leases.flatMap((entry) =>
+    entry?.phase === 'FENCING' || entry?.phase === 'FENCED' ? [entry.validator] : [],
   );
 };
 
-const halfwayLines = (halfway: readonly string[] | null, frozen: boolean): string[] => {
+const formatInterrupted = (halfway: readonly string[] | null, frozen: boolean): string[] => {
   if (halfway === null) {
     return ['Not every lease could be read: baton status shows which validators are not signing.'];
   }
@@ -77,7 +80,7 @@ const halfwayLines = (halfway: readonly string[] | null, frozen: boolean): strin
 const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
   const frozen = await readFreeze(context);
   const { clearance } = await context.records.readBreaker().catch(() => ({ clearance: undefined }));
-  const chains = await readChains(context);
+  const chains = await readHourlyLimits(context);
   const history = (clearance?.history ?? []).map(
     ({ through, by, reason, atMs }) =>
       `  cleared through ${through} by ${by}, ${utcOf(atMs)}: ${reason}`,
@@ -85,14 +88,14 @@ const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
   const lines =
     frozen === null
       ? ['The breaker is closed: failovers may start.']
-      : [...frozenLines(frozen).slice(0, 1), ...nextLines(frozen)];
+      : [...formatFrozen(frozen).slice(0, 1), ...formatNextSteps(frozen)];
   const open = frozen?.open ?? [];
   return {
-    lines: [...lines, ...history, ...chainLines(chains)],
+    lines: [...lines, ...history, ...formatHourlyLimits(chains)],
     json: {
       frozen: frozen !== null,
       sentence: frozen?.sentence ?? null,
-      open: open.filter((one) => !isStop(one)),
+      open: open.filter((entry) => !isStop(entry)),
       stops: open
         .filter(isStop)
         .map(({ number, by, what, atMs }) => ({ number, by, reason: what, atMs })),
@@ -104,23 +107,24 @@ const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
 };
 
 /**
- * Two steps: what is cleared must be what was shown, so that what was suspected in between stays.
+ * The operator must name the newest suspicion that `baton breaker` showed, so that one raised since
+ * then is not cleared unseen.
  */
 const clear = async (
   context: Context,
-  wanted: string,
-  words: string | undefined,
+  number: string,
+  givenReason: string | undefined,
 ): Promise<CommandResult<'breaker'>> => {
-  const reason = await wordsFor(context, words, {
+  const reason = await readFreeText(context, givenReason, {
     option: '--reason',
     question: 'What did you find, and why is it safe now?',
   });
   const record = await context.records.readBreaker();
   const frozen = frozenBy(record);
-  if (frozen?.last === undefined || frozen.last === null || String(frozen.last) !== wanted) {
+  if (frozen?.last === undefined || frozen.last === null || String(frozen.last) !== number) {
     throw new BatonError(
       'BreakerChanged',
-      `${wanted} is not the newest open suspicion: ${frozen?.sentence ?? 'the breaker is closed'}`,
+      `${number} is not the newest open suspicion: ${frozen?.sentence ?? 'the breaker is closed'}`,
       {
         field: '--clear',
         fix: 'baton breaker',
@@ -141,41 +145,43 @@ const clear = async (
     });
   }
   const after = await readFreeze(context);
-  const halfway = await readHalfway(context);
+  const halfway = await findInterruptedFailovers(context);
   return {
     lines: [
       `Cleared through ${frozen.last} by ${by}: ${reason}`,
       ...(after === null
         ? ['The breaker is closed: failovers may start.', '  next: baton status']
-        : frozenLines(after)),
-      ...halfwayLines(halfway, after !== null),
+        : formatFrozen(after)),
+      ...formatInterrupted(halfway, after !== null),
     ],
     json: { frozen: after !== null, cleared: frozen.last, by, reason, halfway },
   };
 };
 
-/** An item that is longer could not be read again. */
-const stopWords = suspicion.shape.what;
+/** A longer reason would make the stored item unreadable. */
+const stopReasonSchema = suspicion.shape.what;
 
-/** @returns whether others were told. */
-const tellStop = ({ requests }: Context): Promise<boolean> =>
+/** @returns whether the alert was sent. */
+const notifyStop = ({ requests }: Context): Promise<boolean> =>
   requests.request({ want: 'tell-stop' }).then(
     () => true,
     () => false,
   );
 
-/** One write, which every function on the way to a new signer reads. */
-const trip = async (context: Context, words: string): Promise<CommandResult<'breaker'>> => {
-  const reason = parseWith(stopWords, words, {
+/**
+ * Stops all failovers with one write. Every function on the way to a key release reads that item.
+ */
+const trip = async (context: Context, givenReason: string): Promise<CommandResult<'breaker'>> => {
+  const reason = parseWith(stopReasonSchema, givenReason, {
     what: '--reason',
     code: 'InputInvalid',
     fix: 'Shorten --reason.',
   });
   const by = await context.whoAmI();
-  const fresh = await context.records
+  const isNew = await context.records
     .suspect(stopBy({ by, reason, atMs: context.clock.epochMs() }))
     .catch((error: unknown) => {
-      // A record that cannot be read stops everything already.
+      // An unreadable breaker record already stops everything.
       if (error instanceof BatonError && error.code === 'LeaseInvalid') return false;
       throw error;
     });
@@ -185,49 +191,49 @@ const trip = async (context: Context, words: string): Promise<CommandResult<'bre
       fix: 'baton breaker',
     });
   }
-  const told = fresh && (await tellStop(context));
-  const halfway = await readHalfway(context);
+  const notified = isNew && (await notifyStop(context));
+  const halfway = await findInterruptedFailovers(context);
   return {
     lines: [
-      ...(fresh ? [] : ['All failovers were already stopped.']),
+      ...(isNew ? [] : ['All failovers were already stopped.']),
       `${frozen.sentence} ${whileFrozen}`,
-      ...(told || !fresh ? [] : ['No alert was sent. Tell the on-call engineer.']),
-      ...halfwayLines(halfway, true),
-      ...nextLines(frozen),
+      ...(notified || !isNew ? [] : ['No alert was sent. Tell the on-call engineer.']),
+      ...formatInterrupted(halfway, true),
+      ...formatNextSteps(frozen),
     ],
     json: {
       frozen: true,
-      stopped: fresh,
+      stopped: isNew,
       last: frozen.last,
       sentence: frozen.sentence,
       by,
       reason,
-      told,
+      told: notified,
       halfway,
     },
   };
 };
 
-/** What freezes the fleet or holds failovers back, and the end of it. */
+/** `baton breaker`: shows, trips or clears the breaker, or lifts a chain's hourly limit. */
 export const breaker = (
   context: Context,
   options: BreakerOptions,
 ): Promise<CommandResult<'breaker'>> => {
   const { clear: number, lift: validator, reason } = options;
-  const wanted = [
+  const modes = [
     number !== undefined && '--clear',
     options.trip === true && '--trip',
     validator !== undefined && '--lift',
   ].filter(Boolean);
-  if (wanted.length > 1) {
+  if (modes.length > 1) {
     throw new BatonError(
       'InputInvalid',
-      `${wanted.join(' and ')} were given: expected one of them`,
-      { field: String(wanted[1]), fix: 'Give one.' },
+      `${modes.join(' and ')} were given: expected one of them`,
+      { field: String(modes[1]), fix: 'Give one.' },
     );
   }
   if (number !== undefined) return clear(context, number, reason);
   if (options.trip === true) return trip(context, reason ?? 'no reason was given');
-  if (validator !== undefined) return lift(context, validator, reason);
+  if (validator !== undefined) return liftHourlyLimit(context, validator, reason);
   return show(context);
 };

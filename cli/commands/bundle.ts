@@ -10,8 +10,8 @@ import {
 import { randomHex } from '../../adapters/os/clock.ts';
 import { version as versionHere } from '../../adapters/os/installation.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { bundleOf, longestBundle, mostRecords } from '../bundle/format.ts';
-import { approvalIdsIn, bundleRecords, inputIn } from '../bundle/records.ts';
+import { formatBundle, maxBundleLength, maxRecords } from '../bundle/format.ts';
+import { findApprovalIds, buildRecords, findInput } from '../bundle/records.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 
@@ -20,17 +20,16 @@ export interface BundleOptions {
   readonly force?: boolean;
 }
 
-/** Items read at a time. */
-const most = 4;
-/** An execution asks people twice at most; more ids than this are not its own. */
-const mostAsked = 10;
+const maxConcurrency = 4;
+/** An execution requests a decision at most twice, so ids beyond this limit cannot be its own. */
+const maxApprovals = 10;
 
-const validatorOf = (
+const parseValidatorFromInput = (
   execution: ExecutionName,
   input: Record<string, unknown> | undefined,
 ): ValidatorId => {
-  const found = validatorId.safeParse(input?.['validator']);
-  if (found.success) return found.data;
+  const parsed = validatorId.safeParse(input?.['validator']);
+  if (parsed.success) return parsed.data;
   throw new BatonError(
     'WorkflowFailed',
     `the history of ${execution} does not name its validator`,
@@ -39,54 +38,61 @@ const validatorOf = (
 };
 
 /**
- * For its owner alone: it names people and machines.
- * @throws BatonError InputInvalid when the file is there already, or cannot be written.
+ * Only the file's owner may read it, because it names operators and machines.
+ * @throws BatonError InputInvalid if the file exists or cannot be written.
  */
-const write = (file: string, text: string, force: boolean): void => {
-  const refused = (cause: unknown): BatonError => {
-    const there = (cause as NodeJS.ErrnoException).code === 'EEXIST';
+const writeBundleFile = (file: string, text: string, force: boolean): void => {
+  const toInputError = (cause: unknown): BatonError => {
+    const exists = (cause as NodeJS.ErrnoException).code === 'EEXIST';
     return new BatonError(
       'InputInvalid',
-      there ? `${file} already exists` : `${file} cannot be written: ${(cause as Error).message}`,
+      exists ? `${file} already exists` : `${file} cannot be written: ${(cause as Error).message}`,
       {
         cause,
         field: '--out',
-        fix: there
+        fix: exists
           ? 'Give another file with --out, or overwrite it with --force.'
           : 'Give a writable path with --out.',
       },
     );
   };
-  const first = force ? `${file}.${randomHex(4)}.part` : file;
+  const target = force ? `${file}.${randomHex(4)}.part` : file;
   try {
-    writeFileSync(first, text, { flag: 'wx', mode: 0o600 });
-    if (force) renameSync(first, file);
+    writeFileSync(target, text, { flag: 'wx', mode: 0o600 });
+    if (force) renameSync(target, file);
   } catch (cause) {
-    if (force) rmSync(first, { force: true });
-    throw refused(cause);
+    if (force) rmSync(target, { force: true });
+    throw toInputError(cause);
   }
 };
 
-const collect = async (context: Context, execution: ExecutionName) => {
+const readSources = async (context: Context, execution: ExecutionName) => {
   const end = await context.workflow.describe(execution);
   const events = await context.workflow.fullHistory(execution);
-  const validator = validatorOf(execution, inputIn(events));
-  const [told, lease, stored, newest] = await Promise.all([
+  const validator = parseValidatorFromInput(execution, findInput(events));
+  const [workflowEvents, lease, stored, newest] = await Promise.all([
     context.workflow.history(execution),
     context.lease.read(validator),
     context.records.readConfig(validator),
     context.approvals.waiting(validator),
   ]);
-  const asked = await mapConcurrently(approvalIdsIn(events).slice(0, mostAsked), most, (id) =>
-    context.approvals.forPeople(id),
+  const mentioned = await mapConcurrently(
+    findApprovalIds(events).slice(0, maxApprovals),
+    maxConcurrency,
+    (id) => context.approvals.forPeople(id),
   );
-  const all = [...asked.filter((one) => one !== undefined), ...(newest ? [newest] : [])];
-  const people = [
+  const candidates = [
+    ...mentioned.filter((approval) => approval !== undefined),
+    ...(newest ? [newest] : []),
+  ];
+  const approvals = [
     ...new Map(
-      all.filter((one) => one.execution === execution).map((one) => [one.id, one]),
+      candidates
+        .filter((approval) => approval.execution === execution)
+        .map((approval) => [approval.id, approval]),
     ).values(),
   ];
-  const reports = await mapConcurrently(stored?.config.nodes ?? [], most, ({ id }) =>
+  const reports = await mapConcurrently(stored?.config.nodes ?? [], maxConcurrency, ({ id }) =>
     context.records.readReport(validator, id),
   );
   return {
@@ -94,30 +100,33 @@ const collect = async (context: Context, execution: ExecutionName) => {
     execution,
     end,
     events,
-    told,
+    told: workflowEvents,
     lease,
     stored,
-    people,
-    reports: reports.filter((one) => one !== undefined),
+    people: approvals,
+    reports: reports.filter((report) => report !== undefined),
   };
 };
 
-/** Writes everything that is known of one execution into one file. Reads only. */
+/**
+ * `baton bundle`: writes everything that is known about one execution into one file. Changes
+ * nothing in AWS.
+ */
 export const bundle = async (
   context: Context,
   name: string,
   options: BundleOptions,
 ): Promise<CommandResult<'bundle'>> => {
   const execution = parseWith(executionName, name, { what: 'EXECUTION', code: 'InputInvalid' });
-  const found = await collect(context, execution);
-  const records = bundleRecords({
-    ...found,
+  const sources = await readSources(context, execution);
+  const records = buildRecords({
+    ...sources,
     madeBy: await context.whoAmI(),
     madeAtMs: context.clock.epochMs(),
     version: versionHere(),
   });
-  const { text, last } = bundleOf(records);
-  if (text.length > longestBundle || records.length > mostRecords) {
+  const { text, last } = formatBundle(records);
+  if (text.length > maxBundleLength || records.length > maxRecords) {
     throw new BatonError(
       'WorkflowFailed',
       `the bundle of ${execution} is too large: ${records.length} records`,
@@ -127,17 +136,17 @@ export const bundle = async (
     );
   }
   const file = options.out ?? `${execution}.bundle.jsonl`;
-  write(file, text, options.force === true);
+  writeBundleFile(file, text, options.force === true);
   return {
     lines: [
       `Wrote ${records.length} records of ${execution} to ${file}.`,
-      ...(found.end.status === 'RUNNING'
+      ...(sources.end.status === 'RUNNING'
         ? ['It is still running: make another one when it has ended.']
         : []),
       `Last hash: ${last}`,
       'Store this hash separately from the file. With it you can prove that no record was changed.',
       `  next: baton verify-bundle ${file} --expect ${last}`,
     ],
-    json: { validator: found.validator, execution, file, records: records.length, last },
+    json: { validator: sources.validator, execution, file, records: records.length, last },
   };
 };

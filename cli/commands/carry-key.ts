@@ -6,7 +6,7 @@ import { kmsKeyArn } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
-import { maxLoggedVotes, votesAt } from '../../core/safety/recorded-votes.ts';
+import { maxLoggedVotes, toRecordedVotes } from '../../core/safety/recorded-votes.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
   heightOf,
@@ -15,21 +15,27 @@ import {
 } from '../../core/safety/watermark.ts';
 import { readAllVotes } from '../../functions/queries/recorded-votes.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
-import { checkOne, requireSilentKeys, withClaims, type Admission } from '../admission/admit.ts';
-import { highestMark } from '../admission/floor.ts';
-import { readWhole } from '../arbiter-lanes.ts';
+import {
+  checkExistingKeys,
+  requireSilentKeys,
+  withClaims,
+  type Admission,
+} from '../admission/admit.ts';
+import { highestWatermark } from '../admission/floor.ts';
+import { readArbiter } from '../arbiter-lanes.ts';
 import { type Context, parseValidator, requireYes } from '../context.ts';
 import { endLease } from '../end-lease.ts';
-import { writeWhole, textOf } from '../init/file.ts';
+import { writeAtomically, readOptionalText } from '../init/file.ts';
 import type { CommandResult } from '../output.ts';
-import { valueOf } from '../plan/text.ts';
-import { lastMarkOf } from './export-state.ts';
+import { parseYaml } from '../plan/text.ts';
+import { readFinalWatermark } from './export-state.ts';
 
 /**
- * `export-key` and `import-key`: a sealed key moves to another stack, with what it may have signed.
+ * `baton export-key` and `import-key`: move a sealed key to another stack, together with what it
+ * may have signed.
  */
 
-const carried = z.strictObject({
+const exportedKey = z.strictObject({
   format: z.literal(1),
   validator: validatorId,
   keyArn: kmsKeyArn,
@@ -45,9 +51,9 @@ const endSigning = async (context: Context, retired: Retirement): Promise<Waterm
   const { config } = retired;
   if (config.custody === 'release') {
     await endLease(context, retired);
-    return lastMarkOf(context, config);
+    return readFinalWatermark(context, config);
   }
-  const arbiter = await readWhole(context, config);
+  const arbiter = await readArbiter(context, config);
   if (arbiter?.phase === 'closed') return arbiter.watermark;
   throw new BatonError('StillInUse', `the arbiter of ${config.id} is not closed`, {
     fix: `baton undo ${config.id}, then: baton gate close ${config.id}`,
@@ -73,7 +79,9 @@ const requireSilentAfterFence = async (context: Context, admission: Admission): 
   );
 };
 
-/** The other stack may lower its floor for a halted chain, but never below these. */
+/**
+ * The other stack may lower its starting watermark for a halted chain, but never below these votes.
+ */
 const readPendingVotes = async (
   context: Context,
   config: ValidatorConfig,
@@ -85,7 +93,7 @@ const readPendingVotes = async (
   return votes.filter((vote) => heightOf(vote) > head).slice(-maxLoggedVotes);
 };
 
-const alreadyCarried = (validator: string, to = 'somebody else'): BatonError =>
+const alreadyExported = (validator: string, to = 'somebody else'): BatonError =>
   new BatonError('ValidatorRetired', `${validator} went to ${to} already`, {
     fix: 'Export it from there.',
   });
@@ -114,23 +122,23 @@ export const exportKey = async (
     });
   }
   const file = options.out ?? `${validator}.sealed.json`;
-  if ((await textOf(file))?.includes('"keyArn"') === false) {
+  if ((await readOptionalText(file))?.includes('"keyArn"') === false) {
     throw new BatonError('InputInvalid', `${file} exists and is not an exported key`, {
       field: '--out',
       fix: 'Name another file with --out.',
     });
   }
   if (retired.carriedTo !== undefined && retired.carriedTo !== keyArn) {
-    throw alreadyCarried(validator, retired.carriedTo);
+    throw alreadyExported(validator, retired.carriedTo);
   }
-  const admission = await checkOne(context, { config: retired.config, purpose: 'export' });
+  const admission = await checkExistingKeys(context, { config: retired.config, purpose: 'export' });
   const sealed = admission.vault;
   if (!sealed) {
     throw new BatonError('KeyMissing', `${validator} has no sealed key`, {
       fix: 'A key in KMS needs no export: name it in the other stack.',
     });
   }
-  // Before the validator stops: a refusal of KMS must cost no signature.
+  // Re-encrypt before the validator stops, so that a refusal by KMS costs no signature.
   const box = await keys.carryTo(keyArn, { vault: sealed, validator });
   await requireYes(
     context,
@@ -143,25 +151,26 @@ export const exportKey = async (
   const votes = await readPendingVotes(context, retired.config);
   await withClaims(context, admission, {
     prepare: async (signedBefore) => {
-      watermark = highestMark(retired.config, [watermark, ...votes, ...signedBefore]) ?? watermark;
+      watermark =
+        highestWatermark(retired.config, [watermark, ...votes, ...signedBefore]) ?? watermark;
     },
-    // The mark comes before the file, so no file exists while this stack could take the validator
-    // back.
+    // Record the export before writing the file, so that no file exists while this stack could take
+    // the validator back.
     commit: async () => {
-      if (!(await records.past.markCarried(retired, keyArn))) throw alreadyCarried(validator);
+      if (!(await records.past.markCarried(retired, keyArn))) throw alreadyExported(validator);
     },
   });
 
   const { publicKey } = sealed;
-  const content: z.input<typeof carried> = {
+  const content: z.input<typeof exportedKey> = {
     format: 1,
     validator,
     keyArn,
-    // Only these fields: the import of earlier releases refuses others.
+    // Only these fields, because `import-key` of earlier releases refuses any others.
     vault: { ...box, ...(publicKey === undefined ? {} : { publicKey }), watermark },
     ...(votes.length === 0 ? {} : { votes }),
   };
-  await writeWhole(`${JSON.stringify(content, null, 2)}\n`, file, 'anything');
+  await writeAtomically(`${JSON.stringify(content, null, 2)}\n`, file, 'anything');
   return {
     lines: [
       `${file} holds the key of ${validator}, sealed for the other stack.`,
@@ -182,7 +191,7 @@ export const importKey = async (
     keyArn,
     vault: sealed,
     votes = [],
-  } = parseWith(carried, valueOf(text, file), { what: file, code: 'InputInvalid', fix });
+  } = parseWith(exportedKey, parseYaml(text, file), { what: file, code: 'InputInvalid', fix });
   if (!context.keys.isOwn(keyArn)) {
     throw new BatonError(
       'KeyInvalid',
@@ -195,17 +204,17 @@ export const importKey = async (
       fix: 'Seal the recovery copy under another id: docs/retire.md.',
     });
   }
-  const there = await context.records.readVault(validator);
-  if (there && there.box !== sealed.box) {
+  const existing = await context.records.readVault(validator);
+  if (existing && existing.box !== sealed.box) {
     throw new BatonError('AlreadyEnrolled', `another key of ${validator} is sealed here already`, {
       fix: `baton doctor ${validator} --vault`,
     });
   }
   await context.records.votes.append(
     validator,
-    votes.flatMap((vote) => votesAt(null, vote)),
+    votes.flatMap((vote) => toRecordedVotes(null, vote)),
   );
-  if (!there) {
+  if (!existing) {
     // A stored validator gets a key only through the admission check of `apply`.
     const { vaults } = context.records;
     const isStored = (await context.records.readConfig(validator)) !== undefined;

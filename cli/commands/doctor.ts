@@ -9,40 +9,48 @@ import { readReports, idleReportTimeoutMs } from '../../functions/queries/report
 import { isClaimActive } from '../../functions/queries/validator.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { parseValidator, type Context } from '../context.ts';
-import { countsOf, valueOf, worstOf, type Finding, type Observed } from '../doctor/finding.ts';
-import { judgeClients } from '../doctor/judge-client.ts';
-import { judgeDeployed, judgeMachines } from '../doctor/judge-stack.ts';
 import {
-  judgeStack,
-  judgeValidator,
-  type StackSeen,
-  type ValidatorSeen,
+  countByState,
+  observedValue,
+  findWorstState,
+  type Finding,
+  type Observed,
+} from '../doctor/finding.ts';
+import { checkClients } from '../doctor/judge-client.ts';
+import { checkDeployment, checkMachines } from '../doctor/judge-stack.ts';
+import {
+  checkFleet,
+  checkValidatorReading,
+  type FleetReading,
+  type ValidatorReading,
 } from '../doctor/judge-validator.ts';
-import { readClients, readDeployed, readMachines, seenOf } from '../doctor/read.ts';
+import { readClients, readDeployed, readMachines, observe } from '../doctor/read.ts';
 import { checkSharedKeys } from '../doctor/shared-keys.ts';
-import { judgeWatchers } from '../doctor/watchers.ts';
+import { checkWatchers } from '../doctor/watchers.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { CommandResult } from '../output.ts';
 
 export interface DoctorOptions {
   /**
-   * Look for the sealed keys too: a custodian may, and for anybody else the refused read would look
-   * like an attack.
+   * Also check for the sealed keys. Only a custodian may: from any other role, the denied read
+   * would look like an attack.
    */
   readonly vault?: boolean;
-  /** List what is ok too. */
+  /** Also list the checks that passed. */
   readonly all?: boolean;
 }
 
 /** Validators read concurrently. */
-const most = 20;
-const betweenLooksMs = durationMs(1_000);
-const maxLooks = idleReportTimeoutMs / betweenLooksMs;
+const maxConcurrency = 20;
+const pollMs = durationMs(1_000);
+const maxPolls = idleReportTimeoutMs / pollMs;
 const readMs = durationMs(10_000);
 
-type FirstReading = Omit<ValidatorSeen, 'looks'> & { readonly first: Observed<ReportSnapshot> };
+type FirstReading = Omit<ValidatorReading, 'reports'> & {
+  readonly first: Observed<ReportSnapshot>;
+};
 
-const readOne = async (
+const readValidator = async (
   context: Context,
   validator: ValidatorId,
   caller: Observed<string>,
@@ -51,23 +59,23 @@ const readOne = async (
   const { records, clock } = context;
   const signal = clock.timeout(readMs);
   const [config, lease, pause, history, fenceTest, vault] = await Promise.all([
-    seenOf(records.readConfig(validator, signal).then((found) => found?.config)),
-    seenOf(context.lease.read(validator, signal)),
-    seenOf(records.readPause(validator, signal).then((found) => holding(found, clock.epochMs()))),
-    seenOf(records.readHistory(validator, signal)),
-    seenOf(context.fenceTests.read(validator, signal)),
+    observe(records.readConfig(validator, signal).then((found) => found?.config)),
+    observe(context.lease.read(validator, signal)),
+    observe(records.readPause(validator, signal).then((found) => holding(found, clock.epochMs()))),
+    observe(records.readHistory(validator, signal)),
+    observe(context.fenceTests.read(validator, signal)),
     options.vault
-      ? seenOf(records.readVault(validator, signal).then((found) => found !== undefined))
+      ? observe(records.readVault(validator, signal).then((found) => found !== undefined))
       : null,
   ]);
-  const found = valueOf(lease);
-  const claimRunning: Observed<boolean> = found
-    ? await seenOf(isClaimActive(context, found, signal))
+  const currentLease = observedValue(lease);
+  const claimRunning: Observed<boolean> = currentLease
+    ? await observe(isClaimActive(context, currentLease, signal))
     : { value: true };
-  const nodes = valueOf(config)?.nodes.map(({ id }) => id) ?? [];
+  const nodes = observedValue(config)?.nodes.map(({ id }) => id) ?? [];
   const [quarantined, first] = await Promise.all([
-    seenOf(findQuarantined(context, validator, nodes, signal)),
-    seenOf(readReports(context, validator, nodes, signal)),
+    observe(findQuarantined(context, validator, nodes, signal)),
+    observe(readReports(context, validator, nodes, signal)),
   ]);
   return {
     validator,
@@ -85,90 +93,90 @@ const readOne = async (
 };
 
 /**
- * Reads the reports again until each has risen, for at most half a minute. One look alone shows
- * nothing.
+ * Polls the reports until each guard has written a new one, for at most half a minute. A single
+ * read cannot show that a guard is alive.
  */
-const watchOne = async (context: Context, one: FirstReading): Promise<ValidatorSeen> => {
-  const before = one.first;
-  if (!('value' in before)) return { ...one, looks: before };
-  const nodes = valueOf(one.config)?.nodes.map(({ id }) => id) ?? [];
-  for (let look = 1; ; look += 1) {
-    await context.clock.sleep(betweenLooksMs);
-    const after = await seenOf(
-      readReports(context, one.validator, nodes, context.clock.timeout(readMs)),
+const watchReports = async (context: Context, reading: FirstReading): Promise<ValidatorReading> => {
+  const before = reading.first;
+  if (!('value' in before)) return { ...reading, reports: before };
+  const nodes = observedValue(reading.config)?.nodes.map(({ id }) => id) ?? [];
+  for (let poll = 1; ; poll += 1) {
+    await context.clock.sleep(pollMs);
+    const after = await observe(
+      readReports(context, reading.validator, nodes, context.clock.timeout(readMs)),
     );
-    if (!('value' in after)) return { ...one, looks: after };
-    if (look >= maxLooks || silentIn(nodes, [before.value, after.value]).length === 0) {
-      return { ...one, looks: { value: { before: before.value, after: after.value } } };
+    if (!('value' in after)) return { ...reading, reports: after };
+    if (poll >= maxPolls || silentIn(nodes, [before.value, after.value]).length === 0) {
+      return { ...reading, reports: { value: { before: before.value, after: after.value } } };
     }
   }
 };
 
-const readStack = async (context: Context): Promise<StackSeen> => {
+const readStack = async (context: Context): Promise<FleetReading> => {
   const signal = context.clock.timeout(readMs);
   const [table, frozen, caller, fleet, acknowledgedMs] = await Promise.all([
     context.tableCheck.safety(signal),
-    seenOf(readFreeze(context, signal)),
-    seenOf(context.whoAmI()),
-    seenOf(context.records.readFleet(signal)),
-    seenOf(context.alertTests.read(signal).then((found) => found?.acknowledged?.atMs ?? null)),
+    observe(readFreeze(context, signal)),
+    observe(context.whoAmI()),
+    observe(context.records.readFleet(signal)),
+    observe(context.alertTests.read(signal).then((found) => found?.acknowledged?.atMs ?? null)),
   ]);
   return { table, frozen, caller, fleet, acknowledgedMs };
 };
 
-const lineOf = ({ check, validator, node, state, sentence, next }: Finding): string[] => {
-  const about = [validator, check, node].filter((part) => part !== null).join(' ');
-  const word = state === 'unchecked' ? 'not checked' : state;
+const formatFinding = ({ check, validator, node, state, sentence, next }: Finding): string[] => {
+  const subject = [validator, check, node].filter((part) => part !== null).join(' ');
+  const label = state === 'unchecked' ? 'not checked' : state;
   return [
-    `${word.padEnd(11)}  ${about.padEnd(28)}  ${sentence}`,
+    `${label.padEnd(11)}  ${subject.padEnd(28)}  ${sentence}`,
     ...(next === null ? [] : [`             next: ${next}`]),
   ];
 };
 
-const exitCodeFor = {
+const exitCodeByState = {
   ok: exitCodes.done,
   fail: exitCodes.notFit,
   unknown: exitCodes.unreachable,
 } as const;
 
 /**
- * Every precondition of a failover that can be seen from here, of one validator or of all. Reads
- * only.
+ * Checks every precondition of a failover that is visible from here, for one validator or for all.
+ * Changes nothing.
  */
-export const findingsOf = async (
+export const runChecks = async (
   context: Context,
   only: ValidatorId | undefined,
   options: DoctorOptions,
 ): Promise<Finding[]> => {
   const [stack, deployed] = await Promise.all([readStack(context), readDeployed(context)]);
-  const wanted = only === undefined ? (valueOf(stack.fleet) ?? []) : [only];
-  const read = await mapConcurrently(wanted, most, (validator) =>
-    readOne(context, validator, stack.caller, options),
+  const validators = only === undefined ? (observedValue(stack.fleet) ?? []) : [only];
+  const readings = await mapConcurrently(validators, maxConcurrency, (validator) =>
+    readValidator(context, validator, stack.caller, options),
   );
-  const watched = await Promise.all(read.map((one) => watchOne(context, one)));
-  const machines = await mapConcurrently(read, most, async ({ config }) => {
-    const found = valueOf(config);
-    if (!found) return [];
+  const watched = await Promise.all(readings.map((reading) => watchReports(context, reading)));
+  const machines = await mapConcurrently(readings, maxConcurrency, async ({ config }) => {
+    const loaded = observedValue(config);
+    if (!loaded) return [];
     const [facts, clients] = await Promise.all([
-      readMachines(context, found),
-      readClients(context, found),
+      readMachines(context, loaded),
+      readClients(context, loaded),
     ]);
-    return [...judgeMachines(facts, found), ...judgeClients(found, clients)];
+    return [...checkMachines(facts, loaded), ...checkClients(loaded, clients)];
   });
   const nowMs = context.clock.epochMs();
-  const ofValidators = watched.flatMap((one, index) => [
-    ...judgeValidator(one, { nowMs, chains: registry }),
+  const validatorFindings = watched.flatMap((snapshot, index) => [
+    ...checkValidatorReading(snapshot, { nowMs, chains: registry }),
     ...(machines[index] ?? []),
   ]);
-  // Of one validator alone nobody can tell what the fleet needs.
-  const configs = read.flatMap(({ config }) => valueOf(config) ?? []);
-  const shared =
-    only === undefined ? [judgeWatchers(deployed, configs), checkSharedKeys(configs)] : [];
+  // The fleet-wide checks need every validator's configuration.
+  const configs = readings.flatMap(({ config }) => observedValue(config) ?? []);
+  const fleetFindings =
+    only === undefined ? [checkWatchers(deployed, configs), checkSharedKeys(configs)] : [];
   return [
-    ...judgeStack(stack, nowMs),
-    ...judgeDeployed(deployed, nowMs),
-    ...shared,
-    ...ofValidators,
+    ...checkFleet(stack, nowMs),
+    ...checkDeployment(deployed, nowMs),
+    ...fleetFindings,
+    ...validatorFindings,
   ];
 };
 
@@ -177,21 +185,21 @@ export const doctor = async (
   name: string | undefined,
   options: DoctorOptions,
 ): Promise<CommandResult<'doctor'>> => {
-  const findings = await findingsOf(
+  const findings = await runChecks(
     context,
     name === undefined ? undefined : parseValidator(name),
     options,
   );
-  const counts = countsOf(findings);
+  const counts = countByState(findings);
   const summary = `${counts.ok} ok, ${counts.warn} warnings, ${counts.fail} failed, ${counts.unknown} unknown, ${counts.unchecked} not checked.`;
   const order = ['fail', 'unknown', 'warn', 'unchecked', ...(options.all ? ['ok'] : [])];
-  const shown = order.flatMap((state) => findings.filter((one) => one.state === state));
+  const shown = order.flatMap((state) => findings.filter((finding) => finding.state === state));
   return {
     lines: [
-      ...shown.flatMap(lineOf),
+      ...shown.flatMap(formatFinding),
       options.all ? summary : `${summary} Add --all to list what is ok.`,
     ],
     json: { counts, findings },
-    exitCode: exitCodeFor[worstOf(findings)],
+    exitCode: exitCodeByState[findWorstState(findings)],
   };
 };

@@ -13,17 +13,17 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { whoMaySign } from '../../core/view/standing.ts';
 import { readReports } from '../../functions/queries/reports.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
+import { loadConfig, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
 import type { CommandResult } from '../output.ts';
-import { timingsOf, type Timings } from '../report/timings.ts';
-import { findingsOf } from './doctor.ts';
-import { follow, nodeNamed } from './failover.ts';
+import { computeTimings, type Timings } from '../report/timings.ts';
+import { runChecks } from './doctor.ts';
+import { followExecution, requireNodeId } from './failover.ts';
 
 /**
- * A planned switchover of a real validator, there and back. Each way is an ordinary execution:
- * every precondition of Assess applies.
+ * `baton drill --real`: a switchover of a real validator, there and back. Each leg is an ordinary
+ * execution, so every precondition of Assess applies.
  */
 
 interface RealDrillResult extends CommandResult<'drill'> {
@@ -36,14 +36,11 @@ export interface RealDrillOptions {
   readonly yes?: boolean;
 }
 
-const lookMs = durationMs(2_000);
+const pollMs = durationMs(2_000);
 /** How long the node that was fenced may take to become a ready standby again. */
 const readyMs = durationMs(900_000);
-const maxLooks = 450;
-/**
- * Blocks or slots of which the signature may be missing on each way, when the node that hands over
- * answers.
- */
+const maxPolls = 450;
+/** The blocks or slots that may be missed on each leg, if the holder responds. */
 const missedEachWay = 1;
 
 interface Leg {
@@ -58,7 +55,7 @@ interface Leg {
 const refused = (message: string, fix: string): BatonError =>
   new BatonError('DrillRefused', message, { fix });
 
-const checkWindow = (context: Context, text: string | undefined): void => {
+const requireInWindow = (context: Context, text: string | undefined): void => {
   if (text === undefined) return;
   const [from, to, ...more] = text.split('-');
   const fix = 'Give two times in UTC to --window, for example 03:00-05:00.';
@@ -76,10 +73,13 @@ const checkWindow = (context: Context, text: string | undefined): void => {
 };
 
 /**
- * @returns the lease, when nothing speaks against a move.
- * @throws BatonError DrillRefused with what does.
+ * @returns the lease, if nothing is in the way of a move.
+ * @throws BatonError DrillRefused.
  */
-const checkQuiet = async (context: Context, { id: validator }: ValidatorConfig): Promise<Lease> => {
+const requireIdle = async (
+  context: Context,
+  { id: validator }: ValidatorConfig,
+): Promise<Lease> => {
   const lease = await context.lease.read(validator);
   if (!lease) {
     throw new BatonError('LeaseMissing', `${validator} is not enrolled`, {
@@ -115,10 +115,10 @@ const checkQuiet = async (context: Context, { id: validator }: ValidatorConfig):
 };
 
 /**
- * What AWS tells about what lies around a failover. Wrong, it speaks against a drill; not told, it
- * does not: Assess judges each way itself.
+ * Doctor's checks of the infrastructure around a failover. A failed one blocks the drill. An
+ * unknown one does not, because Assess checks each leg itself.
  */
-const around: readonly string[] = [
+const infrastructureChecks: readonly string[] = [
   'documents',
   'custody-key',
   'alarms',
@@ -129,29 +129,31 @@ const around: readonly string[] = [
   'machine',
 ];
 
-/** @throws BatonError DrillRefused when a failover could not go well now, or nobody can tell. */
-const checkFit = async (context: Context, validator: ValidatorId): Promise<void> => {
-  const findings = await findingsOf(context, validator, { vault: false });
-  const bad =
+/** @throws BatonError DrillRefused if a failover could not succeed now, or that is unknown. */
+const requireFit = async (context: Context, validator: ValidatorId): Promise<void> => {
+  const findings = await runChecks(context, validator, { vault: false });
+  const problem =
     findings.find(({ state }) => state === 'fail') ??
-    findings.find(({ state, check }) => state === 'unknown' && !around.includes(check));
-  if (!bad) return;
-  const { check, node, sentence } = bad;
+    findings.find(
+      ({ state, check }) => state === 'unknown' && !infrastructureChecks.includes(check),
+    );
+  if (!problem) return;
+  const { check, node, sentence } = problem;
   throw refused(
     `a failover could not succeed now: ${check}${node === null ? '' : ` of ${node}`}: ${sentence}`,
     `baton doctor ${validator}`,
   );
 };
 
-const seconds = (ms: number | null): string =>
+const formatSeconds = (ms: number | null): string =>
   ms === null ? 'not reached' : `${(ms / 1_000).toFixed(1)} s`;
 
-const legLine = ({ way, execution, timings, status, error }: Leg): string => {
+const formatLeg = ({ way, execution, timings, status, error }: Leg): string => {
   if (status !== 'SUCCEEDED') {
     return `${way}: ${execution} ended ${status}${error === null ? '' : ` (${error})`}.`;
   }
-  const times = `fenced ${seconds(timings.fencedMs)}, released ${seconds(timings.releasedMs)}, signing ${seconds(timings.signedMs)} after its start`;
-  return `${way}: ${execution}: ${times} (${seconds(timings.askedMs)} of it waiting for people).`;
+  const times = `fenced ${formatSeconds(timings.fencedMs)}, released ${formatSeconds(timings.releasedMs)}, signing ${formatSeconds(timings.signedMs)} after its start`;
+  return `${way}: ${execution}: ${times} (${formatSeconds(timings.askedMs)} of it waiting for people).`;
 };
 
 class RealDrill {
@@ -159,7 +161,7 @@ class RealDrill {
   readonly #config: ValidatorConfig;
   readonly #signal: AbortSignal;
   readonly legs: Leg[] = [];
-  /** The execution that was started last: when the command is interrupted it goes on. */
+  /** The running execution, which continues if the command is interrupted. */
   #open: ExecutionName | null = null;
 
   constructor(context: Context, config: ValidatorConfig, signal: AbortSignal) {
@@ -182,14 +184,14 @@ class RealDrill {
       status,
       error = null,
       cause = null,
-    } = await follow(this.#context, execution, this.#signal);
+    } = await followExecution(this.#context, execution, this.#signal);
     const leg = {
       way,
       execution,
       status,
       error,
       cause,
-      timings: timingsOf(await workflow.history(execution)),
+      timings: computeTimings(await workflow.history(execution)),
     };
     this.#open = null;
     this.legs.push(leg);
@@ -197,23 +199,24 @@ class RealDrill {
   }
 
   /**
-   * Waits until this node could take over: its report rises and nothing speaks against it.
-   * @returns why it cannot, or null.
+   * Waits until this node could take over: its guard reports, and the node is ready.
+   * @returns the reason why it cannot, or null.
    */
-  async untilReady(node: NodeId, holder: NodeId): Promise<string | null> {
+  async waitUntilReady(node: NodeId, holder: NodeId): Promise<string | null> {
     const { clock, chains } = this.#context;
     const config = this.#config;
     const nodes = [node, holder];
     const startedMs = clock.steadyMs();
     const head = (): Promise<number | null> => chains.getHead(config, this.#signal);
-    // What rises later must have been where the chain was then: reports are some seconds old.
+    // Reports are a few seconds old, so compare each new one with the head from before it was
+    // written.
     let headBefore = await head();
     let before = await readReports(this.#context, config.id, nodes, this.#signal);
-    for (let look = 1; ; look += 1) {
-      await clock.sleep(lookMs, this.#signal);
+    for (let poll = 1; ; poll += 1) {
+      await clock.sleep(pollMs, this.#signal);
       const after = await readReports(this.#context, config.id, nodes, this.#signal);
       const silent = silentIn([node], [before, after]).length > 0;
-      const why = notReady({
+      const reason = notReady({
         config,
         node,
         report: after[node],
@@ -221,22 +224,26 @@ class RealDrill {
         build: after[holder]?.build,
         silent,
       });
-      if (why === null || look >= maxLooks || elapsedMs(startedMs, clock.steadyMs()) >= readyMs) {
-        return why;
+      if (
+        reason === null ||
+        poll >= maxPolls ||
+        elapsedMs(startedMs, clock.steadyMs()) >= readyMs
+      ) {
+        return reason;
       }
       if (!silent) [headBefore, before] = [await head(), after];
     }
   }
 
-  /** Where things stand, and what to type next. */
-  async ended(why: string | null, next: string | null): Promise<RealDrillResult> {
+  /** Describes the current state and the next command. */
+  async buildResult(why: string | null, next: string | null): Promise<RealDrillResult> {
     const { id: validator } = this.#config;
     const lease = await this.#context.lease.read(validator);
 
     const open = this.#open;
     return {
       lines: [
-        ...this.legs.map(legLine),
+        ...this.legs.map(formatLeg),
         ...(why === null ? [] : [why]),
         ...(open === null ? [] : [`${open} keeps running.`]),
         whoMaySign({ config: this.#config, lease, claimRunning: open !== null }),
@@ -255,84 +262,84 @@ class RealDrill {
     };
   }
 
-  /** Interrupted: nothing is undone and nothing more is started. */
+  /** After an interruption nothing is undone, and nothing more is started. */
   interrupted(from: NodeId): Promise<RealDrillResult> {
     const { id } = this.#config;
-    const back = `baton switchover ${id} --to ${from} --reason drill`;
+    const backCommand = `baton switchover ${id} --to ${from} --reason drill`;
     const open = this.#open;
-    return this.ended(
+    return this.buildResult(
       'Interrupted: this command starts nothing more.',
       open === null
         ? `baton status ${id}`
-        : `baton explain ${open}   (to go back when it has ended: ${back})`,
+        : `baton explain ${open}   (to go back when it has ended: ${backCommand})`,
     );
   }
 }
 
-const drillBoth = async (
+const runBothLegs = async (
   drill: RealDrill,
   config: ValidatorConfig,
   lease: Lease,
-  of: { context: Context; to: NodeId | undefined },
+  options: { context: Context; to: NodeId | undefined },
 ): Promise<RealDrillResult> => {
-  const { context, to } = of;
+  const { context, to } = options;
   const { id: validator } = config;
   const from = lease.holder;
-  const there = await drill.move('there', lease, to);
+  const outbound = await drill.move('there', lease, to);
   const after = await context.lease.read(validator);
   const moved = after?.phase === 'HELD' && after.holder !== from;
-  const nameOf = (id: NodeId): string => config.nodes.find((node) => node.id === id)?.name ?? id;
-  const back = `baton switchover ${validator} --to ${nameOf(from)} --reason drill`;
+  const nodeName = (id: NodeId): string => config.nodes.find((node) => node.id === id)?.name ?? id;
+  const backCommand = `baton switchover ${validator} --to ${nodeName(from)} --reason drill`;
   if (!moved) {
-    return drill.ended(
-      `The move to the standby failed: ${there.error ?? there.status}. ${there.cause ?? ''}`.trim(),
-      `baton explain ${there.execution}`,
+    return drill.buildResult(
+      `The move to the standby failed: ${outbound.error ?? outbound.status}. ${outbound.cause ?? ''}`.trim(),
+      `baton explain ${outbound.execution}`,
     );
   }
-  if (there.status !== 'SUCCEEDED') {
-    return drill.ended(
-      `The validator moved, but the execution ended ${there.error ?? there.status}. It stays on the new node.`,
-      `baton explain ${there.execution}`,
+  if (outbound.status !== 'SUCCEEDED') {
+    return drill.buildResult(
+      `The validator moved, but the execution ended ${outbound.error ?? outbound.status}. It stays on the new node.`,
+      `baton explain ${outbound.execution}`,
     );
   }
   context.output.progress(
-    `${nodeLabel(config, after.holder)} signs. Waiting until ${nameOf(from)} is a ready standby again.`,
+    `${nodeLabel(config, after.holder)} signs. Waiting until ${nodeName(from)} is a ready standby again.`,
   );
-  const why = await drill.untilReady(from, after.holder);
-  if (why !== null) {
-    return drill.ended(
-      `${nameOf(from)} has not become a ready standby: ${why}. It stays where it is.`,
-      `when it is ready: ${back}`,
+  const reason = await drill.waitUntilReady(from, after.holder);
+  if (reason !== null) {
+    return drill.buildResult(
+      `${nodeName(from)} has not become a ready standby: ${reason}. It stays where it is.`,
+      `when it is ready: ${backCommand}`,
     );
   }
-  const now = await checkQuiet(context, config).catch((error: unknown) => {
+  const current = await requireIdle(context, config).catch((error: unknown) => {
     if (error instanceof BatonError) return error;
     throw error;
   });
-  if (now instanceof BatonError) {
-    return drill.ended(
-      `The move back did not start: ${now.message.replace(/\.?$/, '.')}`,
-      `${now.fix}   (then: ${back})`,
+  if (current instanceof BatonError) {
+    return drill.buildResult(
+      `The move back did not start: ${current.message.replace(/\.?$/, '.')}`,
+      `${current.fix}   (then: ${backCommand})`,
     );
   }
-  if (now.term !== after.term) {
-    return drill.ended(
+  if (current.term !== after.term) {
+    return drill.buildResult(
       'Somebody else has moved it in the meantime, so the drill will not move it back.',
       `baton history ${validator}`,
     );
   }
-  const home = await drill.move('back', now, from);
-  return home.status === 'SUCCEEDED'
-    ? drill.ended(null, null)
-    : drill.ended(
-        `The move back ended ${home.error ?? home.status}. ${home.cause ?? ''}`.trim(),
-        `baton explain ${home.execution}   (then: ${back})`,
+  const inbound = await drill.move('back', current, from);
+  return inbound.status === 'SUCCEEDED'
+    ? drill.buildResult(null, null)
+    : drill.buildResult(
+        `The move back ended ${inbound.error ?? inbound.status}. ${inbound.cause ?? ''}`.trim(),
+        `baton explain ${inbound.execution}   (then: ${backCommand})`,
       );
 };
 
 /**
- * There, and back when the other node is a ready standby again. Stops where Assess refuses, and
- * says where things stand.
+ * Moves the validator to a standby, and back once the first node is a ready standby again. If
+ * Assess refuses a leg, it stops and reports the current state.
  * @throws BatonError DrillRefused before anything is started.
  */
 export const drillReal = async (
@@ -340,17 +347,17 @@ export const drillReal = async (
   name: string,
   options: RealDrillOptions,
 ): Promise<RealDrillResult> => {
-  const { config } = await configOf(context, parseValidator(name));
-  checkWindow(context, options.window);
-  const to = options.to === undefined ? undefined : nodeNamed(config.nodes, options.to);
-  const lease = await checkQuiet(context, config);
+  const { config } = await loadConfig(context, parseValidator(name));
+  requireInWindow(context, options.window);
+  const to = options.to === undefined ? undefined : requireNodeId(config.nodes, options.to);
+  const lease = await requireIdle(context, config);
   if (to === lease.holder) {
     throw refused(
       `${String(options.to)} is the recorded active already`,
       `baton status ${config.id}`,
     );
   }
-  await checkFit(context, config.id);
+  await requireFit(context, config.id);
   const target = to === undefined ? 'the standby that Assess chooses' : nodeLabel(config, to);
   for (const line of [
     `This moves the real validator ${config.id} from ${nodeLabel(config, lease.holder)} to ${target},`,
@@ -366,7 +373,7 @@ export const drillReal = async (
   const signal = context.interrupted();
   const drill = new RealDrill(context, config, signal);
   try {
-    return await drillBoth(drill, config, lease, { context, to });
+    return await runBothLegs(drill, config, lease, { context, to });
   } catch (error) {
     if (signal.aborted) return drill.interrupted(lease.holder);
     throw error;

@@ -20,20 +20,19 @@ import {
 } from '../../functions/queries/reports.ts';
 import { lookHere } from '../../functions/queries/table-identity.ts';
 import { isClaimActive } from '../../functions/queries/validator.ts';
-import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
+import { loadConfig, nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import { explain } from './explain.ts';
-import { preconditionLine, marks } from './explain-preconditions.ts';
+import { formatPrecondition, verdictLabels } from './explain-preconditions.ts';
 
 const readMs = durationMs(idleReportTimeoutMs + 10_000);
 
 export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
 
 /**
- * What Assess would read, but for the chain: vantages are often to be seen from the functions
- * alone.
+ * Reads what Assess would read, except the chain: often only the functions can reach the vantages.
  */
-export const stateOf = async (
+export const readAssessState = async (
   context: Context,
   { config, hash }: { config: ValidatorConfig; hash: string },
 ): Promise<{ state: AssessState & { readonly paused: Pause | null }; verdict: VerdictState }> => {
@@ -41,7 +40,7 @@ export const stateOf = async (
   const signal = clock.timeout(readMs);
   const nodes = config.nodes.map(({ id }) => id);
   const before = await readReports(context, config.id, nodes, signal);
-  const [frozen, lease, pause, history, watched, risen] = await Promise.all([
+  const [frozen, lease, pause, history, watched, observed] = await Promise.all([
     readFreeze(context, signal),
     context.lease.read(config.id, signal),
     records.readPause(config.id, signal),
@@ -54,17 +53,17 @@ export const stateOf = async (
     ),
   ]);
   const heights = nodes.flatMap((id) =>
-    risen.silent.includes(id) ? [] : (risen.reports[id]?.height ?? []),
+    observed.silent.includes(id) ? [] : (observed.reports[id]?.height ?? []),
   );
   return {
-    // The watch stores none while a validator is healthy.
+    // Watch stores no verdict while a validator is healthy.
     verdict: watched?.state ?? 'healthy',
     state: {
       config,
       configHash: hash,
       lease,
-      reports: risen.reports,
-      silent: risen.silent,
+      reports: observed.reports,
+      silent: observed.silent,
       quarantined: await findQuarantined(context, config.id, nodes, signal),
       head: heights.length === 0 ? null : Math.max(...heights),
       window: null,
@@ -90,10 +89,13 @@ export const stateOf = async (
   };
 };
 
-export const readState = async (context: Context, name: string): ReturnType<typeof stateOf> =>
-  stateOf(context, await configOf(context, parseValidator(name)));
+export const loadAssessState = async (
+  context: Context,
+  name: string,
+): ReturnType<typeof readAssessState> =>
+  readAssessState(context, await loadConfig(context, parseValidator(name)));
 
-export const suppositions = [
+export const scenarios = [
   {
     when: 'the watch finds it failing',
     kind: 'failover',
@@ -111,41 +113,41 @@ export const suppositions = [
   },
 ] as const;
 
-/** What Assess would answer, by the very function that it answers with. */
-export const supposed = (
+/** Runs the same decision function as the Assess state. */
+export const assessScenario = (
   state: AssessState,
-  { kind, cause }: (typeof suppositions)[number],
+  { kind, cause }: (typeof scenarios)[number],
 ): Assessment => {
   const term = state.lease?.term ?? (1 as Term);
   const execution = failoverName({ validator: state.config.id, term, episode: 'supposed' });
-  // A planned move is not asked for because something fails.
+  // A switchover is requested while the validator is healthy.
   const verdict: VerdictState = kind === 'switchover' ? 'healthy' : 'failing';
   return assessRequest({ ...state, verdict, request: { execution, kind, cause } });
 };
 
-const outcomeOf = (state: AssessState, supposition: (typeof suppositions)[number]) => {
-  const { when } = supposition;
-  const found = supposed(state, supposition);
-  return found.decision === 'proceed'
+const describeOutcome = (state: AssessState, scenario: (typeof scenarios)[number]) => {
+  const { when } = scenario;
+  const assessment = assessScenario(state, scenario);
+  return assessment.decision === 'proceed'
     ? {
         when,
-        decision: found.decision,
+        decision: assessment.decision,
         code: null,
-        sentence: found.sentence.replace(/ Reason: supposed$/, ''),
+        sentence: assessment.sentence.replace(/ Reason: supposed$/, ''),
         next: null,
-        asksPeople: found.approvalRequired,
+        asksPeople: assessment.approvalRequired,
       }
     : {
         when,
-        decision: found.decision,
-        code: found.code,
-        sentence: found.sentence,
-        next: found.next,
+        decision: assessment.decision,
+        code: assessment.code,
+        sentence: assessment.sentence,
+        next: assessment.next,
         asksPeople: false,
       };
 };
 
-const policyLines = ({ policy, timing }: ValidatorConfig): string[] => {
+const formatPolicy = ({ policy, timing }: ValidatorConfig): string[] => {
   const { lapsed, attested, slack } = policy.assumptions;
   return [
     `  mode ${policy.mode}; ${policy.quorum} of ${policy.approvers.join(', ') || 'nobody'} must approve within ${policy.approvalMs / 1_000} s`,
@@ -157,19 +159,19 @@ const policyLines = ({ policy, timing }: ValidatorConfig): string[] => {
   ];
 };
 
-const riskOf = (config: ValidatorConfig) => {
+const describeRisk = (config: ValidatorConfig) => {
   const { kind, risk, guardSigns } = getChain(config);
   const { downtime, equivocation, sources } = risk;
   return { chain: kind, downtime, equivocation, sources, guardSigns: guardSigns(config.chain) };
 };
 
-const riskLines = ({
+const formatRisk = ({
   chain,
   downtime,
   equivocation,
   sources,
   guardSigns,
-}: ReturnType<typeof riskOf>): string[] => [
+}: ReturnType<typeof describeRisk>): string[] => [
   `  at stake on ${chain}, when it does not sign: ${downtime}`,
   `    when it signs twice: ${equivocation}`,
   ...(sources.length === 0 ? [] : [`    written in ${sources.join(' and ')}`]),
@@ -178,7 +180,7 @@ const riskLines = ({
     : '  the client signs, and the guard stops it: lapsed is never a proof',
 ];
 
-const nodesOf = ({ config, lease, reports, silent, quarantined, head }: AssessState) => {
+const describeNodes = ({ config, lease, reports, silent, quarantined, head }: AssessState) => {
   const build = lease && reports[lease.holder]?.build;
   return config.nodes.map(({ id, name }) => ({
     name,
@@ -197,24 +199,24 @@ const nodesOf = ({ config, lease, reports, silent, quarantined, head }: AssessSt
 };
 
 /**
- * What the policy of a validator says, what it is judged by, and what Assess would answer now.
- * Changes and starts nothing.
+ * `baton explain policy`: shows a validator's policy, its current state, and what Assess would
+ * decide now. Changes nothing.
  */
 export const explainPolicy = async (
   context: Context,
   name: string,
 ): Promise<CommandResult<'explain'>> => {
-  const { state, verdict } = await readState(context, name);
+  const { state, verdict } = await loadAssessState(context, name);
   const { config, lease, paused, history, nowMs } = state;
-  const risk = riskOf(config);
-  const nodes = nodesOf(state);
-  const outcomes = suppositions.map((one) => outcomeOf(state, one));
+  const risk = describeRisk(config);
+  const nodes = describeNodes(state);
+  const outcomes = scenarios.map((scenario) => describeOutcome(state, scenario));
   const recent = withinADay(history, nowMs).length;
   return {
     lines: [
       `${config.id}`,
-      ...riskLines(risk),
-      ...policyLines(config),
+      ...formatRisk(risk),
+      ...formatPolicy(config),
       `  lease: ${lease ? `term ${lease.term} is ${lease.phase}, ${nodeLabel(config, lease.holder)} is the recorded active` : 'none'}`,
       `  pause: ${paused ? `by ${paused.by}: ${paused.reason}` : 'none'}; verdict of the watch: ${verdict}; failovers within a day: ${recent}`,
       ...nodes.map(
@@ -222,9 +224,9 @@ export const explainPolicy = async (
           `  ${node.name}: ${node.notReady === null ? 'ready' : `not ready, ${node.notReady}`}${node.holder ? ' (the recorded active)' : ''}`,
       ),
       ...outcomes.flatMap(({ when, code, sentence, next, asksPeople }) => {
-        const goesOn = asksPeople ? 'people are asked' : 'it proceeds automatically';
+        const continuation = asksPeople ? 'people are asked' : 'it proceeds automatically';
         return [
-          `If ${when}: ${code ?? goesOn}. ${sentence}`,
+          `If ${when}: ${code ?? continuation}. ${sentence}`,
           ...(next === null ? [] : [`  next: ${next}`]),
         ];
       }),
@@ -247,48 +249,48 @@ export const explainPolicy = async (
 };
 
 /**
- * Every precondition of Assess as it stands now, for each of those who might ask. Changes and
- * starts nothing.
+ * `baton explain gates`: shows every precondition of Assess for each kind of request. Changes
+ * nothing.
  */
 const explainPreconditions = async (
   context: Context,
   name: string,
 ): Promise<CommandResult<'explain'>> => {
-  const { state, verdict } = await readState(context, name);
-  const found = suppositions.map((one) => supposed(state, one));
-  // One request is held to the same preconditions as another, in the same order; `required` says
-  // why one was waived.
-  const gates = (found[0]?.gates ?? []).map((gate, index) => ({
-    gate: gate.gate,
-    node: gate.node,
-    seen: gate.seen,
-    required: gate.required,
-    verdicts: found.map(({ gates: all }) => all[index]?.verdict ?? gate.verdict),
+  const { state, verdict } = await loadAssessState(context, name);
+  const assessments = scenarios.map((scenario) => assessScenario(state, scenario));
+  // Every request has the same preconditions in the same order. `required` explains why one was
+  // waived.
+  const gates = (assessments[0]?.gates ?? []).map((precondition, index) => ({
+    gate: precondition.gate,
+    node: precondition.node,
+    seen: precondition.seen,
+    required: precondition.required,
+    verdicts: assessments.map(({ gates: all }) => all[index]?.verdict ?? precondition.verdict),
   }));
-  const names = (node: string | null): string =>
+  const nodeName = (node: string | null): string =>
     node === null ? '' : (state.config.nodes.find(({ id }) => id === node)?.name ?? node);
   return {
     lines: [
       `${state.config.id}: what Assess would see now, and what each kind of request requires`,
       `  ${'watch'.padEnd(8)}${'failover'.padEnd(10)}${'switchover'.padEnd(12)}gate`,
-      ...gates.map(({ verdicts, node, ...one }) => {
+      ...gates.map(({ verdicts, node, ...precondition }) => {
         const [watch = 'open', failover = 'open', switchover = 'open'] = verdicts.map(
-          (each) => marks[each],
+          (result) => verdictLabels[result],
         );
-        return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${preconditionLine(one, names(node))}`;
+        return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${formatPrecondition(precondition, nodeName(node))}`;
       }),
       `The verdict is assumed; the watch says ${verdict}. This does not check the chain, or the stack’s DryRun and ApprovalRequired.`,
     ],
     json: {
       validator: state.config.id,
       verdict,
-      requests: suppositions.map(({ when, kind }, index) => {
-        const one = found[index];
+      requests: scenarios.map(({ when, kind }, index) => {
+        const assessment = assessments[index];
         return {
           when,
           kind,
-          decision: one?.decision ?? 'refused',
-          code: one?.decision === 'refused' ? one.code : null,
+          decision: assessment?.decision ?? 'refused',
+          code: assessment?.decision === 'refused' ? assessment.code : null,
         };
       }),
       gates,
@@ -296,26 +298,26 @@ const explainPreconditions = async (
   };
 };
 
-const live: Readonly<Record<string, typeof explainPolicy | undefined>> = {
+const subcommands: Readonly<Record<string, typeof explainPolicy | undefined>> = {
   policy: explainPolicy,
   gates: explainPreconditions,
 };
 
 /**
- * `explain EXECUTION`, `explain policy VALIDATOR` or `explain gates VALIDATOR`: no execution is
- * called so.
+ * Dispatches `explain EXECUTION`, `explain policy VALIDATOR` and `explain gates VALIDATOR`. No
+ * execution can be named `policy` or `gates`.
  */
-export const explainAny = (
+export const runExplain = (
   context: Context,
   name: string,
   validator: string | undefined,
 ): Promise<CommandResult<'explain'>> => {
-  const about = live[name];
-  if (!about && validator === undefined) return explain(context, name);
-  if (about && validator !== undefined) return about(context, validator);
+  const subcommand = subcommands[name];
+  if (!subcommand && validator === undefined) return explain(context, name);
+  if (subcommand && validator !== undefined) return subcommand(context, validator);
   throw new BatonError(
     'InputInvalid',
-    about
+    subcommand
       ? `explain ${name} needs a validator`
       : `explain takes one execution, not ${validator?.slice(0, 80)} too`,
     {

@@ -15,20 +15,26 @@ const withPreconditions = z.looseObject({ gates: z.array(precondition).max(mostP
  * The preconditions of the last Assess in a history. Null if none has finished, or an older version
  * ran it.
  */
-export const preconditionsIn = (events: readonly WorkflowEvent[]): Precondition[] | null =>
+export const findPreconditions = (events: readonly WorkflowEvent[]): Precondition[] | null =>
   jsonBy(withPreconditions, exitsOf(events, 'Assess').at(-1)?.output)?.gates ?? null;
 
 /** Shows what was observed and what was required. */
-export const preconditionLine = (
+export const formatPrecondition = (
   { gate, seen, required }: Pick<Precondition, 'gate' | 'seen' | 'required'>,
   node: string,
 ): string =>
   `${[gate, node].filter((part) => part !== '').join(' ')}: ${seen}${seen === required ? '' : `; required: ${required}`}`;
 
-export const marks = { open: 'ok', closed: 'FAILS', waived: 'waived', asks: 'asks' } as const;
+export const verdictLabels = {
+  open: 'ok',
+  closed: 'FAILS',
+  waived: 'waived',
+  asks: 'asks',
+} as const;
 
 /** Lists each precondition with its verdict, in the order in which they are checked. */
-export const preconditionLines = (preconditions: readonly Precondition[]): string[] =>
+export const formatPreconditions = (preconditions: readonly Precondition[]): string[] =>
   preconditions.map(
-    (entry) => `  ${marks[entry.verdict].padEnd(8)}${preconditionLine(entry, entry.node ?? '')}`,
+    (entry) =>
+      `  ${verdictLabels[entry.verdict].padEnd(8)}${formatPrecondition(entry, entry.node ?? '')}`,
   );

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { stepLine, stepsOf } from './explain.ts';
+import { formatStep, stepsOf } from './explain.ts';
 
 const events = [
   { id: 1, type: 'ExecutionStarted', atMs: 1_000 },
@@ -52,7 +52,7 @@ test('an output that is not JSON leaves the message empty', () => {
 });
 
 test('a line shows when it began and how long it took', () => {
-  expect(stepLine({ state: 'Fence', startedMs: 1_400, tookMs: 2_250, sentence: 'Fenced.' })).toBe(
+  expect(formatStep({ state: 'Fence', startedMs: 1_400, tookMs: 2_250, sentence: 'Fenced.' })).toBe(
     '  +   1.4 s  Fence              Fenced.  (2.3 s)',
   );
 });

@@ -7,16 +7,18 @@ import { utcOf } from '../../core/safety/time.ts';
 import { endingIn, endingLines } from '../../core/view/standing.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { preconditionLines, preconditionsIn } from './explain-preconditions.ts';
+import { formatPreconditions, findPreconditions } from './explain-preconditions.ts';
 
 export { stepsOf, type ShownStep };
 
-const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
-export const stepLine = (step: ShownStep): string =>
-  `  +${seconds(step.startedMs).padStart(8)}  ${step.state.padEnd(18)} ${step.sentence}${step.tookMs >= 100 ? `  (${seconds(step.tookMs)})` : ''}`;
+export const formatStep = (step: ShownStep): string =>
+  `  +${formatSeconds(step.startedMs).padStart(8)}  ${step.state.padEnd(18)} ${step.sentence}${step.tookMs >= 100 ? `  (${formatSeconds(step.tookMs)})` : ''}`;
 
-/** What an execution did and why, state by state, in the sentences that each step gave. */
+/**
+ * `baton explain`: shows what an execution did and why, with the message that each state returned.
+ */
 export const explain = async (
   context: Context,
   name: string,
@@ -25,20 +27,20 @@ export const explain = async (
   const described = await context.workflow.describe(execution);
   const events = await context.workflow.history(execution);
   const steps = stepsOf(events);
-  const gates = preconditionsIn(events);
+  const preconditions = findPreconditions(events);
   const end =
     described.status === 'RUNNING'
       ? 'It is still running.'
       : `It ended ${described.status}${described.error === undefined ? '' : ` with ${described.error}`}.`;
-  const said = described.cause ?? described.sentence;
+  const message = described.cause ?? described.sentence;
   const at = described.stoppedMs === undefined ? '' : ` at ${utcOf(described.stoppedMs)}`;
   return {
     lines: [
       `${execution}`,
-      ...forPeople(steps).map(stepLine),
-      ...(gates ? ['What Assess looked at:', ...preconditionLines(gates)] : []),
+      ...forPeople(steps).map(formatStep),
+      ...(preconditions ? ['What Assess looked at:', ...formatPreconditions(preconditions)] : []),
       end,
-      ...(said ? [`It said${at}:`, ...endingLines(endingIn(said))] : []),
+      ...(message ? [`It said${at}:`, ...endingLines(endingIn(message))] : []),
       `How things stand now: baton status ${validatorOf(execution)}`,
     ],
     json: {
@@ -47,7 +49,7 @@ export const explain = async (
       error: described.error ?? null,
       cause: described.cause ?? null,
       steps,
-      gates,
+      gates: preconditions,
     },
   };
 };

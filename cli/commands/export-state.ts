@@ -6,21 +6,26 @@ import { BatonError } from '../../core/errors.ts';
 import { isEnded } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { nodeLabel, type Context, configOf, parseValidator } from '../context.ts';
+import { nodeLabel, type Context, loadConfig, parseValidator } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { floorNow } from '../recover/next-step.ts';
-import { stateOf } from './explain-policy.ts';
+import { estimateWatermark } from '../recover/next-step.ts';
+import { readAssessState } from './explain-policy.ts';
 
 const headMs = durationMs(10_000);
 
 /**
- * What may have been signed, rounded up: the head and a margin, and never below the lease's floor.
- * @throws BatonError HolderSigns while the holder's guard says that it signs: later signatures
- * would be missing.
+ * An upper bound on what may have been signed: the head plus a margin, and never below the lease's
+ * watermark.
+ * @throws BatonError HolderSigns while the holder's guard reports that it signs, because later
+ * signatures would be missing.
  */
-export const lastMarkOf = async (context: Context, config: ValidatorConfig): Promise<Watermark> => {
-  const { lease, reports, silent } = (await stateOf(context, { config, hash: hashOf(config) }))
-    .state;
+export const readFinalWatermark = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<Watermark> => {
+  const { lease, reports, silent } = (
+    await readAssessState(context, { config, hash: hashOf(config) })
+  ).state;
   if (!lease) {
     throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {
       fix: `baton status ${config.id}`,
@@ -41,14 +46,14 @@ export const lastMarkOf = async (context: Context, config: ValidatorConfig): Pro
     heights: config.nodes.map(({ id }) => reports[id]?.height),
     maxLag: config.policy.maxLag,
   };
-  const mark = floorNow({
+  const watermark = estimateWatermark({
     lease,
     duty: getChain(config).duty(config.chain),
     head,
     margin: config.policy.watermarkMargin,
     nodes,
   });
-  if (!mark) {
+  if (!watermark) {
     throw new BatonError(
       'WatermarkUnknown',
       `${config.id}: too few vantages show the head of the chain`,
@@ -58,34 +63,35 @@ export const lastMarkOf = async (context: Context, config: ValidatorConfig): Pro
       },
     );
   }
-  return mark;
+  return watermark;
 };
 
 /**
- * The last mark as the state file of another signer: for leaving Baton, or for a signer beside it.
+ * `baton export-state`: prints the final watermark as another signer's state file, for leaving
+ * Baton or running a signer beside it.
  */
-export const exportStateOf = async (
+export const exportState = async (
   context: Context,
   name: string,
   options: { readonly format: string },
 ): Promise<CommandResult<'export-state'>> => {
   const validator = parseValidator(name);
   const retired = await context.records.past.retirement(validator);
-  const { config } = retired ?? (await configOf(context, validator));
-  const write = getStateWriter(config, options.format);
-  const mark = await lastMarkOf(context, config);
+  const { config } = retired ?? (await loadConfig(context, validator));
+  const formatState = getStateWriter(config, options.format);
+  const watermark = await readFinalWatermark(context, config);
   if (retired && !isEnded(await context.lease.read(validator))) {
     context.output.progress(
       `! The holder of ${validator} signs again when its guard starts. Before you start another signer, end the lease: baton retire ${validator} --stop`,
     );
   }
-  const text = write(mark);
+  const text = formatState(watermark);
   return {
     lines: text.split('\n'),
     json: {
       validator: config.id,
       format: options.format,
-      watermark: mark,
+      watermark,
       state: JSON.parse(text) as unknown,
     },
   };

@@ -15,24 +15,33 @@ import { durationMs, type EpochMs } from '../../core/safety/time.ts';
 import { questionOf, type OpenQuestion } from '../../core/view/question.ts';
 import { endingIn, endingLines } from '../../core/view/standing.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { configOf, needRelease, parseValidator, parseWords, type Context } from '../context.ts';
+import {
+  loadConfig,
+  requireReleaseCustody,
+  parseValidator,
+  parseFreeText,
+  type Context,
+} from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { parseAt, parseWindow, type MoveWindow } from '../move-window.ts';
 import type { CommandResult } from '../output.ts';
-import { stepLine, stepsOf } from './explain.ts';
-import { planMove, targetOf } from './planned.ts';
+import { formatStep, stepsOf } from './explain.ts';
+import { planMove, resolveTarget } from './planned.ts';
 
 export interface FailoverOptions {
   readonly kind: 'failover' | 'switchover';
   readonly to?: string;
   readonly reason: string;
   readonly wait: boolean;
-  /** For a switchover: when it may begin, as it was typed. One of the two. */
+  /** When a switchover may begin, as typed. Only one of `at` and `window` may be given. */
   readonly at?: string;
   readonly window?: string;
 }
 
-const windowOf = ({ at, window }: FailoverOptions, nowMs: EpochMs): MoveWindow | undefined => {
+const parseMoveWindow = (
+  { at, window }: FailoverOptions,
+  nowMs: EpochMs,
+): MoveWindow | undefined => {
   if (at !== undefined && window !== undefined) {
     throw new BatonError('InputInvalid', '--at and --window cannot be combined', {
       field: '--at',
@@ -43,11 +52,11 @@ const windowOf = ({ at, window }: FailoverOptions, nowMs: EpochMs): MoveWindow |
   return parseAt(at, nowMs);
 };
 
-const followMs = durationMs(1_000);
-const maxLooks = 7_200;
+const pollMs = durationMs(1_000);
+const maxPolls = 7_200;
 
-/** The question of this execution, while it waits for people. */
-const questionIn = async (
+/** The approval or attestation that this execution is waiting for, if any. */
+const findOpenQuestion = async (
   { approvals, clock }: Context,
   execution: ExecutionName,
 ): Promise<OpenQuestion | null> => {
@@ -60,8 +69,8 @@ const questionIn = async (
     : null;
 };
 
-/** The running execution that has asked people for this very move, if there is one. */
-const askerOf = async (
+/** The running execution that is already waiting for approval of the same move, if any. */
+const findSamePendingMove = async (
   { approvals, records, workflow, clock }: Context,
   {
     lease,
@@ -82,37 +91,40 @@ const askerOf = async (
 
 /**
  * Prints each step as it ends, until the execution ends.
- * @throws whatever `signal` is aborted with: the execution goes on by itself.
+ * @throws the abort reason of `signal`. The execution keeps running.
  */
-export const follow = async (
+export const followExecution = async (
   context: Context,
   execution: ExecutionName,
   signal?: AbortSignal,
 ): Promise<Execution> => {
-  let told = 0;
-  let asked = 0;
-  for (let look = 0; look < maxLooks; look += 1) {
+  let printedSteps = 0;
+  let promptedExpiryMs = 0;
+  for (let poll = 0; poll < maxPolls; poll += 1) {
     const described = await context.workflow.describe(execution);
     const steps = forPeople(stepsOf(await context.workflow.history(execution)));
-    for (const step of steps.slice(told)) context.output.progress(stepLine(step));
-    told = Math.max(told, steps.length);
+    for (const step of steps.slice(printedSteps)) context.output.progress(formatStep(step));
+    printedSteps = Math.max(printedSteps, steps.length);
     if (described.status !== 'RUNNING') return described;
-    const question = await questionIn(context, execution);
-    if (question && question.expiresAtMs !== asked) {
-      asked = question.expiresAtMs;
+    const question = await findOpenQuestion(context, execution);
+    if (question && question.expiresAtMs !== promptedExpiryMs) {
+      promptedExpiryMs = question.expiresAtMs;
       context.output.progress(
         `${question.sentence} ${question.deadline}\n  an approver types: ${question.command}`,
       );
     }
-    await context.clock.sleep(followMs, signal);
+    await context.clock.sleep(pollMs, signal);
   }
-  throw new BatonError('WorkflowFailed', `${execution} is still running after ${maxLooks} checks`, {
+  throw new BatonError('WorkflowFailed', `${execution} is still running after ${maxPolls} checks`, {
     fix: `baton explain ${execution}`,
   });
 };
 
 /** @throws BatonError HolderUnknown. */
-export const nodeNamed = (nodes: readonly { name: string; id: NodeId }[], name: string): NodeId => {
+export const requireNodeId = (
+  nodes: readonly { name: string; id: NodeId }[],
+  name: string,
+): NodeId => {
   const found = nodes.find((node) => node.name === name || node.id === name);
   if (!found) {
     throw new BatonError(
@@ -127,17 +139,16 @@ export const nodeNamed = (nodes: readonly { name: string; id: NodeId }[], name: 
   return found.id;
 };
 
-/** How it ended, for people and for programs. */
-export const endedAs = (
+export const toMoveResult = (
   validator: ValidatorId,
   execution: ExecutionName,
   ended: Execution,
 ): CommandResult<'failover'> => {
-  const reached = ended.status === 'SUCCEEDED';
+  const succeeded = ended.status === 'SUCCEEDED';
   return {
     lines: endingLines(
       endingIn(
-        reached
+        succeeded
           ? `Done: ${ended.sentence ?? 'the new holder signs.'}`
           : `${ended.error ?? ended.status}: ${ended.cause ?? ''}`,
       ),
@@ -149,11 +160,11 @@ export const endedAs = (
       error: ended.error ?? null,
       cause: ended.cause ?? null,
     },
-    exitCode: reached ? exitCodes.done : exitCodes.notReached,
+    exitCode: succeeded ? exitCodes.done : exitCodes.notReached,
   };
 };
 
-const join = async (
+const joinExecution = async (
   context: Context,
   validator: ValidatorId,
   execution: ExecutionName,
@@ -167,24 +178,24 @@ const join = async (
     };
   }
   context.output.progress(line);
-  const answer = endedAs(validator, execution, await follow(context, execution));
-  return { ...answer, json: { ...answer.json, joined: true } };
+  const result = toMoveResult(validator, execution, await followExecution(context, execution));
+  return { ...result, json: { ...result.json, joined: true } };
 };
 
 /**
- * Starts an execution. It goes through Assess, approval and fencing like every other: asking for it
- * proves nothing.
+ * `baton failover` and `switchover`: starts an execution. It goes through Assess, approval and
+ * fencing like any other, because a request proves nothing.
  */
 export const failover = async (
   context: Context,
   name: string,
   options: FailoverOptions,
 ): Promise<CommandResult<'failover'>> => {
-  const { config, hash } = await configOf(context, parseValidator(name));
-  needRelease(config);
-  const reason = parseWords(options.reason, '--reason');
-  const window = windowOf(options, context.clock.epochMs());
-  const to = options.to === undefined ? undefined : nodeNamed(config.nodes, options.to);
+  const { config, hash } = await loadConfig(context, parseValidator(name));
+  requireReleaseCustody(config);
+  const reason = parseFreeText(options.reason, '--reason');
+  const window = parseMoveWindow(options, context.clock.epochMs());
+  const to = options.to === undefined ? undefined : requireNodeId(config.nodes, options.to);
   const lease = await context.lease.read(config.id);
   if (!lease) {
     throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {
@@ -201,16 +212,16 @@ export const failover = async (
     const by = await context.whoAmI();
     return planMove(context, config, {
       execution,
-      to: targetOf(config, lease.holder, to),
+      to: resolveTarget(config, lease.holder, to),
       ...window,
       by,
       reason,
     });
   }
-  // Where this look fails or comes too early, the workflow finds the open question by itself.
-  const asker = await askerOf(context, { lease, hash, to }).catch(() => undefined);
+  // If this read fails or comes too early, the workflow finds the pending approval itself.
+  const pending = await findSamePendingMove(context, { lease, hash, to }).catch(() => undefined);
 
-  if (asker) return join(context, config.id, asker, options.wait);
+  if (pending) return joinExecution(context, config.id, pending, options.wait);
 
   const move = { validator: config.id, kind: options.kind, ...(to === undefined ? {} : { to }) };
   await context.requests.request({ want: 'move', execution, reason, move });
@@ -221,9 +232,9 @@ export const failover = async (
     };
   }
   context.output.progress(`Started ${execution}.`);
-  const ended = await follow(context, execution);
+  const ended = await followExecution(context, execution);
   const other = ended.error === 'Joined' && (await context.approvals.waiting(config.id));
   return other
-    ? join(context, config.id, other.execution, true)
-    : endedAs(config.id, execution, ended);
+    ? joinExecution(context, config.id, other.execution, true)
+    : toMoveResult(config.id, execution, ended);
 };

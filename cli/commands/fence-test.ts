@@ -7,7 +7,7 @@ import {
 } from '../../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
+import { loadConfig, nodeLabel, parseValidator, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { CommandResult } from '../output.ts';
 
@@ -27,16 +27,16 @@ interface FenceTestSummary {
   };
 }
 
-const tell = async (context: Context, validator: ValidatorId): Promise<FenceTestSummary> => {
+const summarize = async (context: Context, validator: ValidatorId): Promise<FenceTestSummary> => {
   const [{ config }, record] = await Promise.all([
-    configOf(context, validator),
+    loadConfig(context, validator),
     context.fenceTests.read(validator),
   ]);
   const { ok, sentence } = sayFences({ config, record }, context.clock.epochMs());
   const results = record?.results ?? [];
   const lines = results.map(({ node, kind, code, how, atMs }) => {
-    const mark = code === 'works' ? 'works' : `FAILED ${code}`;
-    return `  ${nodeLabel(config, node)} ${kind}: ${mark} at ${utcOf(atMs)}. ${how}`;
+    const result = code === 'works' ? 'works' : `FAILED ${code}`;
+    return `  ${nodeLabel(config, node)} ${kind}: ${result} at ${utcOf(atMs)}. ${how}`;
   });
   const failed = failedOf(wantedFences(config), record).length > 0;
   return {
@@ -46,7 +46,10 @@ const tell = async (context: Context, validator: ValidatorId): Promise<FenceTest
   };
 };
 
-/** Has the stack test its fences now, without stopping anything, and tells what it found. */
+/**
+ * `baton fence-test`: has the stack test its fences now, without stopping anything, and prints the
+ * results.
+ */
 export const fenceTest = async (
   context: Context,
   name: string | undefined,
@@ -60,8 +63,11 @@ export const fenceTest = async (
     });
   }
   if (only !== undefined) {
-    const { config } = await configOf(context, only);
-    if (node !== undefined && !config.nodes.some((one) => one.name === node || one.id === node)) {
+    const { config } = await loadConfig(context, only);
+    if (
+      node !== undefined &&
+      !config.nodes.some((candidate) => candidate.name === node || candidate.id === node)
+    ) {
       throw new BatonError('InputInvalid', `${only} has no node ${node}`, {
         field: '--node',
         fix: `baton status ${only}`,
@@ -75,16 +81,16 @@ export const fenceTest = async (
     ...(node === undefined ? {} : { node }),
   });
   const fleet = only === undefined ? await context.records.readFleet() : [only];
-  const told: FenceTestSummary[] = [];
-  for (const validator of fleet) told.push(await tell(context, validator));
-  const ok = told.every((one) => one.ok);
+  const summaries: FenceTestSummary[] = [];
+  for (const validator of fleet) summaries.push(await summarize(context, validator));
+  const ok = summaries.every((summary) => summary.ok);
   const next = '  next: see docs/runbooks/FenceTestFailed.md';
   return {
     lines:
-      told.length === 0
+      summaries.length === 0
         ? ['No validator is enrolled.']
-        : [...told.flatMap(({ lines }) => lines), ...(ok ? [] : [next])],
-    json: { ok, validators: told.map(({ json }) => json) },
+        : [...summaries.flatMap(({ lines }) => lines), ...(ok ? [] : [next])],
+    json: { ok, validators: summaries.map(({ json }) => json) },
     ...(ok ? {} : { exitCode: exitCodes.notFit }),
   };
 };

@@ -1,32 +1,32 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { mayAsk, memberTerm, nextVersion, type Member } from '../../core/guard/member.ts';
-import { isAdmitted, reportsVoid } from '../../core/safety/member-table.ts';
+import { isAdmitted, reportsVoidMembership } from '../../core/safety/member-table.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
-import { checkOne, requireSilentKeys } from '../admission/admit.ts';
+import { checkExistingKeys, requireSilentKeys } from '../admission/admit.ts';
 import { explainsSignatures } from '../admission/own-signer.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
-import { closeLanes, readWhole, type WholeArbiter } from '../arbiter-lanes.ts';
-import { configOf, nodeLabel, parseValidator, type Context } from '../context.ts';
+import { closeLanes, readArbiter, type CombinedArbiter } from '../arbiter-lanes.ts';
+import { loadConfig, nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { farFloor } from '../plan/floors.ts';
+import { checkFarWatermark } from '../plan/floors.ts';
 
 /**
- * Custody gate: who signs beside whom, nodes that join and leave, and the end of all of them at
- * once.
+ * `baton gate`: shows, adds and removes the members of an active-active validator, and closes its
+ * arbiter.
  */
 
-export const gateVerbs = ['show', 'add', 'remove', 'close'] as const;
-export type GateVerb = (typeof gateVerbs)[number];
+export const gateSubcommands = ['show', 'add', 'remove', 'close'] as const;
+export type GateSubcommand = (typeof gateSubcommands)[number];
 
 export interface GateOptions {
   readonly yes?: boolean;
 }
 
-const activeActiveConfig = async (context: Context, name: string): Promise<ValidatorConfig> => {
-  const { config } = await configOf(context, parseValidator(name));
+const requireActiveActive = async (context: Context, name: string): Promise<ValidatorConfig> => {
+  const { config } = await loadConfig(context, parseValidator(name));
   if (config.custody === 'gate') return config;
   throw new BatonError(
     'InputInvalid',
@@ -38,11 +38,11 @@ const activeActiveConfig = async (context: Context, name: string): Promise<Valid
   );
 };
 
-const nodeOf = (
+const requireNode = (
   config: ValidatorConfig,
   name: string | undefined,
 ): ValidatorConfig['nodes'][number] => {
-  const node = config.nodes.find((one) => one.name === name || one.id === name);
+  const node = config.nodes.find((candidate) => candidate.name === name || candidate.id === name);
   if (node) return node;
   throw new BatonError('HolderUnknown', `${name ?? 'nothing'} is not a node of ${config.id}`, {
     field: 'NODE',
@@ -51,24 +51,27 @@ const nodeOf = (
 };
 
 /** @throws BatonError ArbiterMissing. */
-const arbiterOf = async (context: Context, config: ValidatorConfig): Promise<WholeArbiter> => {
-  const found = await readWhole(context, config);
-  if (found) return found;
+const requireArbiter = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<CombinedArbiter> => {
+  const arbiter = await readArbiter(context, config);
+  if (arbiter) return arbiter;
   throw new BatonError('ArbiterMissing', `${config.id} has no arbiter: nothing is signed`, {
     fix: 'baton apply validators.yaml',
   });
 };
 
-const stateOf = (member: Member | undefined, report: NodeReport | undefined): string => {
+const describeMember = (member: Member | undefined, report: NodeReport | undefined): string => {
   if (!mayAsk(member)) return 'no member';
   if (!report) return 'member; its guard has never reported';
   const signs = member?.kmsKey === undefined ? 'signs' : 'signs with the key in KMS';
-  const doing = report.signing ? signs : 'has no key yet';
-  return `member, ${doing}${report.synced ? '' : ', not synced'}${report.distress === null ? '' : `: ${report.distress}`}`;
+  const activity = report.signing ? signs : 'has no key yet';
+  return `member, ${activity}${report.synced ? '' : ', not synced'}${report.distress === null ? '' : `: ${report.distress}`}`;
 };
 
 const show = async (context: Context, config: ValidatorConfig): Promise<CommandResult<'gate'>> => {
-  const found = await arbiterOf(context, config);
+  const arbiter = await requireArbiter(context, config);
   const nodes = await Promise.all(
     config.nodes.map(async ({ id, name }) => ({
       id,
@@ -78,25 +81,25 @@ const show = async (context: Context, config: ValidatorConfig): Promise<CommandR
     })),
   );
   const head = await context.chains.getHead(config, context.clock.timeout(durationMs(5_000)));
-  const far = head === null ? null : farFloor({ config }, found.watermark, head);
-  const by =
-    found.claimed === null
+  const far = head === null ? null : checkFarWatermark({ config }, arbiter.watermark, head);
+  const source =
+    arbiter.claimed === null
       ? 'its floor and its claims'
-      : `claimed by ${nodeLabel(config, found.claimed.signer)}`;
+      : `claimed by ${nodeLabel(config, arbiter.claimed.signer)}`;
   return {
     lines: [
-      `${config.id}: the arbiter is ${found.phase}; ${dutyOf(found.watermark)}, ${by}`,
+      `${config.id}: the arbiter is ${arbiter.phase}; ${dutyOf(arbiter.watermark)}, ${source}`,
       ...(far ? [`  ${far.sentence} See docs/far-record.md.`] : []),
       ...nodes.map(
-        ({ id, member, report }) => `  ${nodeLabel(config, id)}: ${stateOf(member, report)}`,
+        ({ id, member, report }) => `  ${nodeLabel(config, id)}: ${describeMember(member, report)}`,
       ),
     ],
     json: {
       validator: config.id,
-      phase: found.phase,
-      watermark: found.watermark,
-      signer: found.claimed?.signer ?? null,
-      writes: found.writes,
+      phase: arbiter.phase,
+      watermark: arbiter.watermark,
+      signer: arbiter.claimed?.signer ?? null,
+      writes: arbiter.writes,
       nodes: nodes.map(({ id, name, member, report }) => ({
         id,
         name,
@@ -109,8 +112,12 @@ const show = async (context: Context, config: ValidatorConfig): Promise<CommandR
   };
 };
 
-/** Over what was read and nothing else. @throws BatonError StaleTerm. */
-const write = async (context: Context, next: Member, before: Member | undefined): Promise<void> => {
+/** Replaces only the version that was read. @throws BatonError StaleTerm. */
+const writeMember = async (
+  context: Context,
+  next: Member,
+  before: Member | undefined,
+): Promise<void> => {
   if (await context.members.write(next, before?.version ?? null)) return;
   throw new BatonError(
     'StaleTerm',
@@ -119,15 +126,15 @@ const write = async (context: Context, next: Member, before: Member | undefined)
   );
 };
 
-/** The admitted key, sealed for the node; or the name of the one in KMS. */
-const keyFor = async (
+/** The admitted key, sealed for the node, or the name of the key in KMS. */
+const prepareMemberKey = async (
   context: Context,
   config: ValidatorConfig,
   node: ValidatorConfig['nodes'][number],
 ): Promise<Pick<Member, 'sealed' | 'kmsKey'>> => {
   const { id, kmsKey } = config;
-  const signsHere = await explainsSignatures(context, config);
-  const admission = await checkOne(context, { config, purpose: 'use', signsHere });
+  const maySignHere = await explainsSignatures(context, config);
+  const admission = await checkExistingKeys(context, { config, purpose: 'use', maySignHere });
   await requireSilentKeys(context, [admission]);
   const { vault } = admission;
   if (kmsKey !== undefined || !vault) return { sealed: null, kmsKey };
@@ -147,8 +154,8 @@ const add = async (
   config: ValidatorConfig,
   name: string | undefined,
 ): Promise<CommandResult<'gate'>> => {
-  const node = nodeOf(config, name);
-  const { phase } = await arbiterOf(context, config);
+  const node = requireNode(config, name);
+  const { phase } = await requireArbiter(context, config);
   if (phase === 'closed') {
     throw new BatonError(
       'ArbiterClosed',
@@ -161,18 +168,18 @@ const add = async (
   const { table, reports } = await requireAdoptedTable(context, config);
   const before = await context.members.read(config.id, node.id);
   const admitted = isAdmitted(table, await context.members.readAdmission(config.id, node.id));
-  const isValid = mayAsk(before) && admitted && !reportsVoid(reports[node.id]);
-  // The same kind of key as it has: from a sealed one to one in KMS, or to another there, a member
-  // is written anew.
+  const isValid = mayAsk(before) && admitted && !reportsVoidMembership(reports[node.id]);
+  // A membership is written again if its key has changed from a sealed one to one in KMS, or to
+  // another KMS key.
   if (isValid && before?.kmsKey === config.kmsKey) {
     return {
       lines: [`${node.name} is a member of ${config.id} already.`],
       json: { validator: config.id, node: node.id, member: true },
     };
   }
-  const key = await keyFor(context, config, node);
+  const key = await prepareMemberKey(context, config, node);
   const by = await context.whoAmI();
-  await write(
+  await writeMember(
     context,
     {
       validator: config.id,
@@ -184,12 +191,12 @@ const add = async (
     },
     before,
   );
-  // Last, so that the guard never takes the copied membership for a valid one.
+  // Written last, so that the guard never mistakes a membership from the backup for a valid one.
   if (!admitted) await context.members.writeAdmission(config.id, node.id, { table: table.id });
-  const where = config.kmsKey === undefined ? 'opens the key' : 'looks at the key in KMS';
+  const action = config.kmsKey === undefined ? 'opens the key' : 'looks at the key in KMS';
   return {
     lines: [
-      `${node.name} is a member of ${config.id}: its guard ${where} at its next read, and asks the arbiter for each signature.`,
+      `${node.name} is a member of ${config.id}: its guard ${action} at its next read, and asks the arbiter for each signature.`,
     ],
     json: { validator: config.id, node: node.id, member: true },
   };
@@ -200,7 +207,7 @@ const remove = async (
   config: ValidatorConfig,
   name: string | undefined,
 ): Promise<CommandResult<'gate'>> => {
-  const node = nodeOf(config, name);
+  const node = requireNode(config, name);
   const before = await context.members.read(config.id, node.id);
   if (!mayAsk(before)) {
     return {
@@ -209,7 +216,7 @@ const remove = async (
     };
   }
   const by = await context.whoAmI();
-  await write(
+  await writeMember(
     context,
     {
       validator: config.id,
@@ -240,16 +247,17 @@ const close = async (
   config: ValidatorConfig,
   { yes }: GateOptions,
 ): Promise<CommandResult<'gate'>> => {
-  const { phase } = await arbiterOf(context, config);
-  // Closing a copy stops no member of the previous table, and its watermark is not the last duty.
+  const { phase } = await requireArbiter(context, config);
+  // Closing a restored copy stops no member of the previous table, and its watermark is not the
+  // last duty.
   if (phase === 'open') await requireAdoptedTable(context, config);
-  const sure =
+  const isConfirmed =
     yes ||
     (await context.confirm(
       `No node will ever sign for ${config.id} again. Type ${config.id} to close its arbiter:`,
       config.id,
     ));
-  if (!sure) {
+  if (!isConfirmed) {
     return {
       lines: ['Nothing was changed.'],
       json: { validator: config.id, closed: false, watermark: null },
@@ -266,25 +274,27 @@ const close = async (
   };
 };
 
-/** @throws BatonError InputInvalid for a verb that is none. */
+/** @throws BatonError InputInvalid for an unknown subcommand. */
 export const gate = async (
   context: Context,
-  of: { verb: string; validator: string; node: string | undefined },
+  args: { verb: string; validator: string; node: string | undefined },
   options: GateOptions,
 ): Promise<CommandResult<'gate'>> => {
-  const verb = gateVerbs.find((one) => one === of.verb);
-  if (verb === undefined) {
+  const subcommand = gateSubcommands.find((name) => name === args.verb);
+  if (subcommand === undefined) {
     throw new BatonError(
       'InputInvalid',
-      `gate ${of.verb.slice(0, 40)}: expected ${gateVerbs.join(', ')}`,
+      `gate ${args.verb.slice(0, 40)}: expected ${gateSubcommands.join(', ')}`,
       {
         field: 'WHAT',
-        fix: `baton gate show ${of.validator}`,
+        fix: `baton gate show ${args.validator}`,
       },
     );
   }
-  const config = await activeActiveConfig(context, of.validator);
-  if (verb === 'show') return show(context, config);
-  if (verb === 'close') return close(context, config, options);
-  return verb === 'add' ? add(context, config, of.node) : remove(context, config, of.node);
+  const config = await requireActiveActive(context, args.validator);
+  if (subcommand === 'show') return show(context, config);
+  if (subcommand === 'close') return close(context, config, options);
+  return subcommand === 'add'
+    ? add(context, config, args.node)
+    : remove(context, config, args.node);
 };

@@ -8,61 +8,61 @@ import {
 } from '../../core/failover/hourly-limit.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { configOf, parseValidator, type Context } from '../context.ts';
+import { loadConfig, parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { wordsFor } from '../stated.ts';
+import { readFreeText } from '../stated.ts';
 
 /**
- * Failovers that started by themselves within the hour, by chain, and the rest that the limit holds
- * back.
+ * The hourly limit on automatic failovers for each chain: which have started, and whether the rest
+ * are held back.
  */
 
-const mostAtOnce = 20;
+const maxConcurrency = 20;
 
 export interface ChainStarts {
   readonly chain: string;
-  /** One of its validators, by which commands name it. */
+  /** One of the chain's validators. Commands name a chain by a validator. */
   readonly validator: string;
   readonly most: number | null;
   readonly heldBy: 'limit' | 'freeze' | null;
   readonly liftedUntil: string | null;
-  /** `status` as Step Functions tells it; null when it does not. */
+  /** `status` comes from Step Functions, and is null if it could not be read. */
   readonly started: readonly {
     readonly execution: string;
     readonly atMs: number;
     readonly refused: boolean;
     readonly status: string | null;
   }[];
-  /** Why it is not known. */
+  /** The error message, if the count could not be read. */
   readonly trouble: string | null;
 }
 
 type LimitedChain = Pick<ChainStarts, 'chain' | 'validator'>;
 
 const readConfigs = async ({ records }: Context): Promise<ValidatorConfig[]> => {
-  const found = await mapConcurrently(await records.readFleet(), mostAtOnce, (validator) =>
+  const found = await mapConcurrently(await records.readFleet(), maxConcurrency, (validator) =>
     records.readConfig(validator).catch(() => undefined),
   );
-  return found.flatMap((one) => one?.config ?? []);
+  return found.flatMap((stored) => stored?.config ?? []);
 };
 
-const chainsOf = (configs: readonly ValidatorConfig[]): LimitedChain[] => {
+const listChains = (configs: readonly ValidatorConfig[]): LimitedChain[] => {
   const all = configs.map(({ chain, id }) => ({ chain: chainLabel(chain), validator: id }));
-  const byChain = new Map(all.toReversed().map((one) => [one.chain, one]));
+  const byChain = new Map(all.toReversed().map((entry) => [entry.chain, entry]));
   return [...byChain.values()].toSorted((a, b) => a.chain.localeCompare(b.chain));
 };
 
-const readOne = async (context: Context, of: LimitedChain): Promise<ChainStarts> => {
+const readChainStarts = async (context: Context, limited: LimitedChain): Promise<ChainStarts> => {
   const { limits, workflow, clock } = context;
   try {
     const [record, lifted] = await Promise.all([
-      limits.read(of.chain),
-      limits.readLifted(of.chain),
+      limits.read(limited.chain),
+      limits.readLifted(limited.chain),
     ]);
     const nowMs = clock.epochMs();
     const started = await mapConcurrently(
       startedNow(record, nowMs),
-      mostAtOnce,
+      maxConcurrency,
       async ({ execution, atMs, refused = false }) => {
         const found = await workflow.find(execution).catch(() => undefined);
         return { execution, atMs, refused, status: found?.status ?? null };
@@ -70,7 +70,7 @@ const readOne = async (context: Context, of: LimitedChain): Promise<ChainStarts>
     );
     const until = liftedUntil(lifted, nowMs);
     return {
-      ...of,
+      ...limited,
       most: record?.most ?? null,
       heldBy: toldNow(record, nowMs),
       liftedUntil: until,
@@ -79,7 +79,7 @@ const readOne = async (context: Context, of: LimitedChain): Promise<ChainStarts>
     };
   } catch (error) {
     return {
-      ...of,
+      ...limited,
       most: null,
       heldBy: null,
       liftedUntil: null,
@@ -89,15 +89,15 @@ const readOne = async (context: Context, of: LimitedChain): Promise<ChainStarts>
   }
 };
 
-/** Those of which there is something to tell. */
-export const readChains = async (
+/** @returns only the chains that have something to report. */
+export const readHourlyLimits = async (
   context: Context,
   configs?: readonly ValidatorConfig[],
 ): Promise<readonly ChainStarts[]> => {
   const all = await mapConcurrently(
-    chainsOf(configs ?? (await readConfigs(context))),
-    mostAtOnce,
-    (chain) => readOne(context, chain),
+    listChains(configs ?? (await readConfigs(context))),
+    maxConcurrency,
+    (chain) => readChainStarts(context, chain),
   );
   return all.filter(
     ({ started, heldBy, liftedUntil: until, trouble }) =>
@@ -108,12 +108,14 @@ export const readChains = async (
 const isHeldBack = ({ heldBy, liftedUntil: until }: ChainStarts): boolean =>
   heldBy === 'limit' && until === null;
 
-/** For `baton status`: nothing while nothing is held back. */
-export const heldLines = async (
+/** For `baton status`. Empty if no failover is held back. */
+export const describeHeldBack = async (
   context: Context,
   configs: readonly ValidatorConfig[],
 ): Promise<string[]> => {
-  const held = (await readChains(context, configs)).filter(isHeldBack).map(({ chain }) => chain);
+  const held = (await readHourlyLimits(context, configs))
+    .filter(isHeldBack)
+    .map(({ chain }) => chain);
   return held.length === 0
     ? []
     : [
@@ -122,20 +124,20 @@ export const heldLines = async (
       ];
 };
 
-const linesOf = (one: ChainStarts): string[] => {
-  const { chain, validator, most, liftedUntil: until, started, trouble } = one;
-  const letGo = `  to let the rest start: baton breaker --lift ${validator}`;
+const formatChainStarts = (starts: ChainStarts): string[] => {
+  const { chain, validator, most, liftedUntil: until, started, trouble } = starts;
+  const liftHint = `  to let the rest start: baton breaker --lift ${validator}`;
   if (trouble !== null) {
     return [
       `${chain}: no failover starts automatically, because the hourly count cannot be read: ${trouble}`,
-      letGo,
+      liftHint,
     ];
   }
   const counted = started.filter(({ refused }) => !refused).length;
-  const may = until === null ? `${most ?? 0} may` : `all may until ${until}`;
-  const isHeld = isHeldBack(one);
+  const allowance = until === null ? `${most ?? 0} may` : `all may until ${until}`;
+  const isHeld = isHeldBack(starts);
   return [
-    `${chain}: ${failovers(counted)} started without a person within an hour, and ${may}.${isHeld ? ' The rest is held back.' : ''}`,
+    `${chain}: ${failovers(counted)} started without a person within an hour, and ${allowance}.${isHeld ? ' The rest is held back.' : ''}`,
     ...started.map(
       ({ execution, refused, status }) =>
         `  ${execution}: ${refused ? 'refused' : (status ?? 'not known')}`,
@@ -143,28 +145,29 @@ const linesOf = (one: ChainStarts): string[] => {
     ...(isHeld
       ? [
           '  first: check the vantages. If a moved validator signs now (SUCCEEDED), they were right',
-          letGo,
+          liftHint,
         ]
       : []),
   ];
 };
 
-export const chainLines = (chains: readonly ChainStarts[]): string[] => chains.flatMap(linesOf);
+export const formatHourlyLimits = (chains: readonly ChainStarts[]): string[] =>
+  chains.flatMap(formatChainStarts);
 
 /**
- * Everything that fails on the chain of this validator may start, for an hour. Each is assessed,
- * approved and fenced as ever.
+ * Lifts the limit of this validator's chain for an hour. Each failover is still assessed, approved
+ * and fenced as usual.
  */
-export const lift = async (
+export const liftHourlyLimit = async (
   context: Context,
   name: string,
-  words: string | undefined,
+  givenReason: string | undefined,
 ): Promise<CommandResult<'breaker'>> => {
-  const reason = await wordsFor(context, words, {
+  const reason = await readFreeText(context, givenReason, {
     option: '--reason',
     question: 'What did you find?',
   });
-  const { config } = await configOf(context, parseValidator(name));
+  const { config } = await loadConfig(context, parseValidator(name));
   const chain = chainLabel(config.chain);
   const by = await context.whoAmI();
   const atMs = context.clock.epochMs();

@@ -8,52 +8,51 @@ import { utcOf } from '../../core/safety/time.ts';
 import { attemptLines } from '../../core/view/attempt.ts';
 import { endingIn } from '../../core/view/standing.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { configOf, parseValidator, type Context } from '../context.ts';
+import { loadConfig, parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 
 export interface HistoryOptions {
-  /** How many, as it was typed. */
+  /** How many entries to show, as typed. */
   readonly last: string;
 }
 
 /**
- * One time that the right to sign was moved. Null is what Step Functions does not tell, or no
- * longer: it forgets after 90 days.
+ * One completed move of the right to sign. A field is null if Step Functions does not report it,
+ * for example after its 90 days of retention.
  */
-interface Moved {
+interface Move {
   readonly execution: string;
-  /** When it was settled, by the clock of the function that noted it. */
+  /** By the clock of the function that recorded it. */
   readonly settledMs: number;
   readonly status: string | null;
-  /** The named end, where it ended otherwise than well. */
+  /** The name of the failure state, if it did not succeed. */
   readonly end: string | null;
   readonly sentence: string | null;
   readonly tookMs: number | null;
   readonly evidence: EvidenceKind | null;
 }
 
-/** Executions asked about at a time. */
-const most = 4;
-const last = z.coerce.number().int().min(1).max(mostAttempts);
-const lookUp = async (
+const maxConcurrency = 4;
+const countSchema = z.coerce.number().int().min(1).max(mostAttempts);
+const readMove = async (
   context: Context,
-  of: { execution: string; atMs: number },
-): Promise<Moved> => {
-  const nothing = {
-    execution: of.execution,
-    settledMs: of.atMs,
+  entry: { execution: string; atMs: number },
+): Promise<Move> => {
+  const unknownMove = {
+    execution: entry.execution,
+    settledMs: entry.atMs,
     status: null,
     end: null,
     sentence: null,
     tookMs: null,
     evidence: null,
   };
-  const name = executionName.safeParse(of.execution);
+  const name = executionName.safeParse(entry.execution);
   const found = name.success ? await context.workflow.find(name.data) : undefined;
-  if (!name.success || !found) return nothing;
+  if (!name.success || !found) return unknownMove;
   const { startedMs, stoppedMs } = found;
   return {
-    ...nothing,
+    ...unknownMove,
     status: found.status,
     end: found.error ?? null,
     sentence: found.sentence ?? found.cause ?? null,
@@ -62,71 +61,70 @@ const lookUp = async (
   };
 };
 
-const linesOf = (one: Moved): string[] => {
-  const at = utcOf(one.settledMs);
-  if (one.status === null)
-    return [`${at}  ${one.execution}: Step Functions no longer has its history`];
+const formatMove = (move: Move): string[] => {
+  const at = utcOf(move.settledMs);
+  if (move.status === null)
+    return [`${at}  ${move.execution}: Step Functions no longer has its history`];
   const parts = [
-    one.end === null ? one.status : `${one.status} (${one.end})`,
-    ...(one.tookMs === null ? [] : [`${(one.tookMs / 1_000).toFixed(1)} s`]),
-    one.evidence === null ? 'no fence in it' : `fenced by ${one.evidence}`,
+    move.end === null ? move.status : `${move.status} (${move.end})`,
+    ...(move.tookMs === null ? [] : [`${(move.tookMs / 1_000).toFixed(1)} s`]),
+    move.evidence === null ? 'no fence in it' : `fenced by ${move.evidence}`,
   ];
   return [
-    `${at}  ${one.execution}: ${parts.join(', ')}`,
-    ...(one.sentence === null ? [] : [`    ${endingIn(one.sentence).what}`]),
+    `${at}  ${move.execution}: ${parts.join(', ')}`,
+    ...(move.sentence === null ? [] : [`    ${endingIn(move.sentence).what}`]),
   ];
 };
 
-/** Of one that has noted no end, Step Functions tells whether it runs or was stopped. */
-const endOf = async ({ workflow }: Context, { end, execution }: Attempt): Promise<string> => {
+/** If an attempt has recorded no end, Step Functions shows whether it is running or was stopped. */
+const readEndName = async ({ workflow }: Context, { end, execution }: Attempt): Promise<string> => {
   if (end) return end.name;
   const found = await workflow.find(execution);
   return found?.error ?? found?.status ?? 'UNKNOWN';
 };
 
-/** The last attempts and moves, newest first. */
+/** `baton history`: the latest attempts and moves, newest first. */
 export const history = async (
   context: Context,
   name: string,
   options: HistoryOptions,
 ): Promise<CommandResult<'history'>> => {
-  const { config } = await configOf(context, parseValidator(name));
-  const wanted = parseWith(last, options.last, {
+  const { config } = await loadConfig(context, parseValidator(name));
+  const count = parseWith(countSchema, options.last, {
     what: '--last',
     code: 'InputInvalid',
     fix: `Give a whole number from 1 to ${mostAttempts}.`,
   });
-  const noted = (await context.records.readHistory(config.id))
+  const entries = (await context.records.readHistory(config.id))
     .toSorted((a, b) => b.atMs - a.atMs)
-    .slice(0, wanted);
-  const moves = await mapConcurrently(noted, most, (one) => lookUp(context, one));
-  const tried = (await context.records.journal.readAttempts(config.id)).slice(0, wanted);
-  const attempts = await mapConcurrently(tried, most, async (attempt) => ({
+    .slice(0, count);
+  const moves = await mapConcurrently(entries, maxConcurrency, (entry) => readMove(context, entry));
+  const journal = (await context.records.journal.readAttempts(config.id)).slice(0, count);
+  const attempts = await mapConcurrently(journal, maxConcurrency, async (attempt) => ({
     execution: attempt.execution,
     startedMs: attempt.startedMs,
     askedBy: attempt.askedBy,
     answeredBy: attempt.end?.answeredBy ?? [],
-    end: await endOf(context, attempt),
+    end: await readEndName(context, attempt),
     sentence: attempt.end?.what ?? null,
     downMs: attempt.end?.downMs ?? null,
   }));
 
-  const ofAttempts = tried.map((one, index) => {
+  const attemptRows = journal.map((attempt, index) => {
     const move = moves.find(
-      ({ execution, status }) => execution === one.execution && status !== null,
+      ({ execution, status }) => execution === attempt.execution && status !== null,
     );
-    const [head = `${utcOf(one.startedMs)}  ${one.execution}: ${attempts[index]?.end}`] = move
-      ? linesOf(move)
-      : [];
+    const [head = `${utcOf(attempt.startedMs)}  ${attempt.execution}: ${attempts[index]?.end}`] =
+      move ? formatMove(move) : [];
     return {
-      atMs: move?.settledMs ?? one.startedMs,
-      lines: [head, ...attemptLines(one).map((line) => `    ${line}`)],
+      atMs: move?.settledMs ?? attempt.startedMs,
+      lines: [head, ...attemptLines(attempt).map((line) => `    ${line}`)],
     };
   });
-  const ofMoves = moves
-    .filter((one) => !tried.some(({ execution }) => execution === one.execution))
-    .map((one) => ({ atMs: one.settledMs, lines: linesOf(one) }));
-  const shown = [...ofAttempts, ...ofMoves].sort((a, b) => b.atMs - a.atMs).slice(0, wanted);
+  const moveRows = moves
+    .filter((move) => !journal.some(({ execution }) => execution === move.execution))
+    .map((move) => ({ atMs: move.settledMs, lines: formatMove(move) }));
+  const shown = [...attemptRows, ...moveRows].sort((a, b) => b.atMs - a.atMs).slice(0, count);
   return {
     lines:
       shown.length === 0

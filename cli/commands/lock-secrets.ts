@@ -3,13 +3,16 @@ import { BatonError } from '../../core/errors.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 
-/** Moves every open secret of the stack under the key that only its functions may use. */
+/**
+ * `baton lock-secrets`: re-encrypts the stack's exposed secrets under the key that only its
+ * functions may use.
+ */
 export const lockSecrets = async (
   context: Context,
   { yes }: { readonly yes?: boolean },
 ): Promise<CommandResult<'lock-secrets'>> => {
   const { secrets, output } = context;
-  const key = secretsAlias(context.look.stack);
+  const key = secretsAlias(context.stackReader.stack);
   const { open, stranded } = await secrets.look();
   if (open.length > 0) {
     const question = `No person can read ${open.join(', ')} afterwards, and their earlier versions are deleted. Lock them?`;

@@ -3,15 +3,15 @@ import { failoverName } from '../../core/failover/execution-names.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import {
-  configOf,
-  needRelease,
+  loadConfig,
+  requireReleaseCustody,
   nodeLabel,
   parseValidator,
-  parseWords,
+  parseFreeText,
   type Context,
 } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { endedAs, follow } from './failover.ts';
+import { toMoveResult, followExecution } from './failover.ts';
 
 export interface LowerFloorOptions {
   readonly reason: string;
@@ -20,17 +20,18 @@ export interface LowerFloorOptions {
 }
 
 /**
- * Asks for a lower floor of the holder's term, where a chain stands still and waits for what that
- * floor forbids. Assess looks whether it is so, and another person approves.
+ * `baton lower-floor`: requests a lower starting watermark for the holder's term, when a halted
+ * chain needs a vote that the watermark forbids. Assess verifies that, and a second operator must
+ * approve.
  */
 export const lowerFloor = async (
   context: Context,
   name: string,
   options: LowerFloorOptions,
 ): Promise<CommandResult<'failover'>> => {
-  const { config } = await configOf(context, parseValidator(name));
-  needRelease(config);
-  const reason = parseWords(options.reason, '--reason');
+  const { config } = await loadConfig(context, parseValidator(name));
+  requireReleaseCustody(config);
+  const reason = parseFreeText(options.reason, '--reason');
   const lease = await context.lease.read(config.id);
   if (!lease) {
     throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {
@@ -67,5 +68,5 @@ export const lowerFloor = async (
     return { lines: [`Started ${execution}.`, `  next: baton explain ${execution}`], json };
   }
   context.output.progress(`Started ${execution}.`);
-  return endedAs(config.id, execution, await follow(context, execution));
+  return toMoveResult(config.id, execution, await followExecution(context, execution));
 };

@@ -6,61 +6,67 @@ import { BatonError } from '../../core/errors.ts';
 import { type Context, requireYes } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import {
-  accountIn,
+  parseAccount,
   type Admin,
   type AdminOptions,
-  adminOf,
+  connectAdmin,
   requireInstalls,
 } from '../nodes/admin.ts';
 import { listChainDifferences } from '../nodes/chain-differences.ts';
 import {
   chooseNodes,
-  labelOf,
+  entryLabel,
   type NodeChoice,
   type NodeEntry,
   writeField,
 } from '../nodes/entries.ts';
 import { type GuardFile, readGuardFile } from '../nodes/guard-file.ts';
-import { guardJob, type Installed, offer, requireAgent, runJob } from '../nodes/installer.ts';
-import { addToRole, hasOwnRole, policyArnsOf, roleOf } from '../nodes/node-role.ts';
-import { deploySite, machineRole, siteLine, sitesOf } from '../nodes/sites.ts';
-import { failed, poll, step } from '../nodes/step.ts';
+import {
+  buildGuardJob,
+  type Installed,
+  uploadFile,
+  requireAgent,
+  runJob,
+} from '../nodes/installer.ts';
+import { addToRole, hasOwnRole, getPolicyArns, getNodeRole } from '../nodes/node-role.ts';
+import { deploySite, machineRole, describeSite, listSites } from '../nodes/sites.ts';
+import { setupFailed, pollUntil, runStep } from '../nodes/step.ts';
 import type { JsonOutput } from '../json/index.ts';
 import type { CommandResult } from '../output.ts';
 
 export interface AddOptions extends AdminOptions, NodeChoice {
-  /** The validator may be stopped on a node where it signs. */
+  /** Allow stopping the validator on a node where it signs. */
   readonly stop?: boolean;
 }
 
 type NewNode = NodeEntry & { readonly guard: GuardFile };
 
-/** An agent that has just got a role needs some minutes to notice it. */
+/** An SSM agent takes some minutes to notice a new role. */
 const agentMs = 600_000;
-/** A new role takes a while to count everywhere, and a standby reports twice a minute. */
+/** A new role takes a while to propagate, and a standby reports only twice a minute. */
 const reportMs = 120_000;
 
 /** @throws BatonError ConfigInvalid. */
 const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine> => {
   const { node } = entry;
   const site = admin.at(node);
-  const wrong = (message: string, fix: string): BatonError =>
-    new BatonError('ConfigInvalid', `${labelOf(entry)}: ${message}`, { field: 'nodes', fix });
+  const invalid = (message: string, fix: string): BatonError =>
+    new BatonError('ConfigInvalid', `${entryLabel(entry)}: ${message}`, { field: 'nodes', fix });
   const machine = await site.machines.find(node.id);
   if (!machine) {
-    throw wrong(
+    throw invalid(
       `${siteName(site)} has no machine ${node.id}`,
       'Correct its id, account or region in validators.yaml.',
     );
   }
   if ((machine.stack ?? admin.home.stack) !== admin.home.stack) {
-    throw wrong(
+    throw invalid(
       `its baton tag assigns it to stack ${machine.stack}`,
       'Remove the node from that stack first.',
     );
   }
-  if (hasOwnRole(admin, node) && accountIn(node.principal) !== admin.home.account) {
-    throw wrong(
+  if (hasOwnRole(admin, node) && parseAccount(node.principal) !== admin.home.account) {
+    throw invalid(
       'its principal is not in the stack’s account, so it cannot receive a key',
       'Delete its line "principal": Baton then makes the role.',
     );
@@ -68,21 +74,22 @@ const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine
   return machine;
 };
 
-const planLine = async (admin: Admin, entry: NodeEntry): Promise<string> => {
+const describePlan = async (admin: Admin, entry: NodeEntry): Promise<string> => {
   const { config, node } = entry;
-  policyArnsOf(admin, config);
-  const rest = `deploy ${admin.ejected.folder}/templates/node.yaml at home, tag the machine, install its guard`;
-  if (!hasId(node)) return `${labelOf(entry)}: register it by a hybrid activation, ${rest}`;
-  const { role } = await step(admin, `${labelOf(entry)}: looking for ${node.id}`, () =>
+  getPolicyArns(admin, config);
+  const remainingSteps = `deploy ${admin.ejected.folder}/templates/node.yaml at home, tag the machine, install its guard`;
+  if (!hasId(node))
+    return `${entryLabel(entry)}: register it by a hybrid activation, ${remainingSteps}`;
+  const { role } = await runStep(admin, `${entryLabel(entry)}: looking for ${node.id}`, () =>
     findMachine(admin, entry),
   );
   if (hasOwnRole(admin, node)) {
-    return `${labelOf(entry)}: keep the role that you made, tag the machine, install its guard`;
+    return `${entryLabel(entry)}: keep the role that you made, tag the machine, install its guard`;
   }
-  return `${labelOf(entry)}: ${role === undefined ? 'give it an instance profile' : `let its role ${role} assume the node’s`}, ${rest}`;
+  return `${entryLabel(entry)}: ${role === undefined ? 'give it an instance profile' : `let its role ${role} assume the node’s`}, ${remainingSteps}`;
 };
 
-const giveIdentity = async (admin: Admin, entry: NodeEntry, file: string): Promise<void> => {
+const grantIdentity = async (admin: Admin, entry: NodeEntry, file: string): Promise<void> => {
   const { node } = entry;
   const site = admin.at(node);
   const { role } = await findMachine(admin, entry);
@@ -97,30 +104,30 @@ const giveIdentity = async (admin: Admin, entry: NodeEntry, file: string): Promi
     );
   }
   await addToRole(admin, entry);
-  await writeField(file, entry, 'principal', roleOf(admin, node).principal);
+  await writeField(file, entry, 'principal', getNodeRole(admin, node).principal);
 };
 
-/** The installer stops the validator. Only a CometBFT node that has no guard yet runs on. */
-const requireIdle = async (admin: Admin, entry: NodeEntry, found: Installed): Promise<void> => {
+/** The installer stops the validator. Only a CometBFT node that has no guard yet keeps running. */
+const requireIdle = async (admin: Admin, entry: NodeEntry, installed: Installed): Promise<void> => {
   const { config, node } = entry;
   const lease = await admin.lease.read(config.id);
-  if (lease?.holder === node.id && found.guard === 'active') {
+  if (lease?.holder === node.id && installed.guard === 'active') {
     throw new BatonError(
       'StillInUse',
-      `${labelOf(entry)} is the holder, and a new guard interrupts its signing`,
+      `${entryLabel(entry)} is the holder, and a new guard interrupts its signing`,
       { fix: `baton switchover ${config.id}, or add --stop` },
     );
   }
   if (
     !lease &&
     config.holder === node.name &&
-    found.release === '' &&
-    found.unit === 'active' &&
+    installed.release === '' &&
+    installed.unit === 'active' &&
     config.chain.kind !== 'cometbft'
   ) {
     throw new BatonError(
       'StillInUse',
-      `${labelOf(entry)} runs the validator, which its guard stops until you seal and apply`,
+      `${entryLabel(entry)} runs the validator, which its guard stops until you seal and apply`,
       { fix: 'When you are ready for that, add --stop.' },
     );
   }
@@ -129,60 +136,64 @@ const requireIdle = async (admin: Admin, entry: NodeEntry, found: Installed): Pr
 const installGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promise<void> => {
   const { node, guard } = entry;
   const { ejected } = admin;
-  const known = {
+  const stackSettings = {
     node: node.id,
     region: admin.home.region,
     table: admin.table.table,
     keyId: admin.stack.outputs['CustodyKeyArn'],
     build: ejected.build,
   };
-  const role = hasOwnRole(admin, node) ? {} : { role: roleOf(admin, node).role };
-  const config = Buffer.from(`${JSON.stringify({ ...guard, ...known, ...role }, null, 2)}\n`);
-  const found = await runJob(admin, entry, { act: 'look', unit: guard.unit });
+  const role = hasOwnRole(admin, node) ? {} : { role: getNodeRole(admin, node).role };
+  const config = Buffer.from(
+    `${JSON.stringify({ ...guard, ...stackSettings, ...role }, null, 2)}\n`,
+  );
+  const installed = await runJob(admin, entry, { act: 'look', unit: guard.unit });
   if (
-    found.release === ejected.release &&
-    found.config === sha256Of(config) &&
-    found.guard === 'active'
+    installed.release === ejected.release &&
+    installed.config === sha256Of(config) &&
+    installed.guard === 'active'
   ) {
     return;
   }
-  if (!stop) await requireIdle(admin, entry, found);
-  const mayStop = stop || found.guard !== 'active';
+  if (!stop) await requireIdle(admin, entry, installed);
+  const mayStop = stop || installed.guard !== 'active';
   await runJob(admin, entry, {
-    ...(await guardJob(admin, found)),
-    ...(await offer(admin, 'config', config)),
+    ...(await buildGuardJob(admin, installed)),
+    ...(await uploadFile(admin, 'config', config)),
     unit: guard.unit,
     stop: mayStop ? 'yes' : 'no',
   });
 };
 
-const addOne = async (
+const addNode = async (
   admin: Admin,
   entry: NewNode,
   { file, stop = false }: AddOptions,
 ): Promise<void> => {
   const { config, node } = entry;
-  const label = labelOf(entry);
-  const read = () => admin.records.readReport(config.id, node.id);
-  await step(admin, `${label}: 1/4 role and tag`, () => giveIdentity(admin, entry, file));
-  await step(admin, `${label}: 2/4 waiting for its SSM agent`, () =>
+  const label = entryLabel(entry);
+  const readReport = () => admin.records.readReport(config.id, node.id);
+  await runStep(admin, `${label}: 1/4 role and tag`, () => grantIdentity(admin, entry, file));
+  await runStep(admin, `${label}: 2/4 waiting for its SSM agent`, () =>
     requireAgent(admin, entry, agentMs),
   );
-  const earlier = await read();
-  await step(admin, `${label}: 3/4 installing the guard`, () => installGuard(admin, entry, stop));
-  const before = await read();
+  const earlier = await readReport();
+  await runStep(admin, `${label}: 3/4 installing the guard`, () =>
+    installGuard(admin, entry, stop),
+  );
+  const before = await readReport();
   const isNew = (report: typeof before): boolean =>
     report?.writer !== earlier?.writer || report?.sequence !== before?.sequence;
   if (
     isNew(
-      await step(admin, `${label}: 4/4 waiting for its report`, () =>
-        poll(admin, reportMs, read, isNew),
+      await runStep(admin, `${label}: 4/4 waiting for its report`, () =>
+        pollUntil(admin, reportMs, readReport, isNew),
       ),
     )
   ) {
     return;
   }
-  throw failed(
+  throw setupFailed(
     `${label}: its guard runs, but no report arrives`,
     `The node must reach STS, DynamoDB and KMS in ${admin.home.region}. On the node, run: journalctl -u baton-guard@${config.id}.`,
   );
@@ -191,7 +202,10 @@ const addOne = async (
 const registerCommand = ({ id, code }: HybridActivation, region: string): string =>
   `sudo ssm-setup-cli -register -activation-code '${code}' -activation-id ${id} -region ${region}`;
 
-/** Makes machines into nodes. None holds a key afterwards: a custodian seals and applies. */
+/**
+ * `baton node add`: gives machines a role, a tag and a guard. They get no key: a custodian seals
+ * and applies afterwards.
+ */
 export const addNodes = async (
   context: Context,
   names: readonly string[],
@@ -202,20 +216,20 @@ export const addNodes = async (
     ...entry,
     guard: readGuardFile(file, entry),
   }));
-  const admin = await adminOf(context, options);
+  const admin = await connectAdmin(context, options);
   requireInstalls(admin);
-  const sites = sitesOf(
+  const sites = listSites(
     admin,
     entries.map(({ node }) => node),
   );
-  const plan = sites.map((site) => siteLine(admin, site));
-  for (const entry of entries) plan.push(await planLine(admin, entry));
+  const plan = sites.map((site) => describeSite(admin, site));
+  for (const entry of entries) plan.push(await describePlan(admin, entry));
   for (const line of plan) context.output.progress(`+ ${line}`);
   for (const entry of entries) {
     const fields = listChainDifferences(entry.config, entry.guard['chain']);
     if (fields.length === 0) continue;
     context.output.progress(
-      `! ${labelOf(entry)}: its guard's file differs from ${file} in ${fields.join(', ')}. ` +
+      `! ${entryLabel(entry)}: its guard's file differs from ${file} in ${fields.join(', ')}. ` +
         'The guard accepts only the key that its own file names. Correct that file, unless this node still holds the key from before a key change.',
     );
   }
@@ -227,10 +241,10 @@ export const addNodes = async (
     const { config, node } = entry;
     const site = admin.at(node);
     const register = () =>
-      site.machines.register(`${admin.home.stack}/${labelOf(entry)}`, machineRole(admin, site));
+      site.machines.register(`${admin.home.stack}/${entryLabel(entry)}`, machineRole(admin, site));
     const id = hasId(node)
       ? node.id
-      : await step(admin, `${labelOf(entry)}: looking for its registration`, register);
+      : await runStep(admin, `${entryLabel(entry)}: looking for its registration`, register);
     if (typeof id !== 'string') {
       nodes.push({
         validator: config.id,
@@ -241,10 +255,10 @@ export const addNodes = async (
       continue;
     }
     await writeField(file, entry, 'id', id);
-    await addOne(admin, { ...entry, node: { ...node, id } }, options);
+    await addNode(admin, { ...entry, node: { ...node, id } }, options);
     nodes.push({ validator: config.id, name: node.name, id, register: null });
   }
-  const waits = nodes.some(({ register }) => register !== null);
+  const needsRegistration = nodes.some(({ register }) => register !== null);
   return {
     lines: [
       ...nodes.flatMap(({ validator, name, register }) =>
@@ -255,11 +269,11 @@ export const addNodes = async (
               `    ${register}`,
             ],
       ),
-      waits
+      needsRegistration
         ? '  next: run the same command again'
         : `  next, as custodian: seal the key if it is new, then baton apply ${file}`,
     ],
     json: { nodes },
-    exitCode: waits ? exitCodes.handedOver : exitCodes.done,
+    exitCode: needsRegistration ? exitCodes.handedOver : exitCodes.done,
   };
 };

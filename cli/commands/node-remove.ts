@@ -8,39 +8,39 @@ import type { NodeId } from '../../core/safety/ids.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { type Context, requireYes } from '../context.ts';
 import { endLease } from '../end-lease.ts';
-import { type Admin, type AdminOptions, adminOf, requireInstalls } from '../nodes/admin.ts';
+import { type Admin, type AdminOptions, connectAdmin, requireInstalls } from '../nodes/admin.ts';
 import {
   chooseNodes,
   dropEntry,
-  labelOf,
+  entryLabel,
   type NodeChoice,
   type NodeEntry,
 } from '../nodes/entries.ts';
 import { fenceByCommand } from '../nodes/fence.ts';
 import { requireAgent, runJob } from '../nodes/installer.ts';
 import { hasOwnRole, removeFromRole } from '../nodes/node-role.ts';
-import { deploySite, machineRole, sitesOf } from '../nodes/sites.ts';
-import { step } from '../nodes/step.ts';
+import { deploySite, machineRole, listSites } from '../nodes/sites.ts';
+import { runStep } from '../nodes/step.ts';
 import type { CommandResult } from '../output.ts';
-import { changeOf } from '../plan/changes.ts';
-import { writeOver } from '../plan/write.ts';
+import { diffValidator } from '../plan/changes.ts';
+import { replaceConfig } from '../plan/write.ts';
 
 export interface RemoveOptions extends AdminOptions, NodeChoice {
   /** The machine is lost, so nothing is run on it. */
   readonly gone?: boolean;
 }
 
-const mostAtOnce = 20;
+const maxConcurrency = 20;
 
-/** A node that may sign must stay where a fence reaches it. @throws BatonError StillInUse. */
+/** A node that may sign must stay within reach of a fence. @throws BatonError StillInUse. */
 const requireStandby = async (context: Context, entry: NodeEntry): Promise<void> => {
   const {
     config: { id },
     node,
   } = entry;
   if (await context.records.past.retirement(id)) return;
-  const inUse = (why: string, fix: string): BatonError =>
-    new BatonError('StillInUse', `${labelOf(entry)} ${why}`, { fix });
+  const inUse = (reason: string, fix: string): BatonError =>
+    new BatonError('StillInUse', `${entryLabel(entry)} ${reason}`, { fix });
   const lease = await context.lease.read(id);
   if (lease?.holder === node.id) {
     throw inUse('is the holder', `baton switchover ${id}, or for good: baton retire ${id}`);
@@ -53,34 +53,37 @@ const requireStandby = async (context: Context, entry: NodeEntry): Promise<void>
   }
 };
 
-/** Changes the stored configuration alone, so other edits of the file wait for their own apply. */
-export const unlist = async (context: Context, entry: NodeEntry): Promise<void> => {
+/** Changes only the stored configuration, so other edits of the file wait for their own apply. */
+export const removeFromConfig = async (context: Context, entry: NodeEntry): Promise<void> => {
   const stored = await context.records.readConfig(entry.config.id);
   const nodes = stored?.config.nodes.filter(({ id }) => id !== entry.node.id) ?? [];
   if (!stored || nodes.length === stored.config.nodes.length) return;
   const holder = (nodes.find(({ name }) => name === stored.config.holder) ?? nodes[0])?.name ?? '';
   const config = checkValidator({ ...stored.config, nodes, holder }, registry);
-  await writeOver(context, { ...(await changeOf(context, config)).change, over: stored.hash });
+  await replaceConfig(context, {
+    ...(await diffValidator(context, config)).change,
+    storedHash: stored.hash,
+  });
   try {
     await requireStandby(context, entry);
   } catch (error) {
-    // A failover chose it just before the write.
+    // A failover chose this node just before the write.
     await context.records.writeConfig(stored.config, { over: hashOf(config) });
     throw error;
   }
 };
 
 const isListed = async ({ records }: Context, node: NodeId): Promise<boolean> => {
-  const all = await mapConcurrently(await records.readFleet(), mostAtOnce, (validator) =>
+  const configs = await mapConcurrently(await records.readFleet(), maxConcurrency, (validator) =>
     records.readConfig(validator),
   );
-  return all.some((found) => found?.config.nodes.some(({ id }) => id === node));
+  return configs.some((stored) => stored?.config.nodes.some(({ id }) => id === node));
 };
 
-/** @returns false when nothing could be run there. */
+/** @returns false if nothing could be run on the machine. */
 const uninstall = async (admin: Admin, entry: NodeEntry): Promise<boolean> => {
   const machine = await admin.at(entry.node).machines.find(entry.node.id);
-  // Without role and tag, an earlier run has come past this step.
+  // If the role and the tag are gone, an earlier run has completed this step.
   if ((machine?.role ?? machine?.stack) === undefined) return false;
   await requireAgent(admin, entry);
   await runJob(admin, entry, {
@@ -115,7 +118,7 @@ const fenceRetiredHolder = async (
   }
 };
 
-const takeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => {
+const revokeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => {
   const { node } = entry;
   const site = admin.at(node);
   if ((await removeFromRole(admin, entry)).length > 0 || (await isListed(admin, node.id))) return;
@@ -124,23 +127,23 @@ const takeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => {
   if (machine?.role === machineRole(admin, site)) await site.machines.takeRole(node.id);
 };
 
-const removeOne = async (
+const removeNode = async (
   admin: Admin,
   entry: NodeEntry,
   { file, gone }: RemoveOptions,
 ): Promise<string[]> => {
   const { config, node } = entry;
-  const label = labelOf(entry);
-  await step(admin, `${label}: 1/3 taking it out of the stored configuration`, () =>
-    unlist(admin, entry),
+  const label = entryLabel(entry);
+  await runStep(admin, `${label}: 1/3 taking it out of the stored configuration`, () =>
+    removeFromConfig(admin, entry),
   );
   const warnings = await fenceRetiredHolder(admin, entry, gone === true);
   const uninstalled =
     !gone &&
     hasId(node) &&
-    (await step(admin, `${label}: 2/3 uninstalling the guard`, () => uninstall(admin, entry)));
+    (await runStep(admin, `${label}: 2/3 uninstalling the guard`, () => uninstall(admin, entry)));
   if (hasId(node)) {
-    await step(admin, `${label}: 3/3 role and tag`, () => takeIdentity(admin, entry));
+    await runStep(admin, `${label}: 3/3 role and tag`, () => revokeIdentity(admin, entry));
   }
   const stored = await admin.records.readConfig(config.id);
   const dropped = stored !== undefined && (await dropEntry(file, entry, stored.config.holder));
@@ -152,7 +155,7 @@ const removeOne = async (
   ];
 };
 
-/** Takes back what `node add` did. The stacks of a site stay, because other nodes use them. */
+/** `baton node remove`: reverses `node add`. A site's stacks stay, because other nodes use them. */
 export const removeNodes = async (
   context: Context,
   names: readonly string[],
@@ -160,21 +163,21 @@ export const removeNodes = async (
 ): Promise<CommandResult<'node'>> => {
   const entries = await chooseNodes(names, options);
   for (const entry of entries) await requireStandby(context, entry);
-  const admin = await adminOf(context, options);
+  const admin = await connectAdmin(context, options);
   requireInstalls(admin);
-  const sites = sitesOf(
+  const sites = listSites(
     admin,
     entries.map(({ node }) => node),
   );
   await requireYes(
     context,
     options.yes,
-    `Stop and mask the validator on ${entries.map(labelOf).join(', ')}, and take guard, role and tag away?`,
+    `Stop and mask the validator on ${entries.map(entryLabel).join(', ')}, and take guard, role and tag away?`,
   );
-  // A node that was added by hand has no document to uninstall with yet.
+  // A site that was set up by hand does not have the install document yet.
   for (const site of options.gone ? [] : sites) await deploySite(admin, site);
   const lines: string[] = [];
-  for (const entry of entries) lines.push(...(await removeOne(admin, entry, options)));
+  for (const entry of entries) lines.push(...(await removeNode(admin, entry, options)));
   return {
     lines,
     json: {

@@ -2,17 +2,17 @@ import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { CommandResult } from '../output.ts';
 import {
-  changeLines,
-  changesOf,
-  keptLines,
+  formatChange,
+  diffFile,
+  formatKept,
   shortId,
   type Change,
   type ChangeKind,
 } from '../plan/changes.ts';
-import { floorToAsk, withFloor } from '../plan/floors.ts';
+import { findFarWatermark, withWatermarkWarning } from '../plan/floors.ts';
 
 export interface PlanOptions {
-  /** A code of its own when something would change. */
+  /** Exit with a distinct code if anything would change. */
   readonly detailedExitcode?: boolean;
 }
 
@@ -25,21 +25,23 @@ const toJson = ({ config, kind, fields, timing }: Change) => ({
     path,
     before,
     after,
-    consequence: consequence?.sentence ?? null,
+    consequence: consequence?.message ?? null,
     risky: consequence?.risky ?? false,
   })),
 });
 
-/** What `apply` would write, and what it means. Reads only. */
+/** `baton plan`: shows what `apply` would write, and the consequences. Changes nothing. */
 export const plan = async (
   context: Context,
   file: string,
   options: PlanOptions,
 ): Promise<CommandResult<'plan'>> => {
-  const { changes: found, kept, id } = await changesOf(context, file);
+  const { changes: stored, kept, id } = await diffFile(context, file);
   const changes: Change[] = [];
-  for (const change of found) changes.push(withFloor(change, await floorToAsk(context, change)));
-  const count = (kind: ChangeKind): number => changes.filter((one) => one.kind === kind).length;
+  for (const change of stored)
+    changes.push(withWatermarkWarning(change, await findFarWatermark(context, change)));
+  const count = (kind: ChangeKind): number =>
+    changes.filter((change) => change.kind === kind).length;
   const counts = {
     enrol: count('enrol'),
     change: count('change'),
@@ -52,8 +54,8 @@ export const plan = async (
   const pending = counts.enrol + counts.change > 0;
   return {
     lines: [
-      ...changes.flatMap(changeLines),
-      ...keptLines(kept),
+      ...changes.flatMap(formatChange),
+      ...formatKept(kept),
       `${counts.enrol} to enrol, ${counts.change} to change, ${counts.unchanged} unchanged, ${counts.kept} not in the file.`,
       ...(risky === 0 ? [] : [`Check carefully: ${risky} lines with an exclamation mark.`]),
       ...(counts.change > 0

@@ -10,32 +10,35 @@ import {
   type ValidatorId,
 } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { configOf, nodeLabel, type Context } from '../context.ts';
+import { loadConfig, nodeLabel, type Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { instantOf, type MoveWindow } from '../move-window.ts';
+import { formatInstant, type MoveWindow } from '../move-window.ts';
 import type { CommandResult } from '../output.ts';
 
-/** Moves that wait for their time: asked for now, assessed and approved when it has come. */
+/** Planned moves are requested now, and assessed and approved when their window opens. */
 
-const span = ({
+const formatWindow = ({
   notBeforeMs,
   notAfterMs,
 }: Pick<PlannedMove, 'notBeforeMs' | 'notAfterMs'>): string =>
   `between ${utcOf(notBeforeMs)} and ${utcOf(notAfterMs)}`;
 
 /** For `baton status`. */
-export const plannedLines = (config: ValidatorConfig, move: PlannedMove | undefined): string[] =>
+export const formatPlannedMove = (
+  config: ValidatorConfig,
+  move: PlannedMove | undefined,
+): string[] =>
   move === undefined
     ? []
     : [
-        `  planned: to ${nodeLabel(config, move.to)} ${span(move)}, by ${move.by}: ${move.reason}   or: baton cancel ${move.execution}`,
+        `  planned: to ${nodeLabel(config, move.to)} ${formatWindow(move)}, by ${move.by}: ${move.reason}   or: baton cancel ${move.execution}`,
       ];
 
 /**
- * Whom it is to move to. With one standby that is clear; it is settled now, so that a failover in
- * between turns nothing round.
+ * The target node, which may be left out if there is only one standby. It is fixed now, so that a
+ * failover in between does not reverse the move's direction.
  */
-export const targetOf = (
+export const resolveTarget = (
   config: ValidatorConfig,
   holder: NodeId,
   to: NodeId | undefined,
@@ -54,18 +57,18 @@ export const targetOf = (
   );
 };
 
-const refuseSecond = (validator: ValidatorId, move: PlannedMove | undefined): BatonError =>
+const alreadyPlanned = (validator: ValidatorId, move: PlannedMove | undefined): BatonError =>
   new BatonError(
     'MovePlanned',
-    `${validator} has a planned move already${move ? `, ${span(move)}` : ''}; nothing was changed`,
+    `${validator} has a planned move already${move ? `, ${formatWindow(move)}` : ''}; nothing was changed`,
     {
       fix: move ? `baton cancel ${move.execution}` : `baton status ${validator}`,
     },
   );
 
 /**
- * Notes the move, then starts the execution that waits for it.
- * @throws BatonError MovePlanned while another is to come.
+ * Records the move, then starts the execution that waits for its window.
+ * @throws BatonError MovePlanned if another move is already planned.
  */
 export const planMove = async (
   context: Context,
@@ -73,12 +76,12 @@ export const planMove = async (
   move: PlannedMove & MoveWindow,
 ): Promise<CommandResult<'failover'>> => {
   const before = await context.records.readPlanned(config.id);
-  const standing = toCome(before, context.clock.epochMs());
-  if (standing || !(await context.records.writePlanned(config.id, move, before?.execution))) {
-    throw refuseSecond(config.id, standing);
+  const upcoming = toCome(before, context.clock.epochMs());
+  if (upcoming || !(await context.records.writePlanned(config.id, move, before?.execution))) {
+    throw alreadyPlanned(config.id, upcoming);
   }
   const { execution, reason, to, notBeforeMs, notAfterMs } = move;
-  const window = { notBefore: instantOf(notBeforeMs), notAfter: instantOf(notAfterMs) };
+  const window = { notBefore: formatInstant(notBeforeMs), notAfter: formatInstant(notAfterMs) };
   try {
     await context.requests.request({
       want: 'move',
@@ -87,7 +90,7 @@ export const planMove = async (
       move: { validator: config.id, kind: 'switchover', to, ...window },
     });
   } catch (error) {
-    // Whether it started or not: without its record it goes nowhere.
+    // The execution may or may not have started. Once its record is cancelled, it moves nothing.
     await context.records.writePlanned(
       config.id,
       { ...move, cancelledBy: move.by },
@@ -98,7 +101,7 @@ export const planMove = async (
 
   return {
     lines: [
-      `Planned: ${config.id} to ${nodeLabel(config, move.to)} ${span(move)}. Baton assesses it at that time, and asks for approval if the policy requires it.`,
+      `Planned: ${config.id} to ${nodeLabel(config, move.to)} ${formatWindow(move)}. Baton assesses it at that time, and asks for approval if the policy requires it.`,
       `  next: baton status ${config.id}   or: baton cancel ${execution}`,
     ],
     json: {
@@ -110,7 +113,7 @@ export const planMove = async (
   };
 };
 
-const validatorIn = (execution: ExecutionName): ValidatorId =>
+const parseValidatorFromExecution = (execution: ExecutionName): ValidatorId =>
   parseWith(validatorId, execution.split('.')[0], {
     what: 'EXECUTION',
     code: 'InputInvalid',
@@ -118,8 +121,8 @@ const validatorIn = (execution: ExecutionName): ValidatorId =>
   });
 
 /**
- * Whether it has gone on past its wait: then it is a failover like any other, and nothing stops
- * that half-way.
+ * Whether the execution has finished waiting. From then on it is an ordinary failover, and cannot
+ * be cancelled.
  */
 const hasBegun = async (context: Context, execution: ExecutionName): Promise<boolean> => {
   const events = await context.workflow.history(execution);
@@ -127,8 +130,8 @@ const hasBegun = async (context: Context, execution: ExecutionName): Promise<boo
 };
 
 /**
- * Calls off a planned move that still waits. Stops no execution: the one that waits finds out when
- * its time comes, and ends.
+ * `baton cancel`: cancels a planned move that is still waiting. The execution is not stopped: it
+ * sees the cancellation when its window opens, and ends.
  */
 export const cancel = async (context: Context, name: string): Promise<CommandResult<'cancel'>> => {
   const execution = parseWith(executionName, name, {
@@ -136,7 +139,7 @@ export const cancel = async (context: Context, name: string): Promise<CommandRes
     code: 'InputInvalid',
     fix: 'baton status shows the planned moves.',
   });
-  const { config } = await configOf(context, validatorIn(execution));
+  const { config } = await loadConfig(context, parseValidatorFromExecution(execution));
   const move = await context.records.readPlanned(config.id);
   if (move?.execution !== execution) {
     throw new BatonError('MoveUnknown', `${execution} is not a planned move of ${config.id}`, {

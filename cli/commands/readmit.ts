@@ -1,11 +1,11 @@
 import { BatonError } from '../../core/errors.ts';
 import { isQuarantined } from '../../core/failover/quarantine.ts';
-import { configOf, parseValidator, parseWords, type Context } from '../context.ts';
+import { loadConfig, parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 
 /**
- * A person says that a fenced node is well again. It becomes a candidate; what masks it on the
- * machine is not touched.
+ * `baton readmit`: an operator declares a fenced node healthy, which makes it a candidate again. It
+ * does not unmask the validator's unit on the machine.
  */
 export const readmit = async (
   context: Context,
@@ -13,15 +13,17 @@ export const readmit = async (
   nodeName: string,
   options: { readonly reason: string },
 ): Promise<CommandResult<'readmit'>> => {
-  const { config } = await configOf(context, parseValidator(name));
-  const node = config.nodes.find((one) => one.name === nodeName || one.id === nodeName);
+  const { config } = await loadConfig(context, parseValidator(name));
+  const node = config.nodes.find(
+    (candidate) => candidate.name === nodeName || candidate.id === nodeName,
+  );
   if (!node) {
     throw new BatonError('HolderUnknown', `${nodeName} is not a node of ${config.id}`, {
       field: 'NODE',
       fix: `baton status ${config.id}`,
     });
   }
-  const reason = parseWords(options.reason, '--reason');
+  const reason = parseFreeText(options.reason, '--reason');
   const record = await context.records.readQuarantine(config.id, node.id);
   if (record === undefined || !isQuarantined(record)) {
     return {

@@ -7,49 +7,48 @@ import { parseWith } from '../../core/parse.ts';
 import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { dayMs, utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { configOf, parseValidator, type Context } from '../context.ts';
+import { loadConfig, parseValidator, type Context } from '../context.ts';
 import { overdueDays } from '../doctor/judge-validator.ts';
 import type { CommandResult } from '../output.ts';
 import {
-  figuresOf,
+  computeFigures,
   sparkline,
-  trendOf,
+  computeTrend,
   type Figures,
   type FailoverRun,
 } from '../report/figures.ts';
-import { timingsOf } from '../report/timings.ts';
+import { computeTimings } from '../report/timings.ts';
 
 export interface ReportOptions {
-  /** As they were typed. */
+  /** Both as typed. */
   readonly days: string;
   readonly objective: string;
 }
 
-/** Executions asked about at a time. */
-const most = 4;
-/** Executions that are looked into; older ones are counted as not read. */
-const mostRuns = 300;
-/** Step Functions keeps what has ended for so many days. */
-const keptDays = 90;
-const days = z.coerce.number().int().min(1).max(365);
-const objective = z.coerce.number().min(1).max(86_400);
+const maxConcurrency = 4;
+/** Older executions beyond this limit are counted as unread. */
+const maxRuns = 300;
+/** How long Step Functions keeps finished executions. */
+const retentionDays = 90;
+const daysSchema = z.coerce.number().int().min(1).max(365);
+const objectiveSchema = z.coerce.number().min(1).max(86_400);
 
-const kindOf = (name: string): FailoverRun['kind'] => {
+const classifyRun = (name: string): FailoverRun['kind'] => {
   if (isDrill(name)) return 'drill';
   return /^[a-z0-9-]+\.t\d+\.by-hand-/.test(name) ? 'by-hand' : 'failover';
 };
 
-const runOf = async (context: Context, of: Listed): Promise<FailoverRun> => {
-  const name = executionName.parse(of.name);
+const readRun = async (context: Context, execution: Listed): Promise<FailoverRun> => {
+  const name = executionName.parse(execution.name);
   const found = await context.workflow.find(name);
-  const { termTakenMs, signedMs, askedMs } = timingsOf(
+  const { termTakenMs, signedMs, askedMs } = computeTimings(
     found ? await context.workflow.history(name) : [],
   );
-  const end = found?.error ?? found?.status ?? of.status;
+  const end = found?.error ?? found?.status ?? execution.status;
   return {
     execution: name,
-    kind: kindOf(name),
-    startedMs: of.startedMs,
+    kind: classifyRun(name),
+    startedMs: execution.startedMs,
     end,
     tookTerm: termTakenMs !== null,
     toSignatureMs: signedMs,
@@ -61,40 +60,42 @@ interface ValidatorReport {
   readonly validator: ValidatorId | null;
   readonly now: Figures;
   readonly before: Figures;
-  readonly trend: ReturnType<typeof trendOf>;
-  /** Days since it was moved; null for never. */
+  readonly trend: ReturnType<typeof computeTrend>;
+  /** Days since the last move, or null if it never moved. */
   readonly movedDays: number | null;
   readonly drillOverdue: boolean;
-  /** Moves of this period that Step Functions no longer knows. */
+  /** Moves in this period whose history Step Functions no longer has. */
   readonly forgotten: number;
 }
 
-const seconds = (ms: number | null): string =>
+const formatSeconds = (ms: number | null): string =>
   ms === null ? 'none' : `${(ms / 1_000).toFixed(1)} s`;
 
-const linesOf = (
-  one: ValidatorReport,
+const formatReport = (
+  summary: ValidatorReport,
   runs: readonly FailoverRun[],
   objectiveMs: number,
 ): string[] => {
-  const { now, before, trend } = one;
+  const { now, before, trend } = summary;
   const ends = Object.entries(now.ends).map(([end, count]) => `${end} ${count}`);
-  const share = `${now.within} of ${now.recoveries} within ${seconds(objectiveMs)} (${((now.share ?? 0) * 100).toFixed(0)} %)`;
-  const times = `median ${seconds(now.medianMs)}, longest ${seconds(now.longestMs)}`;
+  const share = `${now.within} of ${now.recoveries} within ${formatSeconds(objectiveMs)} (${((now.share ?? 0) * 100).toFixed(0)} %)`;
+  const times = `median ${formatSeconds(now.medianMs)}, longest ${formatSeconds(now.longestMs)}`;
   const recovered =
     now.share === null ? 'no recovery' : `${now.recoveries} recoveries: ${times}, ${share}`;
-  const moved = one.movedDays === null ? 'never moved' : `moved ${one.movedDays} days ago`;
+  const moved = summary.movedDays === null ? 'never moved' : `moved ${summary.movedDays} days ago`;
   return [
-    `${one.validator ?? 'fleet'}: ${now.runs} executions, ${now.drills} of them drills${ends.length === 0 ? '' : ` (${ends.join(', ')})`}`,
+    `${summary.validator ?? 'fleet'}: ${now.runs} executions, ${now.drills} of them drills${ends.length === 0 ? '' : ` (${ends.join(', ')})`}`,
     `  ${recovered}`,
     ...(now.recoveries === 0 ? [] : [`  ${sparkline(runs)}`]),
-    `  the period before: ${before.recoveries} recoveries, median ${seconds(before.medianMs)}${trend === null ? '' : `: now ${trend}`}`,
-    ...(one.forgotten === 0
+    `  the period before: ${before.recoveries} recoveries, median ${formatSeconds(before.medianMs)}${trend === null ? '' : `: now ${trend}`}`,
+    ...(summary.forgotten === 0
       ? []
-      : [`  ${one.forgotten} moves have no details: Step Functions no longer has their history`]),
-    ...(one.drillOverdue
+      : [
+          `  ${summary.forgotten} moves have no details: Step Functions no longer has their history`,
+        ]),
+    ...(summary.drillOverdue
       ? [
-          `  a drill is overdue: ${moved}   next: baton drill --real --validator ${String(one.validator)}`,
+          `  a drill is overdue: ${moved}   next: baton drill --real --validator ${String(summary.validator)}`,
         ]
       : []),
   ];
@@ -106,29 +107,29 @@ interface Period {
   readonly objectiveMs: number;
 }
 
-const figuresIn = (
+const comparePeriods = (
   runs: readonly FailoverRun[],
   { nowMs, lengthMs, objectiveMs }: Period,
 ): Pick<ValidatorReport, 'now' | 'before' | 'trend'> => {
   const fromMs = nowMs - lengthMs;
-  const now = figuresOf(
+  const now = computeFigures(
     runs.filter(({ startedMs }) => startedMs >= fromMs),
     objectiveMs,
   );
-  const before = figuresOf(
+  const before = computeFigures(
     runs.filter(({ startedMs }) => startedMs < fromMs),
     objectiveMs,
   );
-  return { now, before, trend: trendOf(now, before) };
+  return { now, before, trend: computeTrend(now, before) };
 };
 
-const toldOf = async (
+const buildValidatorReport = async (
   context: Context,
   validator: ValidatorId,
   runs: readonly FailoverRun[],
   period: Period,
 ): Promise<ValidatorReport> => {
-  const { config } = await configOf(context, validator);
+  const { config } = await loadConfig(context, validator);
   const history = await context.records.readHistory(validator);
   const { nowMs, lengthMs } = period;
   const known = new Set<string>(runs.map(({ execution }) => execution));
@@ -140,14 +141,14 @@ const toldOf = async (
   const due = config.policy.drill?.everyDays ?? overdueDays.drill;
   return {
     validator,
-    ...figuresIn(runs, period),
+    ...comparePeriods(runs, period),
     movedDays,
     drillOverdue: config.nodes.length > 1 && (movedDays ?? Infinity) >= due,
     forgotten,
   };
 };
 
-const listed = async (
+const listExecutions = async (
   context: Context,
   fleet: readonly ValidatorId[],
   sinceMs: number,
@@ -161,8 +162,8 @@ const listed = async (
 };
 
 /**
- * How long it took until a new holder signed, of each validator and of all, in the last days and in
- * as many before. Reads only.
+ * `baton report`: the time until a new holder signed, for each validator and for the fleet, in this
+ * period and the previous one. Changes nothing.
  * @throws BatonError InputInvalid.
  */
 export const report = async (
@@ -170,12 +171,12 @@ export const report = async (
   name: string | undefined,
   options: ReportOptions,
 ): Promise<CommandResult<'report'>> => {
-  const wanted = parseWith(days, options.days, {
+  const days = parseWith(daysSchema, options.days, {
     what: '--days',
     code: 'InputInvalid',
     fix: 'Give a whole number from 1 to 365.',
   });
-  const within = parseWith(objective, options.objective, {
+  const objectiveSeconds = parseWith(objectiveSchema, options.objective, {
     what: '--objective',
     code: 'InputInvalid',
     fix: 'Give seconds from 1 to 86400.',
@@ -188,47 +189,53 @@ export const report = async (
   }
   const period = {
     nowMs: context.clock.epochMs(),
-    lengthMs: wanted * dayMs,
-    objectiveMs: within * 1_000,
+    lengthMs: days * dayMs,
+    objectiveMs: objectiveSeconds * 1_000,
   };
-  const found = await listed(context, fleet, period.nowMs - 2 * period.lengthMs);
-  const runs = await mapConcurrently(found.slice(0, mostRuns), most, (one) => runOf(context, one));
-  const of = (validator: ValidatorId): FailoverRun[] =>
-    runs.filter(({ execution }) => execution.startsWith(`${validator}.t`));
-  const told = await mapConcurrently(fleet, most, (validator) =>
-    toldOf(context, validator, of(validator), period),
+  const executions = await listExecutions(context, fleet, period.nowMs - 2 * period.lengthMs);
+  const runs = await mapConcurrently(executions.slice(0, maxRuns), maxConcurrency, (execution) =>
+    readRun(context, execution),
   );
-  const forgotten = told.reduce((sum, one) => sum + one.forgotten, 0);
-  const whole: ValidatorReport = {
+  const validatorRuns = (validator: ValidatorId): FailoverRun[] =>
+    runs.filter(({ execution }) => execution.startsWith(`${validator}.t`));
+  const reports = await mapConcurrently(fleet, maxConcurrency, (validator) =>
+    buildValidatorReport(context, validator, validatorRuns(validator), period),
+  );
+  const forgotten = reports.reduce((sum, summary) => sum + summary.forgotten, 0);
+  const fleetReport: ValidatorReport = {
     validator: null,
-    ...figuresIn(runs, period),
+    ...comparePeriods(runs, period),
     movedDays: null,
     drillOverdue: false,
     forgotten,
   };
-  const unread = found.length - Math.min(found.length, mostRuns);
+  const unread = executions.length - Math.min(executions.length, maxRuns);
   const inPeriod = (list: readonly FailoverRun[]): FailoverRun[] =>
     list.filter(({ startedMs }) => startedMs >= period.nowMs - period.lengthMs);
-  const knownSinceMs = period.nowMs - Math.min(2 * wanted, keptDays) * dayMs;
+  const knownSinceMs = period.nowMs - Math.min(2 * days, retentionDays) * dayMs;
   return {
     lines: [
-      `The last ${wanted} days, and the ${wanted} before.`,
-      `Step Functions keeps executions for ${keptDays} days, so this report starts at ${utcOf(knownSinceMs)}.`,
-      ...told.flatMap((one) =>
-        linesOf(one, inPeriod(of(one.validator as ValidatorId)), period.objectiveMs),
+      `The last ${days} days, and the ${days} before.`,
+      `Step Functions keeps executions for ${retentionDays} days, so this report starts at ${utcOf(knownSinceMs)}.`,
+      ...reports.flatMap((summary) =>
+        formatReport(
+          summary,
+          inPeriod(validatorRuns(summary.validator as ValidatorId)),
+          period.objectiveMs,
+        ),
       ),
-      ...(told.length > 1 ? linesOf(whole, inPeriod(runs), period.objectiveMs) : []),
+      ...(reports.length > 1 ? formatReport(fleetReport, inPeriod(runs), period.objectiveMs) : []),
       ...(unread === 0
         ? []
         : [`${unread} older executions were not read: ask for fewer days, or for one validator.`]),
     ],
     json: {
-      days: wanted,
-      objectiveSeconds: within,
+      days,
+      objectiveSeconds,
       knownSinceMs,
       unread,
-      validators: told,
-      fleet: whole,
+      validators: reports,
+      fleet: fleetReport,
       runs,
     },
   };

@@ -2,14 +2,14 @@ import type { Retirement } from '../../adapters/aws/past-configs.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isPlaceholder, shortestStatement } from '../../core/approvals/statement.ts';
-import { readLast } from '../arbiter-lanes.ts';
-import { configOf, type Context, parseValidator, parseWords, requireYes } from '../context.ts';
+import { readLastLane } from '../arbiter-lanes.ts';
+import { loadConfig, type Context, parseValidator, parseFreeText, requireYes } from '../context.ts';
 import { endLease } from '../end-lease.ts';
 import type { CommandResult } from '../output.ts';
 
 const requireAtRest = async (context: Context, config: ValidatorConfig): Promise<void> => {
   const { id } = config;
-  if (config.custody === 'gate' && (await readLast(context, config))?.phase === 'open') {
+  if (config.custody === 'gate' && (await readLastLane(context, config))?.phase === 'open') {
     throw new BatonError('StillInUse', `the arbiter of ${id} is open`, {
       fix: `baton gate close ${id}`,
     });
@@ -36,7 +36,7 @@ const parseStatement = ({ stop, attest }: RetireOptions): string | undefined => 
   if (stop !== true) {
     throw new BatonError('InputInvalid', '--attest needs --stop', { field, fix: 'Add --stop.' });
   }
-  const statement = parseWords(attest, field);
+  const statement = parseFreeText(attest, field);
   if (statement.length >= shortestStatement && !isPlaceholder(statement, [])) return statement;
   throw new BatonError('InputInvalid', `"${statement}" does not state what became of the machine`, {
     field,
@@ -59,8 +59,8 @@ const writeRetirement = async (
 };
 
 /**
- * Takes a validator out of the fleet. Its lease and its sealed key stay: a term never starts again,
- * and no key is lost.
+ * `baton retire`: takes a validator out of the fleet. Its lease and sealed key stay, so that no
+ * term is reused and no key is lost.
  */
 export const retire = async (
   context: Context,
@@ -80,7 +80,7 @@ export const retire = async (
     );
   let retired = await context.records.past.retirement(validator);
   if (!retired) {
-    const stored = await configOf(context, validator);
+    const stored = await loadConfig(context, validator);
     await confirm();
     retired = await writeRetirement(context, stored);
   } else if (options.stop) {

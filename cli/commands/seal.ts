@@ -6,10 +6,10 @@ import { durationMs } from '../../core/safety/time.ts';
 import { isSameMark } from '../../core/safety/watermark.ts';
 import { parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { farFloor, requireAccepted } from '../plan/floors.ts';
+import { checkFarWatermark, requireAccepted } from '../plan/floors.ts';
 import type { KeyIdentity } from '../seal/compare-key.ts';
 import { readKeyFile, readKeystores, type KeyToSeal } from '../seal/read-key.ts';
-import { recoveryFor } from '../seal/recovery-copy.ts';
+import { createRecoveryWriter } from '../seal/recovery-copy.ts';
 import {
   mergeStates,
   readState,
@@ -24,29 +24,27 @@ import { checkKey, loadTarget, type Target, type Warn } from '../seal/target.ts'
 const headMs = durationMs(10_000);
 
 export interface SealOptions {
-  /** validators.yaml, whose public key the key is compared with. */
+  /** The validators.yaml whose public key is compared with the key. */
   readonly file?: string | undefined;
-  /** Seal the bytes unread. */
+  /** Seal the bytes without parsing them. */
   readonly raw?: boolean;
-  /** Public keys of age, between commas, for the copy that people keep. */
+  /** Comma-separated age public keys, for the operators' recovery copy. */
   readonly recovery?: string | undefined;
   readonly recoveryOut?: string | undefined;
   readonly replace?: boolean;
   /**
-   * The password of EIP-2335 keystores, or a folder of passwords: the key file is then a keystore,
-   * or a folder of them.
+   * The password file of EIP-2335 keystores, or a folder of password files. The key file is then a
+   * keystore, or a folder of keystores.
    */
   readonly passwordFile?: string;
-  /**
-   * Sign state of the signer that had the key until now: its last duty becomes part of the floor.
-   */
+  /** The sign state of the previous signer. The starting watermark will cover its last duty. */
   readonly state?: string;
-  /** A last duty far above the head that was told and is meant: its height. */
+  /** Accepts a last duty far above the chain head, by the height that `seal` reported. */
   readonly acceptFloor?: string;
 }
 
-/** Nobody is told to remove a copy before there is one to fall back on. */
-const adviceFor = (file: string, recovery: string | null): string[] =>
+/** Never advise removing a copy of the key unless there is a recovery copy to fall back on. */
+const formatAdvice = (file: string, recovery: string | null): string[] =>
   recovery === null
     ? [
         '  Keep one copy offline: no command gives a sealed key back. --recovery age1… writes an encrypted one.',
@@ -91,13 +89,13 @@ const resolveState = async (
   if (state && config) {
     head = await context.chains.getHead(config, context.clock.timeout(headMs));
     // Before the validator is stored, `apply` asks this question.
-    const far = stored && head !== null && farFloor({ config }, state.watermark, head);
+    const far = stored && head !== null && checkFarWatermark({ config }, state.watermark, head);
     const fix = `Is ${options.state} the sign state of another chain? Give the right one to --state.`;
     if (far) {
       await requireAccepted(
         context,
         { ...far, fix },
-        { accepted: options.acceptFloor, mayAsk: true },
+        { accepted: options.acceptFloor, mayPrompt: true },
       );
     }
   }
@@ -107,8 +105,11 @@ const resolveState = async (
     .reduce((next, earlier) => mergeStates(next, earlier, { config, head, warn }), given);
 };
 
-/** Only `apply` can raise the floor of an enrolled validator, so a new state waits for it. */
-const changesFloor = ({ isLive, sealed }: Target, { watermark }: SealedState): boolean =>
+/**
+ * Only `apply` can raise the starting watermark of an enrolled validator, so a new state waits for
+ * it.
+ */
+const changesWatermark = ({ isLive, sealed }: Target, { watermark }: SealedState): boolean =>
   isLive &&
   watermark !== undefined &&
   !(sealed?.watermark && isSameMark(sealed.watermark, watermark));
@@ -136,8 +137,8 @@ const describeSkipped = (files: readonly string[]): string =>
   `  Skipped, because they are not keystores: ${files.slice(0, 5).join(', ')}${files.length > 5 ? ', …' : ''}`;
 
 /**
- * Encrypts the key under {validator} and stores it. The file is left alone; the answer says what to
- * do with it.
+ * `baton seal`: encrypts the key with the context {validator} and stores it. The key file is left
+ * alone, and the output says what to do with it.
  */
 export const seal = async (
   context: Context,
@@ -153,7 +154,8 @@ export const seal = async (
     });
   }
   const warn: Warn = (message) => context.output.progress(`! ${message}`);
-  const writeRecovery = options.recovery === undefined ? null : recoveryFor(options.recovery);
+  const writeRecovery =
+    options.recovery === undefined ? null : createRecoveryWriter(options.recovery);
   const recoveryFile = options.recoveryOut ?? `${validator}.key.age`;
   const state = options.state === undefined ? null : readState(options.state);
   const target = await loadTarget(context, validator, { file: options.file, warn });
@@ -173,13 +175,14 @@ export const seal = async (
     const { differs, isDirect } = await checkKey(context, target, identity, warn);
     const known = differs ? { ...target, config: undefined } : target;
     const sealedState = await resolveState(context, known, { key, state, warn }, options);
-    isStaged = !isDirect || (target.isLive && state !== null) || changesFloor(target, sealedState);
+    isStaged =
+      !isDirect || (target.isLive && state !== null) || changesWatermark(target, sealedState);
     const box = await context.keys.seal({ validator, plaintext: key.plaintext });
     record = { ...box, ...identity, ...sealedState };
-    await writeRecovery?.(key.forPeople, recoveryFile);
+    await writeRecovery?.(key.original, recoveryFile);
   } finally {
     key.plaintext.fill(0);
-    key.forPeople.fill(0);
+    key.original.fill(0);
   }
   isStaged ||= !(await writeDirectly(context, validator, target, record));
   if (isStaged) await context.records.vaults.stage(validator, record);
@@ -189,7 +192,7 @@ export const seal = async (
   const watermark = record.watermark ?? null;
   return {
     lines: [
-      `${validator}: ${key.told}.`,
+      `${validator}: ${key.summary}.`,
       ...(target.config
         ? []
         : [
@@ -198,7 +201,7 @@ export const seal = async (
       ...(isStaged ? [describeStaged(target, options.file)] : []),
       ...(!isStaged && target.staged ? ['  The key that was staged is discarded.'] : []),
       ...(passedOver.length === 0 ? [] : [describeSkipped(passedOver)]),
-      ...adviceFor(file, recovery),
+      ...formatAdvice(file, recovery),
     ],
     json: { validator, sealed: true, staged: isStaged, publicKey, watermark, recovery },
   };

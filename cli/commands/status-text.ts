@@ -12,12 +12,12 @@ import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { listOf } from '../../core/view/words.ts';
 import { root } from '../../adapters/os/installation.ts';
-import { plannedLines } from './planned.ts';
+import { formatPlannedMove } from './planned.ts';
 
 /** Formats the status of validators for a terminal. */
 
 export interface StatusEntry {
-  readonly seen: ValidatorSnapshot;
+  readonly snapshot: ValidatorSnapshot;
   readonly view: ValidatorStatus;
   readonly planned: PlannedMove | undefined;
   /** The result of the last fence test, or null if it cannot be read. */
@@ -55,9 +55,9 @@ const formatSummary = ({
   ]),
 ];
 
-const formatDetails = ({ seen, view, planned, fences }: StatusEntry): string[] => [
+const formatDetails = ({ snapshot: seen, view, planned, fences }: StatusEntry): string[] => [
   ...formatSummary(view),
-  ...(seen.config ? plannedLines(seen.config, planned) : []),
+  ...(seen.config ? formatPlannedMove(seen.config, planned) : []),
   ...view.nodes.map(({ name, id, text }) => `  ${name} (${id}): ${text}`),
   ...(view.execution === null ? [] : [`  execution: ${view.execution}`]),
   `  ${fences?.sentence ?? 'What the last test of its fences found cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`,
@@ -76,7 +76,7 @@ const formatCard = ({ title, members }: Card): string[] => {
 /**
  * Worst first. A large fleet shows only the validators that need attention, unless `all` is set.
  */
-export const statusLines = (entries: readonly StatusEntry[], all: boolean): string[] => {
+export const formatStatus = (entries: readonly StatusEntry[], all: boolean): string[] => {
   if (entries.length === 1) return entries.flatMap(formatDetails);
   const views = entries.map(({ view }) => view);
   const headline = fleetHeadline(views);

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { contextFromEnvironment, type Context } from '../context.ts';
-import { outputFor } from '../output.ts';
+import { createOutput } from '../output.ts';
 import { watchStatus } from './status-watch.ts';
 
 afterEach(() => {
@@ -50,7 +50,7 @@ test('an interrupt ends a watch, not the process', () => {
     return process;
   });
   const interrupted = contextFromEnvironment(
-    outputFor({ json: false, verbose: false }),
+    createOutput({ json: false, verbose: false }),
   ).interrupted();
   expect(once.mock.calls.map(([signal]) => signal)).toEqual(['SIGINT', 'SIGTERM']);
   expect(interrupted.aborted).toBe(false);

@@ -5,15 +5,15 @@ import { exitCodes } from '../exit-codes.ts';
 import type { CommandResult } from '../output.ts';
 import { status } from './status.ts';
 
-const everyMs = durationMs(2_000);
-/** Half a day: a look that somebody has forgotten ends. */
-const maxLooks = 21_600;
+const pollMs = durationMs(2_000);
+/** Half a day, so that a forgotten watch ends. */
+const maxPolls = 21_600;
 
 /**
- * A table that gives no answer for a while is told, and does not end the watch: it is what somebody
- * watches for.
+ * An unreachable table is shown like any other status and does not end the watch, because the
+ * operator may be watching for exactly that.
  */
-const lookOnce = async (
+const readStatus = async (
   context: Context,
   name: string | undefined,
   all: boolean,
@@ -31,8 +31,8 @@ const lookOnce = async (
 };
 
 /**
- * Status again and again, until it is interrupted or the limit is reached. The exit code is that of
- * the last look.
+ * `baton status --watch`: refreshes until it is interrupted or reaches the limit. The exit code is
+ * that of the last refresh.
  */
 export const watchStatus = async (
   context: Context,
@@ -41,13 +41,13 @@ export const watchStatus = async (
 ): Promise<CommandResult<'status'>> => {
   const { clock, output } = context;
   const interrupted = context.interrupted();
-  for (let looks = 1; ; looks += 1) {
-    const seen = await lookOnce(context, name, all);
-    output.show(seen, utcOf(clock.epochMs()));
-    if (looks < maxLooks) await clock.sleep(everyMs, interrupted).catch(() => undefined);
-    if (looks >= maxLooks || interrupted.aborted) {
-      const { exitCode = exitCodes.done } = seen;
-      return { lines: [`Looked ${looks} times.`], json: { looks }, exitCode };
+  for (let polls = 1; ; polls += 1) {
+    const result = await readStatus(context, name, all);
+    output.show(result, utcOf(clock.epochMs()));
+    if (polls < maxPolls) await clock.sleep(pollMs, interrupted).catch(() => undefined);
+    if (polls >= maxPolls || interrupted.aborted) {
+      const { exitCode = exitCodes.done } = result;
+      return { lines: [`Looked ${polls} times.`], json: { looks: polls }, exitCode };
     }
   }
 };

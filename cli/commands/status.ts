@@ -13,22 +13,22 @@ import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { downSince, missedIn } from '../../core/view/standing.ts';
 import { statusOf } from '../../core/view/status.ts';
 import { readSnapshots } from '../../functions/queries/snapshot.ts';
-import { configOf, type Context, parseValidator } from '../context.ts';
-import { exitCodeOf } from '../exit-codes.ts';
+import { loadConfig, type Context, parseValidator } from '../context.ts';
+import { toExitCode } from '../exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
 import type { CommandResult } from '../output.ts';
-import { frozenLines } from './breaker.ts';
-import { heldLines } from './held-back.ts';
-import { type StatusEntry, statusLines } from './status-text.ts';
+import { formatFrozen } from './breaker.ts';
+import { describeHeldBack } from './held-back.ts';
+import { type StatusEntry, formatStatus } from './status-text.ts';
 
 type ValidatorJson = Extract<JsonOutput<'status'>, { validators: unknown }>['validators'][number];
 
 const readMs = durationMs(60_000);
-const atOnce = 500;
-/** The most that the template allows. Health is known while any of them runs. */
+const maxConcurrency = 500;
+/** The maximum that the template allows. Health is known while any shard runs. */
 const watchShards = 10;
 
-const inBatches = (context: Context): Context => {
+const withBatchedReads = (context: Context): Context => {
   const table = { ...context.table, batch: new BatchReads(context.table) };
   return {
     ...context,
@@ -39,11 +39,11 @@ const inBatches = (context: Context): Context => {
   };
 };
 
-const entryOf = async (
+const readEntry = async (
   { records, fenceTests, clock }: Context,
-  seen: ValidatorSnapshot,
+  snapshot: ValidatorSnapshot,
 ): Promise<StatusEntry> => {
-  const { validator, config } = seen;
+  const { validator, config } = snapshot;
   const [planned, fences] = await Promise.all([
     records.readPlanned(validator),
     fenceTests.read(validator).then(
@@ -51,14 +51,14 @@ const entryOf = async (
       () => null,
     ),
   ]);
-  return { seen, view: statusOf(seen), planned: toCome(planned, clock.epochMs()), fences };
+  return { snapshot, view: statusOf(snapshot), planned: toCome(planned, clock.epochMs()), fences };
 };
 
-const jsonOf = (
-  { seen, view, planned, fences }: StatusEntry,
+const toJson = (
+  { snapshot, view, planned, fences }: StatusEntry,
   config: ValidatorConfig,
 ): ValidatorJson => {
-  const { validator, lease, open } = seen;
+  const { validator, lease, open } = snapshot;
   const { health, level, signer, execution } = view;
   return {
     validator,
@@ -66,8 +66,8 @@ const jsonOf = (
     level,
     signer,
     execution,
-    downSinceMs: view.outage === null ? null : downSince(seen.outage),
-    missed: view.outage === null ? null : missedIn(seen.outage),
+    downSinceMs: view.outage === null ? null : downSince(snapshot.outage),
+    missed: view.outage === null ? null : missedIn(snapshot.outage),
     remarks: view.remarks.map(({ concern, ...rest }) => ({ ...rest, runbook: runbookOf[concern] })),
     lease: lease
       ? {
@@ -79,7 +79,7 @@ const jsonOf = (
           evidence: lease.evidence?.kind ?? null,
         }
       : null,
-    paused: seen.pause ?? null,
+    paused: snapshot.pause ?? null,
     planned: planned ?? null,
     mode: config.policy.mode,
     fences,
@@ -88,7 +88,7 @@ const jsonOf = (
       id,
       quarantined,
       guard,
-      report: seen.reports[id] ?? null,
+      report: snapshot.reports[id] ?? null,
     })),
     waiting:
       view.waits && open
@@ -102,50 +102,54 @@ const jsonOf = (
   };
 };
 
-/** What is broken, who may sign, and what to do next. */
+/** `baton status`: what is broken, who may sign, and what to do next. */
 export const status = async (
-  given: Context,
+  baseContext: Context,
   name: string | undefined,
   all = false,
 ): Promise<CommandResult<'status' | 'error'>> => {
   const validators =
     name === undefined
-      ? await given.records.readFleet()
-      : [(await configOf(given, parseValidator(name))).config.id];
-  const context = name === undefined ? inBatches(given) : given;
+      ? await baseContext.records.readFleet()
+      : [(await loadConfig(baseContext, parseValidator(name))).config.id];
+  const context = name === undefined ? withBatchedReads(baseContext) : baseContext;
   const signal = context.clock.timeout(readMs);
   setMaxListeners(0, signal);
   const {
     frozen,
     table,
-    all: read,
-  } = await readSnapshots({ ...context, watchShards }, { validators, concurrency: atOnce }, signal);
-  // The fleet names it, and its configuration is gone.
-  const lost = read.find(({ config, trouble }) => !config && !trouble.error);
-  if (lost) await configOf(context, lost.validator);
+    all: snapshots,
+  } = await readSnapshots(
+    { ...context, watchShards },
+    { validators, concurrency: maxConcurrency },
+    signal,
+  );
+  // The fleet lists this validator, but its configuration is missing.
+  const unconfigured = snapshots.find(({ config, trouble }) => !config && !trouble.error);
+  if (unconfigured) await loadConfig(context, unconfigured.validator);
   const [entries, held] = await Promise.all([
-    Promise.all(read.map((seen) => entryOf(context, seen))),
+    Promise.all(snapshots.map((snapshot) => readEntry(context, snapshot))),
     name === undefined
-      ? heldLines(
+      ? describeHeldBack(
           context,
-          read.flatMap(({ config }) => config ?? []),
+          snapshots.flatMap(({ config }) => config ?? []),
         )
       : [],
   ]);
   const restored = table.next === undefined ? [] : [table.sentence, `  next: ${table.next}`];
-  const lines = [...restored, ...frozenLines(frozen), ...held, ...statusLines(entries, all)];
+  const lines = [...restored, ...formatFrozen(frozen), ...held, ...formatStatus(entries, all)];
 
-  // People see all that could be read. A program gets the error, and no half answer.
-  const [error] = read.flatMap(({ trouble }) => trouble.error ?? []);
+  // The text shows everything that could be read. JSON gets only the error, never a partial result.
+  const [error] = snapshots.flatMap(({ trouble }) => trouble.error ?? []);
   if (!error) {
     const configured = entries.flatMap((entry) =>
-      entry.seen.config ? [jsonOf(entry, entry.seen.config)] : [],
+      entry.snapshot.config ? [toJson(entry, entry.snapshot.config)] : [],
     );
     return { lines, json: { frozen: frozen?.sentence ?? null, validators: configured } };
   }
   return {
     lines: [...lines, `${error.code}: ${error.message}`, `  next: ${error.fix}`],
     json: { error: error.toJSON() },
-    exitCode: exitCodeOf(error.code),
+    exitCode: toExitCode(error.code),
   };
 };

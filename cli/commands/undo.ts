@@ -5,29 +5,29 @@ import { BatonError } from '../../core/errors.ts';
 import { endClaim } from '../../core/safety/lease.ts';
 import {
   checkAdmission,
-  checkOne,
+  checkExistingKeys,
   requireSilentKeys,
   withClaims,
   type Admission,
 } from '../admission/admit.ts';
-import { raiseFloorTo } from '../admission/floor.ts';
+import { raiseStartingWatermark } from '../admission/floor.ts';
 import { isSigningHere } from '../admission/own-signer.ts';
-import { configOf, type Context, parseValidator, requireYes } from '../context.ts';
+import { loadConfig, type Context, parseValidator, requireYes } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { changeLines, changeOf } from '../plan/changes.ts';
-import { farState } from '../plan/floors.ts';
-import { readFloor, writeChange } from '../plan/write.ts';
+import { formatChange, diffValidator } from '../plan/changes.ts';
+import { checkImportedState } from '../plan/floors.ts';
+import { readStartingWatermark, writeChange } from '../plan/write.ts';
 
-/** A floor never falls, and `undo` has no option to accept one that is far ahead. */
+/** A watermark never falls, and `undo` has no option to accept one that is far ahead. */
 const requireNearState = async (
   context: Context,
   admission: Admission | undefined,
 ): Promise<void> => {
-  const far = admission && (await farState(context, admission.config, admission.staged));
+  const far = admission && (await checkImportedState(context, admission.config, admission.staged));
   if (far) throw new BatonError('InputInvalid', far.sentence, { fix: far.fix });
 };
 
-const bringBack = async (
+const restoreRetired = async (
   context: Context,
   retired: Retirement,
   yes: boolean,
@@ -42,7 +42,8 @@ const bringBack = async (
   }
   const lease = await context.lease.read(id);
   const commit = async (): Promise<void> => {
-    // The list first: if the second write fails, the same command goes on.
+    // Write the fleet list first, so that running the command again completes a failed second
+    // write.
     await context.records.writeFleet([id]);
     if (await context.records.past.bringBack(retired)) return;
     if (await context.records.past.retirement(id)) await context.records.dropFromFleet(id);
@@ -50,13 +51,13 @@ const bringBack = async (
       fix: `baton status ${id}`,
     });
   };
-  // Without a lease nothing is revived: a retired arbiter is closed for good.
+  // Without a lease nothing is revived: a retired arbiter is closed permanently.
   const admission =
     lease &&
-    (await checkOne(context, {
+    (await checkExistingKeys(context, {
       config,
       purpose: 'restore',
-      signsHere: await isSigningHere(context, config),
+      maySignHere: await isSigningHere(context, config),
     }));
   await requireNearState(context, admission);
   await requireYes(
@@ -67,7 +68,8 @@ const bringBack = async (
   if (admission) {
     const isSilent = await requireSilentKeys(context, [admission]);
     await withClaims(context, admission, {
-      prepare: (signedBefore) => raiseFloorTo(context, admission, { signedBefore, isSilent }),
+      prepare: (signedBefore) =>
+        raiseStartingWatermark(context, admission, { signedBefore, isSilent }),
       commit,
     });
   } else {
@@ -81,8 +83,8 @@ const bringBack = async (
 };
 
 /**
- * Brings back the configuration before the last change, under the checks of `apply`. A second undo
- * brings back the change.
+ * `baton undo`: restores the previous configuration, with the checks of `apply`. A second undo
+ * restores the change.
  */
 export const undo = async (
   context: Context,
@@ -92,21 +94,21 @@ export const undo = async (
   const validator = parseValidator(name);
   const { past } = context.records;
   const retired = await past.retirement(validator);
-  if (retired) return bringBack(context, retired, yes);
-  const { hash } = await configOf(context, validator);
+  if (retired) return restoreRetired(context, retired, yes);
+  const { hash } = await loadConfig(context, validator);
   const before = await past.before(validator, hash);
   if (!before) {
     throw new BatonError('NothingToUndo', `no earlier configuration of ${validator} is kept`, {
       fix: 'Edit the file, then: baton apply validators.yaml',
     });
   }
-  const { change } = await changeOf(context, checkValidator(before, registry));
+  const { change } = await diffValidator(context, checkValidator(before, registry));
   const admissions = await checkAdmission(context, [
     { config: change.config, purpose: 'change', stored: change.before },
   ]);
   const [admission] = admissions;
   await requireNearState(context, admission);
-  for (const line of changeLines({ ...change, staged: admission?.staged }))
+  for (const line of formatChange({ ...change, staged: admission?.staged }))
     context.output.progress(line);
   await requireYes(context, yes, 'Write this?');
   if (!(await requireSilentKeys(context, admissions))) {
@@ -116,8 +118,10 @@ export const undo = async (
       { fix: 'Change the file back, then: baton apply validators.yaml --attest STATEMENT' },
     );
   }
-  const floor = admission?.mustBeSilent ? (await readFloor(context, admission)).floor : undefined;
-  await writeChange(context, { ...change, over: hash }, admission, { floor, isSilent: true });
+  const floor = admission?.mustBeSilent
+    ? (await readStartingWatermark(context, admission)).floor
+    : undefined;
+  await writeChange(context, { ...change, storedHash: hash }, admission, { floor, isSilent: true });
   return {
     lines: [
       `${validator} has its earlier configuration again.`,

@@ -3,20 +3,20 @@ import { BatonError } from '../../core/errors.ts';
 import { parseLength } from '../../core/failover/pause.ts';
 import { canaryWatcher, homeVantage } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { configOf, type Context, parseValidator, requireYes } from '../context.ts';
+import { loadConfig, type Context, parseValidator, requireYes } from '../context.ts';
 import {
   type Admin,
   type AdminOptions,
-  adminOf,
+  connectAdmin,
   requireInstalls,
   withStack,
 } from '../nodes/admin.ts';
-import { deploySite, siteLine, sitesOf } from '../nodes/sites.ts';
-import { failed, poll, step } from '../nodes/step.ts';
+import { deploySite, describeSite, listSites } from '../nodes/sites.ts';
+import { setupFailed, pollUntil, runStep } from '../nodes/step.ts';
 import type { CommandResult } from '../output.ts';
-import { actionsOf } from '../upgrade/actions.ts';
-import { type ClientOptions, wantedClient } from '../upgrade/client.ts';
-import { roll, type Rolled, type RollOptions } from '../upgrade/roll.ts';
+import { createRollActions } from '../upgrade/actions.ts';
+import { type ClientOptions, parseClientTarget } from '../upgrade/client.ts';
+import { roll, type RollResult, type RollOptions } from '../upgrade/roll.ts';
 import { canaryParameter, upgradeStack } from '../upgrade/stack.ts';
 
 export interface UpgradeOptions extends AdminOptions, ClientOptions, RollOptions {
@@ -26,12 +26,12 @@ export interface UpgradeOptions extends AdminOptions, ClientOptions, RollOptions
   readonly wait: string;
 }
 
-const mostAtOnce = 20;
-const mostCanaries = 20;
+const maxConcurrency = 20;
+const maxCanaries = 20;
 /** A watcher starts each minute. */
 const watcherMs = 180_000;
 
-const configsOf = async (
+const loadConfigs = async (
   context: Context,
   names: readonly string[],
 ): Promise<ValidatorConfig[]> => {
@@ -39,51 +39,56 @@ const configsOf = async (
     names.length === 0
       ? await context.records.readFleet()
       : [...new Set(names)].map(parseValidator);
-  return mapConcurrently(ids, mostAtOnce, async (id) => (await configOf(context, id)).config);
+  return mapConcurrently(ids, maxConcurrency, async (id) => (await loadConfig(context, id)).config);
 };
 
 const requireCanaries = ({ stack }: Admin, names: readonly string[]): void => {
-  const wrong = (message: string, fix: string): BatonError =>
+  const invalid = (message: string, fix: string): BatonError =>
     new BatonError('InputInvalid', message, { field: '--canary', fix });
-  if (names.length === 0 || names.length > mostCanaries) {
-    throw wrong(
-      `--canary needs 1 to ${mostCanaries} validators`,
+  if (names.length === 0 || names.length > maxCanaries) {
+    throw invalid(
+      `--canary needs 1 to ${maxCanaries} validators`,
       'baton upgrade VALIDATOR --canary',
     );
   }
   if (names.join() === 'none') {
-    throw wrong('the stack reads "none" as no canary', 'Name another validator, or one more.');
+    throw invalid('the stack reads "none" as no canary', 'Name another validator, or one more.');
   }
   if (!(canaryParameter in stack.parameters)) {
-    throw wrong('the deployed stack is too old for canaries', 'Leave --canary out this once.');
+    throw invalid('the deployed stack is too old for canaries', 'Leave --canary out this once.');
   }
 };
 
 /**
- * The watcher that runs now may have started before the deployment, so the next one must make
+ * The current watcher may have started before the deployment, so wait until the next one completes
  * rounds.
  */
 const requireNewWatch = async (admin: Admin): Promise<void> => {
   const read = () => admin.records.readWatcher(canaryWatcher(homeVantage));
   const before = await read();
-  const isNew = (found: typeof before): boolean =>
-    found !== undefined && found.owner !== before?.owner && found.round > 1;
+  const isNew = (watcher: typeof before): boolean =>
+    watcher !== undefined && watcher.owner !== before?.owner && watcher.round > 1;
   if (
-    isNew(await step(admin, 'Waiting for the new Watch', () => poll(admin, watcherMs, read, isNew)))
+    isNew(
+      await runStep(admin, 'Waiting for the new Watch', () =>
+        pollUntil(admin, watcherMs, read, isNew),
+      ),
+    )
   ) {
     return;
   }
-  throw failed(
+  throw setupFailed(
     'the new Watch is not probing; the stable one still watches every validator',
     `Read the log of ${admin.home.stack}-watch.`,
   );
 };
 
-const lineOf = ({ validator, upgraded, movedTo }: Rolled): string =>
+const formatResult = ({ validator, upgraded, movedTo }: RollResult): string =>
   `${validator}: ${upgraded.length === 0 ? 'up to date' : `upgraded ${upgraded.join(', ')}`}${movedTo === null ? '' : `; ${movedTo} signs now`}.`;
 
 /**
- * The stack, the sites, then one validator after another. It stops at the first that is not well.
+ * `baton upgrade`: upgrades the stack, the sites, and then one validator at a time. It stops at the
+ * first unhealthy validator.
  */
 export const upgrade = async (
   context: Context,
@@ -91,9 +96,9 @@ export const upgrade = async (
   options: UpgradeOptions,
 ): Promise<CommandResult<'upgrade'>> => {
   const { canary = false, skipStack = false, yes = false } = options;
-  const client = wantedClient(options);
+  const client = parseClientTarget(options);
   const waitMs = parseLength(options.wait, '--wait');
-  const configs = await configsOf(context, names);
+  const configs = await loadConfigs(context, names);
   if (
     client &&
     (names.length === 0 || new Set(configs.map(({ chain }) => chainLabel(chain))).size > 1)
@@ -103,12 +108,12 @@ export const upgrade = async (
       fix: 'Name the validators of that chain after baton upgrade.',
     });
   }
-  let admin = await adminOf(context, options);
+  let admin = await connectAdmin(context, options);
   if (canary) requireCanaries(admin, names);
   // New functions may need new documents at every site.
-  const sites = sitesOf(
+  const sites = listSites(
     admin,
-    (skipStack || canary ? configs : await configsOf(context, [])).flatMap(({ nodes }) => nodes),
+    (skipStack || canary ? configs : await loadConfigs(context, [])).flatMap(({ nodes }) => nodes),
   );
   const plan = [
     ...(skipStack
@@ -116,7 +121,7 @@ export const upgrade = async (
       : [
           `${admin.home.stack}: deploy Baton ${admin.ejected.build}, with new functions for ${canary ? names.join(', ') : 'every validator'}`,
         ]),
-    ...sites.map((site) => siteLine(admin, site)),
+    ...sites.map((site) => describeSite(admin, site)),
     ...configs.map(
       ({ id, custody }) =>
         `${id}: ${custody === 'gate' ? 'one member after another' : 'standbys, a planned move, the last node'}`,
@@ -132,15 +137,17 @@ export const upgrade = async (
   requireInstalls(admin);
   for (const site of sites) await deploySite(admin, site);
   if (canary) await requireNewWatch(admin);
-  const validators: Rolled[] = [];
+  const validators: RollResult[] = [];
   for (const { id } of configs) {
-    // A large fleet takes hours, in which people change it.
-    const { config } = await configOf(context, id);
-    validators.push(await roll(config, actionsOf(admin, config, { client, waitMs }), options));
+    // A large fleet takes hours, during which operators may change it.
+    const { config } = await loadConfig(context, id);
+    validators.push(
+      await roll(config, createRollActions(admin, config, { client, waitMs }), options),
+    );
   }
   return {
     lines: [
-      ...validators.map(lineOf),
+      ...validators.map(formatResult),
       canary
         ? 'All other validators keep the stable functions.\n  next, when you trust the canaries: baton upgrade'
         : 'The upgrade is done.',

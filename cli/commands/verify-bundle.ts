@@ -3,22 +3,22 @@ import { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { decodeText, encodingOf } from '../../adapters/os/text-file.ts';
-import { claimsOf, type Claim } from '../bundle/claims.ts';
-import { checkBundle, longestBundle } from '../bundle/format.ts';
+import { checkClaims, type Claim } from '../bundle/claims.ts';
+import { checkBundle, maxBundleLength } from '../bundle/format.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { CommandResult } from '../output.ts';
 
 const hash = z.string().regex(/^[a-f0-9]{64}$/, 'expected the 64 digits that baton bundle printed');
 
-/** A character of UTF-8 takes at most four bytes. */
-const largest = 4 * longestBundle;
+/** A character takes at most four bytes in UTF-8. */
+const maxFileBytes = 4 * maxBundleLength;
 
-/** @throws BatonError InputInvalid when there is no such file, or it is larger than any bundle. */
-const read = (file: string): Buffer => {
+/** @throws BatonError InputInvalid if the file does not exist, or is larger than any bundle. */
+const readBundleFile = (file: string): Buffer => {
   try {
-    const found = statSync(file);
-    if (!found.isFile() || found.size > largest) {
-      throw new Error(found.isFile() ? `it has ${found.size} bytes` : 'it is not a file');
+    const stats = statSync(file);
+    if (!stats.isFile() || stats.size > maxFileBytes) {
+      throw new Error(stats.isFile() ? `it has ${stats.size} bytes` : 'it is not a file');
     }
     return readFileSync(file);
   } catch (cause) {
@@ -31,9 +31,10 @@ const read = (file: string): Buffer => {
 };
 
 /**
- * What a mail client or an editor changed. No hash covers these, so the records are still judged.
+ * Lists what a mail client or an editor has changed. No hash covers these, so the records are still
+ * checked.
  */
-const resavedIn = (bytes: Buffer, text: string): string[] => [
+const detectResave = (bytes: Buffer, text: string): string[] => [
   ...(encodingOf(bytes) === 'utf-8' && bytes[0] !== 0xef
     ? []
     : ['its encoding or byte-order mark']),
@@ -41,11 +42,11 @@ const resavedIn = (bytes: Buffer, text: string): string[] => [
   ...(text.endsWith('}\n') ? [] : ['the end of its last line']),
 ];
 
-const words = { holds: 'holds', broken: 'BROKEN', unknown: 'unknown' } as const;
-const lineOf = ({ claim, state, sentence }: Claim): string =>
-  `  ${words[state].padEnd(8)} ${claim.padEnd(14)} ${sentence}`;
+const stateLabels = { holds: 'holds', broken: 'BROKEN', unknown: 'unknown' } as const;
+const formatClaim = ({ claim, state, sentence }: Claim): string =>
+  `  ${stateLabels[state].padEnd(8)} ${claim.padEnd(14)} ${sentence}`;
 
-const meaning = (expected: boolean | null): string[] => [
+const describeGuarantee = (expected: boolean | null): string[] => [
   ...(expected === true
     ? ['It proves that no record was changed, removed, moved or added since this hash was printed.']
     : [
@@ -55,7 +56,7 @@ const meaning = (expected: boolean | null): string[] => [
 ];
 
 /**
- * Whether a bundle is whole and agrees with itself. Asks nobody: it needs the file alone.
+ * `baton verify-bundle`: checks offline that a bundle is complete and consistent.
  * @throws BatonError InputInvalid.
  */
 export const verifyBundle = (
@@ -66,11 +67,11 @@ export const verifyBundle = (
     options.expect === undefined
       ? null
       : parseWith(hash, options.expect, { what: '--expect', code: 'InputInvalid' });
-  const bytes = read(file);
+  const bytes = readBundleFile(file);
   const text = decodeText(bytes);
-  const resaved = resavedIn(bytes, text);
-  const found = checkBundle(text.trimEnd().endsWith('}') ? `${text.trimEnd()}\n` : text);
-  const nothing = {
+  const resaved = detectResave(bytes, text);
+  const check = checkBundle(text.trimEnd().endsWith('}') ? `${text.trimEnd()}\n` : text);
+  const emptyResult = {
     file,
     ok: false,
     broken: null,
@@ -80,46 +81,46 @@ export const verifyBundle = (
     expected: null,
     claims: [],
   };
-  if (!found.ok) {
-    const where = found.line === null ? '' : `Line ${found.line}: `;
+  if (!check.ok) {
+    const where = check.line === null ? '' : `Line ${check.line}: `;
     return {
       lines: [
         `BROKEN: ${file} is not what was written.`,
-        `  ${where}${found.why}.`,
+        `  ${where}${check.why}.`,
         '  next: find another copy of it; trust nothing in this one',
       ],
-      json: { ...nothing, broken: { line: found.line, why: found.why } },
+      json: { ...emptyResult, broken: { line: check.line, why: check.why } },
       exitCode: exitCodes.bundleBroken,
     };
   }
-  const { last } = found.head;
-  const claims = claimsOf(found.records);
+  const { last } = check.head;
+  const claims = checkClaims(check.records);
   const asExpected = expected === null ? null : expected === last;
   const ok = asExpected !== false && claims.every(({ state }) => state !== 'broken');
-  const name = found.records.find(({ kind }) => kind === 'execution')?.content['execution'];
+  const name = check.records.find(({ kind }) => kind === 'execution')?.content['execution'];
   const execution = typeof name === 'string' ? name : null;
   return {
     lines: [
-      `${ok ? 'Sound' : 'BROKEN'}: ${found.records.length} records of ${execution ?? 'no execution'}, chained to the last.`,
+      `${ok ? 'Sound' : 'BROKEN'}: ${check.records.length} records of ${execution ?? 'no execution'}, chained to the last.`,
       ...(asExpected === false
         ? [
-            `  ${words.broken.padEnd(8)} ${'last hash'.padEnd(14)} It is ${last}, not the one that was expected.`,
+            `  ${stateLabels.broken.padEnd(8)} ${'last hash'.padEnd(14)} It is ${last}, not the one that was expected.`,
           ]
         : []),
-      ...claims.map(lineOf),
+      ...claims.map(formatClaim),
       ...(resaved.length === 0
         ? []
         : [`The file was saved again, which changed ${resaved.join(' and ')}.`]),
       `Last hash: ${last}`,
       ...(ok
-        ? meaning(asExpected)
+        ? describeGuarantee(asExpected)
         : ['  next: find another copy of it; trust nothing in this one']),
     ],
     json: {
-      ...nothing,
+      ...emptyResult,
       ok,
       execution,
-      records: found.records.length,
+      records: check.records.length,
       last,
       expected: asExpected,
       claims,

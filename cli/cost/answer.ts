@@ -1,6 +1,6 @@
 import { registry } from '../../chains/registry.ts';
 import type { CommandResult } from '../output.ts';
-import { readText, valueOf } from '../plan/text.ts';
+import { readValidatorsText, parseYaml } from '../plan/text.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { countMinute } from './minute.ts';
@@ -72,6 +72,6 @@ export const costOfFile = async (
   file: string,
   blockMs: number | undefined,
 ): Promise<CommandResult<'cost'>> => {
-  const { validators } = parseDraftFile(valueOf(await readText(file), file), registry);
+  const { validators } = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
   return costOf(validators, blockMs);
 };

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import {
-  countsOf,
+  countByState,
   fail,
   healthStates,
   diagnose,
   ok,
   checkObserved,
-  worstOf,
+  findWorstState,
   type Finding,
   type HealthState,
 } from './finding.ts';
@@ -49,7 +49,7 @@ test('only a value is checked: an unread one is unknown, and a broken one fails'
 describe('findings', () => {
   test('are counted', () => {
     expect(
-      countsOf(
+      countByState(
         findings(
           ...healthStates,
           'warn',
@@ -76,6 +76,6 @@ describe('findings', () => {
     [['ok', 'unknown', 'warn'], 'unknown'],
     [['unknown', 'fail', 'ok'], 'fail'],
   ])('%j are %s', (states, worst) => {
-    expect(worstOf(findings(...states))).toBe(worst);
+    expect(findWorstState(findings(...states))).toBe(worst);
   });
 });

@@ -36,7 +36,7 @@ export const diagnose = (state: HealthState, sentence: string, next: string): Di
 });
 export const fail = (sentence: string, next: string): Diagnosis => diagnose('fail', sentence, next);
 
-export const valueOf = <T>(observed: Observed<T>): T | undefined =>
+export const observedValue = <T>(observed: Observed<T>): T | undefined =>
   'value' in observed ? observed.value : undefined;
 
 type Unobserved = Exclude<Observed<never>, { readonly value: never }>;
@@ -50,7 +50,9 @@ export const checkObserved = <T>(
   check: (value: T) => Diagnosis,
 ): Diagnosis => ('value' in observed ? check(observed.value) : diagnoseUnobserved(observed, next));
 
-export const countsOf = (findings: readonly Finding[]): Readonly<Record<HealthState, number>> => {
+export const countByState = (
+  findings: readonly Finding[],
+): Readonly<Record<HealthState, number>> => {
   const count = (state: HealthState): number =>
     findings.filter((finding) => finding.state === state).length;
   return {
@@ -63,8 +65,8 @@ export const countsOf = (findings: readonly Finding[]): Readonly<Record<HealthSt
 };
 
 /** An unknown result is worse than a warning, because it could hide a failure. */
-export const worstOf = (findings: readonly Finding[]): 'ok' | 'fail' | 'unknown' => {
-  const counts = countsOf(findings);
+export const findWorstState = (findings: readonly Finding[]): 'ok' | 'fail' | 'unknown' => {
+  const counts = countByState(findings);
   if (counts.fail > 0) return 'fail';
   return counts.unknown > 0 ? 'unknown' : 'ok';
 };

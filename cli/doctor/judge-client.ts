@@ -12,7 +12,7 @@ import {
   diagnose,
   ok,
   checkObserved,
-  valueOf,
+  observedValue,
   type Diagnosis,
   type Finding,
   type Observed,
@@ -62,7 +62,7 @@ const checkSetting = ({ state, sentence, fix }: NonNullable<ClientSeen['setting'
   return state === 'on' ? fail(sentence, fix) : diagnose('unchecked', sentence, fix);
 };
 
-export const judgeClients = (
+export const checkClients = (
   config: ValidatorConfig,
   clients: Readonly<Record<NodeId, Observed<ClientSeen | undefined>>>,
 ): Finding[] => {
@@ -75,7 +75,7 @@ export const judgeClients = (
       checkObserved(observed, `baton status ${config.id}`, (client) =>
         checkRelease(client, tested, config.id),
       );
-    const setting = valueOf(observed)?.setting;
+    const setting = observedValue(observed)?.setting;
     const check = setting?.sentence.startsWith(noProofPrefix) ? 'stop-proof' : 'client-settings';
     return [
       ...(release ? [{ check: 'client', ...subject, ...release }] : []),

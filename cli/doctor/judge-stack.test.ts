@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, cedar, configOf } from '../../test/support/core.ts';
 import type { Finding } from './finding.ts';
-import { judgeDeployed, judgeMachines } from './judge-stack.ts';
+import { checkDeployment, checkMachines } from './judge-stack.ts';
 import type { AlarmFacts, StackFacts, ValidatorFacts } from './stack-reader.ts';
 
 const nowMs = epochMs(1_700_000_000_000);
@@ -37,12 +37,12 @@ const summarize = (check: string, findings: readonly Finding[]): string[] =>
     .filter((one) => one.check === check)
     .map(({ state, sentence }) => `${state}: ${sentence}`);
 const checkStack = (check: string, of: Partial<StackFacts> = {}): string | undefined =>
-  summarize(check, judgeDeployed(facts(of), nowMs))[0];
+  summarize(check, checkDeployment(facts(of), nowMs))[0];
 
 describe('the stack', () => {
   test('passes when it is healthy', () => {
     expect(
-      judgeDeployed(facts(), nowMs).map(({ check, sentence }) => `${check}: ${sentence}`),
+      checkDeployment(facts(), nowMs).map(({ check, sentence }) => `${check}: ${sentence}`),
     ).toEqual([
       'documents: baton-fence, baton-rejoin match this version of Baton.',
       'custody-key: The custody key is enabled. Only a key release can test its grants.',
@@ -54,7 +54,7 @@ describe('the stack', () => {
       'concurrency: Lambda runs 1000 functions at once here.',
     ]);
     expect(
-      judgeDeployed(facts(), nowMs).every(({ state, next }) => state === 'ok' && next === null),
+      checkDeployment(facts(), nowMs).every(({ state, next }) => state === 'ok' && next === null),
     ).toBe(true);
   });
   test('is unknown, and never ok, if AWS does not respond', () => {
@@ -68,7 +68,7 @@ describe('the stack', () => {
       schedules: unknown,
       clockAheadMs: unknown,
     };
-    const found = judgeDeployed(facts({ ...nothing, concurrency: unknown }), nowMs);
+    const found = checkDeployment(facts({ ...nothing, concurrency: unknown }), nowMs);
     expect(found.pop()).toMatchObject({ check: 'concurrency', state: 'unchecked' });
     expect(found.map(({ state }) => state)).toEqual(Array.from({ length: 7 }, () => 'unknown'));
     expect(found.every(({ next }) => next?.includes('docs/permissions.md'))).toBe(true);
@@ -181,10 +181,10 @@ describe('the machines', () => {
     ...of,
   });
   const about = (check: string, of: Partial<ValidatorFacts>, config = configOf()): string[] =>
-    summarize(check, judgeMachines(seen(of), config));
+    summarize(check, checkMachines(seen(of), config));
   test('pass when they are healthy', () => {
     expect(
-      judgeMachines(seen(), configOf()).map(
+      checkMachines(seen(), configOf()).map(
         ({ check, node, sentence }) => `${check} ${node ?? '-'}: ${sentence}`,
       ),
     ).toEqual([

@@ -9,7 +9,7 @@ import {
   checkObserved,
   type Finding,
   type Diagnosis,
-  valueOf,
+  observedValue,
 } from './finding.ts';
 import { checkKmsKeyUsable, checkKmsSigners } from './judge-kms.ts';
 import type { AlarmFacts, StackFacts, ValidatorFacts } from './stack-reader.ts';
@@ -70,7 +70,7 @@ const checkReach = (documents: StackFacts['documents'], validator: string): Diag
 const spareConcurrency = 20;
 
 const checkConcurrency = ({ concurrency, schedules }: StackFacts): Diagnosis => {
-  const limit = valueOf(concurrency);
+  const limit = observedValue(concurrency);
   // The roles of an earlier stack may not read the limit.
   if (limit === undefined) {
     return diagnose(
@@ -79,7 +79,7 @@ const checkConcurrency = ({ concurrency, schedules }: StackFacts): Diagnosis => 
       'aws lambda get-account-settings',
     );
   }
-  const needed = 2 * (valueOf(schedules)?.length ?? 0) + spareConcurrency;
+  const needed = 2 * (observedValue(schedules)?.length ?? 0) + spareConcurrency;
   if (limit >= needed) return ok(`Lambda runs ${limit} functions at once here.`);
   return diagnose(
     'warn',
@@ -148,7 +148,7 @@ const checkAlarmsEnabled = ({ alarms, runbooks, stack }: StackFacts, nowMs: Epoc
 /** Firing alarms are reported first, whatever else is wrong with the alarms. */
 const checkAlarms = (facts: StackFacts, nowMs: EpochMs): Diagnosis => {
   const enabled = checkAlarmsEnabled(facts, nowMs);
-  const firing = valueOf(facts.alarms)?.filter(({ state }) => state === 'ALARM') ?? [];
+  const firing = observedValue(facts.alarms)?.filter(({ state }) => state === 'ALARM') ?? [];
   if (firing.length === 0) return enabled;
   const sentence = `Firing now: ${joinNames(firing)}.`;
   const runbooks = facts.runbooks.filter((name) =>
@@ -207,7 +207,7 @@ const checkClock = ({ clockAheadMs }: StackFacts): Diagnosis =>
       : ok('This machine’s clock agrees with AWS’s.');
   });
 
-export const judgeDeployed = (facts: StackFacts, nowMs: EpochMs): Finding[] => {
+export const checkDeployment = (facts: StackFacts, nowMs: EpochMs): Finding[] => {
   const diagnoses: [string, Diagnosis][] = [
     ['documents', checkDocuments(facts)],
     ['custody-key', checkCustodyKey(facts)],
@@ -308,7 +308,7 @@ const checkMachine = (
   });
 
 /** Checks the machines of one validator, and whether its chain can be observed. */
-export const judgeMachines = (facts: ValidatorFacts, config: ValidatorConfig): Finding[] => {
+export const checkMachines = (facts: ValidatorFacts, config: ValidatorConfig): Finding[] => {
   const inSlack = config.policy.approvers.some((approver) => slackUserOf(approver) !== undefined);
   const diagnoses: [string, string | null, Diagnosis][] = [
     ['chain', null, checkChain(facts, config)],

@@ -15,19 +15,19 @@ import {
 } from '../../test/support/core.ts';
 import type { Finding } from './finding.ts';
 import {
-  judgeStack,
-  judgeValidator,
+  checkFleet,
+  checkValidatorReading,
   overdueDays,
-  type StackSeen,
-  type ValidatorSeen,
+  type FleetReading,
+  type ValidatorReading,
 } from './judge-validator.ts';
 
 const dayMs = 86_400_000;
 const now = epochMs(1_700_000_000_000);
 const ago = (days: number): number => now - days * dayMs;
 
-const stack = (of: Partial<StackSeen> = {}) =>
-  judgeStack(
+const stack = (of: Partial<FleetReading> = {}) =>
+  checkFleet(
     {
       table: { state: 'safe', sentence: 'One Region.' },
       caller: { value: robin },
@@ -52,7 +52,7 @@ const reportPair = (of: Parameters<typeof reportSnapshot>[1] = {}) => ({
   value: { before: reportSnapshot(1), after: reportSnapshot(2, of) },
 });
 
-const validatorReading = (of: Partial<ValidatorSeen> = {}): ValidatorSeen => ({
+const validatorReading = (of: Partial<ValidatorReading> = {}): ValidatorReading => ({
   validator: v,
   caller: { value: robin },
   config: { value: configOf() },
@@ -63,11 +63,11 @@ const validatorReading = (of: Partial<ValidatorSeen> = {}): ValidatorSeen => ({
   fenceTest: { value: undefined },
   vault: { value: true },
   quarantined: { value: [] },
-  looks: reportPair(),
+  reports: reportPair(),
   ...of,
 });
-const runValidatorChecks = (of: Partial<ValidatorSeen> = {}): Finding[] =>
-  judgeValidator(validatorReading(of), { nowMs: now, chains: registry });
+const runValidatorChecks = (of: Partial<ValidatorReading> = {}): Finding[] =>
+  checkValidatorReading(validatorReading(of), { nowMs: now, chains: registry });
 const findDiagnosis = (findings: readonly Finding[], check: string, node: string | null = null) => {
   const [one, ...more] = findings.filter(
     (finding) => finding.check === check && finding.node === node,
@@ -75,7 +75,7 @@ const findDiagnosis = (findings: readonly Finding[], check: string, node: string
   expect([check, one === undefined, more]).toEqual([check, false, []]);
   return [one?.state, one?.sentence, one?.next];
 };
-const diagnosisFor = (of: Partial<ValidatorSeen>, check: string, node: string | null = null) =>
+const diagnosisFor = (of: Partial<ValidatorReading>, check: string, node: string | null = null) =>
   findDiagnosis(runValidatorChecks(of), check, node);
 const login = 'Log in (for example: aws sso login) and run it again.';
 const restart = 'On that machine: sudo systemctl restart baton-guard@hub-1.service';
@@ -236,7 +236,7 @@ describe('a validator', () => {
       finding('builds', null, 'Every guard is build b1.'),
     ]);
   });
-  test.each<[ValidatorSeen['config'], string, string, string]>([
+  test.each<[ValidatorReading['config'], string, string, string]>([
     [{ value: undefined }, 'fail', 'It is not configured.', 'baton apply validators.yaml'],
     [{ unknown: 'No answer.' }, 'unknown', 'No answer.', 'baton status hub-1'],
     [{ broken: 'No hash.' }, 'fail', 'No hash.', 'baton status hub-1'],
@@ -254,7 +254,7 @@ describe('a validator', () => {
       history: unknown,
       fenceTest: unknown,
       vault: unknown,
-      looks: unknown,
+      reports: unknown,
     });
     for (const check of ['lease', 'pause', 'guards']) {
       expect(findDiagnosis(dark, check)).toEqual(['unknown', 'No answer.', 'baton status hub-1']);
@@ -288,7 +288,7 @@ describe('a validator', () => {
 
 describe('the lease', () => {
   const moving = { value: leaseOf({ phase: 'FENCED', term: t(2), claim: run('one') }) };
-  test.each<[string, Partial<ValidatorSeen>, unknown[]]>([
+  test.each<[string, Partial<ValidatorReading>, unknown[]]>([
     [
       'is not there',
       { lease: { value: undefined } },
@@ -382,28 +382,28 @@ describe('a guard', () => {
   const silent = { value: { before: reportSnapshot(2), after: reportSnapshot(2) } };
   test('that writes no new report is silent, and its last report is ignored', () => {
     for (const name of ['amber', 'birch']) {
-      expect(diagnosisFor({ looks: silent }, 'guard', name)).toEqual([
+      expect(diagnosisFor({ reports: silent }, 'guard', name)).toEqual([
         'fail',
         'Its guard has stopped reporting.',
         restart,
       ]);
-      expect(diagnosisFor({ looks: silent }, 'ready', name)).toEqual([
+      expect(diagnosisFor({ reports: silent }, 'ready', name)).toEqual([
         'unknown',
         'Unknown: there is no recent report.',
         restart,
       ]);
     }
     expect(
-      diagnosisFor({ looks: reportPair({ amber: { asks: [birch] } }) }, 'armed', 'amber')[1],
+      diagnosisFor({ reports: reportPair({ amber: { asks: [birch] } }) }, 'armed', 'amber')[1],
     ).toBe(
       'It stops by itself 15000 ms after it last read the lease, unless every other guard promises.',
     );
-    expect(diagnosisFor({ looks: silent }, 'armed', 'amber')).toEqual([
+    expect(diagnosisFor({ reports: silent }, 'armed', 'amber')).toEqual([
       'unknown',
       'Unknown: its guard is silent.',
       restart,
     ]);
-    expect(diagnosisFor({ looks: silent }, 'builds')).toEqual([
+    expect(diagnosisFor({ reports: silent }, 'builds')).toEqual([
       'unknown',
       'No guard reports its build.',
       'baton status hub-1',
@@ -412,7 +412,7 @@ describe('a guard', () => {
   test('that never reported', () => {
     expect(
       diagnosisFor(
-        { looks: { value: { before: {}, after: reportSnapshot(1, { birch: null }) } } },
+        { reports: { value: { before: {}, after: reportSnapshot(1, { birch: null }) } } },
         'guard',
         'birch',
       ),
@@ -429,24 +429,24 @@ describe('a guard', () => {
       diagnosisFor({ quarantined: { unknown: 'Not known: no answer.' } }, 'ready', 'birch'),
     ).toEqual(['unknown', 'Not known: no answer.', 'baton status hub-1']);
     expect(
-      diagnosisFor({ looks: reportPair({ birch: { height: 94 } }) }, 'ready', 'birch'),
+      diagnosisFor({ reports: reportPair({ birch: { height: 94 } }) }, 'ready', 'birch'),
     ).toEqual([
       'fail',
       'Not ready: it is 6 behind the head, at most 5 allowed.',
       'baton status hub-1',
     ]);
     expect(
-      diagnosisFor({ looks: reportPair({ amber: { height: 106 } }) }, 'ready', 'birch')[0],
+      diagnosisFor({ reports: reportPair({ amber: { height: 106 } }) }, 'ready', 'birch')[0],
     ).toBe('fail');
     expect(
-      diagnosisFor({ looks: reportPair({ birch: { height: 110 } }) }, 'ready', 'amber')[0],
+      diagnosisFor({ reports: reportPair({ birch: { height: 110 } }) }, 'ready', 'amber')[0],
     ).toBe('fail');
     expect(
-      diagnosisFor({ looks: reportPair({ amber: { height: null } }) }, 'ready', 'birch')[0],
+      diagnosisFor({ reports: reportPair({ amber: { height: null } }) }, 'ready', 'birch')[0],
     ).toBe('ok');
     expect(
       diagnosisFor(
-        { looks: reportPair({ amber: { height: 300, sequence: 1 } }) },
+        { reports: reportPair({ amber: { height: 300, sequence: 1 } }) },
         'ready',
         'birch',
       )[0],
@@ -454,7 +454,7 @@ describe('a guard', () => {
   });
   test('of another build gives one finding for all nodes', () => {
     const withBuild = (build: string) =>
-      runValidatorChecks({ looks: reportPair({ birch: { build } }) });
+      runValidatorChecks({ reports: reportPair({ birch: { build } }) });
     expect(findDiagnosis(withBuild('b2 (protocols 1-2)'), 'builds')[0]).toBe('ok');
     const two = withBuild('b3 (protocols 2-3)');
     expect(findDiagnosis(two, 'builds')).toEqual([
@@ -464,10 +464,10 @@ describe('a guard', () => {
     ]);
     expect(findDiagnosis(two, 'ready', 'birch')[0]).toBe('ok');
   });
-  test.each<[string, Partial<ValidatorSeen>, unknown[]]>([
+  test.each<[string, Partial<ValidatorReading>, unknown[]]>([
     [
       'is not armed',
-      { looks: reportPair({ amber: { armed: false } }) },
+      { reports: reportPair({ amber: { armed: false } }) },
       [
         'fail',
         'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
@@ -476,7 +476,7 @@ describe('a guard', () => {
     ],
     [
       'is armed for another term',
-      { looks: reportPair({ amber: { armedTerm: t(2) } }) },
+      { reports: reportPair({ amber: { armedTerm: t(2) } }) },
       [
         'fail',
         'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
@@ -492,7 +492,7 @@ describe('a guard', () => {
       'holds by policy',
       {
         config: { value: configOf((one) => (one['policy'] = { onControlPlaneLoss: 'hold' })) },
-        looks: reportPair({ amber: { armed: false } }),
+        reports: reportPair({ amber: { armed: false } }),
       },
       ['ok', 'By policy it keeps signing when it cannot read the lease.', null],
     ],
@@ -500,7 +500,7 @@ describe('a guard', () => {
     expect(diagnosisFor(of, 'armed', 'amber')).toEqual(expected);
   });
   test('is not checked for being armed if there is no lease', () => {
-    const checks = (of: Partial<ValidatorSeen>): string[] =>
+    const checks = (of: Partial<ValidatorReading>): string[] =>
       runValidatorChecks(of).map(({ check, node }) =>
         check === 'armed' ? `armed ${String(node)}` : check,
       );

@@ -19,7 +19,7 @@ import {
   ok,
   checkObserved,
   diagnoseUnobserved,
-  valueOf,
+  observedValue,
   type Finding,
   type Observed,
   type Diagnosis,
@@ -35,7 +35,7 @@ import {
 /** Checks whether a failover could succeed now. Pure: doctor.ts does the I/O. */
 
 /** The state that all validators share. */
-export interface StackSeen {
+export interface FleetReading {
   readonly table: {
     readonly state: 'safe' | 'unsafe' | 'unknown';
     readonly sentence: string;
@@ -50,7 +50,7 @@ export interface StackSeen {
   readonly acknowledgedMs: Observed<number | null>;
 }
 
-export interface ValidatorSeen {
+export interface ValidatorReading {
   readonly validator: ValidatorId;
   readonly caller: Observed<string>;
   readonly config: Observed<ValidatorConfig | undefined>;
@@ -66,7 +66,7 @@ export interface ValidatorSeen {
   /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: Observed<readonly NodeId[]>;
   /** The nodes' reports, read twice, some seconds apart. */
-  readonly looks: Observed<{ readonly before: ReportSnapshot; readonly after: ReportSnapshot }>;
+  readonly reports: Observed<{ readonly before: ReportSnapshot; readonly after: ReportSnapshot }>;
 }
 
 /** Days until a drill or an alert test is overdue. The stack's alarms have the same defaults. */
@@ -74,7 +74,7 @@ export const overdueDays = { drill: 90, alertTest: 30 } as const;
 
 const tableStates = { safe: 'ok', unsafe: 'fail', unknown: 'unknown' } as const;
 
-export const judgeStack = (reading: StackSeen, nowMs: EpochMs): Finding[] => {
+export const checkFleet = (reading: FleetReading, nowMs: EpochMs): Finding[] => {
   const { table, fleet } = reading;
   const safe = table.state === 'safe';
   const tableNext =
@@ -137,7 +137,7 @@ export const judgeStack = (reading: StackSeen, nowMs: EpochMs): Finding[] => {
 };
 
 const checkLease = (
-  { validator, lease, claimRunning }: ValidatorSeen,
+  { validator, lease, claimRunning }: ValidatorReading,
   config: ValidatorConfig,
 ): Diagnosis =>
   checkObserved(lease, `baton status ${validator}`, (found) => {
@@ -168,7 +168,7 @@ const checkLease = (
   });
 
 const checkDrill = (
-  { validator, history }: ValidatorSeen,
+  { validator, history }: ValidatorReading,
   { nodes, custody }: ValidatorConfig,
   nowMs: EpochMs,
 ): Diagnosis => {
@@ -191,7 +191,7 @@ const checkDrill = (
 };
 
 const checkFences = (
-  { validator, fenceTest }: ValidatorSeen,
+  { validator, fenceTest }: ValidatorReading,
   config: ValidatorConfig,
   nowMs: EpochMs,
 ): Diagnosis => {
@@ -212,11 +212,11 @@ const checkFences = (
 };
 
 const checkSealedKey = (
-  { validator, vault }: ValidatorSeen,
+  { validator, vault }: ValidatorReading,
   { kmsKey }: ValidatorConfig,
 ): Diagnosis => {
   if (kmsKey !== undefined) {
-    if (vault !== null && valueOf(vault) === true) {
+    if (vault !== null && observedValue(vault) === true) {
       return diagnose(
         'warn',
         'The key is in KMS, but the vault also holds a sealed key. Baton cannot tell whether they are the same.',
@@ -344,7 +344,7 @@ const checkGuards = (
   ];
 };
 
-const checkPause = ({ validator, pause }: ValidatorSeen): Diagnosis =>
+const checkPause = ({ validator, pause }: ValidatorReading): Diagnosis =>
   checkObserved(pause, `baton status ${validator}`, (found) =>
     found
       ? diagnose(
@@ -361,11 +361,11 @@ interface DoctorContext {
 }
 
 const runValidatorChecks = (
-  reading: ValidatorSeen,
+  reading: ValidatorReading,
   config: ValidatorConfig,
   { nowMs, chains }: DoctorContext,
 ): NamedDiagnosis[] => {
-  const { looks: reports } = reading;
+  const { reports } = reading;
   return [
     ['configuration', null, checkConfig(config, chains)],
     ['lease', null, checkLease(reading, config)],
@@ -380,7 +380,7 @@ const runValidatorChecks = (
     ...('value' in reports
       ? checkGuards(
           config,
-          { lease: valueOf(reading.lease), quarantined: reading.quarantined },
+          { lease: observedValue(reading.lease), quarantined: reading.quarantined },
           reports.value,
         )
       : [
@@ -394,9 +394,12 @@ const runValidatorChecks = (
 };
 
 /** If the validator's configuration cannot be read, that is the only finding. */
-export const judgeValidator = (reading: ValidatorSeen, context: DoctorContext): Finding[] => {
+export const checkValidatorReading = (
+  reading: ValidatorReading,
+  context: DoctorContext,
+): Finding[] => {
   const { validator } = reading;
-  const config = valueOf(reading.config);
+  const config = observedValue(reading.config);
   const missing = (): Diagnosis => fail('It is not configured.', 'baton apply validators.yaml');
   const diagnoses = config
     ? runValidatorChecks(reading, config, context)

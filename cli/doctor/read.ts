@@ -8,10 +8,10 @@ import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
 import { getExpectedPublicKey } from '../kms-key.ts';
-import { valueOf } from '../plan/text.ts';
+import { parseYaml } from '../plan/text.ts';
 import type { Observed } from './finding.ts';
 import type { KmsKeyFacts } from './judge-kms.ts';
-import type { DocumentFacts, StackFacts, ValidatorFacts, StackLook } from './stack-reader.ts';
+import type { DocumentFacts, StackFacts, ValidatorFacts, StackReader } from './stack-reader.ts';
 
 /** Reads the facts that check-stack.ts checks. */
 
@@ -23,7 +23,7 @@ export const documentNames = ['fence', 'rejoin', 'inspect'] as const;
  * Turns a BatonError into an unknown or broken observation. Any other error is a bug, and is
  * rethrown.
  */
-export const seenOf = async <T>(read: Promise<T>): Promise<Observed<T>> => {
+export const observe = async <T>(read: Promise<T>): Promise<Observed<T>> => {
   try {
     return { value: await read };
   } catch (error) {
@@ -34,11 +34,11 @@ export const seenOf = async <T>(read: Promise<T>): Promise<Observed<T>> => {
   }
 };
 
-const compareDocuments = (reader: StackLook, signal: AbortSignal): Promise<DocumentFacts[]> =>
+const compareDocuments = (reader: StackReader, signal: AbortSignal): Promise<DocumentFacts[]> =>
   Promise.all(
     documentNames.map(async (name) => {
       const file = join(root, 'infra', 'documents', `${name}.yaml`);
-      const local = valueOf(await readFile(file, 'utf8'), file);
+      const local = parseYaml(await readFile(file, 'utf8'), file);
       const fullName = `${reader.stack}-${name}`;
       const deployed = await reader.document(fullName, signal);
       return {
@@ -56,7 +56,7 @@ const listRunbooks = async (): Promise<string[]> =>
 
 export const readDeployed = async (context: Context): Promise<StackFacts> => {
   const signal = context.clock.timeout(readMs);
-  const { look: reader } = context;
+  const { stackReader: reader } = context;
   const [
     documents,
     keyState,
@@ -68,14 +68,14 @@ export const readDeployed = async (context: Context): Promise<StackFacts> => {
     concurrency,
     runbooks,
   ] = await Promise.all([
-    seenOf(compareDocuments(reader, signal)),
-    seenOf(reader.keyState(signal)),
-    seenOf(context.secrets.look(signal)),
-    seenOf(reader.alarms(signal)),
-    seenOf(reader.subscriptions(signal)),
-    seenOf(reader.schedules(signal)),
-    seenOf(reader.clockAheadMs(signal)),
-    seenOf(reader.concurrency(signal)),
+    observe(compareDocuments(reader, signal)),
+    observe(reader.keyState(signal)),
+    observe(context.secrets.look(signal)),
+    observe(reader.alarms(signal)),
+    observe(reader.subscriptions(signal)),
+    observe(reader.schedules(signal)),
+    observe(reader.clockAheadMs(signal)),
+    observe(reader.concurrency(signal)),
     listRunbooks(),
   ]);
   return {
@@ -99,29 +99,30 @@ const readKmsKey = async (
 ): Promise<KmsKeyFacts | null> => {
   if (config.kmsKey === undefined) return null;
   const [key, policy] = await Promise.all([
-    seenOf(kmsKeys.read(config.kmsKey, signal)),
-    seenOf(kmsKeys.policy(config.kmsKey, signal)),
+    observe(kmsKeys.read(config.kmsKey, signal)),
+    observe(kmsKeys.policy(config.kmsKey, signal)),
   ]);
   return { key, policy, publicKey: getExpectedPublicKey(config) };
 };
 
 /** Many nodes share a site, whose documents are read once. */
-const documentsBySite = new WeakMap<StackLook, Promise<Observed<DocumentFacts[]>>>();
+const documentsBySite = new WeakMap<StackReader, Promise<Observed<DocumentFacts[]>>>();
 
 const readRemoteSites = async (
-  reader: StackLook,
+  reader: StackReader,
   { nodes }: ValidatorConfig,
   signal: AbortSignal,
 ): Promise<NonNullable<ValidatorFacts['remoteNodes']>> => {
   const entries = nodes.map(async (node) => {
     const siteReader = reader.at(node);
     if (!siteReader) return [];
-    const reading = documentsBySite.get(siteReader) ?? seenOf(compareDocuments(siteReader, signal));
+    const reading =
+      documentsBySite.get(siteReader) ?? observe(compareDocuments(siteReader, signal));
     documentsBySite.set(siteReader, reading);
     const [documents, agents, machines] = await Promise.all([
       reading,
-      seenOf(siteReader.agents([node.id], signal)),
-      seenOf(siteReader.machines([node.id], signal)),
+      observe(siteReader.agents([node.id], signal)),
+      observe(siteReader.machines([node.id], signal)),
     ]);
     return [[node.id, { documents, agents, machines }] as const];
   });
@@ -133,14 +134,14 @@ export const readMachines = async (
   config: ValidatorConfig,
 ): Promise<ValidatorFacts> => {
   const signal = context.clock.timeout(readMs);
-  const { look: reader, records, chains } = context;
+  const { stackReader: reader, records, chains } = context;
   const nodes = config.nodes.map(({ id }) => id);
   const [away, agents, machines, watched, head, kmsKey] = await Promise.all([
     readRemoteSites(reader, config, signal),
-    seenOf(reader.agents(nodes, signal)),
-    seenOf(reader.machines(nodes, signal)),
-    seenOf(records.readWatch(config.id, 'home', signal).then((found) => found?.state)),
-    seenOf(chains.getHead(config, signal)),
+    observe(reader.agents(nodes, signal)),
+    observe(reader.machines(nodes, signal)),
+    observe(records.readWatch(config.id, 'home', signal).then((found) => found?.state)),
+    observe(chains.getHead(config, signal)),
     readKmsKey(context, config, signal),
   ]);
   return { stack: reader.stack, remoteNodes: away, agents, machines, watched, head, kmsKey };
@@ -152,7 +153,7 @@ export const readClients = async (
 ): Promise<Record<NodeId, Observed<ClientSeen | undefined>>> => {
   const signal = clock.timeout(readMs);
   const entries = nodes.map(
-    async (node) => [node.id, await seenOf(records.readClient(id, node.id, signal))] as const,
+    async (node) => [node.id, await observe(records.readClient(id, node.id, signal))] as const,
   );
   return Object.fromEntries(await Promise.all(entries));
 };

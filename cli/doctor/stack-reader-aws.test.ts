@@ -10,8 +10,8 @@ import { LambdaClient } from '@aws-sdk/client-lambda';
 import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, cedar } from '../../test/support/core.ts';
 import { someSignal } from '../../test/support/wire.ts';
-import type { StackLook } from './stack-reader.ts';
-import { lookBySdk } from './stack-reader-aws.ts';
+import type { StackReader } from './stack-reader.ts';
+import { createStackReader } from './stack-reader-aws.ts';
 
 /** Uses the real SDK clients, and intercepts their requests before they are sent. */
 
@@ -48,7 +48,7 @@ const stsWithDate = (date: string | undefined): STSClient => {
 const setUp = (
   respond: (requests: SentRequest, index: number) => Reply,
   of: { topic?: string; sts?: STSClient } = {},
-): { look: StackLook; asked: SentRequest[] } => {
+): { look: StackReader; asked: SentRequest[] } => {
   const requests: SentRequest[] = [];
   const client = <
     C extends { middlewareStack: { add: (middleware: never, options: never) => void } },
@@ -68,7 +68,7 @@ const setUp = (
     return made;
   };
   const options = { region: 'us-east-1', credentials: { accessKeyId: 'x', secretAccessKey: 'x' } };
-  const reader = lookBySdk({
+  const reader = createStackReader({
     clients: {
       ssm: client(new SSMClient(options)),
       kms: client(new KMSClient(options)),
@@ -227,9 +227,9 @@ describe('reads', () => {
 });
 
 describe('a failure', () => {
-  const refusing = (): StackLook =>
+  const refusing = (): StackReader =>
     setUp(() => namedError('AccessDeniedException'), { topic: 'arn:t' }).look;
-  test.each<[string, (reader: StackLook) => Promise<unknown>]>([
+  test.each<[string, (reader: StackReader) => Promise<unknown>]>([
     ['ssm:GetDocument of x', (reader) => reader.document('x', signal)],
     ['kms:DescribeKey', (reader) => reader.keyState(signal)],
     ['cloudwatch:DescribeAlarms', (reader) => reader.alarms(signal)],

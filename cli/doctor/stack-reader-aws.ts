@@ -14,11 +14,11 @@ import type { Elsewhere } from '../../adapters/aws/reach.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import type { AlarmFacts, MachineFacts, StackLook } from './stack-reader.ts';
+import type { AlarmFacts, MachineFacts, StackReader } from './stack-reader.ts';
 
 /** Implements StackReader with the AWS SDK. */
 
-export interface LookClients {
+export interface ReaderClients {
   readonly ssm: SSMClient;
   readonly kms: KMSClient;
   readonly cloudwatch: CloudWatchClient;
@@ -30,8 +30,8 @@ export interface LookClients {
 }
 
 export interface ReaderOptions {
-  readonly clients: LookClients;
-  readonly elsewhere?: Elsewhere<Pick<LookClients, 'ssm' | 'ec2'>>;
+  readonly clients: ReaderClients;
+  readonly elsewhere?: Elsewhere<Pick<ReaderClients, 'ssm' | 'ec2'>>;
   readonly stack: string;
   readonly keyId: string;
   readonly topic: string | undefined;
@@ -115,7 +115,7 @@ const readAlarms = (
 const readSubscriptions = async (
   { clients, topic }: ReaderOptions,
   signal: AbortSignal,
-): ReturnType<StackLook['subscriptions']> => {
+): ReturnType<StackReader['subscriptions']> => {
   if (topic === undefined) return null;
   const all = await readAllPages('sns:ListSubscriptionsByTopic', async (token) => {
     const response = await clients.sns.send(
@@ -194,9 +194,9 @@ const readMachine = async (
   }
 };
 
-export const lookBySdk = (options: ReaderOptions): StackLook => {
+export const createStackReader = (options: ReaderOptions): StackReader => {
   const { clients, stack, keyId } = options;
-  const siteReaders = new Map<object, StackLook>();
+  const siteReaders = new Map<object, StackReader>();
   return {
     stack,
     at: (site) => {
@@ -204,7 +204,7 @@ export const lookBySdk = (options: ReaderOptions): StackLook => {
       if (siteClients && !siteReaders.has(siteClients)) {
         siteReaders.set(
           siteClients,
-          lookBySdk({ ...options, clients: { ...clients, ...siteClients } }),
+          createStackReader({ ...options, clients: { ...clients, ...siteClients } }),
         );
       }
       return siteClients && siteReaders.get(siteClients);

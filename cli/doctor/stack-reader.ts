@@ -27,13 +27,13 @@ export interface MachineFacts {
   readonly hibernates?: boolean;
 }
 
-export interface StackLook {
+export interface StackReader {
   /** The stack's name, taken from the prefix of the state machine's name. */
   readonly stack: string;
   /**
    * A reader for the documents, agents and machines of another site. Undefined for the home site.
    */
-  at(site: NamedSite): StackLook | undefined;
+  at(site: NamedSite): StackReader | undefined;
   /** The account's unreserved Lambda concurrency. */
   concurrency(signal: AbortSignal): Promise<number>;
   /** The parsed content of an SSM document. */

@@ -58,7 +58,7 @@ export const diagnoseWatchers = (
   });
 };
 
-export const judgeWatchers = (facts: StackFacts, configs: readonly ValidatorConfig[]): Finding => ({
+export const checkWatchers = (facts: StackFacts, configs: readonly ValidatorConfig[]): Finding => ({
   check: 'watchers',
   validator: null,
   node: null,

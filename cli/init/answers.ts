@@ -37,7 +37,7 @@ const nodeAnswers = z.strictObject({
 export type InitAnswers = z.infer<typeof validatorAnswers> | z.infer<typeof nodeAnswers>;
 
 /** @throws BatonError InputInvalid, which names the invalid field. */
-export const answersIn = (text: string, file: string): InitAnswers => {
+export const parseAnswers = (text: string, file: string): InitAnswers => {
   let value: unknown;
   try {
     value = JSON.parse(text);

@@ -8,7 +8,7 @@ import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
-import { documentOf, valueOf } from '../plan/text.ts';
+import { parseYamlDocument, parseYaml } from '../plan/text.ts';
 import type { InitAnswers } from './answers.ts';
 
 /** Builds the text of validators.yaml from the answers, and writes files atomically. */
@@ -34,18 +34,18 @@ const formatWithComments = (document: Document): string => {
   return document.toString(format);
 };
 
-export interface Made {
+export interface Draft {
   readonly text: string;
   readonly file: ValidatorsFile;
 }
 
-const toDraft = (text: string, file: string): Made => ({
+const toDraft = (text: string, file: string): Draft => ({
   text,
-  file: parseDraftFile(valueOf(text, file), registry),
+  file: parseDraftFile(parseYaml(text, file), registry),
 });
 
 /** Creates a file with only this validator. @throws BatonError as `apply` would. */
-export const newFile = (answers: InitAnswers, file: string): Made => {
+export const createDraft = (answers: InitAnswers, file: string): Draft => {
   if (!('validator' in answers)) {
     throw new BatonError('InputInvalid', 'a node can only be added to an existing file', {
       field: '--add',
@@ -77,9 +77,9 @@ const addNode = (
  * Adds one validator or node to the file. Comments are kept, and nothing else changes.
  * @throws BatonError as `apply` would.
  */
-export const addedTo = (text: string, answers: InitAnswers, file: string): Made => {
-  const before = parseDraftFile(valueOf(text, file), registry);
-  const document = documentOf(text, file);
+export const addToDraft = (text: string, answers: InitAnswers, file: string): Draft => {
+  const before = parseDraftFile(parseYaml(text, file), registry);
+  const document = parseYamlDocument(text, file);
   if ('node' in answers) addNode(document, answers.node, before);
   else if (isSeq(document.get('validators'))) {
     document.addIn(['validators'], document.createNode(answers.validator));
@@ -109,7 +109,7 @@ const alreadyExists = (file: string): BatonError =>
   });
 
 /** @returns undefined if the file does not exist. */
-export const textOf = async (file: string): Promise<string | undefined> => {
+export const readOptionalText = async (file: string): Promise<string | undefined> => {
   try {
     return decodeText(await readFile(file));
   } catch (cause) {
@@ -123,7 +123,7 @@ export const textOf = async (file: string): Promise<string | undefined> => {
 
 /** @throws BatonError InputInvalid if the file exists and must not be replaced. */
 export const requireFree = async (file: string, force: boolean): Promise<void> => {
-  if (!force && (await textOf(file)) !== undefined) throw alreadyExists(file);
+  if (!force && (await readOptionalText(file)) !== undefined) throw alreadyExists(file);
 };
 
 /** What a write may replace: exactly this text, no file (null), or anything (`--force`). */
@@ -147,7 +147,7 @@ const writeViaTempFile = async (
     await handle.close();
     // Unlike a rename, a link fails if the file was created in the meantime.
     if (overwrite !== 'anything' && overwrite.exactly === null) await link(tempFile, target);
-    else if (overwrite !== 'anything' && (await textOf(target)) !== overwrite.exactly) {
+    else if (overwrite !== 'anything' && (await readOptionalText(target)) !== overwrite.exactly) {
       throw new BatonError(
         'PlanChanged',
         `${file} was changed in the meantime; nothing was written`,
@@ -168,7 +168,7 @@ const writeViaTempFile = async (
  * Writes the whole file or nothing.
  * @throws BatonError InputInvalid, PlanChanged or ConfigInvalid.
  */
-export const writeWhole = async (
+export const writeAtomically = async (
   text: string,
   file: string,
   overwrite: Overwrite,

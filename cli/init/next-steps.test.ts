@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { amber, birch, configOf } from '../../test/support/core.ts';
-import { nodeSteps } from './next-steps.ts';
+import { buildNodeSteps } from './next-steps.ts';
 
 const buildGuardFile = (onControlPlaneLoss: string) => {
   const config = configOf((one) => {
@@ -8,7 +8,7 @@ const buildGuardFile = (onControlPlaneLoss: string) => {
   });
   const [node] = config.nodes;
   if (!node) throw new Error('no node');
-  return nodeSteps(config, node, {}).guard;
+  return buildNodeSteps(config, node, {}).guard;
 };
 
 test('with the policy ask, a guard’s file lists every other node as a peer', () => {

@@ -16,7 +16,7 @@ export interface GuardStack {
 /**
  * Each node's guard file is kept beside validators.yaml, under the name that it has on the node.
  */
-export const guardFileOf = (out: string, validator: string, node: string): string =>
+export const guardFilePath = (out: string, validator: string, node: string): string =>
   join(dirname(out), 'guards', node, `${validator}.json`);
 
 export interface Install {
@@ -80,7 +80,7 @@ export const listPolicyOutputs = ({ custody, kmsKey }: ValidatorConfig): string[
   ...(kmsKey === undefined ? [] : ['SigningNodePolicyArn']),
 ];
 
-export const nodeSteps = (
+export const buildNodeSteps = (
   config: ValidatorConfig,
   node: NodeConfig,
   install: Install,
@@ -129,7 +129,7 @@ const tagCommand = (id: string): string =>
 const formatNodeSteps = (config: ValidatorConfig, steps: NodeSteps, out: string): string[] => {
   if (steps.role === '') {
     return [
-      `${guardFileOf(out, config.id, steps.node)} configures the guard of ${steps.node}. Fill in any word in CAPITALS.`,
+      `${guardFilePath(out, config.id, steps.node)} configures the guard of ${steps.node}. Fill in any word in CAPITALS.`,
     ];
   }
   const missingFields = 'region' in steps.guard ? '' : 'region, table, keyId and ';
@@ -142,7 +142,7 @@ const formatNodeSteps = (config: ValidatorConfig, steps: NodeSteps, out: string)
       .map(([key, value]) => `Key=${key},Value=${value}`)
       .join(' ')}`,
     `    ${tagCommand(id)}   (STACK is the name of the stack; without it no fence reaches the machine)`,
-    `  ${guardFileOf(out, config.id, steps.node)} is its guard’s configuration. Fill in ${missingFields}any word in CAPITALS.`,
+    `  ${guardFilePath(out, config.id, steps.node)} is its guard’s configuration. Fill in ${missingFields}any word in CAPITALS.`,
     '  Copy it to the node with the folder guard/ of `baton eject`. Then, as root:',
     `    ${steps.install}`,
     `    It makes baton-guard@${config.id}.service, and a drop-in baton.conf that binds ${String(steps.guard['unit'])} to it.`,
@@ -165,7 +165,11 @@ const sealCommand = (config: ValidatorConfig): string =>
  * The commands to run next, in order.
  * @param enrolled true if a node joins an existing validator, whose key is already sealed.
  */
-export const commandsFor = (config: ValidatorConfig, file: string, enrolled: boolean): string[] => [
+export const listCommands = (
+  config: ValidatorConfig,
+  file: string,
+  enrolled: boolean,
+): string[] => [
   ...nodeAddCommands(config, file),
   ...(enrolled || config.kmsKey !== undefined ? [] : [sealCommand(config)]),
   `baton plan ${file}`,
@@ -176,7 +180,7 @@ export const commandsFor = (config: ValidatorConfig, file: string, enrolled: boo
   `baton doctor ${config.id} --vault`,
 ];
 
-export const stepLines = (
+export const formatNextSteps = (
   config: ValidatorConfig,
   nodes: readonly NodeSteps[],
   commands: readonly string[],

@@ -10,7 +10,7 @@ import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import { shortLease } from '../../core/config/short-lease.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { socket, unit, type InitAnswers, type draftNode } from './answers.ts';
-import { ask, askYes, splitList, promptUntilValid, type Terminal } from './terminal.ts';
+import { prompt, promptYesNo, splitList, promptUntilValid, type Terminal } from './terminal.ts';
 
 /**
  * The prompts of `baton init`. Each answer is validated by the schema of validators.yaml, and each
@@ -50,9 +50,9 @@ const parsers: Readonly<Record<string, (text: string) => unknown>> = {
 
 /** Prompts for every field that has no default, with the description from the chain's schema. */
 const promptChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']> => {
-  const kind = await ask(terminal, {
+  const kind = await prompt(terminal, {
     field: 'chain.kind',
-    about: `Kind of chain: ${Object.keys(registry).join(', ')} (systemd is any daemon)`,
+    text: `Kind of chain: ${Object.keys(registry).join(', ')} (systemd is any daemon)`,
     schema: z.enum(Object.keys(registry)),
     fallback: 'cometbft',
   });
@@ -63,9 +63,9 @@ const promptChain = async (terminal: Terminal): Promise<ValidatorDraft['chain']>
     const parse = parsers[schema.type] ?? String;
     const pasted = registry[kind]?.pasted?.[field];
     const read = (line: string): unknown => (pasted ? pasted(parse(line)) : parse(line));
-    given[field] = await ask(terminal, {
+    given[field] = await prompt(terminal, {
       field: `chain.${field}`,
-      about: schema.description ?? field,
+      text: schema.description ?? field,
       schema,
       read,
     });
@@ -82,67 +82,68 @@ const promptCustody = async (
 ): Promise<Custody> => {
   const rules = registry[chain.kind];
   if (rules?.arbiter?.(chain) !== true) return {};
-  const custody = await ask(terminal, {
+  const custody = await prompt(terminal, {
     field: 'custody',
-    about:
-      'Custody: release (the key moves to one node at a time) or gate (several nodes sign, each signature decided by the arbiter); it never changes',
+    text: 'Custody: release (the key moves to one node at a time) or gate (several nodes sign, each signature decided by the arbiter); it never changes',
     schema: validatorConfig.shape.custody.unwrap(),
     fallback: 'release',
   });
   if (custody === 'release' || rules.keyInKms !== true) {
     return custody === 'release' ? {} : { custody };
   }
-  const kmsKey = await ask(terminal, {
+  const kmsKey = await prompt(terminal, {
     field: 'kmsKey',
-    about: 'ARN of the KMS key that signs and never leaves KMS, or Enter for a key that is sealed',
+    text: 'ARN of the KMS key that signs and never leaves KMS, or Enter for a key that is sealed',
     schema: validatorConfig.shape.kmsKey.unwrap().or(z.literal('')),
   });
   return kmsKey === '' ? { custody } : { custody, kmsKey };
 };
 
 const promptSite = async (terminal: Terminal): Promise<NamedSite> => {
-  const account = await ask(terminal, {
+  const account = await prompt(terminal, {
     field: 'account',
-    about: 'Its AWS account, or Enter for the stack’s',
+    text: 'Its AWS account, or Enter for the stack’s',
     schema: accountId.or(z.literal('')),
   });
-  const region = await ask(terminal, {
+  const region = await prompt(terminal, {
     field: 'region',
-    about: 'Its AWS Region, or Enter for the stack’s',
+    text: 'Its AWS Region, or Enter for the stack’s',
     schema: regionName.or(z.literal('')),
   });
   return { ...(account === '' ? {} : { account }), ...(region === '' ? {} : { region }) };
 };
 
-export const askNode = async (terminal: Terminal): Promise<Node> => {
+export const promptNode = async (terminal: Terminal): Promise<Node> => {
   const { principal, url } = node.shape;
-  const nodeName = await ask(terminal, { field: 'name', about: 'Name of the node', schema: name });
-  const id = await ask(terminal, {
+  const nodeName = await prompt(terminal, {
+    field: 'name',
+    text: 'Name of the node',
+    schema: name,
+  });
+  const id = await prompt(terminal, {
     field: 'id',
-    about:
-      'Its instance id (i-…) or SSM managed node id (mi-…), or Enter for a machine that is not registered with AWS yet',
+    text: 'Its instance id (i-…) or SSM managed node id (mi-…), or Enter for a machine that is not registered with AWS yet',
     schema: z.literal('').or(nodeId),
   });
   const role =
     id === ''
       ? ''
-      : await ask(terminal, {
+      : await prompt(terminal, {
           field: 'principal',
-          about:
-            'Enter lets Baton make its role. For a role of your own: arn:aws:sts::ACCOUNT:assumed-role/ROLE/SESSION',
+          text: 'Enter lets Baton make its role. For a role of your own: arn:aws:sts::ACCOUNT:assumed-role/ROLE/SESSION',
           schema: z.literal('').or(principal),
         });
   const site = role === '' ? await promptSite(terminal) : {};
   const power =
     id.startsWith('i-') &&
-    (await askYes(
+    (await promptYesNo(
       terminal,
       'May EC2 switch it off when nothing else proves that it stopped?',
       true,
     ));
-  const endpoint = await ask(terminal, {
+  const endpoint = await prompt(terminal, {
     field: 'url',
-    about: 'Its own chain endpoint, or Enter for none',
+    text: 'Its own chain endpoint, or Enter for none',
     schema: url.or(z.literal('')),
   });
   return {
@@ -158,14 +159,17 @@ export const askNode = async (terminal: Terminal): Promise<Node> => {
 const promptNodes = async (
   terminal: Terminal,
 ): Promise<Pick<ValidatorDraft, 'nodes' | 'holder'>> => {
-  const nodes = [await askNode(terminal)];
-  while (nodes.length < maxNodes && (await askYes(terminal, 'Another node?', nodes.length < 2))) {
-    nodes.push(await askNode(terminal));
+  const nodes = [await promptNode(terminal)];
+  while (
+    nodes.length < maxNodes &&
+    (await promptYesNo(terminal, 'Another node?', nodes.length < 2))
+  ) {
+    nodes.push(await promptNode(terminal));
   }
   const names = nodes.map((entry) => entry.name);
-  const holder = await ask(terminal, {
+  const holder = await prompt(terminal, {
     field: 'holder',
-    about: 'Which node signs today?',
+    text: 'Which node signs today?',
     schema: z.enum(names),
     fallback: names[0] ?? '',
   });
@@ -173,24 +177,24 @@ const promptNodes = async (
 };
 
 const promptVantages = async (terminal: Terminal): Promise<ValidatorDraft['vantages']> => {
-  terminal.say(
+  terminal.print(
     'Vantages are endpoints that observe the chain. Name at least two that are not among the nodes.',
   );
   const vantages: ValidatorDraft['vantages'] = [];
   while (
     vantages.length < 2 ||
-    (vantages.length < maxVantages && (await askYes(terminal, 'Another vantage?', false)))
+    (vantages.length < maxVantages && (await promptYesNo(terminal, 'Another vantage?', false)))
   ) {
-    const vantageName = await ask(terminal, {
+    const vantageName = await prompt(terminal, {
       field: 'name',
-      about: `Name of vantage ${vantages.length + 1}`,
+      text: `Name of vantage ${vantages.length + 1}`,
       schema: vantage.shape.name,
     });
     vantages.push({
       name: vantageName,
-      url: await ask(terminal, {
+      url: await prompt(terminal, {
         field: 'url',
-        about: 'Its endpoint, http:// or https://',
+        text: 'Its endpoint, http:// or https://',
         schema: vantage.shape.url,
       }),
     });
@@ -204,9 +208,9 @@ const assumptionSchema = (kind: 'lapsed' | 'attested') =>
 const promptEvidence = async (
   terminal: Terminal,
 ): Promise<Pick<PolicyDraft, 'evidence' | 'assumptions'>> => {
-  const evidence = await ask(terminal, {
+  const evidence = await prompt(terminal, {
     field: 'policy.evidence',
-    about: `What may prove that a node cannot sign (${evidenceKinds.join(', ')})`,
+    text: `What may prove that a node cannot sign (${evidenceKinds.join(', ')})`,
     schema: policy.shape.evidence,
     fallback: 'relinquished, stopped, powered-off',
     read: splitList,
@@ -214,9 +218,9 @@ const promptEvidence = async (
   const needed = (['lapsed', 'attested'] as const).filter((kind) => evidence?.includes(kind));
   const assumptions: Record<string, string> = {};
   for (const kind of needed) {
-    assumptions[kind] = await ask(terminal, {
+    assumptions[kind] = await prompt(terminal, {
       field: `policy.assumptions.${kind}`,
-      about: `${kind} depends on an assumption. State it in your own words`,
+      text: `${kind} depends on an assumption. State it in your own words`,
       schema: assumptionSchema(kind),
     });
   }
@@ -227,23 +231,22 @@ const promptPolicy = async (
   terminal: Terminal,
   custody: Custody['custody'],
 ): Promise<PolicyDraft> => {
-  const mode = await ask(terminal, {
+  const mode = await prompt(terminal, {
     field: 'policy.mode',
-    about: 'Mode: watch (only tell), approve (ask people) or auto (act alone)',
+    text: 'Mode: watch (only tell), approve (ask people) or auto (act alone)',
     schema: policy.shape.mode.unwrap(),
     fallback: 'approve',
   });
-  const approvers = await ask(terminal, {
+  const approvers = await prompt(terminal, {
     field: 'policy.approvers',
-    about:
-      'Who may approve, comma-separated (role/NAME, user/NAME, an ARN or slack/TEAM/USER/NAME)',
+    text: 'Who may approve, comma-separated (role/NAME, user/NAME, an ARN or slack/TEAM/USER/NAME)',
     schema: policy.shape.approvers.unwrap(),
     fallback: 'role/baton-approver',
     read: splitList,
   });
-  const quorum = await ask(terminal, {
+  const quorum = await prompt(terminal, {
     field: 'policy.quorum',
-    about: 'How many of them must approve',
+    text: 'How many of them must approve',
     schema: policy.shape.quorum,
     fallback: '1',
     read: Number,
@@ -251,10 +254,9 @@ const promptPolicy = async (
   const evidence = await promptEvidence(terminal);
   // An active-active node cannot sign without the arbiter, so there is nothing to choose.
   if (custody === 'gate') return { mode, approvers, quorum, ...evidence };
-  const onControlPlaneLoss = await ask(terminal, {
+  const onControlPlaneLoss = await prompt(terminal, {
     field: 'policy.onControlPlaneLoss',
-    about:
-      'When a guard cannot read the lease: stop, hold (keeps signing; rules out lapsed), or ask (keeps signing while all other guards promise)',
+    text: 'When a guard cannot read the lease: stop, hold (keeps signing; rules out lapsed), or ask (keeps signing while all other guards promise)',
     schema: policy.shape.onControlPlaneLoss.unwrap(),
     fallback: 'stop',
   });
@@ -266,15 +268,15 @@ const promptTiming = async (
   offered: ValidatorDraft['timing'],
 ): Promise<ValidatorDraft['timing']> => {
   const defaults = timing.parse(offered ?? {});
-  terminal.say(`Timing: ${timingArithmetic(defaults).sentence}.`);
-  if (!(await askYes(terminal, 'Change it?', false))) return offered;
+  terminal.print(`Timing: ${timingArithmetic(defaults).sentence}.`);
+  if (!(await promptYesNo(terminal, 'Change it?', false))) return offered;
   const given: Record<string, number> = {};
   for (const field of ['pollMs', 'readTimeoutMs', 'stopMs', 'marginMs', 'leaseMs'] as const) {
     const schema = timing.shape[field];
     given[field] = Number(
-      await ask(terminal, {
+      await prompt(terminal, {
         field: `timing.${field}`,
-        about: field,
+        text: field,
         schema,
         fallback: String(defaults[field]),
         read: Number,
@@ -289,15 +291,15 @@ const promptInstall = async (
   terminal: Terminal,
   kind: string,
 ): Promise<Pick<InitAnswers, 'unit' | 'socket'>> => {
-  const unitName = await ask(terminal, {
+  const unitName = await prompt(terminal, {
     field: 'unit',
-    about: 'systemd unit of the validator on its nodes, or Enter',
+    text: 'systemd unit of the validator on its nodes, or Enter',
     schema: unit.or(z.literal('')),
   });
   const socketPath = registry[kind]?.getSocketPath
-    ? await ask(terminal, {
+    ? await prompt(terminal, {
         field: 'socket',
-        about: 'Path of its priv_validator_laddr socket, or Enter',
+        text: 'Path of its priv_validator_laddr socket, or Enter',
         schema: socket.or(z.literal('')),
       })
     : '';
@@ -308,14 +310,14 @@ const promptInstall = async (
 };
 
 /** @throws BatonError InputInvalid after twenty invalid answers to one prompt. */
-export const askValidator = async (
+export const promptValidator = async (
   terminal: Terminal,
   known: readonly string[],
 ): Promise<InitAnswers> => {
   const unusedId = validatorId.refine((id) => !known.includes(id), 'it is already in the file');
-  const id = await ask(terminal, {
+  const id = await prompt(terminal, {
     field: 'id',
-    about: 'Id of the validator, 1–40 of a–z, 0–9 and -',
+    text: 'Id of the validator, 1–40 of a–z, 0–9 and -',
     schema: unusedId,
   });
   const chain = await promptChain(terminal);

@@ -7,7 +7,7 @@ import { openPrompt } from '../terminal.ts';
 
 export interface Terminal {
   ask(question: string): Promise<string>;
-  say(line: string): void;
+  print(line: string): void;
   close(): void;
 }
 
@@ -15,7 +15,7 @@ export interface Terminal {
 const maxTries = 20;
 
 /** @throws BatonError InputInvalid if stdin is not a terminal. */
-export const terminalHere = (): Terminal => {
+export const openTerminal = (): Terminal => {
   if (!process.stdin.isTTY) {
     throw new BatonError('InputInvalid', 'there is no terminal for the questions', {
       field: '--answers',
@@ -25,7 +25,7 @@ export const terminalHere = (): Terminal => {
   const lines = openPrompt();
   return {
     ask: (question) => lines.question(question),
-    say: (line) => void process.stderr.write(`${line}\n`),
+    print: (line) => void process.stderr.write(`${line}\n`),
     close: () => {
       lines.close();
     },
@@ -40,7 +40,7 @@ class WentBack extends Error {}
  * Lets the operator go back one question. The questions start again, and all answers but the last
  * are replayed without output.
  */
-export const withWayBack = async <T>(
+export const withBackNavigation = async <T>(
   terminal: Terminal,
   questions: (terminal: Terminal) => Promise<T>,
 ): Promise<T> => {
@@ -48,8 +48,8 @@ export const withWayBack = async <T>(
   let next = 0;
   const replaying: Terminal = {
     close: () => terminal.close(),
-    say: (line) => {
-      if (next >= history.length) terminal.say(line);
+    print: (line) => {
+      if (next >= history.length) terminal.print(line);
     },
     ask: async (question) => {
       const line = history[next]?.line ?? (await terminal.ask(question));
@@ -65,7 +65,7 @@ export const withWayBack = async <T>(
       throw new WentBack();
     },
   };
-  terminal.say(`Type ${back} to go back one question.`);
+  terminal.print(`Type ${back} to go back one question.`);
   for (;;) {
     try {
       return await questions(replaying);
@@ -79,7 +79,7 @@ export const withWayBack = async <T>(
 export interface Question<S extends z.ZodType> {
   /** The field's name in validators.yaml. */
   readonly field: string;
-  readonly about: string;
+  readonly text: string;
   readonly schema: S;
   /** The value of an empty answer. */
   readonly fallback?: string;
@@ -97,11 +97,11 @@ const tooManyTries = (field: string): BatonError =>
  * Prompts until the schema accepts the answer, and prints the problem with each rejected one.
  * @throws BatonError InputInvalid after `maxTries`.
  */
-export const ask = async <S extends z.ZodType>(
+export const prompt = async <S extends z.ZodType>(
   terminal: Terminal,
   question: Question<S>,
 ): Promise<z.input<S>> => {
-  const { field, about, schema, fallback, read = (line) => line } = question;
+  const { field, text: about, schema, fallback, read = (line) => line } = question;
   for (let tries = 0; tries < maxTries; tries += 1) {
     const line = (
       await terminal.ask(`${about}${fallback === undefined ? '' : ` [${fallback}]`}: `)
@@ -109,13 +109,13 @@ export const ask = async <S extends z.ZodType>(
     const value = read(line === '' && fallback !== undefined ? fallback : line);
     const parsed = schema.safeParse(value);
     if (parsed.success) return value as z.input<S>;
-    terminal.say(`  ${field}: ${firstIssue(parsed.error).message}`);
+    terminal.print(`  ${field}: ${firstIssue(parsed.error).message}`);
   }
   throw tooManyTries(field);
 };
 
 /** @throws BatonError InputInvalid after twenty answers that are neither yes nor no. */
-export const askYes = async (
+export const promptYesNo = async (
   terminal: Terminal,
   about: string,
   fallback: boolean,
@@ -126,7 +126,7 @@ export const askYes = async (
       .toLowerCase();
     if (line === '') return fallback;
     if (/^(y|yes|n|no)$/.test(line)) return line.startsWith('y');
-    terminal.say('  Type y or n.');
+    terminal.print('  Type y or n.');
   }
   throw tooManyTries(about);
 };
@@ -154,8 +154,8 @@ export const promptUntilValid = async <T>(
       return given;
     } catch (error) {
       if (!(error instanceof BatonError)) throw error;
-      terminal.say(`  ${error.message}`);
-      terminal.say(`  ${error.fix} These questions again:`);
+      terminal.print(`  ${error.message}`);
+      terminal.print(`  ${error.fix} These questions again:`);
     }
   }
   throw tooManyTries('this part');

@@ -26,7 +26,7 @@ import { TableCheck } from '../../adapters/aws/table.ts';
 import { Workflow } from '../../adapters/aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
 import type { Context } from '../context.ts';
-import { lookBySdk } from '../doctor/stack-reader-aws.ts';
+import { createStackReader } from '../doctor/stack-reader-aws.ts';
 import type { Output } from '../output.ts';
 import { BatonError } from '../../core/errors.ts';
 import { type Clock } from '../../core/safety/time.ts';
@@ -79,7 +79,7 @@ export const contextFor = (
     tableCheck: new TableCheck(table),
     secrets: new StackSecrets({ ssm, kms, stack, clock }),
     chains,
-    look: lookBySdk({
+    stackReader: createStackReader({
       elsewhere: elsewhere({ home, sts, purpose: 'doctor' }, (place) => ({
         ssm: new SSMClient({ ...place, ...at('SSM') }),
         ec2: new EC2Client({ ...place, ...at('EC2') }),

@@ -1,5 +1,5 @@
 import { registry } from '../../chains/registry.ts';
-import { readText, valueOf } from '../plan/text.ts';
+import { readValidatorsText, parseYaml } from '../plan/text.ts';
 import type { Policy } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -77,7 +77,7 @@ export const wantedFleet = async (
 ): Promise<WantedValidator[]> => {
   const { file } = of;
   if (file === undefined) return usualFleet(of.chain);
-  const { validators } = parseDraftFile(valueOf(await readText(file), file), registry);
+  const { validators } = parseDraftFile(parseYaml(await readValidatorsText(file), file), registry);
   const tooMany = (message: string): BatonError =>
     new BatonError('InputInvalid', message, {
       field: '--file',

@@ -13,7 +13,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { Context } from '../context.ts';
 import { profileCredentials } from '../settings.ts';
 import { Ejected } from './ejected.ts';
-import { step } from './step.ts';
+import { runStep } from './step.ts';
 
 export interface AdminOptions {
   readonly from?: string;
@@ -53,7 +53,7 @@ export const splitCommas = (text = ''): string[] =>
     .split(',')
     .map((item) => item.trim())
     .filter((item) => item !== '');
-export const accountIn = (arn: string): string => arn.split(':')[4] ?? '';
+export const parseAccount = (arn: string): string => arn.split(':')[4] ?? '';
 
 const loadCallers = async (
   context: Context,
@@ -69,15 +69,15 @@ const loadCallers = async (
         fix: `aws sso login --profile ${profile}`,
       });
     });
-    callers.set(accountIn(arn), caller);
+    callers.set(parseAccount(arn), caller);
   }
-  return callers.set(accountIn(await context.whoAmI()), {});
+  return callers.set(parseAccount(await context.whoAmI()), {});
 };
 
 /** Reads the home stack. Call it again after a deployment. */
 export const withStack = async (admin: Omit<Admin, 'stack' | 'bucket'>): Promise<Admin> => {
   const { stack: name, region } = admin.home;
-  const stack = await step(admin, `Reading stack ${name}`, () => admin.at().stacks.read(name));
+  const stack = await runStep(admin, `Reading stack ${name}`, () => admin.at().stacks.read(name));
   if (!stack) {
     throw new BatonError('InputInvalid', `there is no stack ${name} in ${region}`, {
       field: '--stack',
@@ -101,7 +101,7 @@ export const requireInstalls = ({ stack, home }: Admin): void => {
   });
 };
 
-export const adminOf = async (context: Context, options: AdminOptions): Promise<Admin> => {
+export const connectAdmin = async (context: Context, options: AdminOptions): Promise<Admin> => {
   const { BATON_LOCAL, BATON_STATE_MACHINE = '', BATON_KMS_KEY = '' } = process.env;
   if (BATON_LOCAL !== undefined) {
     throw new BatonError(
@@ -144,7 +144,7 @@ export const adminOf = async (context: Context, options: AdminOptions): Promise<
         document: `${home.stack}-fence`,
         deliverySeconds: 30,
       }),
-      boundary: splitCommas(options.boundaries).find((arn) => accountIn(arn) === site.account),
+      boundary: splitCommas(options.boundaries).find((arn) => parseAccount(arn) === site.account),
     };
   };
   const sites = new Map<string, AdminSite>();

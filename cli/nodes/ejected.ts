@@ -9,7 +9,7 @@ import { buffer } from 'node:stream/consumers';
 import { sha256Of } from '../../adapters/aws/install-bucket.ts';
 import { BatonError } from '../../core/errors.ts';
 import { version } from '../../adapters/os/installation.ts';
-import { failed } from './step.ts';
+import { setupFailed } from './step.ts';
 
 export type TemplateName = 'reach' | 'documents' | 'machines' | 'node';
 
@@ -97,7 +97,7 @@ export class Ejected {
    */
   async #packNode(arch: string | undefined): Promise<Buffer> {
     const byHand = 'Install Node 22 or later on the machine.';
-    if (arch === undefined) throw failed('Baton has Node for x64 and arm64 only', byHand);
+    if (arch === undefined) throw setupFailed('Baton has Node for x64 and arm64 only', byHand);
     const cwd = mkdtempSync(join(tmpdir(), 'baton-node-'));
     try {
       const name = `node-linux-${arch}@${this.runtime.replace('node-v', '')}`;
@@ -110,7 +110,7 @@ export class Ejected {
       await extract({ file, cwd }, ['package/bin/node']);
       const sum = sha256Of(readFileSync(join(cwd, 'package/bin/node')));
       if (!this.#read('node-sums.txt').includes(`${sum}  ${this.runtime}-linux-${arch}`)) {
-        throw failed(`${name} from npm does not match its checksum in node-sums.txt`, byHand);
+        throw setupFailed(`${name} from npm does not match its checksum in node-sums.txt`, byHand);
       }
       return readFileSync(file);
     } finally {

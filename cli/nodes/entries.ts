@@ -4,9 +4,9 @@ import { canonicalJson } from '../../core/canonical.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
-import { writeWhole } from '../init/file.ts';
-import { documentOf, readText, valueOf } from '../plan/text.ts';
-import { failed } from './step.ts';
+import { writeAtomically } from '../init/file.ts';
+import { parseYamlDocument, readValidatorsText, parseYaml } from '../plan/text.ts';
+import { setupFailed } from './step.ts';
 
 /** Selects nodes from validators.yaml and edits their entries, keeping the file's comments. */
 
@@ -21,10 +21,10 @@ export interface NodeChoice {
   readonly all?: boolean;
 }
 
-export const labelOf = ({ config, node }: NodeEntry): string => `${config.id}/${node.name}`;
+export const entryLabel = ({ config, node }: NodeEntry): string => `${config.id}/${node.name}`;
 
 const parseValidators = (text: string, file: string): ValidatorConfig[] =>
-  parseDraftFile(valueOf(text, file), registry).validators;
+  parseDraftFile(parseYaml(text, file), registry).validators;
 
 /** @throws BatonError InputInvalid, ValidatorUnknown or HolderUnknown. */
 export const chooseNodes = async (
@@ -37,7 +37,7 @@ export const chooseNodes = async (
       fix: 'baton node --help',
     });
   }
-  const entries = parseValidators(await readText(file), file)
+  const entries = parseValidators(await readValidatorsText(file), file)
     .filter(({ id }) => (validator ?? id) === id)
     .flatMap((config) => config.nodes.map((node) => ({ config, node })));
   if (entries.length === 0) {
@@ -58,7 +58,7 @@ export const chooseNodes = async (
     if (matches.length > 1) {
       throw new BatonError(
         'InputInvalid',
-        `${name} could be ${matches.map(labelOf).join(' or ')}`,
+        `${name} could be ${matches.map(entryLabel).join(' or ')}`,
         {
           field: '--validator',
           fix: 'Add --validator ID.',
@@ -77,11 +77,11 @@ const resolvePath = (document: Document, path: readonly (string | number)[]): un
   }, document.contents);
 
 const locateEntry = async (file: string, { config, node }: NodeEntry) => {
-  const text = await readText(file);
+  const text = await readValidatorsText(file);
   const validators = parseValidators(text, file);
   const validatorIndex = validators.findIndex(({ id }) => id === config.id);
   const index = validators[validatorIndex]?.nodes.findIndex(({ name }) => name === node.name) ?? -1;
-  return { text, validators, at: validatorIndex, index, document: documentOf(text, file) };
+  return { text, validators, at: validatorIndex, index, document: parseYamlDocument(text, file) };
 };
 
 export const writeField = async (
@@ -94,13 +94,13 @@ export const writeField = async (
   if (validators[validatorIndex]?.nodes[index]?.[field] === value) return;
   const node = resolvePath(document, ['validators', validatorIndex, 'nodes', index]);
   if (!isMap(node)) {
-    throw failed(
-      `${file} takes ${labelOf(entry)} from a merge key`,
+    throw setupFailed(
+      `${file} takes ${entryLabel(entry)} from a merge key`,
       `Write "${field}: ${value}" into that node.`,
     );
   }
   node.set(field, value);
-  await writeWhole(document.toString({ lineWidth: 0 }), file, { exactly: text });
+  await writeAtomically(document.toString({ lineWidth: 0 }), file, { exactly: text });
 };
 
 /**
@@ -129,6 +129,6 @@ export const dropEntry = async (
   } catch {
     return false;
   }
-  await writeWhole(after, file, { exactly: text });
+  await writeAtomically(after, file, { exactly: text });
   return true;
 };

@@ -2,9 +2,9 @@ import type { NodeConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { nonceOf } from '../../core/failover/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { proofOfStop, type Proof } from '../../core/safety/proofs.ts';
+import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { Admin } from './admin.ts';
-import { poll } from './step.ts';
+import { pollUntil } from './step.ts';
 
 /** SSM has half a minute to deliver the fence command, and a minute to run it. */
 const commandMs = 100_000;
@@ -16,7 +16,7 @@ const runFence = async (admin: Admin, node: NodeConfig, lease: Lease): Promise<P
   const attempt = admin.clock.epochMs();
   const nonce = nonceOf(lease, attempt);
   const commandId = await fence.sendOnce({ node: holder, validator, term, nonce });
-  const result = await poll(
+  const result = await pollUntil(
     admin,
     commandMs,
     () => fence.result({ commandId, node: holder }),
@@ -31,7 +31,7 @@ const runFence = async (admin: Admin, node: NodeConfig, lease: Lease): Promise<P
   const report = await admin.records.readReport(validator, holder);
   const { output } = result;
   const atMs = admin.clock.epochMs();
-  return proofOfStop(
+  return proveStopped(
     lease,
     { instance: holder, nonce, attempt, commandId, output, report, atMs },
     nonceOf,

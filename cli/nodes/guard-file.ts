@@ -4,8 +4,8 @@ import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
 import { unit } from '../init/answers.ts';
-import { guardFileOf, nodeSteps } from '../init/next-steps.ts';
-import { valueOf } from '../plan/text.ts';
+import { guardFilePath, buildNodeSteps } from '../init/next-steps.ts';
+import { parseYaml } from '../plan/text.ts';
 import type { NodeEntry } from './entries.ts';
 
 export type GuardFile = Readonly<Record<string, unknown>> & { readonly unit: string };
@@ -22,16 +22,16 @@ const collectStrings = (value: unknown): string[] => {
  * @throws BatonError ConfigInvalid if it is missing, or still contains a placeholder.
  */
 export const readGuardFile = (validatorsFile: string, { config, node }: NodeEntry): GuardFile => {
-  const file = guardFileOf(validatorsFile, config.id, node.name);
+  const file = guardFilePath(validatorsFile, config.id, node.name);
   const text = readTextFile(file, {
     field: 'guards',
     maxBytes: 16_000_000,
     code: 'ConfigInvalid',
     fix: 'Copy the file of another node, or write it as docs/add-a-node.md shows.',
   });
-  const value = valueOf(text, file);
+  const value = parseYaml(text, file);
   const known = new Set(collectStrings(config));
-  const placeholders = collectStrings(nodeSteps(config, node, {}).guard).filter(
+  const placeholders = collectStrings(buildNodeSteps(config, node, {}).guard).filter(
     (string) => /[A-Z]{4}/.test(string) && !known.has(string),
   );
   const unfilled = collectStrings(value).filter((string) => placeholders.includes(string));

@@ -3,8 +3,8 @@ import { siteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import type { Admin } from './admin.ts';
-import { labelOf, type NodeEntry } from './entries.ts';
-import { failed, poll } from './step.ts';
+import { entryLabel, type NodeEntry } from './entries.ts';
+import { setupFailed, pollUntil } from './step.ts';
 import { isOlder } from './versions.ts';
 
 /** Runs jobs on a node through the SSM document `install`. */
@@ -45,21 +45,21 @@ const encodeJob = (job: InstallJob): string => {
 
 export const requireAgent = async (admin: Admin, entry: NodeEntry, waitMs = 0): Promise<void> => {
   const { node } = entry;
-  const version = await poll(
+  const version = await pollUntil(
     admin,
     waitMs,
     () => admin.at(node).machines.agentVersion(node.id),
     Boolean,
   );
   if (version === undefined) {
-    throw failed(
-      `${labelOf(entry)}: its SSM agent is not online`,
+    throw setupFailed(
+      `${entryLabel(entry)}: its SSM agent is not online`,
       'Its role needs AmazonSSMManagedInstanceCore. An agent that started without a role may need a restart. For a lost machine, node remove takes --gone.',
     );
   }
   if (isOlder(version, minAgentVersion)) {
-    throw failed(
-      `${labelOf(entry)}: its SSM agent is ${version}: expected ${minAgentVersion} or later`,
+    throw setupFailed(
+      `${entryLabel(entry)}: its SSM agent is ${version}: expected ${minAgentVersion} or later`,
       `aws ssm send-command --document-name AWS-UpdateSSMAgent --instance-ids ${node.id}${siteHint(node)}  `,
     );
   }
@@ -80,7 +80,7 @@ export const runJob = async (
     nonce,
     more: { Job: encodeJob({ ...job, runtime: admin.ejected.runtime }) },
   });
-  const result = await poll(
+  const result = await pollUntil(
     admin,
     jobMs,
     () => install.result({ commandId, node }),
@@ -88,24 +88,24 @@ export const runJob = async (
   );
   const reported = result.outcome === 'done' ? installed.safeParse(result.output).data : undefined;
   if (reported?.nonce === nonce) {
-    if (reported.warning) admin.output.progress(`! ${labelOf(entry)}: ${reported.warning}`);
+    if (reported.warning) admin.output.progress(`! ${entryLabel(entry)}: ${reported.warning}`);
     return reported;
   }
   if (result.outcome === 'failed' && result.code === 'HolderSigns') {
     throw new BatonError(
       'StillInUse',
-      `${labelOf(entry)} has become the holder, and was left alone`,
+      `${entryLabel(entry)} has become the holder, and was left alone`,
       { fix: `baton status ${entry.config.id}` },
     );
   }
-  throw failed(
-    `${labelOf(entry)}: ${'reason' in result ? result.reason : 'the node gave no answer'}`,
+  throw setupFailed(
+    `${entryLabel(entry)}: ${'reason' in result ? result.reason : 'the node gave no answer'}`,
     'Mend that.',
   );
 };
 
 /** Uploads a file to the stack's bucket. @returns the job fields that refer to it. */
-export const offer = async (
+export const uploadFile = async (
   { bucket }: Admin,
   name: string,
   bytes: Uint8Array,
@@ -117,12 +117,12 @@ export const offer = async (
 /**
  * The job that installs the ejected guard. If no configuration is added, the node keeps its own.
  */
-export const guardJob = async (
+export const buildGuardJob = async (
   admin: Admin,
   { hasNode, arch }: Installed,
 ): Promise<InstallJob> => ({
   act: 'guard',
   build: admin.ejected.build,
-  ...(hasNode ? {} : await offer(admin, 'node', await admin.ejected.nodeArchive(arch))),
-  ...(await offer(admin, 'guard', await admin.ejected.guardArchive())),
+  ...(hasNode ? {} : await uploadFile(admin, 'node', await admin.ejected.nodeArchive(arch))),
+  ...(await uploadFile(admin, 'guard', await admin.ejected.guardArchive())),
 });

@@ -5,7 +5,7 @@ import { listPolicyOutputs } from '../init/next-steps.ts';
 import { type Admin, splitCommas } from './admin.ts';
 import { loadTemplate } from './ejected.ts';
 import type { NodeEntry } from './entries.ts';
-import { failed } from './step.ts';
+import { setupFailed } from './step.ts';
 
 /**
  * Manages a node's role in the home account. Each machine has its own stack of the `node` template.
@@ -16,7 +16,7 @@ const maxValidators = 4;
 
 const stackName = ({ home }: Admin, { id }: NodeConfig): string => `${home.stack}-node-${id}`;
 
-export const roleOf = (
+export const getNodeRole = (
   { home, stack }: Admin,
   { id }: NodeConfig,
 ): { role: string; principal: string } => {
@@ -31,10 +31,10 @@ export const roleOf = (
  * Whether the file names a role that an operator created by hand. Baton leaves such a role alone.
  */
 export const hasOwnRole = (admin: Admin, node: NodeConfig): boolean =>
-  hasPrincipal(node) && node.principal !== roleOf(admin, node).principal;
+  hasPrincipal(node) && node.principal !== getNodeRole(admin, node).principal;
 
 /** @throws BatonError ConfigInvalid. */
-export const policyArnsOf = ({ stack }: Admin, config: ValidatorConfig): string[] =>
+export const getPolicyArns = ({ stack }: Admin, config: ValidatorConfig): string[] =>
   listPolicyOutputs(config).map((output) => {
     const arn = stack.outputs[output];
     if (arn !== undefined) return arn;
@@ -52,12 +52,12 @@ export const addToRole = async (admin: Admin, { config, node }: NodeEntry): Prom
   const before = (await stacks.read(stackName(admin, node)))?.parameters ?? {};
   const validators = new Set([...splitCommas(before['Validators']), config.id]);
   if (validators.size > maxValidators) {
-    throw failed(
+    throw setupFailed(
       `${node.name} serves ${before['Validators']} already, and at most ${maxValidators} fit`,
       'Name another machine.',
     );
   }
-  const policies = new Set([...splitCommas(before['PolicyArns']), ...policyArnsOf(admin, config)]);
+  const policies = new Set([...splitCommas(before['PolicyArns']), ...getPolicyArns(admin, config)]);
   await stacks.deploy(stackName(admin, node), loadTemplate(admin.ejected.folder, 'node'), {
     NodeId: node.id,
     NodeAccount: account,

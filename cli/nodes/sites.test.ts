@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { loadTemplate } from './ejected.ts';
 import { root } from '../../adapters/os/installation.ts';
 import type { Admin, AdminSite } from './admin.ts';
-import { deploySite, maxHomeStackName, siteLine } from './sites.ts';
+import { deploySite, maxHomeStackName, describeSite } from './sites.ts';
 
 const home = { account: '123456789012', region: 'eu-central-1' };
 const away = { account: '444455556666', region: 'ap-southeast-1' };
@@ -31,7 +31,7 @@ test.each([
   async (n, place) => {
     const { admin, site, deployed } = setUp('b'.repeat(n), place);
     const message = new RegExp(`has ${n} characters.*at most 32`);
-    expect(() => siteLine(admin, site)).toThrow(message);
+    expect(() => describeSite(admin, site)).toThrow(message);
     await expect(deploySite(admin, site)).rejects.toMatchObject({ code: 'InputInvalid' });
     expect(deployed).toEqual([]);
   },

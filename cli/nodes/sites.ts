@@ -2,7 +2,7 @@ import { isSameSite, type NamedSite, type Site, siteName } from '../../core/conf
 import { BatonError } from '../../core/errors.ts';
 import type { Admin, AdminSite } from './admin.ts';
 import { loadTemplate, type TemplateName } from './ejected.ts';
-import { failed, step } from './step.ts';
+import { setupFailed, runStep } from './step.ts';
 
 /**
  * The stacks that each site with nodes needs: `machines`, and outside the home site also `reach`
@@ -13,7 +13,7 @@ import { failed, step } from './step.ts';
 export const machineRole = ({ home }: Admin, { region }: Site): string =>
   `${home.stack}-machine-${region}`;
 
-export const sitesOf = (admin: Admin, nodes: readonly NamedSite[]): AdminSite[] => [
+export const listSites = (admin: Admin, nodes: readonly NamedSite[]): AdminSite[] => [
   ...new Set(nodes.map((node) => admin.at(node))),
 ];
 
@@ -35,7 +35,7 @@ const listTemplates = ({ home }: Admin, site: Site): Exclude<TemplateName, 'node
   return isSameSite(site, home) ? ['machines'] : ['reach', 'documents', 'machines'];
 };
 
-export const siteLine = (admin: Admin, site: Site): string =>
+export const describeSite = (admin: Admin, site: Site): string =>
   `${siteName(site)}: deploy ${listTemplates(admin, site)
     .map((name) => `${admin.ejected.folder}/templates/${name}.yaml`)
     .join(' and ')}`;
@@ -55,11 +55,11 @@ export const deploySite = async (admin: Admin, site: AdminSite): Promise<void> =
   };
   for (const template of listTemplates(admin, site)) {
     const name = `${home.stack}-${template}`;
-    await step(admin, `${siteName(site)}: deploying stack ${name}`, async () => {
+    await runStep(admin, `${siteName(site)}: deploying stack ${name}`, async () => {
       const before = (await site.stacks.read(name))?.parameters ?? {};
       const { HomeAccount = home.account, ExternalId = home.externalId } = before;
       if (HomeAccount !== home.account || ExternalId !== home.externalId) {
-        throw failed(
+        throw setupFailed(
           `stack ${name} in ${siteName(site)} serves another Baton of the same name`,
           'Delete it if that Baton has no node there any more.',
         );

@@ -7,13 +7,13 @@ import type { Context } from '../context.ts';
  * kept between runs.
  */
 
-export const again = 'Then run the same command again: it continues from here.';
+export const rerunHint = 'Then run the same command again: it continues from here.';
 
-export const failed = (message: string, fix: string): BatonError =>
-  new BatonError('SetupFailed', message, { fix: `${fix} ${again}` });
+export const setupFailed = (message: string, fix: string): BatonError =>
+  new BatonError('SetupFailed', message, { fix: `${fix} ${rerunHint}` });
 
 /** Prints the step's name, and adds it to any error from AWS. */
-export const step = async <T>(
+export const runStep = async <T>(
   { output }: Pick<Context, 'output'>,
   name: string,
   action: () => Promise<T>,
@@ -29,7 +29,7 @@ export const step = async <T>(
       : 'Mend that.';
     throw new BatonError('SetupFailed', `${name}: ${message || kind}`, {
       cause,
-      fix: `${fix} ${again}`,
+      fix: `${fix} ${rerunHint}`,
     });
   }
 };
@@ -37,7 +37,7 @@ export const step = async <T>(
 const pollMs = durationMs(1_000);
 
 /** Polls until `isDone` or the time is up. @returns the last value. */
-export const poll = async <T>(
+export const pollUntil = async <T>(
   { clock }: Pick<Context, 'clock'>,
   limitMs: number,
   read: () => Promise<T>,

@@ -8,11 +8,11 @@ import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { unreadIn } from '../../core/other-builds.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { readLast } from '../arbiter-lanes.ts';
+import { readLastLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import { findConsequence, type Consequence } from './consequence.ts';
 import { diffFields, formatFieldChange, diffFromDefaults, type FieldChange } from './fields.ts';
-import { readText, valueOf } from './text.ts';
+import { readValidatorsText, parseYaml } from './text.ts';
 
 /**
  * Compares validators.yaml with what is stored, for `baton plan` and `baton apply`. Writes nothing.
@@ -24,7 +24,7 @@ export interface Change {
   readonly config: ValidatorConfig;
   readonly kind: ChangeKind;
   /** The hash of the stored configuration, or null. The write replaces exactly that version. */
-  readonly over: string | null;
+  readonly storedHash: string | null;
   readonly before: ValidatorConfig | undefined;
   readonly fields: readonly (FieldChange & { readonly consequence: Consequence | null })[];
   /** A replacement key that `apply` has admitted with this change. */
@@ -89,7 +89,7 @@ const requireNoUnknownFields = (config: ValidatorConfig): void => {
   );
 };
 
-export const changeOf = async (
+export const diffValidator = async (
   context: ReadContext,
   config: ValidatorConfig,
 ): Promise<StoredChange> => {
@@ -102,7 +102,7 @@ export const changeOf = async (
   }
   const lease = await context.lease.read(config.id);
   // The lanes of added keys are not open yet.
-  const arbiter = await readLast(context, stored?.config ?? config);
+  const arbiter = await readLastLane(context, stored?.config ?? config);
   const activeActive = config.custody === 'gate';
   requireCustody(config, {
     stored: stored?.config.custody,
@@ -126,7 +126,7 @@ export const changeOf = async (
   const change: Change = {
     config,
     kind,
-    over: storedHash,
+    storedHash,
     before: stored?.config,
     fields:
       kind === 'unchanged'
@@ -148,18 +148,18 @@ export const changeOf = async (
  * @throws BatonError ConfigInvalid, ChainUnknown, TimingUnsafe or HolderUnknown; LeaseUnreachable
  * if the table does not respond.
  */
-export const changesOf = async (context: ReadContext, file: string): Promise<Changes> =>
-  changesIn(context, await readText(file), file);
+export const diffFile = async (context: ReadContext, file: string): Promise<Changes> =>
+  diffText(context, await readValidatorsText(file), file);
 
 /** Like `diffFile`, for text that has not been written to the file yet. */
-export const changesIn = async (
+export const diffText = async (
   context: ReadContext,
   text: string,
   file: string,
 ): Promise<Changes> => {
-  const configs = parseValidatorsFile(valueOf(text, file), registry).validators;
+  const configs = parseValidatorsFile(parseYaml(text, file), registry).validators;
   const diffs: StoredChange[] = [];
-  for (const config of configs) diffs.push(await changeOf(context, config));
+  for (const config of configs) diffs.push(await diffValidator(context, config));
   const fleet = await context.records.readFleet();
   return {
     changes: diffs.map(({ change }) => change),
@@ -182,14 +182,14 @@ const headings: Readonly<Record<ChangeKind, (config: ValidatorConfig) => string>
 };
 
 /** Lists every field that changes, with its consequence. */
-export const changeLines = ({ config, kind, fields, timing, staged }: Change): string[] => [
+export const formatChange = ({ config, kind, fields, timing, staged }: Change): string[] => [
   headings[kind](config),
   ...(staged && kind === 'change' ? ['  ~ the sealed key is replaced'] : []),
   ...fields.flatMap((field) => [
     `  ${formatFieldChange(field)}`,
     ...(field.consequence === null
       ? []
-      : [`      ${field.consequence.risky ? '! ' : ''}${field.consequence.sentence}`]),
+      : [`      ${field.consequence.risky ? '! ' : ''}${field.consequence.message}`]),
   ]),
   ...(kind === 'unchanged' ? [] : [`  timing: ${timing}`]),
 ];
@@ -198,7 +198,7 @@ export const changeLines = ({ config, kind, fields, timing, staged }: Change): s
  * A validator that is missing from the file is never removed, because an unwatched validator is
  * worse than a superfluous one.
  */
-export const keptLines = (kept: readonly ValidatorId[]): string[] =>
+export const formatKept = (kept: readonly ValidatorId[]): string[] =>
   kept.flatMap((id) => [
     `  ${id}: not in this file; it stays as it is stored, and is watched and moved as before`,
     `      next: baton pause ${id}, or for good: baton retire ${id}`,

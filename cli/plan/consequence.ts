@@ -4,15 +4,15 @@ import type { FieldChange } from './fields.ts';
 /** Explains what a changed field means for who may sign. */
 
 export interface Consequence {
-  readonly sentence: string;
+  readonly message: string;
   /** The operator should review this change carefully. */
   readonly risky: boolean;
 }
 
 type Rule = (change: FieldChange, config: ValidatorConfig) => Consequence | null;
 
-const plain = (message: string): Consequence => ({ sentence: message, risky: false });
-const risky = (message: string): Consequence => ({ sentence: message, risky: true });
+const plain = (message: string): Consequence => ({ message, risky: false });
+const risky = (message: string): Consequence => ({ message, risky: true });
 const unquoted = (json: string | null): string => (json ?? '').replace(/^"(.*)"$/s, '$1');
 const isDecrease = ({ before, after }: FieldChange): boolean => Number(after) < Number(before);
 

@@ -5,7 +5,7 @@ import { BatonError } from '../../core/errors.ts';
 import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
-import { readLast } from '../arbiter-lanes.ts';
+import { readLastLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import type { Change } from './changes.ts';
 
@@ -42,7 +42,7 @@ const formatDuration = (seconds: number): string => {
 
 const formatHeight = (height: number): string => height.toLocaleString('en');
 
-export interface FarFloor {
+export interface FarWatermark {
   /** What the operator types to accept it. */
   readonly height: number;
   readonly sentence: string;
@@ -58,11 +58,11 @@ const chainIdentityField = /^chain\.(kind|chainId|genesisValidatorsRoot|genesisH
  * Describes the downtime that the watermark would cause, or returns null if it is plausible.
  * @param head null if it cannot be observed.
  */
-export const farFloor = (
+export const checkFarWatermark = (
   { config }: Pick<Change, 'config'>,
   watermark: Watermark,
   head: number | null,
-): Pick<FarFloor, 'height' | 'sentence'> | null => {
+): Pick<FarWatermark, 'height' | 'sentence'> | null => {
   const height = reachOf(watermark, getDutyNumbering(config));
   if (head === null) {
     return {
@@ -100,16 +100,16 @@ export const checkLowWatermark = (
 };
 
 /** Whether an imported sign state is far above the head. */
-export const farState = async (
+export const checkImportedState = async (
   context: WatermarkContext,
   config: ValidatorConfig,
   vault: Vault | undefined,
-): Promise<FarFloor | null> => {
+): Promise<FarWatermark | null> => {
   const watermark = vault?.watermark;
   if (watermark?.kind !== getDutyNumbering(config).kind) return null;
   const head = await context.chains.getHead(config, context.clock.timeout(headMs));
   // Without a head, enrolment fails anyway.
-  const far = head === null ? null : farFloor({ config }, watermark, head);
+  const far = head === null ? null : checkFarWatermark({ config }, watermark, head);
   const fix = `Is it the sign state of another chain? Seal again with the right one: baton seal ${config.id} --key-file FILE --state FILE --replace.`;
   return (
     far && { ...far, sentence: `The sealed sign state is far above the head. ${far.sentence}`, fix }
@@ -122,12 +122,12 @@ export const farState = async (
 const checkChainChange = async (
   context: WatermarkContext,
   change: Change,
-): Promise<FarFloor | null> => {
+): Promise<FarWatermark | null> => {
   const { config, fields } = change;
   if (!fields.some(({ op, path }) => op === '~' && chainIdentityField.test(path))) return null;
   const watermark =
     config.custody === 'gate'
-      ? (await readLast(context, config))?.watermark
+      ? (await readLastLane(context, config))?.watermark
       : (await context.lease.read(config.id))?.watermark;
   if (!watermark) return null;
   const fix = `The same key on a relaunched chain is a validator of its own, with a floor of its own: docs/new-chain.md.`;
@@ -138,7 +138,7 @@ const checkChainChange = async (
       fix,
     };
   }
-  const far = farFloor(
+  const far = checkFarWatermark(
     change,
     watermark,
     await context.chains.getHead(config, context.clock.timeout(headMs)),
@@ -153,22 +153,22 @@ const checkChainChange = async (
 };
 
 /** The watermark that the operator must accept for this change, or null. */
-export const floorToAsk = async (
+export const findFarWatermark = async (
   context: WatermarkContext,
   change: Change,
-): Promise<FarFloor | null> => {
+): Promise<FarWatermark | null> => {
   const { config, kind, staged } = change;
   if (kind === 'unchanged') return null;
   if (kind === 'change') {
-    return (await checkChainChange(context, change)) ?? farState(context, config, staged);
+    return (await checkChainChange(context, change)) ?? checkImportedState(context, config, staged);
   }
   const { vaults } = context.records;
   const vault = (await vaults.readStaged(config.id)) ?? (await vaults.readKey(config.id));
-  return farState(context, config, vault);
+  return checkImportedState(context, config, vault);
 };
 
 /** Adds the warning to the first changed field of `chain`. */
-export const withFloor = (change: Change, far: FarFloor | null): Change => {
+export const withWatermarkWarning = (change: Change, far: FarWatermark | null): Change => {
   const fieldIndex = change.fields.findIndex(
     ({ path }) => chainIdentityField.test(path) || path.startsWith('chain.'),
   );
@@ -189,8 +189,11 @@ export const withFloor = (change: Change, far: FarFloor | null): Change => {
  */
 export const requireAccepted = async (
   context: Pick<Context, 'confirm' | 'output'>,
-  far: FarFloor,
-  { accepted, mayAsk }: { readonly accepted: string | undefined; readonly mayAsk: boolean },
+  far: FarWatermark,
+  {
+    accepted,
+    mayPrompt: mayAsk,
+  }: { readonly accepted: string | undefined; readonly mayPrompt: boolean },
 ): Promise<void> => {
   if (accepted?.split(',').includes(String(far.height)) === true) return;
   if (mayAsk && accepted === undefined) {

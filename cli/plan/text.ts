@@ -2,21 +2,21 @@ import { isScalar, parseDocument, visit, type Document, isAlias, isCollection, i
 import { BatonError } from '../../core/errors.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
 
-/** The text of validators.yaml: hostile until it is read. */
+/** Reads validators.yaml, which is untrusted input. */
 
-/** Room for 100,000 keys of Ethereum. */
+/** Room for 100,000 Ethereum keys. */
 const maxFileBytes = 16_000_000;
 /**
- * Comparisons of keys within one map, over the whole file: each key is compared with those before
+ * The limit on key comparisons in the whole file. Each key of a map is compared with those before
  * it.
  */
 const maxCompared = 1_000_000;
-/** Values in the file once every alias is written out. */
+/** The limit on values in the file, with every alias expanded. */
 const maxValues = 1_000_000;
-const longestReason = 300;
+const maxReasonLength = 300;
 
 /** @throws BatonError ConfigInvalid when the file cannot be read. */
-export const readText = async (file: string): Promise<string> =>
+export const readValidatorsText = async (file: string): Promise<string> =>
   readTextFile(file, {
     field: 'FILE',
     maxBytes: 2 * maxFileBytes,
@@ -34,26 +34,28 @@ const textFields: readonly unknown[] = [
   'parameter',
   'account',
 ];
-/** YAML reads a key or a hash without quotes as a number, and loses its digits. */
+/** YAML reads an unquoted key or hash as a number, and loses its digits. */
 const longHex = /^0x[0-9a-f]{32,}$/i;
 
-/** How many values a node stands for. An alias inside its own anchor stands for endlessly many. */
-const sizeOf = (node: unknown, anchors: Map<string, number>): number => {
+/**
+ * The number of values that a node expands to. An alias inside its own anchor expands infinitely.
+ */
+const countValues = (node: unknown, anchors: Map<string, number>): number => {
   if (isAlias(node)) return anchors.get(node.source) ?? 1;
-  if (isPair(node)) return sizeOf(node.value, anchors);
+  if (isPair(node)) return countValues(node.value, anchors);
   if (!isCollection(node)) return 1;
   if (node.anchor !== undefined) anchors.set(node.anchor, Infinity);
   let size = 1;
-  for (const item of node.items) size += sizeOf(item, anchors);
+  for (const item of node.items) size += countValues(item, anchors);
   if (node.anchor !== undefined) anchors.set(node.anchor, size);
   return size;
 };
 
 /**
- * A few hundred characters of nested keys, or a map of very many keys, would take the library
- * minutes.
+ * Without these limits, a few hundred characters of nested keys or a very large map would take the
+ * library minutes.
  */
-const read = (text: string): Document => {
+const parseWithLimits = (text: string): Document => {
   let compared = 0;
   const uniqueKeys = (a: unknown, b: unknown): boolean => {
     if ((compared += 1) > maxCompared) throw new Error('a map has too many keys');
@@ -73,13 +75,13 @@ const read = (text: string): Document => {
       if (isText || longHex.test(scalar.source ?? '')) scalar.value = scalar.source;
     },
   });
-  if (sizeOf(document.contents, new Map()) > maxValues) {
+  if (countValues(document.contents, new Map()) > maxValues) {
     throw new Error(`with its aliases written out it has more than ${maxValues} values`);
   }
   return document;
 };
 
-const bounded = <T>(text: string, file: string, use: (document: Document) => T): T => {
+const withDocument = <T>(text: string, file: string, use: (document: Document) => T): T => {
   if (text.length > maxFileBytes) {
     throw new BatonError(
       'ConfigInvalid',
@@ -88,9 +90,9 @@ const bounded = <T>(text: string, file: string, use: (document: Document) => T):
     );
   }
   try {
-    return use(read(text));
+    return use(parseWithLimits(text));
   } catch (cause) {
-    const reason = ((cause as Error).message.split('\n')[0] ?? '').slice(0, longestReason);
+    const reason = ((cause as Error).message.split('\n')[0] ?? '').slice(0, maxReasonLength);
     throw new BatonError('ConfigInvalid', `${file} is not YAML: ${reason}`, {
       cause,
       fix: 'Correct that line and run it again.',
@@ -98,16 +100,13 @@ const bounded = <T>(text: string, file: string, use: (document: Document) => T):
   }
 };
 
-/**
- * What the text of a YAML file holds.
- * @throws BatonError ConfigInvalid when it is no YAML, or too much of it.
- */
-export const valueOf = (text: string, file: string): unknown =>
-  bounded(text, file, (document): unknown => document.toJS({ maxAliasCount: -1 }));
+/** @throws BatonError ConfigInvalid if the text is not YAML, or exceeds a limit. */
+export const parseYaml = (text: string, file: string): unknown =>
+  withDocument(text, file, (document): unknown => document.toJS({ maxAliasCount: -1 }));
 
 /**
- * The same with its comments, to be changed and written again.
+ * Keeps the comments, so that the file can be edited and written back.
  * @throws BatonError ConfigInvalid.
  */
-export const documentOf = (text: string, file: string): Document =>
-  bounded(text, file, (document) => document);
+export const parseYamlDocument = (text: string, file: string): Document =>
+  withDocument(text, file, (document) => document);

@@ -8,7 +8,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf, computeStartingWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { whoMaySign } from '../../core/view/standing.ts';
 import { withClaims, type Admission } from '../admission/admit.ts';
-import { highestMark, raiseFloorTo } from '../admission/floor.ts';
+import { highestWatermark, raiseStartingWatermark } from '../admission/floor.ts';
 import { forEachLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import type { Change } from './changes.ts';
@@ -22,9 +22,9 @@ const firstTerm = 1 as Term;
 /**
  * Replaces only the configuration that the plan showed. One that was written in the meantime stays.
  */
-export const writeOver = async (
+export const replaceConfig = async (
   context: Context,
-  { config, over, before: replaced }: Change,
+  { config, storedHash: over, before: replaced }: Change,
   written: readonly string[] = [],
 ): Promise<void> => {
   if (replaced && over !== hashOf(config)) await context.records.past.keep(replaced, config);
@@ -40,17 +40,20 @@ export const writeOver = async (
   );
 };
 
-export interface Floor {
+export interface StartingWatermark {
   readonly floor: Watermark;
   /** Set if the sealed sign state adds nothing to the watermark. */
-  readonly low: string | null;
+  readonly warning: string | null;
 }
 
 /**
  * A new key must not sign at or below this: the head plus a margin, or the previous signer's state,
  * whichever is higher.
  */
-export const readFloor = async (context: Context, { config, vault }: Admission): Promise<Floor> => {
+export const readStartingWatermark = async (
+  context: Context,
+  { config, vault }: Admission,
+): Promise<StartingWatermark> => {
   const duty = getDutyNumbering(config);
   const imported = vault?.watermark;
   const head = await context.chains.getHead(config, context.clock.timeout(headMs));
@@ -65,7 +68,7 @@ export const readFloor = async (context: Context, { config, vault }: Admission):
   if (floor)
     return {
       floor,
-      low: imported === undefined ? null : checkLowWatermark(config, imported, head),
+      warning: imported === undefined ? null : checkLowWatermark(config, imported, head),
     };
   const reason =
     'too few vantages show the head of the chain, so Baton cannot tell which duties may already be signed';
@@ -178,9 +181,9 @@ export const writeEnrolment = async (
   let { floor } = options;
   await withClaims(context, admission, {
     prepare: async (signedBefore) => {
-      floor = highestMark(config, [floor, ...signedBefore]) ?? floor;
+      floor = highestWatermark(config, [floor, ...signedBefore]) ?? floor;
     },
-    commit: () => writeOver(context, change, options.written),
+    commit: () => replaceConfig(context, change, options.written),
   });
   // Until the configuration was stored, `seal --replace` could overwrite the key unchecked.
   if ((await context.records.readVault(config.id))?.dataKey !== vault?.dataKey) {
@@ -203,13 +206,14 @@ export const writeChange = async (
   { floor, isSilent, written }: WriteOptions & { readonly isSilent: boolean },
 ): Promise<string> => {
   const { id, custody } = change.config;
-  const commit = (): Promise<void> => writeOver(context, change, written);
+  const commit = (): Promise<void> => replaceConfig(context, change, written);
   if (!admission) {
     await commit();
     return `${id}: configuration changed`;
   }
   await withClaims(context, admission, {
-    prepare: (signedBefore) => raiseFloorTo(context, admission, { signedBefore, floor, isSilent }),
+    prepare: (signedBefore) =>
+      raiseStartingWatermark(context, admission, { signedBefore, floor, isSilent }),
     commit,
   });
   if (!admission.staged) return `${id}: configuration changed`;

@@ -128,7 +128,7 @@ export const registerCompletion = (program: Program, runHere: RunHere): void => 
       runHere(async (_output, shell, words) => {
         const script = scripts[shell];
         const namesOf: NamesOf = async (...query) =>
-          (await import('../known-names.ts')).knownNames(...query);
+          (await import('../known-names.ts')).listKnownNames(...query);
         const lines =
           words.length === 0 ? [script.trimEnd()] : await completionsOf(program, words, namesOf);
         return { lines, json: { shell, script } } satisfies CommandResult<'completion'>;

@@ -1,4 +1,4 @@
-import type { AnswerOptions } from '../commands/approve.ts';
+import type { DecisionOptions } from '../commands/approve.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import type { Program, Run } from './action.ts';
@@ -69,7 +69,7 @@ const planOption = ['--plan <hash>', 'the plan hash from the request, at least 8
 const decide = async (
   context: Context,
   validator: string,
-  options: AnswerOptions,
+  options: DecisionOptions,
 ): Promise<CommandResult> => {
   const { answer } = await import('../commands/approve.ts');
   return answer(context, validator, options);

@@ -124,7 +124,7 @@ export const registerLooks = (program: Program, run: Run, runHere: RunHere): voi
     )
     .action(
       run(async (context, name, of) => {
-        const { explainAny } = await import('../commands/explain-policy.ts');
+        const { runExplain: explainAny } = await import('../commands/explain-policy.ts');
         return explainAny(context, name, of);
       }),
     );

@@ -115,7 +115,7 @@ const registerExport = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, validator, options) => {
-        const { exportStateOf } = await import('../commands/export-state.ts');
+        const { exportState: exportStateOf } = await import('../commands/export-state.ts');
         return exportStateOf(context, validator, options);
       }),
     );
@@ -172,7 +172,7 @@ export const registerInit = (program: Program, runHere: RunHere): void => {
     .action(
       runHere(async (_output, options) => {
         const { init } = await import('../commands/init.ts');
-        const { terminalHere } = await import('../init/terminal.ts');
+        const { openTerminal: terminalHere } = await import('../init/terminal.ts');
         const stack = await stackOf(program.opts());
         return init({ ...options, stack, terminal: terminalHere });
       }),

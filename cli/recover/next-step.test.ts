@@ -11,14 +11,14 @@ import {
   v,
 } from '../../test/support/core.ts';
 import {
-  floorNow,
-  handOf,
+  estimateWatermark,
+  parseCallerRole,
   mayApply,
   mayStart,
-  nextStep,
-  onlyAdds,
-  sayApproval,
-  sayFloor,
+  decideNextStep,
+  onlyAddsNode,
+  describeApproval,
+  describeWatermark,
   type RecoveryState,
 } from './next-step.ts';
 
@@ -58,7 +58,7 @@ describe('the caller’s role', () => {
     ['arn:aws:iam::123456789012:user/baton-custodian', 'other'],
     ['arn:aws:iam::123456789012:root', 'other'],
   ] as const)('%s: %s', (arn, role) => {
-    expect(handOf(arn, 'baton')).toBe(role);
+    expect(parseCallerRole(arn, 'baton')).toBe(role);
   });
   test.each([
     ['requester', false, true],
@@ -81,36 +81,40 @@ describe('a file that only adds the node', () => {
     ['a changed field of it', [added, { op: '~', path: 'nodes.birch.power' }], false],
     ['a policy', [added, { op: '+', path: 'policy.evidence' }], false],
   ])('%s', (_, fields, only) => {
-    expect(onlyAdds(fields, 'birch')).toBe(only);
+    expect(onlyAddsNode(fields, 'birch')).toBe(only);
   });
 });
 
 describe('the next step', () => {
   test('is to start if the machine is ready and a proof is possible', () => {
-    expect(nextStep(recoveryState())).toEqual({ step: 'start' });
+    expect(decideNextStep(recoveryState())).toEqual({ step: 'start' });
   });
   test('is to wait while the machine is not ready', () => {
-    expect(nextStep(recoveryState({ notReady: 'it is not synced' }))).toEqual({
+    expect(decideNextStep(recoveryState({ notReady: 'it is not synced' }))).toEqual({
       step: 'wait',
       why: 'it is not synced',
     });
   });
   test('is to refuse, without waiting, if no proof is possible', () => {
-    expect(nextStep(recoveryState({ ...withoutProof, notReady: 'it is not synced' }))).toEqual({
+    expect(
+      decideNextStep(recoveryState({ ...withoutProof, notReady: 'it is not synced' })),
+    ).toEqual({
       step: 'refuse',
       code: 'EvidenceImpossible',
       sentence: `at present, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
       fix: `Bring ${amber} back if you can.`,
     });
     expect(
-      nextStep(recoveryState({ ...withoutProof, changes: ['power: true.', 'attested.'] })),
+      decideNextStep(recoveryState({ ...withoutProof, changes: ['power: true.', 'attested.'] })),
     ).toMatchObject({
       fix: `Bring ${amber} back if you can. A custodian could change validators.yaml: power: true. Or: attested.`,
     });
   });
   test('is to refuse while the validator is paused', () => {
     expect(
-      nextStep(recoveryState({ ...withoutProof, paused: { by: 'robin', reason: 'looking' } })),
+      decideNextStep(
+        recoveryState({ ...withoutProof, paused: { by: 'robin', reason: 'looking' } }),
+      ),
     ).toEqual({
       step: 'refuse',
       code: 'Paused',
@@ -120,7 +124,9 @@ describe('the next step', () => {
   });
   test('is done if the node is the holder and the lease is HELD', () => {
     const lease = leaseOf({ holder: birch, term: t(2) });
-    expect(nextStep(recoveryState({ lease, paused: { by: 'robin', reason: 'looking' } }))).toEqual({
+    expect(
+      decideNextStep(recoveryState({ lease, paused: { by: 'robin', reason: 'looking' } })),
+    ).toEqual({
       step: 'done',
       sentence: 'birch is the recorded active of hub-1 in term 2.',
     });
@@ -129,7 +135,7 @@ describe('the next step', () => {
     'is to refuse if the node is the holder and the lease is %s without an execution',
     (phase) => {
       expect(
-        nextStep(
+        decideNextStep(
           recoveryState({
             lease: leaseOf({ holder: birch, term: t(2), phase, claim: run('one') }),
           }),
@@ -143,13 +149,15 @@ describe('the next step', () => {
     },
   );
   test('takes over an abandoned term', () => {
-    expect(nextStep(recoveryState({ lease: leaseOf({ phase: 'FENCING', term: t(2) }) }))).toEqual({
+    expect(
+      decideNextStep(recoveryState({ lease: leaseOf({ phase: 'FENCING', term: t(2) }) })),
+    ).toEqual({
       step: 'start',
     });
   });
   test.each([birch, null])('follows a running execution (to %s), and starts nothing', (to) => {
     expect(
-      nextStep(recoveryState({ running: { execution: run('one'), to }, ...withoutProof })),
+      decideNextStep(recoveryState({ running: { execution: run('one'), to }, ...withoutProof })),
     ).toEqual({
       step: 'follow',
       execution: 'one',
@@ -158,7 +166,7 @@ describe('the next step', () => {
   test('follows its own execution to the end', () => {
     const lease = leaseOf({ holder: birch, term: t(2), phase: 'RELEASED' });
     expect(
-      nextStep(recoveryState({ lease, running: { execution: run('one'), to: birch } })),
+      decideNextStep(recoveryState({ lease, running: { execution: run('one'), to: birch } })),
     ).toEqual({
       step: 'follow',
       execution: 'one',
@@ -171,7 +179,7 @@ describe('the next step', () => {
     'refuses while another execution moves the validator elsewhere',
     (holder, to, where) => {
       expect(
-        nextStep(
+        decideNextStep(
           recoveryState({ lease: leaseOf({ holder }), running: { execution: run('one'), to } }),
         ),
       ).toEqual({
@@ -191,25 +199,27 @@ describe('the approval message', () => {
     });
   test('names the approvers and their command', () => {
     const of = withPolicy({ approvers: ['role/approver', 'user/sam'], quorum: 2 });
-    expect(sayApproval(of, robin)).toBe(
+    expect(describeApproval(of, robin)).toBe(
       '2 of role/approver, user/sam must approve it, and the requester cannot: baton approve hub-1',
     );
   });
   test('says when too few approvers are left', () => {
     const of = withPolicy({ mode: 'watch', approvers: ['user/robin'] });
-    expect(sayApproval(of, robin)).toBe(
+    expect(describeApproval(of, robin)).toBe(
       '1 of user/robin must approve it, and the requester cannot: too few are left, so it would expire.',
     );
   });
   test('is absent in auto mode', () => {
-    expect(sayApproval(withPolicy({ mode: 'auto', approvers: ['user/robin'] }), robin)).toBe(null);
+    expect(describeApproval(withPolicy({ mode: 'auto', approvers: ['user/robin'] }), robin)).toBe(
+      null,
+    );
   });
 });
 
 describe('the starting watermark', () => {
   const nodes = { heights: [101, 90, null], maxLag: 5 };
   test('is the head plus the margin, or higher if a node is further ahead', () => {
-    const watermark = floorNow({
+    const watermark = estimateWatermark({
       lease: leaseOf(),
       duty: { kind: 'consensus' },
       head: 100,
@@ -221,7 +231,7 @@ describe('the starting watermark', () => {
   test('is never below that of the previous term', () => {
     const before = { kind: 'consensus', height: 500, round: 0, step: 3 } as const;
     expect(
-      floorNow({
+      estimateWatermark({
         lease: leaseOf({ watermark: before }),
         duty: { kind: 'consensus' },
         head: 100,
@@ -232,27 +242,35 @@ describe('the starting watermark', () => {
   });
   test('is also estimated for a lease that had none', () => {
     const { watermark: _none, ...lease } = leaseOf();
-    expect(floorNow({ lease, duty: { kind: 'slot' }, head: 100, margin: 2, nodes })).toEqual({
+    expect(
+      estimateWatermark({ lease, duty: { kind: 'slot' }, head: 100, margin: 2, nodes }),
+    ).toEqual({
       kind: 'slot',
       slot: 103,
     });
   });
   test('is unknown without a head', () => {
     expect(
-      floorNow({ lease: leaseOf(), duty: { kind: 'consensus' }, head: null, margin: 2, nodes }),
+      estimateWatermark({
+        lease: leaseOf(),
+        duty: { kind: 'consensus' },
+        head: null,
+        margin: 2,
+        nodes,
+      }),
     ).toBe(null);
   });
   test.each([
     [{ kind: 'consensus', height: 103, round: 0, step: 3 } as const, 'height 103'],
     [{ kind: 'slot', slot: 103 } as const, 'slot 103'],
   ])('is described in a message', (floor, where) => {
-    expect(sayFloor(floor, { to: 'birch', from: 'amber' })).toBe(
+    expect(describeWatermark(floor, { to: 'birch', from: 'amber' })).toBe(
       `birch will sign nothing at or below ${where}, because amber may have signed that far. That rises until the fence is proven. ` +
         'Those duties are missed on purpose. Only a proof that carries the exact last duty of amber lowers the floor.',
     );
   });
   test('is described as unknown if it cannot be determined', () => {
-    expect(sayFloor(null, { to: 'birch', from: 'amber' })).toBe(
+    expect(describeWatermark(null, { to: 'birch', from: 'amber' })).toBe(
       'The floor of birch cannot be determined from here. ReleaseKey asks the vantages itself, and releases nothing until they answer.',
     );
   });

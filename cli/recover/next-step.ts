@@ -20,22 +20,22 @@ import { canProve, hasQuorumWithout, type Prospect } from '../doctor/proof-outlo
  * The caller's role, judging by its name. `other` may have any permission, so each step is
  * attempted.
  */
-export type Hand = 'requester' | 'approver' | 'custodian' | 'deployer' | 'other';
+export type CallerRole = 'requester' | 'approver' | 'custodian' | 'deployer' | 'other';
 const stackRoles = ['requester', 'approver', 'custodian', 'deployer'] as const;
 
 /** @param arn the caller's ARN, from STS. */
-export const handOf = (arn: string, stack: string): Hand => {
+export const parseCallerRole = (arn: string, stack: string): CallerRole => {
   const roleName = /:assumed-role\/(?:AWSReservedSSO_)?([^/]+?)(?:_[0-9a-f]{16})?\/[^/]+$/.exec(
     arn,
   )?.[1];
   return stackRoles.find((role) => roleName === `${stack}-${role}`) ?? 'other';
 };
 
-export const mayApply = (role: Hand): boolean => role === 'custodian' || role === 'other';
-export const mayStart = (role: Hand): boolean => role === 'requester' || role === 'other';
+export const mayApply = (role: CallerRole): boolean => role === 'custodian' || role === 'other';
+export const mayStart = (role: CallerRole): boolean => role === 'requester' || role === 'other';
 
 /** Whether the only change is the addition of this node. */
-export const onlyAdds = (
+export const onlyAddsNode = (
   fields: readonly { readonly op: string; readonly path: string }[],
   name: string,
 ): boolean =>
@@ -79,7 +79,7 @@ const refuse = (code: ErrorCode, sentence: string, fix: string): NextStep => ({
 });
 
 /** Expects the new machine to be in the stored configuration already. */
-export const nextStep = (state: RecoveryState): NextStep => {
+export const decideNextStep = (state: RecoveryState): NextStep => {
   const { lease, to, running, paused, validator } = state;
   if (running) {
     // Assess never chooses the holder.
@@ -125,7 +125,7 @@ export const nextStep = (state: RecoveryState): NextStep => {
 };
 
 /** Describes who must approve before the fence begins. Null if the policy requires no approval. */
-export const sayApproval = (
+export const describeApproval = (
   { id, policy }: Pick<ValidatorConfig, 'id' | 'policy'>,
   caller: string,
 ): string | null => {
@@ -141,7 +141,7 @@ export const sayApproval = (
  * The starting watermark that the next holder would get if the fence were proven now. A later proof
  * gives a higher one. Null if it cannot be determined.
  */
-export const floorNow = (input: {
+export const estimateWatermark = (input: {
   readonly lease: Lease;
   readonly duty: DutyNumbering;
   readonly head: number | null;
@@ -157,7 +157,7 @@ export const floorNow = (input: {
     nodes: input.nodes,
   });
 
-export const sayFloor = (
+export const describeWatermark = (
   watermark: Watermark | null,
   nodes: { readonly to: string; readonly from: string },
 ): string => {

@@ -9,16 +9,16 @@ import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { apply } from '../commands/apply.ts';
-import { configOf, type Context } from '../context.ts';
-import { addedTo, writeWhole } from '../init/file.ts';
-import { changeLines, changesIn, shortId, type Changes } from '../plan/changes.ts';
-import { readText, valueOf } from '../plan/text.ts';
-import { mayApply, onlyAdds, type Hand } from './next-step.ts';
+import { loadConfig, type Context } from '../context.ts';
+import { addToDraft, writeAtomically } from '../init/file.ts';
+import { formatChange, diffText, shortId, type Changes } from '../plan/changes.ts';
+import { readValidatorsText, parseYaml } from '../plan/text.ts';
+import { mayApply, onlyAddsNode, type CallerRole } from './next-step.ts';
 
-/** The new machine's place in the configuration: added to the file, and applied by whoever may. */
+/** Adds the new machine to validators.yaml, and applies the file if the caller's role may. */
 
-export interface PlaceOptions {
-  /** Name of the new node, or the id of one that is configured. */
+export interface NewNodeOptions {
+  /** The name of the new node, or the id of one that is already configured. */
   readonly to: string;
   readonly file: string;
   readonly id?: string;
@@ -27,7 +27,7 @@ export interface PlaceOptions {
   readonly yes?: boolean;
 }
 
-export type Placed =
+export type ConfigureResult =
   | {
       readonly place: 'applied';
       readonly config: ValidatorConfig;
@@ -35,50 +35,53 @@ export type Placed =
       readonly wrote: boolean;
       readonly applied: boolean;
     }
-  /** It stands in the file; `plan` is what a custodian applies. */
+  /** The node is only in the file. A custodian must apply `plan`. */
   | { readonly place: 'file'; readonly plan: string; readonly wrote: boolean }
-  /** Nobody said yes. */
+  /** The operator did not confirm. */
   | { readonly place: 'nowhere' };
 
-const named = (config: ValidatorConfig | undefined, to: string): NodeConfig | undefined =>
+const findNode = (config: ValidatorConfig | undefined, to: string): NodeConfig | undefined =>
   config?.nodes.find(({ name, id }) => name === to || id === to);
 
-/** A name that means another machine than the one that was typed is no place for it. */
-const sameMachine = (
-  found: NodeConfig,
-  { id, principal, power }: PlaceOptions,
+/** Refuses a name that already belongs to a different machine than the options describe. */
+const requireSameMachine = (
+  node: NodeConfig,
+  { id, principal, power }: NewNodeOptions,
   where: string,
 ): NodeConfig => {
-  const wrong = [
-    ['--id', id, found.id],
-    ['--principal', principal, found.principal],
-  ].find(([, typed, there]) => typed !== undefined && typed !== there);
-  if (wrong) {
+  const mismatch = [
+    ['--id', id, node.id],
+    ['--principal', principal, node.principal],
+  ].find(([, typed, actual]) => typed !== undefined && typed !== actual);
+  if (mismatch) {
     throw new BatonError(
       'InputInvalid',
-      `${found.name} is in ${where} with another ${String(wrong[0]).slice(2)}: ${String(wrong[2])}`,
+      `${node.name} is in ${where} with another ${String(mismatch[0]).slice(2)}: ${String(mismatch[2])}`,
       {
-        field: String(wrong[0]),
+        field: String(mismatch[0]),
         fix: 'Give the new machine another name with --to, or leave --id and --principal out when this is the machine.',
       },
     );
   }
-  if (power && found.power === false) {
-    throw new BatonError('InputInvalid', `${found.name} is in ${where} with power: false`, {
+  if (power && node.power === false) {
+    throw new BatonError('InputInvalid', `${node.name} is in ${where} with power: false`, {
       field: '--power',
       fix: 'Leave --power out, or change it in validators.yaml: baton plan validators.yaml',
     });
   }
-  return found;
+  return node;
 };
 
-const missingOption = (id: string | undefined, principal: string | undefined): string | null => {
+const findMissingOption = (
+  id: string | undefined,
+  principal: string | undefined,
+): string | null => {
   if (id === undefined) return '--id';
   return principal === undefined ? '--principal' : null;
 };
 
-const newNode = ({ to, id, principal, power }: PlaceOptions): NodeConfig => {
-  const missing = missingOption(id, principal);
+const parseNewNode = ({ to, id, principal, power }: NewNodeOptions): NodeConfig => {
+  const missing = findMissingOption(id, principal);
   if (missing !== null || nodeId.safeParse(to).success) {
     throw new BatonError(
       'InputInvalid',
@@ -96,85 +99,83 @@ const newNode = ({ to, id, principal, power }: PlaceOptions): NodeConfig => {
   );
 };
 
-/** The text of the file with the node in it: as it is, or with one entry more. */
-const textWith = async (
+/** The file's text, with the node added unless it is already there. */
+const addNodeToText = async (
   validator: ValidatorId,
-  options: PlaceOptions,
+  options: NewNodeOptions,
 ): Promise<{ before: string; text: string; name: string }> => {
   const { file, to } = options;
-  const before = await readText(file);
-  const inFile = named(
-    parseValidatorsFile(valueOf(before, file), registry).validators.find(
+  const before = await readValidatorsText(file);
+  const inFile = findNode(
+    parseValidatorsFile(parseYaml(before, file), registry).validators.find(
       ({ id }) => id === validator,
     ),
     to,
   );
-  if (inFile) return { before, text: before, name: sameMachine(inFile, options, file).name };
-  const node = newNode(options);
+  if (inFile) return { before, text: before, name: requireSameMachine(inFile, options, file).name };
+  const node = parseNewNode(options);
   return {
     before,
-    text: addedTo(before, { node: { ...node, validator } }, file).text,
+    text: addToDraft(before, { node: { ...node, validator } }, file).text,
     name: node.name,
   };
 };
 
-/**
- * @throws BatonError PlanChanged: a recovery is no time to apply what somebody else has changed.
- */
-const requireAlone = (
+/** @throws BatonError PlanChanged, because a recovery must not apply unrelated changes. */
+const requireOnlyThisNode = (
   { changes }: Changes,
-  of: { validator: ValidatorId; name: string; file: string },
+  target: { validator: ValidatorId; name: string; file: string },
 ): void => {
   const others = changes
-    .filter(({ config, kind }) => config.id !== of.validator && kind !== 'unchanged')
+    .filter(({ config, kind }) => config.id !== target.validator && kind !== 'unchanged')
     .map(({ config }) => config.id);
-  const own = changes.find(({ config }) => config.id === of.validator);
-  if (others.length === 0 && own && onlyAdds(own.fields, of.name)) return;
+  const own = changes.find(({ config }) => config.id === target.validator);
+  if (others.length === 0 && own && onlyAddsNode(own.fields, target.name)) return;
   throw new BatonError(
     'PlanChanged',
-    `${of.file} would do more than add ${of.name} to ${of.validator}; nothing was written`,
+    `${target.file} would do more than add ${target.name} to ${target.validator}; nothing was written`,
     {
       field: '--file',
-      fix: `Read it: baton plan ${of.file}   Apply the other changes first, or use --file with a file that matches the stored configuration.`,
+      fix: `Read it: baton plan ${target.file}   Apply the other changes first, or use --file with a file that matches the stored configuration.`,
     },
   );
 };
 
-const denied = (error: unknown): boolean =>
+const isAccessDenied = (error: unknown): boolean =>
   error instanceof BatonError &&
   (error.cause as { readonly name?: unknown } | undefined)?.name === 'AccessDeniedException';
 
 /**
- * Shows it, asks, writes the file, and applies it with these hands when they may. Nothing is
- * written before all of it is valid.
+ * Shows the change, asks for confirmation, writes the file, and applies it if the caller's role
+ * may. Nothing is written until all of it is valid.
  */
-export const place = async (
+export const configureNode = async (
   context: Context,
   validator: ValidatorId,
-  options: PlaceOptions,
-  hand: Hand,
-): Promise<Placed> => {
-  const { config } = await configOf(context, validator);
-  const found = named(config, options.to);
-  if (found) {
+  options: NewNodeOptions,
+  role: CallerRole,
+): Promise<ConfigureResult> => {
+  const { config } = await loadConfig(context, validator);
+  const configured = findNode(config, options.to);
+  if (configured) {
     return {
       place: 'applied',
       config,
-      node: sameMachine(found, options, 'the configuration'),
+      node: requireSameMachine(configured, options, 'the configuration'),
       wrote: false,
       applied: false,
     };
   }
-  const { before, text, name } = await textWith(validator, options);
-  const changes = await changesIn(context, text, options.file);
-  requireAlone(changes, { validator, name, file: options.file });
+  const { before, text, name } = await addNodeToText(validator, options);
+  const changes = await diffText(context, text, options.file);
+  requireOnlyThisNode(changes, { validator, name, file: options.file });
   for (const line of changes.changes
     .filter(({ kind }) => kind !== 'unchanged')
-    .flatMap(changeLines)) {
+    .flatMap(formatChange)) {
     context.output.progress(line);
   }
   const wrote = text !== before;
-  const applies = mayApply(hand);
+  const applies = mayApply(role);
   const question = [
     ...(wrote ? [`write this to ${options.file}`] : []),
     ...(applies ? ['apply it'] : []),
@@ -186,18 +187,18 @@ export const place = async (
   ) {
     return { place: 'nowhere' };
   }
-  if (wrote) await writeWhole(text, options.file, { exactly: before });
+  if (wrote) await writeAtomically(text, options.file, { exactly: before });
   const plan = shortId(changes.id);
   if (!applies) return { place: 'file', plan, wrote };
   const quiet: Context = { ...context, output: { ...context.output, progress: () => undefined } };
   try {
     await apply(quiet, options.file, { yes: true, plan });
   } catch (error) {
-    if (denied(error)) return { place: 'file', plan, wrote };
+    if (isAccessDenied(error)) return { place: 'file', plan, wrote };
     throw error;
   }
-  const after = await configOf(context, validator);
-  const node = named(after.config, name);
+  const after = await loadConfig(context, validator);
+  const node = findNode(after.config, name);
   if (!node) {
     throw new BatonError('PlanChanged', `${name} was taken out again in the meantime`, {
       fix: `baton plan ${options.file}`,

@@ -7,20 +7,20 @@ import { jsonBy } from '../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { readState } from '../commands/explain-policy.ts';
+import { loadAssessState } from '../commands/explain-policy.ts';
 import type { Context } from '../context.ts';
-import { valueOf } from '../doctor/finding.ts';
+import { observedValue } from '../doctor/finding.ts';
 import { suggestPolicyChanges, predictEvidence } from '../doctor/proof-outlook.ts';
 import { readMachines } from '../doctor/read.ts';
-import { floorNow, type RecoveryState } from './next-step.ts';
+import { estimateWatermark, type RecoveryState } from './next-step.ts';
 
 /**
  * Reads what a recovery depends on: what Assess reads, what AWS reports about the lost machine, and
  * any running execution.
  */
 
-export interface Looked {
-  readonly seen: RecoveryState;
+export interface RecoveryReading {
+  readonly state: RecoveryState;
   readonly floor: Watermark | null;
   /** The holder's name. */
   readonly from: string;
@@ -29,7 +29,7 @@ export interface Looked {
 const executionInput = z.looseObject({ to: nodeId.optional(), notBefore: z.string().optional() });
 
 /** @throws BatonError LeaseMissing. */
-export const needLease = async (context: Context, validator: ValidatorId): Promise<Lease> => {
+export const requireLease = async (context: Context, validator: ValidatorId): Promise<Lease> => {
   const lease = await context.lease.read(validator);
   if (lease) return lease;
   throw new BatonError('LeaseMissing', `${validator} is not enrolled`, {
@@ -81,18 +81,18 @@ const requireHolderNode = (config: ValidatorConfig, { holder }: Lease): NodeConf
  * Watches the reports for some seconds, as Assess does, because a single read cannot show that a
  * guard is alive.
  */
-export const look = async (
+export const readRecoveryState = async (
   context: Context,
   validator: ValidatorId,
   options: { to: NodeConfig; caller: string },
-): Promise<Looked> => {
+): Promise<RecoveryReading> => {
   const { to, caller } = options;
-  const { state } = await readState(context, validator);
+  const { state } = await loadAssessState(context, validator);
   const { config, reports, silent, quarantined, paused } = state;
-  const lease = state.lease ?? (await needLease(context, validator));
+  const lease = state.lease ?? (await requireLease(context, validator));
   const node = requireHolderNode(config, lease);
   const { agents, machines, head: chainHead } = await readMachines(context, config);
-  const head = valueOf(chainHead) ?? null;
+  const head = observedValue(chainHead) ?? null;
   const instance = 'value' in machines ? { value: machines.value[node.id] } : machines;
   const lost = {
     report: reports[node.id],
@@ -108,7 +108,7 @@ export const look = async (
     lost,
     to: to.id,
     caller,
-    stack: context.look.stack,
+    stack: context.stackReader.stack,
     guardSigns: chain.guardSigns(config.chain),
   };
   const report = reports[to.id];
@@ -124,14 +124,14 @@ export const look = async (
   });
   return {
     from: node.name,
-    floor: floorNow({
+    floor: estimateWatermark({
       lease,
       duty: chain.duty(config.chain),
       head,
       margin: config.policy.watermarkMargin,
       nodes,
     }),
-    seen: {
+    state: {
       validator,
       to,
       lease,

@@ -45,7 +45,7 @@ const endings: readonly string[] = [
   'ExecutionAborted',
 ];
 
-export const timingsOf = (events: readonly WorkflowEvent[]): Timings => {
+export const computeTimings = (events: readonly WorkflowEvent[]): Timings => {
   const startedMs = events[0]?.atMs ?? 0;
   const since = (event: WorkflowEvent | undefined): number | null =>
     event ? event.atMs - startedMs : null;

@@ -18,10 +18,10 @@ export interface KeyToSeal extends Pick<ParsedKey, 'publicKeys' | 'voter'> {
   /** In the format that the guard reads. The caller must wipe it, and `original` too. */
   readonly plaintext: Buffer;
   /** In the format that the chain's own programs read, for the recovery copy. */
-  readonly forPeople: Buffer;
+  readonly original: Buffer;
   /** Null for bytes that Baton does not parse. */
   readonly publicKey: string | null;
-  readonly told: string;
+  readonly summary: string;
   readonly passedOver: readonly string[];
 }
 
@@ -70,9 +70,9 @@ const unrecognised = (file: string, text: string, chain: ChainConfig | undefined
 
 const toRawKey = (bytes: Buffer): KeyToSeal => ({
   plaintext: bytes,
-  forPeople: bytes,
+  original: bytes,
   publicKey: null,
-  told: 'the key is sealed',
+  summary: 'the key is sealed',
   passedOver: [],
 });
 
@@ -117,8 +117,8 @@ const openBytes = async (
   const fingerprint = createHash('sha256').update(opened.publicKey).digest('hex').slice(0, 12);
   return {
     ...opened,
-    forPeople: original,
-    told: `the key is sealed; public key ${opened.publicKey} (${fingerprint})`,
+    original,
+    summary: `the key is sealed; public key ${opened.publicKey} (${fingerprint})`,
     passedOver: [],
   };
 };
@@ -175,10 +175,10 @@ export const readKeystores = async (
       : `${publicKeys.length} keys are sealed: ${range}, all of them ${set}`;
   return {
     plaintext,
-    forPeople: Buffer.from(forImport),
+    original: Buffer.from(forImport),
     publicKey: set,
     publicKeys,
-    told: summary,
+    summary,
     passedOver,
   };
 };

@@ -12,7 +12,9 @@ import { BatonError } from '../../core/errors.ts';
  * @param recipients comma-separated. Any one of them can decrypt the copy.
  * @throws BatonError InputInvalid.
  */
-export const recoveryFor = (recipients: string): ((key: Buffer, file: string) => Promise<void>) => {
+export const createRecoveryWriter = (
+  recipients: string,
+): ((key: Buffer, file: string) => Promise<void>) => {
   const encrypter = new Encrypter();
   for (const [index, recipient] of recipients.split(',').entries()) {
     try {

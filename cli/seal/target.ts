@@ -7,7 +7,7 @@ import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Context } from '../context.ts';
-import { readText, valueOf } from '../plan/text.ts';
+import { readValidatorsText, parseYaml } from '../plan/text.ts';
 import { requireNetwork, requireOwnKey, type KeyIdentity } from './compare-key.ts';
 
 /** The validator that a key is sealed for, and whether the key may go straight into its vault. */
@@ -33,7 +33,7 @@ const findInFile = async (
   validator: ValidatorId,
   file: string,
 ): Promise<ValidatorConfig | undefined> =>
-  parseDraftFile(valueOf(await readText(file), file), registry).validators.find(
+  parseDraftFile(parseYaml(await readValidatorsText(file), file), registry).validators.find(
     ({ id }) => id === validator,
   );
 

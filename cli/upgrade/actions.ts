@@ -1,16 +1,22 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { notReady } from '../../core/failover/standby.ts';
 import { mayAsk } from '../../core/guard/member.ts';
-import { readState } from '../commands/explain-policy.ts';
-import { failover, follow } from '../commands/failover.ts';
+import { loadAssessState } from '../commands/explain-policy.ts';
+import { failover, followExecution } from '../commands/failover.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { Admin } from '../nodes/admin.ts';
-import { labelOf } from '../nodes/entries.ts';
-import { guardJob, type Installed, offer, requireAgent, runJob } from '../nodes/installer.ts';
-import { poll, step } from '../nodes/step.ts';
+import { entryLabel } from '../nodes/entries.ts';
+import {
+  buildGuardJob,
+  type Installed,
+  uploadFile,
+  requireAgent,
+  runJob,
+} from '../nodes/installer.ts';
+import { pollUntil, runStep } from '../nodes/step.ts';
 import type { ClientTarget } from './client.ts';
-import { type RollActions, stopped } from './roll.ts';
+import { type RollActions, upgradeStopped } from './roll.ts';
 
 /** Implements the steps of roll.ts in AWS. */
 
@@ -22,7 +28,7 @@ export const findHealthProblem = async (
   context: Context,
   validator: string,
 ): Promise<string | null> => {
-  const { state, verdict } = await readState(context, validator);
+  const { state, verdict } = await loadAssessState(context, validator);
   const { config, lease, reports, head, silent, quarantined, paused, frozen } = state;
   if (paused) return 'it is paused';
   if (frozen) return 'all failovers are stopped';
@@ -52,7 +58,7 @@ export const findHealthProblem = async (
   return verdict === 'healthy' ? null : `the vantages show it as ${verdict}`;
 };
 
-export const actionsOf = (
+export const createRollActions = (
   admin: Admin,
   config: ValidatorConfig,
   { client, waitMs }: { client: ClientTarget | undefined; waitMs: number },
@@ -66,7 +72,7 @@ export const actionsOf = (
       { act: 'look', clientPath: client?.path },
     );
     if (installed.release === '') {
-      throw stopped(
+      throw upgradeStopped(
         config,
         `${node.name} has no installed guard`,
         `Install one: baton node add ${node.name} --validator ${id}.`,
@@ -79,35 +85,35 @@ export const actionsOf = (
     client?.checksum !== undefined && clientMark !== client.checksum;
   let limitMs = Math.min(firstWaitMs, waitMs);
   return {
-    requireWell: async () => {
+    requireHealthy: async () => {
       const lease = await admin.lease.read(id);
       if (lease && lease.term > 1 && (await admin.workflow.isRunning(lease.claim))) {
-        await follow(admin, lease.claim);
+        await followExecution(admin, lease.claim);
       }
-      const reason = await step(
+      const reason = await runStep(
         admin,
         `${id}: waiting until it signs and every node is ready`,
         () =>
-          poll(
+          pollUntil(
             admin,
             limitMs,
             () => findHealthProblem(admin, id),
             (problem) => problem === null,
           ),
       );
-      if (reason !== null) throw stopped(config, reason, `See baton doctor ${id}.`);
+      if (reason !== null) throw upgradeStopped(config, reason, `See baton doctor ${id}.`);
       limitMs = waitMs;
       return (await admin.lease.read(id))?.holder;
     },
-    look: async (node) => {
-      const installed = await step(
+    inspect: async (node) => {
+      const installed = await runStep(
         admin,
-        `${labelOf({ config, node })}: checking what is installed`,
+        `${entryLabel({ config, node })}: checking what is installed`,
         () => inspect(node),
       );
       if (client) {
         admin.output.progress(
-          `${labelOf({ config, node })}: client ${installed.clientVersion || 'reports no version'}`,
+          `${entryLabel({ config, node })}: client ${installed.clientVersion || 'reports no version'}`,
         );
       }
       return {
@@ -116,14 +122,18 @@ export const actionsOf = (
       };
     },
     upgrade: (node, role) =>
-      step(admin, `${labelOf({ config, node })}: upgrading`, async () => {
+      runStep(admin, `${entryLabel({ config, node })}: upgrading`, async () => {
         const stop = role === 'holder' ? 'yes' : 'no';
         const installed = await inspect(node);
         if (isGuardDue(installed)) {
-          await runJob(admin, { config, node }, { ...(await guardJob(admin, installed)), stop });
+          await runJob(
+            admin,
+            { config, node },
+            { ...(await buildGuardJob(admin, installed)), stop },
+          );
         }
         if (!client || !isClientDue(installed)) return;
-        const file = client.binary && (await offer(admin, 'client', client.binary));
+        const file = client.binary && (await uploadFile(admin, 'client', client.binary));
         await runJob(
           admin,
           { config, node },
@@ -138,7 +148,7 @@ export const actionsOf = (
         );
       }),
     moveTo: async ({ name }) => {
-      const { exitCode, json } = await step(admin, `${id}: planned move to ${name}`, () =>
+      const { exitCode, json } = await runStep(admin, `${id}: planned move to ${name}`, () =>
         failover(admin, id, {
           kind: 'switchover',
           to: name,
@@ -147,7 +157,7 @@ export const actionsOf = (
         }),
       );
       if (exitCode !== exitCodes.done) {
-        throw stopped(
+        throw upgradeStopped(
           config,
           `the planned move ended as ${String(json['error'])}`,
           `See why: baton explain ${String(json['execution'])}.`,

@@ -33,7 +33,7 @@ const pinnedPackage = z
   .regex(/^\w[\w.+-]{0,99}=\w[\w.+:~-]{0,99}$/, 'expected NAME=VERSION');
 
 /** @throws BatonError InputInvalid. */
-export const wantedClient = ({
+export const parseClientTarget = ({
   clientPath,
   clientBinary,
   clientPackage,

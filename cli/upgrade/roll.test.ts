@@ -14,11 +14,11 @@ const fleet = (
     roll(
       { ...configOf(), chain: { kind }, nodes },
       {
-        requireWell: async () => {
+        requireHealthy: async () => {
           state.onLook();
           return nodes.find(({ name }) => name === state.holder)?.id;
         },
-        look: async ({ name }) => ({ isDue: !isDone(name), client: isDone(name) ? to : from }),
+        inspect: async ({ name }) => ({ isDue: !isDone(name), client: isDone(name) ? to : from }),
         upgrade: async ({ name }, as) => void state.done.push(`${name} as ${as}`),
         moveTo: async ({ name }) => void state.done.push(`move to ${(state.holder = name)}`),
       },

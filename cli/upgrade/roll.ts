@@ -2,58 +2,66 @@ import { getChain } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import { again } from '../nodes/step.ts';
+import { rerunHint } from '../nodes/step.ts';
 import { isOlder } from '../nodes/versions.ts';
 
 /** The order in which one validator's nodes are upgraded. */
 
 export interface NodeVersion {
   readonly isDue: boolean;
-  /** Of the chain's client: undefined when nobody asked, empty when it does not tell. */
+  /**
+   * The chain client's version. Undefined if it was not requested, and empty if the client reports
+   * none.
+   */
   readonly client: string | undefined;
 }
 
 export interface RollActions {
   /**
    * Waits until the validator signs and every node is ready.
-   * @returns the holder; none with custody gate.
+   * @returns the holder, or undefined for an active-active validator.
    */
-  readonly requireWell: () => Promise<NodeId | undefined>;
-  readonly look: (node: NodeConfig) => Promise<NodeVersion>;
-  readonly upgrade: (node: NodeConfig, as: 'standby' | 'holder') => Promise<void>;
+  readonly requireHealthy: () => Promise<NodeId | undefined>;
+  readonly inspect: (node: NodeConfig) => Promise<NodeVersion>;
+  readonly upgrade: (node: NodeConfig, role: 'standby' | 'holder') => Promise<void>;
   readonly moveTo: (node: NodeConfig) => Promise<void>;
 }
 
 export interface RollOptions {
-  /** A validator without a standby may be stopped. */
+  /** Allow stopping a validator that has no standby. */
   readonly stop?: boolean;
   readonly allowOlder?: boolean;
 }
 
-export interface Rolled {
+export interface RollResult {
   readonly validator: ValidatorId;
   readonly upgraded: readonly string[];
   readonly movedTo: string | null;
 }
 
-export const stopped = ({ id }: ValidatorConfig, why: string, fix: string): BatonError =>
-  new BatonError('UpgradeStopped', `${id}: ${why}. No later validator was touched`, {
-    fix: `${fix} ${again}`,
+export const upgradeStopped = ({ id }: ValidatorConfig, reason: string, fix: string): BatonError =>
+  new BatonError('UpgradeStopped', `${id}: ${reason}. No later validator was touched`, {
+    fix: `${fix} ${rerunHint}`,
   });
 
 const requireNotOlder = (
   config: ValidatorConfig,
-  of: { from: string | undefined; to: string | undefined; node: NodeConfig; allowOlder: boolean },
+  versions: {
+    from: string | undefined;
+    to: string | undefined;
+    node: NodeConfig;
+    allowOlder: boolean;
+  },
 ): void => {
-  const { from, to, node } = of;
+  const { from, to, node } = versions;
   if (from === undefined || to === undefined) return;
   if (from !== '' && to !== '' && !isOlder(to, from)) return;
   const { noOlderClient } = getChain(config);
-  if (of.allowOlder && noOlderClient === undefined) return;
-  const why = `${node.name} has client ${to || 'of no known version'}, and the holder ${from || 'one of no known version'}`;
-  throw stopped(
+  if (versions.allowOlder && noOlderClient === undefined) return;
+  const reason = `${node.name} has client ${to || 'of no known version'}, and the holder ${from || 'one of no known version'}`;
+  throw upgradeStopped(
     config,
-    why,
+    reason,
     noOlderClient === undefined
       ? 'Install a newer client, or add --allow-older.'
       : `${noOlderClient} Install a newer client.`,
@@ -61,41 +69,41 @@ const requireNotOlder = (
 };
 
 /**
- * Standbys, a planned move, then the former holder. The validator must be well before each step and
- * after the last.
+ * Upgrades the standbys, switches over, then upgrades the former holder. The validator must be
+ * healthy before each step and after the last.
  */
 export const roll = async (
   config: ValidatorConfig,
   actions: RollActions,
   { stop = false, allowOlder = false }: RollOptions,
-): Promise<Rolled> => {
+): Promise<RollResult> => {
   const due: NodeConfig[] = [];
-  for (const node of config.nodes) if ((await actions.look(node)).isDue) due.push(node);
+  for (const node of config.nodes) if ((await actions.inspect(node)).isDue) due.push(node);
   const upgraded: string[] = [];
   let movedTo: string | null = null;
   for (;;) {
-    // A failover may come in between, so the holder is read anew each time.
-    const holder = await actions.requireWell();
-    const left = due.filter(({ name }) => !upgraded.includes(name));
-    const next = left.find(({ id }) => id !== holder) ?? left[0];
+    // A failover may happen between steps, so the holder is read again each time.
+    const holder = await actions.requireHealthy();
+    const remaining = due.filter(({ name }) => !upgraded.includes(name));
+    const next = remaining.find(({ id }) => id !== holder) ?? remaining[0];
     if (!next) return { validator: config.id, upgraded, movedTo };
     const standby = config.nodes.find(({ id }) => id !== holder);
     if (next.id === holder && standby) {
       if (movedTo !== null) {
-        throw stopped(
+        throw upgradeStopped(
           config,
           `the move to ${movedTo} came back to ${next.name}`,
           `See why: baton history ${config.id}.`,
         );
       }
-      const [from, to] = await Promise.all([actions.look(next), actions.look(standby)]);
+      const [from, to] = await Promise.all([actions.inspect(next), actions.inspect(standby)]);
       requireNotOlder(config, { from: from.client, to: to.client, node: standby, allowOlder });
       await actions.moveTo(standby);
       movedTo = standby.name;
       continue;
     }
     if (next.id === holder && !stop) {
-      throw stopped(
+      throw upgradeStopped(
         config,
         'it has no standby, so an upgrade interrupts its signing',
         'Add --stop to accept that.',

@@ -4,7 +4,7 @@ import { LambdaClient } from '@aws-sdk/client-lambda';
 import { limits } from '../../adapters/aws/clients.ts';
 import { pinStable } from '../../adapters/aws/stable-alias.ts';
 import type { Admin } from '../nodes/admin.ts';
-import { failed, step } from '../nodes/step.ts';
+import { setupFailed, runStep } from '../nodes/step.ts';
 
 export const canaryParameter = 'CanaryValidators';
 
@@ -31,12 +31,12 @@ const samDeploy = async ({ home, ejected }: Admin, canaries: string): Promise<vo
     stdio: ['inherit', process.stderr, process.stderr],
   });
   await once(sam, 'close').catch(() => {
-    throw failed(
+    throw setupFailed(
       'sam cannot be started',
       'Install the SAM CLI, or deploy the stack yourself and add --skip-stack.',
     );
   });
-  if (sam.exitCode !== 0) throw failed('sam deploy failed', 'Fix the error shown above.');
+  if (sam.exitCode !== 0) throw setupFailed('sam deploy failed', 'Fix the error shown above.');
 };
 
 /**
@@ -47,10 +47,10 @@ export const upgradeStack = async (admin: Admin, canaries: readonly string[]): P
   const { stack, region } = admin.home;
   // Once there are canaries, the newest code is untried and must not become stable.
   if (canaries.length > 0 && admin.stack.parameters[canaryParameter] === 'none') {
-    await step(admin, `${stack}: keeping today’s functions under the alias stable`, async () => {
+    await runStep(admin, `${stack}: keeping today’s functions under the alias stable`, async () => {
       await pinStable(new LambdaClient({ ...limits(30_000), region }), stack);
       await admin.at().stacks.setParameter(stack, canaryParameter, canaries.join());
     });
   }
-  await step(admin, `${stack}: sam deploy`, () => samDeploy(admin, canaries.join() || 'none'));
+  await runStep(admin, `${stack}: sam deploy`, () => samDeploy(admin, canaries.join() || 'none'));
 };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
-import { judgeValidator } from '../../cli/doctor/judge-validator.ts';
+import { checkValidatorReading } from '../../cli/doctor/judge-validator.ts';
 import {
   amber,
   birch,
@@ -159,7 +159,7 @@ test('doctor misses no lease, no drill and no fence, and sees each guard', () =>
     [amber]: reportOf({ sequence }),
     [birch]: reportOf({ node: birch, sequence }),
   });
-  const findings = judgeValidator(
+  const findings = checkValidatorReading(
     {
       validator: v,
       caller: { value: robin },
@@ -171,7 +171,7 @@ test('doctor misses no lease, no drill and no fence, and sees each guard', () =>
       fenceTest: { value: undefined },
       vault: { value: true },
       quarantined: { value: [] },
-      looks: { value: { before: look(1), after: look(2) } },
+      reports: { value: { before: look(1), after: look(2) } },
     },
     { nowMs: epochMs(1), chains: registry },
   );

@@ -47,11 +47,11 @@ export const approvalRecord = z.strictObject({
 export type ApprovalRecord = z.infer<typeof approvalRecord>;
 
 /** The record without its task token. Messages may be built only from this. */
-export const shownRecord = approvalRecord.omit({ token: true });
-export type ShownRecord = z.infer<typeof shownRecord>;
+export const displayRecord = approvalRecord.omit({ token: true });
+export type ShownRecord = z.infer<typeof displayRecord>;
 
 /** The fields that operators see when they list pending requests. */
-export const waitingRecord = shownRecord.omit({ accepts: true });
+export const waitingRecord = displayRecord.omit({ accepts: true });
 export type WaitingRecord = z.infer<typeof waitingRecord>;
 
 /**

@@ -7,9 +7,9 @@ import {
   arbiter,
   buildClaim,
   isAbove,
-  judgeNotOpened,
+  resolveRefusedOpen,
   precheckClaim,
-  judgeRefused,
+  resolveRefusedClaim,
   type Arbiter,
   type DutyClaim,
 } from './arbiter.ts';
@@ -106,8 +106,8 @@ test('another message for the same duty is refused', () => {
   expect(applyClaim(held, claim(at(11), two, birch))).toEqual({ outcome: 'refused', found: held });
 });
 test('the same content for an older or a later duty is refused', () => {
-  expect(judgeRefused(held, claim(at(10)))).toEqual({ outcome: 'refused', found: held });
-  expect(judgeRefused(held, claim(at(12)))).toEqual({ outcome: 'refused', found: held });
+  expect(resolveRefusedClaim(held, claim(at(10)))).toEqual({ outcome: 'refused', found: held });
+  expect(resolveRefusedClaim(held, claim(at(12)))).toEqual({ outcome: 'refused', found: held });
 });
 test('heights are not taken for slots, nor slots for heights', () => {
   expect(applyClaim(opened, claim({ kind: 'slot', slot: 20 }))).toEqual({
@@ -145,7 +145,7 @@ test('an arbiter is opened once, with its floor', () => {
     earlier: false,
   });
   expect(applyOpen(opened, opening)).toEqual({ outcome: 'done', item: opened, earlier: true });
-  expect(judgeNotOpened(undefined, opening)).toEqual({ outcome: 'refused', found: undefined });
+  expect(resolveRefusedOpen(undefined, opening)).toEqual({ outcome: 'refused', found: undefined });
   expect(applyOpen(held, opening)).toEqual({ outcome: 'refused', found: held });
   expect(applyOpen(closed, opening)).toEqual({ outcome: 'refused', found: closed });
 });

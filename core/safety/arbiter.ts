@@ -46,7 +46,7 @@ export const signedTime = z.strictObject({
 export type SignedTime = z.infer<typeof signedTime>;
 
 /** The one signature that may ever leave for a duty. */
-export const claimed = z.strictObject({
+export const claimedSignature = z.strictObject({
   /** Hash of the duty's content without its timestamp. */
   content: z.string().regex(/^[a-f0-9]{64}$/),
   signature: z.base64().min(1).max(1_000),
@@ -58,7 +58,7 @@ export const claimed = z.strictObject({
   /** The node that made the claim, for display. */
   signer: nodeId,
 });
-export type ClaimedSignature = z.infer<typeof claimed>;
+export type ClaimedSignature = z.infer<typeof claimedSignature>;
 
 /**
  * One sequence of duties, with an arbiter item of its own. On Ethereum each key has one lane for
@@ -74,7 +74,7 @@ export const arbiter = z.strictObject({
   /** The highest duty that may have been signed, through this arbiter or before it was opened. */
   watermark,
   /** Null until a claim wins. `watermark` is then the starting watermark. */
-  claimed: claimed.nullable(),
+  claimed: claimedSignature.nullable(),
   /** Each write increments it. */
   version: z.number().int().min(1),
   attempt: attemptId,
@@ -97,7 +97,7 @@ export type SignatureQuery = Pick<DutyClaim, 'validator' | 'lane' | 'duty'> & {
 };
 
 /** One conditional write: the item must not exist. A closed arbiter is never reopened. */
-export interface Opening {
+export interface OpenRequest {
   readonly validator: ValidatorId;
   readonly lane?: Lane | undefined;
   readonly attempt: AttemptId;
@@ -105,14 +105,14 @@ export interface Opening {
 }
 
 /** One conditional write: the item must be open. */
-export interface Closing {
+export interface CloseRequest {
   readonly validator: ValidatorId;
   readonly lane?: Lane | undefined;
   readonly attempt: AttemptId;
 }
 
 /** One conditional write: the item must be open, and still have this version. */
-export interface Raising {
+export interface RaiseRequest {
   readonly validator: ValidatorId;
   readonly lane?: Lane | undefined;
   readonly attempt: AttemptId;
@@ -156,7 +156,10 @@ export const isAbove = (duty: Watermark, current: Watermark): boolean => {
  * This recovers a claim whose response was lost, and shares the signature of another signer that
  * won.
  */
-export const judgeRefused = (stored: Arbiter | undefined, claim: SignatureQuery): ClaimOutcome =>
+export const resolveRefusedClaim = (
+  stored: Arbiter | undefined,
+  claim: SignatureQuery,
+): ClaimOutcome =>
   stored?.phase === 'open' &&
   stored.claimed &&
   isSameMark(stored.watermark, claim.duty) &&
@@ -174,7 +177,7 @@ export const precheckClaim = (
 ): ClaimOutcome | null =>
   stored?.phase === 'open' && isAbove(query.duty, stored.watermark)
     ? null
-    : judgeRefused(stored, query);
+    : resolveRefusedClaim(stored, query);
 
 /**
  * The reference model of a claim. It wins only if the arbiter exists, is open, and has a lower
@@ -182,7 +185,7 @@ export const precheckClaim = (
  */
 export const applyClaim = (stored: Arbiter | undefined, claim: DutyClaim): ClaimOutcome => {
   const wins = stored?.phase === 'open' && isAbove(claim.duty, stored.watermark);
-  if (!wins) return judgeRefused(stored, claim);
+  if (!wins) return resolveRefusedClaim(stored, claim);
   const item: Arbiter = {
     ...stored,
     watermark: claim.duty,
@@ -194,17 +197,17 @@ export const applyClaim = (stored: Arbiter | undefined, claim: DutyClaim): Claim
 };
 
 /** A refused open had already succeeded if the item carries the same attempt id. */
-export const judgeNotOpened = (
+export const resolveRefusedOpen = (
   stored: Arbiter | undefined,
-  { attempt }: Opening,
+  { attempt }: OpenRequest,
 ): ArbiterOutcome =>
   stored?.attempt === attempt
     ? { outcome: 'done', item: stored, earlier: true }
     : { outcome: 'refused', found: stored };
 
-export const applyOpen = (stored: Arbiter | undefined, request: Opening): ArbiterOutcome => {
+export const applyOpen = (stored: Arbiter | undefined, request: OpenRequest): ArbiterOutcome => {
   const { validator, lane: requestedLane, attempt, floor: startingWatermark } = request;
-  if (stored !== undefined) return judgeNotOpened(stored, request);
+  if (stored !== undefined) return resolveRefusedOpen(stored, request);
   return {
     outcome: 'done',
     item: {
@@ -226,8 +229,8 @@ export const applyOpen = (stored: Arbiter | undefined, request: Opening): Arbite
  */
 export const planRaise = (
   stored: Arbiter | undefined,
-  { floor: startingWatermark, attempt }: Pick<Opening, 'floor' | 'attempt'>,
-): Raising | null => {
+  { floor: startingWatermark, attempt }: Pick<OpenRequest, 'floor' | 'attempt'>,
+): RaiseRequest | null => {
   if (stored?.phase !== 'open' || covers(stored.watermark, startingWatermark)) return null;
   const { validator, version } = stored;
   const raised = maxWatermark(stored.watermark, startingWatermark) ?? startingWatermark;
@@ -235,7 +238,7 @@ export const planRaise = (
 };
 
 /** The stored signature is dropped: it belongs to the old watermark. */
-export const applyRaise = (stored: Arbiter | undefined, request: Raising): ArbiterOutcome => {
+export const applyRaise = (stored: Arbiter | undefined, request: RaiseRequest): ArbiterOutcome => {
   if (stored?.phase !== 'open' || stored.version !== request.version) {
     return { outcome: 'refused', found: stored };
   }
@@ -251,19 +254,22 @@ export const applyRaise = (stored: Arbiter | undefined, request: Raising): Arbit
 };
 
 /** A refused close counts as done if the arbiter is closed, no matter which caller closed it. */
-export const judgeNotClosed = (stored: Arbiter | undefined): ArbiterOutcome =>
+export const resolveRefusedClose = (stored: Arbiter | undefined): ArbiterOutcome =>
   stored?.phase === 'closed'
     ? { outcome: 'done', item: stored, earlier: true }
     : { outcome: 'refused', found: stored };
 
-export const applyClose = (stored: Arbiter | undefined, { attempt }: Closing): ArbiterOutcome =>
+export const applyClose = (
+  stored: Arbiter | undefined,
+  { attempt }: CloseRequest,
+): ArbiterOutcome =>
   stored?.phase === 'open'
     ? {
         outcome: 'done',
         item: { ...stored, phase: 'closed', attempt, version: stored.version + 1 },
         earlier: false,
       }
-    : judgeNotClosed(stored);
+    : resolveRefusedClose(stored);
 
 /**
  * The attempt id is derived from the node and the content, so that every retry is the same claim.

@@ -13,7 +13,7 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { nonceOf } from '../failover/fence-nonce.ts';
-import { accepts, proveAttested, proveLapsed, proveRelinquished, proofOfStop } from './proofs.ts';
+import { accepts, proveAttested, proveLapsed, proveRelinquished, proveStopped } from './proofs.ts';
 import { durationMs } from './time.ts';
 
 const lease = fencing();
@@ -63,13 +63,17 @@ describe('relinquished', () => {
 describe('stopped', () => {
   const given = { instance: amber, nonce, commandId: 'c-1', output, report: reportOf(), atMs: 5 };
   test('is proof from the very instance, term and nonce, with every verification', () => {
-    expect(proofOfStop(lease, given, nonceOf)).toMatchObject({
+    expect(proveStopped(lease, given, nonceOf)).toMatchObject({
       outcome: 'proof',
       evidence: { kind: 'stopped', by: 'SSM command c-1', watermark: { height: 12 } },
     });
   });
   test('without a watermark it carries none', () => {
-    const found = proofOfStop(lease, { ...given, output: { ...output, watermark: null } }, nonceOf);
+    const found = proveStopped(
+      lease,
+      { ...given, output: { ...output, watermark: null } },
+      nonceOf,
+    );
     expect(found.outcome === 'proof' && found.evidence.watermark).toBe(undefined);
   });
   test.each([
@@ -95,13 +99,13 @@ describe('stopped', () => {
     ['a unit that is no name', { ...given, output: { ...output, unit: 'a\nb' } }],
     ['no output', { ...given, output: undefined }],
   ])('%s is none', (_, of) => {
-    expect(proofOfStop(lease, of, nonceOf).outcome).toBe('none');
+    expect(proveStopped(lease, of, nonceOf).outcome).toBe('none');
   });
   test('of a copy of the machine is none: the guard that reports is another one', () => {
     const [mine, theirs] = ['a'.repeat(32), 'b'.repeat(32)];
     const report = reportOf({ writer: mine });
     const ranOn = (writer: string | null, by = report) =>
-      proofOfStop(lease, { ...given, report: by, output: { ...output, writer } }, nonceOf);
+      proveStopped(lease, { ...given, report: by, output: { ...output, writer } }, nonceOf);
     expect(ranOn(mine).outcome).toBe('proof');
     expect(ranOn(theirs)).toEqual({
       outcome: 'none',
@@ -112,7 +116,7 @@ describe('stopped', () => {
       reason: `it stopped a machine whose disk knows guard none; guard ${mine} reports as ${amber}: a copy of it?`,
     });
     expect(ranOn(theirs, reportOf()).outcome).toBe('proof');
-    expect(proofOfStop(lease, { ...given, report: undefined }, nonceOf).outcome).toBe('proof');
+    expect(proveStopped(lease, { ...given, report: undefined }, nonceOf).outcome).toBe('proof');
   });
   test('the nonce is the same on each retry and differs by term and execution', () => {
     expect(nonceOf(fencing())).toBe(nonce);
@@ -129,7 +133,7 @@ describe('stopped', () => {
     expect(first).toBe(nonce);
     expect(new Set([first, second, third]).size).toBe(3);
     const by = (attempt: number) =>
-      proofOfStop(
+      proveStopped(
         lease,
         { ...given, nonce: second, output: { ...output, nonce: second }, attempt },
         nonceOf,

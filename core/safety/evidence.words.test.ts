@@ -19,7 +19,7 @@ import {
   proveAttested,
   proveLapsed,
   proveRelinquished,
-  proofOfStop,
+  proveStopped,
   type Proof,
 } from './proofs.ts';
 import { durationMs } from './time.ts';
@@ -100,31 +100,31 @@ describe('stopped', () => {
     expect(nonceOf(lease)).toBe(nonce);
   });
   test('the proof carries the watermark when the node knew it', () => {
-    expect(proofOfStop(lease, given, nonceOf)).toStrictEqual({
+    expect(proveStopped(lease, given, nonceOf)).toStrictEqual({
       outcome: 'proof',
       evidence: { ...evidence, watermark: mark },
     });
     expect(
-      proofOfStop(lease, { ...given, output: { ...output, watermark: null } }, nonceOf),
+      proveStopped(lease, { ...given, output: { ...output, watermark: null } }, nonceOf),
     ).toStrictEqual({ outcome: 'proof', evidence });
   });
   test('the reasons', () => {
     const unverified = "the command's output does not show a verified stop: ";
-    expect(proofOfStop(fenced, given, nonceOf)).toStrictEqual(notFencing);
-    expect(proofOfStop(lease, { ...given, instance: birch }, nonceOf)).toStrictEqual(
+    expect(proveStopped(fenced, given, nonceOf)).toStrictEqual(notFencing);
+    expect(proveStopped(lease, { ...given, instance: birch }, nonceOf)).toStrictEqual(
       none(`the command ran on ${birch}, not on the recorded active ${amber}`),
     );
-    expect(proofOfStop(lease, { ...given, nonce: 'x' }, nonceOf)).toStrictEqual(
+    expect(proveStopped(lease, { ...given, nonce: 'x' }, nonceOf)).toStrictEqual(
       none('the command was not sent for this term of this execution'),
     );
-    expect(proofOfStop(lease, { ...given, output: null }, nonceOf)).toStrictEqual(
+    expect(proveStopped(lease, { ...given, output: null }, nonceOf)).toStrictEqual(
       none(`${unverified}output`),
     );
     expect(
-      proofOfStop(lease, { ...given, output: { ...output, tasks: 1, keyFiles: 1 } }, nonceOf),
+      proveStopped(lease, { ...given, output: { ...output, tasks: 1, keyFiles: 1 } }, nonceOf),
     ).toStrictEqual(none(`${unverified}tasks`));
     expect(
-      proofOfStop(
+      proveStopped(
         lease,
         { ...given, output: { ...output, watermark: { ...mark, step: 9 } } },
         nonceOf,
@@ -132,7 +132,7 @@ describe('stopped', () => {
     ).toStrictEqual(none(`${unverified}watermark.step`));
     for (const wrong of [{ validator: 'hub-2' }, { term: 3 }, { nonce: 'x' }]) {
       expect(
-        proofOfStop(lease, { ...given, output: { ...output, ...wrong } }, nonceOf),
+        proveStopped(lease, { ...given, output: { ...output, ...wrong } }, nonceOf),
       ).toStrictEqual(none('the output is of another validator, term or nonce'));
     }
   });

@@ -6,7 +6,7 @@ import {
   memberAdmission,
   memberBinding,
   needsAdoption,
-  reportsVoid,
+  reportsVoidMembership,
   checkSoleArbiter,
   checkMembership,
   type MemberTableStatus,
@@ -42,9 +42,9 @@ test.each([
 });
 
 test('only the code TableReplaced reports a void membership', () => {
-  expect(reportsVoid({ distress: 'TableReplaced: it is void.' })).toBe(true);
+  expect(reportsVoidMembership({ distress: 'TableReplaced: it is void.' })).toBe(true);
   for (const report of [undefined, { distress: null }, { distress: 'ValidatorDown: 5 s.' }]) {
-    expect(reportsVoid(report)).toBe(false);
+    expect(reportsVoidMembership(report)).toBe(false);
   }
 });
 

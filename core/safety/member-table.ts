@@ -2,8 +2,8 @@ import * as z from 'zod';
 import type { NodeReport } from './report.ts';
 import {
   adoptCommand,
-  adoptedHere,
-  placeOf,
+  getAdoption,
+  locateGuard,
   tableId,
   checkTableIdentity,
   type TableProblem,
@@ -72,7 +72,7 @@ export const checkMembership = (membership: {
 };
 
 /** A guard whose membership is void reports the code `TableReplaced`. */
-export const reportsVoid = (report: Pick<NodeReport, 'distress'> | undefined): boolean =>
+export const reportsVoidMembership = (report: Pick<NodeReport, 'distress'> | undefined): boolean =>
   report?.distress?.startsWith('TableReplaced:') === true;
 
 export type MemberTableStatus = Omit<TableStatus, 'lease' | 'relinquishes'>;
@@ -83,10 +83,12 @@ export type MemberTableStatus = Omit<TableStatus, 'lease' | 'relinquishes'>;
  */
 export const needsAdoption = (status: MemberTableStatus): boolean => {
   const { validator, nodes, table, adoption, reports } = status;
-  if (adoptedHere(table, adoption)?.validators.includes(validator) === true) return false;
+  if (getAdoption(table, adoption)?.validators.includes(validator) === true) return false;
   return (
     table.restored !== null ||
-    nodes.some(({ id }) => placeOf(reports[id], table) !== 'here' || reportsVoid(reports[id]))
+    nodes.some(
+      ({ id }) => locateGuard(reports[id], table) !== 'here' || reportsVoidMembership(reports[id]),
+    )
   );
 };
 

@@ -100,7 +100,7 @@ export const fenceOutput = z.strictObject({
  * along with the disk, and stopping a copy proves nothing about the machine that signs.
  * @param deriveNonce derives the nonce of each command of a term.
  */
-export const proofOfStop = (
+export const proveStopped = (
   lease: Lease,
   command: {
     instance: NodeId;

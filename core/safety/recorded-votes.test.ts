@@ -6,7 +6,7 @@ import {
   findVotes,
   maxLoggedVotes,
   recordedVote,
-  votesAt,
+  toRecordedVotes,
   findVotesInLeaseWatermark,
 } from './recorded-votes.ts';
 import { estimateWatermark, type Watermark } from './watermark.ts';
@@ -32,9 +32,9 @@ test('a stored vote needs its watermark', () => {
 });
 
 test('an estimate is no vote', () => {
-  expect(votesAt(amber, at(87))).toEqual([vote(amber, 87)]);
-  expect(votesAt(amber, slot)).toEqual([{ node: amber, watermark: slot }]);
-  for (const mark of [estimate, null, undefined]) expect(votesAt(amber, mark)).toEqual([]);
+  expect(toRecordedVotes(amber, at(87))).toEqual([vote(amber, 87)]);
+  expect(toRecordedVotes(amber, slot)).toEqual([{ node: amber, watermark: slot }]);
+  for (const mark of [estimate, null, undefined]) expect(toRecordedVotes(amber, mark)).toEqual([]);
 });
 
 test('only an exact consensus floor shows a vote', () => {

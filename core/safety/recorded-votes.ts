@@ -26,8 +26,10 @@ export const maxLoggedVotes = 64;
  * Skips estimates: a node that signed nothing in its term reports the starting watermark that it
  * was given.
  */
-export const votesAt = (node: NodeId | null, duty: Watermark | null | undefined): RecordedVote[] =>
-  duty && !isEstimate(duty) ? [{ node, watermark: duty }] : [];
+export const toRecordedVotes = (
+  node: NodeId | null,
+  duty: Watermark | null | undefined,
+): RecordedVote[] => (duty && !isEstimate(duty) ? [{ node, watermark: duty }] : []);
 
 /** A CometBFT handover begins with a line that names its vote. */
 const parseHandoverVote = (bytes: string, fallback: Watermark | null): Watermark | null => {
@@ -57,8 +59,8 @@ export const findVotes = (
   const present = reports.filter((report) => report !== undefined);
   return [
     ...present.flatMap(findHandoverVotes),
-    ...(evidence ? votesAt(evidence.node, evidence.watermark) : []),
-    ...present.flatMap(({ node, relinquished }) => votesAt(node, relinquished?.watermark)),
+    ...(evidence ? toRecordedVotes(evidence.node, evidence.watermark) : []),
+    ...present.flatMap(({ node, relinquished }) => toRecordedVotes(node, relinquished?.watermark)),
   ];
 };
 
@@ -69,7 +71,7 @@ export const findVotes = (
 export const findVotesInLeaseWatermark = ({
   watermark: startingWatermark,
 }: Pick<Lease, 'watermark'>): RecordedVote[] =>
-  startingWatermark?.kind === 'consensus' ? votesAt(null, startingWatermark) : [];
+  startingWatermark?.kind === 'consensus' ? toRecordedVotes(null, startingWatermark) : [];
 
 /**
  * Returns the log with these votes appended, or null if it already has them all. A duty stays

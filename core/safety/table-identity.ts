@@ -19,8 +19,8 @@ export const tableId = z.string().regex(/^[A-Za-z0-9-]{1,64}$/, 'expected the Ta
  * The table that a guard has read since it started, and the highest term that its disk has seen in
  * any table. It is a separate item, because the first release rejects reports with unknown fields.
  */
-export const rest = z.object({ table: tableId, term: z.number().int().min(0) });
-export type TableClaim = z.infer<typeof rest>;
+export const tableClaim = z.object({ table: tableId, term: z.number().int().min(0) });
+export type TableClaim = z.infer<typeof tableClaim>;
 
 /** A report together with its guard's table claim (`rest`), which was read before the report. */
 export type PlacedReport = NodeReport & { readonly rest?: TableClaim };
@@ -55,21 +55,21 @@ export const adoption = z.object({
 export type Adoption = z.infer<typeof adoption>;
 
 /** Returns the stored adoption, unless it is for another table. */
-export const adoptedHere = (
+export const getAdoption = (
   { id }: TableFacts,
   stored: Adoption | undefined,
 ): Adoption | undefined => (stored?.table === id ? stored : undefined);
 
-export type GuardPlace = 'here' | 'elsewhere' | 'unknown';
+export type GuardLocation = 'here' | 'elsewhere' | 'unknown';
 
 /**
  * Which table the report's guard uses. If the table was never restored, a guard that names no table
  * is assumed to use it.
  */
-export const placeOf = (
+export const locateGuard = (
   report: Pick<PlacedReport, 'rest'> | undefined,
   { id, restored }: TableFacts,
-): GuardPlace => {
+): GuardLocation => {
   if (report?.rest) return report.rest.table === id ? 'here' : 'elsewhere';
   return restored ? 'unknown' : 'here';
 };
@@ -129,7 +129,7 @@ export const checkLapseAllowed = (
   if (table === null) {
     return 'DynamoDB does not tell which table this is, nor whether the guard reads it';
   }
-  return placeOf(report, table) === 'here'
+  return locateGuard(report, table) === 'here'
     ? null
     : 'its guard is not known to read this table, which was restored or replaced';
 };
@@ -141,14 +141,14 @@ export const listCountedNodes = ({
   table,
   adoption: stored,
 }: Pick<TableStatus, 'validator' | 'nodes' | 'table' | 'adoption'>): TableStatus['nodes'] => {
-  const excluded = adoptedHere(table, stored)?.without;
+  const excluded = getAdoption(table, stored)?.without;
   return nodes.filter(
     ({ id }) =>
       excluded?.some((entry) => entry.validator === validator && entry.node === id) !== true,
   );
 };
 
-const formatLocation = (report: NodeReport | undefined, location: GuardPlace): string => {
+const formatLocation = (report: NodeReport | undefined, location: GuardLocation): string => {
   if (location === 'elsewhere') {
     return 'its guard rests on another table, and may sign by the leases there';
   }
@@ -160,7 +160,7 @@ const formatLocation = (report: NodeReport | undefined, location: GuardPlace): s
 /** Returns why no key may be released from this table now, or null. */
 export const checkTableIdentity = (status: TableStatus): TableProblem | null => {
   const { validator, table, adoption: stored, reports, lease, relinquishes } = status;
-  if (table.restored && adoptedHere(table, stored)?.validators.includes(validator) !== true) {
+  if (table.restored && getAdoption(table, stored)?.validators.includes(validator) !== true) {
     return {
       sentence: `The table was restored from a copy, and nobody has adopted it for ${validator}.`,
       next: adoptCommand,
@@ -168,7 +168,7 @@ export const checkTableIdentity = (status: TableStatus): TableProblem | null => 
   }
   for (const { id, name } of listCountedNodes(status)) {
     const report = reports[id];
-    const location = placeOf(report, table);
+    const location = locateGuard(report, table);
     const mayProveByRelinquish =
       relinquishes && id === lease?.holder && report !== undefined && location === 'unknown';
     if (location !== 'here' && !mayProveByRelinquish) {

@@ -9,7 +9,7 @@ import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { conclude as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { closingNotice } from './one-question.ts';
+import { buildClosingNotice } from './one-question.ts';
 
 /**
  * Downtime, counted from the first missed duty, or from the fence proof if Watch saw no missed
@@ -58,7 +58,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
     if (error.name !== 'LeaseInvalid') throw error;
   });
   if (snapshot.open?.execution === execution && snapshot.open.state === 'pending') {
-    await deps.notify.send(closingNotice(snapshot.open, summary), signal);
+    await deps.notify.send(buildClosingNotice(snapshot.open, summary), signal);
   }
 
   // The snapshot as it will be once this execution has ended.

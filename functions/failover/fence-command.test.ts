@@ -3,7 +3,12 @@ import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { nonceOf } from '../../core/failover/fence-nonce.ts';
 import { amber, fenceOutputOf, fencing, run } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import { mostTries, readTries, stopByCommand, type Tries } from './fence-command.ts';
+import {
+  maxFenceCommands,
+  readSentCommands,
+  stopByCommand,
+  type SentCommands,
+} from './fence-command.ts';
 
 /**
  * The fence commands of one term: what comes to nothing is followed by another, and each is proof
@@ -22,7 +27,7 @@ const done = (attempt: number): CommandResult => ({
 });
 
 /** One look, as an invocation that begins with it would have it. */
-const look = async (waitedMs: number, tries?: Tries) => {
+const look = async (waitedMs: number, tries?: SentCommands) => {
   const deps = world.deps();
   deps.fenceCommand.result = async ({ commandId }) => results[commandId] ?? { outcome: 'pending' };
   const of = {
@@ -33,7 +38,7 @@ const look = async (waitedMs: number, tries?: Tries) => {
     waitedMs,
     signal: never,
   };
-  return stopByCommand(of, tries ?? (await readTries(of)));
+  return stopByCommand(of, tries ?? (await readSentCommands(of)));
 };
 const sent = (): string[] => world.sent.map((one) => one.replace(`${amber}/`, ''));
 
@@ -56,7 +61,7 @@ describe('a command that came to nothing', () => {
       if (world.sent.length > before) sentMs.push(waitedMs);
     }
     expect(sentMs).toEqual([2_000, 12_000, 32_000, 72_000, 152_000, 312_000]);
-    expect(sent()).toEqual(nonces(mostTries));
+    expect(sent()).toEqual(nonces(maxFenceCommands));
   });
   test('says why, and when the next one is sent', async () => {
     await look(2_000);
@@ -120,7 +125,7 @@ describe('never a storm', () => {
   });
   test('a service that refuses to send is asked once a second', async () => {
     world.down.add('ssm');
-    const tries: Tries = { sent: [], ends: new Map() };
+    const tries: SentCommands = { sent: [], ends: new Map() };
     await expect(look(2_000, tries)).rejects.toThrow('ssm gives no answer');
     expect(await look(2_250, tries)).toEqual({ outcome: 'none', reason: 'ssm gives no answer' });
     world.down.delete('ssm');

@@ -3,38 +3,41 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { siteOf } from '../../core/config/site.ts';
 import { nonceOf } from '../../core/failover/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { proofOfStop, type Proof } from '../../core/safety/proofs.ts';
+import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /**
- * The commands that stop the recorded active, of one term. One whose end is no proof is followed by
- * another, which has a nonce of its own: a proof names exactly the command that ran. The document
- * is safe to run twice, and on the node one waits for the other.
+ * Sends the SSM commands that stop the holder in one term. A command that ends without a proof is
+ * followed by another with its own nonce, so a proof identifies exactly the command that ran. The
+ * document is safe to run twice, and concurrent runs on a node wait for each other.
  */
 
-/** Commands of one term. */
-export const mostTries = 6;
-/** From one command to the next; it doubles each time. */
-const againMs = 10_000;
+/** Per term. */
+export const maxFenceCommands = 6;
+/** Delay before the next command. It doubles each time. */
+const retryDelayMs = 10_000;
 /**
- * SSM gives a command up by itself: half a minute to deliver it, a minute to run it. One without an
- * end after that is lost.
+ * SSM times a command out after 30 s for delivery plus 60 s for the run. A command that has not
+ * ended by this time is considered lost.
  */
-const lostMs = 100_000;
-/** A service that refuses to send is not asked at each look. */
-const refusedMs = 1_000;
+const commandLostMs = 100_000;
+/** After SSM rejects a send, wait this long instead of retrying on every poll. */
+const sendBackoffMs = 1_000;
 
-/** What one invocation knows of the commands by now. */
-export interface Tries {
+/** What the current invocation knows about the commands of this term. */
+export interface SentCommands {
   readonly sent: FenceIntent[];
-  /** Why each that has ended is no proof. SSM is asked again in the next invocation only. */
+  /**
+   * For each finished command, why it is not a proof. SSM is queried about it again only in the
+   * next invocation.
+   */
   readonly ends: Map<number, string>;
-  /** The last time that a command could not be sent, and why. */
+  /** The most recent failure to send a command. */
   refused?: { readonly waitedMs: number; readonly reason: string };
 }
 
-export interface FenceCommandLook {
+export interface FenceCommandContext {
   readonly deps: Pick<Deps, 'clock' | 'records' | 'fenceCommand'>;
   readonly config: Pick<ValidatorConfig, 'timing' | 'nodes'>;
   readonly lease: Lease;
@@ -43,37 +46,41 @@ export interface FenceCommandLook {
   readonly signal: AbortSignal;
 }
 
-const none = (reason: string): Proof => ({ outcome: 'none', reason });
+const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
-/** What was sent in this term, also by an invocation before this one. */
-export const readTries = async ({
+/** Reads the commands sent in this term, including those of earlier invocations. */
+export const readSentCommands = async ({
   deps,
   lease,
   signal,
-}: Pick<FenceCommandLook, 'deps' | 'lease' | 'signal'>): Promise<Tries> => {
+}: Pick<FenceCommandContext, 'deps' | 'lease' | 'signal'>): Promise<SentCommands> => {
   const sent: FenceIntent[] = [];
-  while (sent.length < mostTries) {
-    const found = await deps.records.readFenceIntent(
+  while (sent.length < maxFenceCommands) {
+    const intent = await deps.records.readFenceIntent(
       lease.validator,
       lease.term,
       signal,
       sent.length,
     );
-    if (!found) break;
-    sent.push(found);
+    if (!intent) break;
+    sent.push(intent);
   }
   return { sent, ends: new Map() };
 };
 
 /**
- * The intent first, then the command, then its id: whoever comes after a crash between two of them
- * finds what was sent by its nonce.
+ * Stores the intent, sends the command, then stores its id. After a crash between two of these
+ * steps, the next invocation finds the command by its nonce.
  */
-const send = async (look: FenceCommandLook, { sent }: Tries, attempt: number): Promise<void> => {
-  const { deps, lease, waitedMs, signal } = look;
+const send = async (
+  context: FenceCommandContext,
+  { sent }: SentCommands,
+  attempt: number,
+): Promise<void> => {
+  const { deps, lease, waitedMs, signal } = context;
   const { records, fenceCommand } = deps;
   const nonce = nonceOf(lease, attempt);
-  // The first command keeps the stored form that the first release reads.
+  // The first command keeps the stored format that the first release reads.
   const intent = sent[attempt] ?? (attempt === 0 ? { nonce } : { nonce, waitedMs });
   if (!sent[attempt]) {
     await records.writeFenceIntent(lease.validator, lease.term, intent, signal, attempt);
@@ -82,7 +89,7 @@ const send = async (look: FenceCommandLook, { sent }: Tries, attempt: number): P
   const commandId = await fenceCommand.sendOnce(
     {
       node: lease.holder,
-      site: siteOf(look.config, lease.holder),
+      site: siteOf(context.config, lease.holder),
       validator: lease.validator,
       term: lease.term,
       nonce,
@@ -93,25 +100,28 @@ const send = async (look: FenceCommandLook, { sent }: Tries, attempt: number): P
   await records.writeFenceIntent(lease.validator, lease.term, sent[attempt], signal, attempt);
 };
 
-/** The proof of one command, or why it is none yet; an end is remembered. */
-const resultOf = async (
-  look: FenceCommandLook,
-  { sent, ends }: Tries,
+/**
+ * Returns the proof from one command, or the reason that there is none. Caches the reason once the
+ * command has ended.
+ */
+const checkCommand = async (
+  context: FenceCommandContext,
+  { sent, ends }: SentCommands,
   attempt: number,
 ): Promise<Proof> => {
-  const { deps, lease, report, signal } = look;
-  const ended = ends.get(attempt);
-  if (ended !== undefined) return none(ended);
+  const { deps, lease, report, signal } = context;
+  const endReason = ends.get(attempt);
+  if (endReason !== undefined) return noProof(endReason);
   const { nonce = '', commandId } = sent[attempt] ?? {};
-  if (commandId === undefined) return none('the command is not sent yet');
+  if (commandId === undefined) return noProof('the command is not sent yet');
   const result = await deps.fenceCommand.result(
-    { commandId, node: lease.holder, site: siteOf(look.config, lease.holder) },
+    { commandId, node: lease.holder, site: siteOf(context.config, lease.holder) },
     signal,
   );
-  if (result.outcome === 'pending') return none('the command is on its way');
+  if (result.outcome === 'pending') return noProof('the command is on its way');
   const proof =
     result.outcome === 'done'
-      ? proofOfStop(
+      ? proveStopped(
           lease,
           {
             instance: lease.holder,
@@ -124,55 +134,60 @@ const resultOf = async (
           },
           nonceOf,
         )
-      : none(
+      : noProof(
           `the command ${result.outcome === 'failed' ? 'failed' : 'has an unknown result'}: ${result.reason}`,
         );
   if (proof.outcome === 'none') ends.set(attempt, proof.reason);
   return proof;
 };
 
-/** How long after TakeTerm the next command may be sent. */
-const nextMs = ({ config }: FenceCommandLook, { sent, ends }: Tries): number => {
+/** When the next command may be sent, in milliseconds after TakeTerm. */
+const getNextSendMs = ({ config }: FenceCommandContext, { sent, ends }: SentCommands): number => {
   const last = sent.length - 1;
   if (last < 0) return 0;
   const sentMs = sent[last]?.waitedMs ?? config.timing.softFenceMs;
-  return sentMs + (ends.has(last) ? againMs * 2 ** last : lostMs);
+  return sentMs + (ends.has(last) ? retryDelayMs * 2 ** last : commandLostMs);
 };
 
 /**
- * The proof of any command of this term, a late one too; sends the first, and the next when the
- * last has come to nothing.
+ * Returns a proof from any command of this term, including one that finished late. Sends the first
+ * command, and another whenever the latest has failed or is lost.
  */
-export const stopByCommand = async (look: FenceCommandLook, tries: Tries): Promise<Proof> => {
-  const { lease, waitedMs } = look;
-  const { sent, ends } = tries;
+export const stopByCommand = async (
+  context: FenceCommandContext,
+  commands: SentCommands,
+): Promise<Proof> => {
+  const { lease, waitedMs } = context;
+  const { sent, ends } = commands;
   if (sent.some(({ nonce }, attempt) => nonce !== nonceOf(lease, attempt))) {
-    return none('another execution sent the command of this term');
+    return noProof('another execution sent the command of this term');
   }
-  const proofs = await Promise.all(sent.map((_, attempt) => resultOf(look, tries, attempt)));
+  const proofs = await Promise.all(
+    sent.map((_, attempt) => checkCommand(context, commands, attempt)),
+  );
   const proof = proofs.find(({ outcome }) => outcome === 'proof');
   if (proof) return proof;
   const last = sent.length - 1;
-  const dueMs = nextMs(look, tries);
+  const dueMs = getNextSendMs(context, commands);
   const isUnsent = last >= 0 && sent[last]?.commandId === undefined;
-  if (isUnsent || (sent.length < mostTries && waitedMs >= dueMs)) {
-    if (tries.refused && waitedMs < tries.refused.waitedMs + refusedMs) {
-      return none(tries.refused.reason);
+  if (isUnsent || (sent.length < maxFenceCommands && waitedMs >= dueMs)) {
+    if (commands.refused && waitedMs < commands.refused.waitedMs + sendBackoffMs) {
+      return noProof(commands.refused.reason);
     }
     const attempt = isUnsent ? last : sent.length;
     try {
-      await send(look, tries, attempt);
+      await send(context, commands, attempt);
     } catch (error) {
-      tries.refused = { waitedMs, reason: (error as Error).message };
+      commands.refused = { waitedMs, reason: (error as Error).message };
       throw error;
     }
-    return resultOf(look, tries, attempt);
+    return checkCommand(context, commands, attempt);
   }
   const reason = ends.get(last);
-  if (reason === undefined) return none('the command is on its way');
+  if (reason === undefined) return noProof('the command is on its way');
   const next =
-    sent.length < mostTries
+    sent.length < maxFenceCommands
       ? `the next one is sent in ${Math.ceil((dueMs - waitedMs) / 1_000)} s`
       : 'no other is sent in this term';
-  return none(`${reason} (command ${sent.length} of ${mostTries}; ${next})`);
+  return noProof(`${reason} (command ${sent.length} of ${maxFenceCommands}; ${next})`);
 };

@@ -5,7 +5,7 @@ import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { findVotes, type RecordedVote } from '../../core/safety/recorded-votes.ts';
 import { type NodeReport, getHandover } from '../../core/safety/report.ts';
-import { placeOf } from '../../core/safety/table-identity.ts';
+import { locateGuard } from '../../core/safety/table-identity.ts';
 import {
   getLastCoveredHeight,
   computeStartingWatermark,
@@ -40,7 +40,7 @@ const readPromisedSource = async (
     tableCheck.identity(signal),
     records.readPlaced(lease.validator, lease.holder, signal),
   ]);
-  const usesThisTable = table !== null && placeOf(report, table) === 'here';
+  const usesThisTable = table !== null && locateGuard(report, table) === 'here';
   return usesThisTable ? getPromisedSource(report, lease) : undefined;
 };
 

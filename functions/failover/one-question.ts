@@ -6,13 +6,14 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import type { Deps } from '../middleware/deps.ts';
 
-export type QuestionNeeds = 'clock' | 'records' | 'approvals' | 'workflow' | 'questions' | 'notify';
+export type ApprovalRequestDeps =
+  'clock' | 'records' | 'approvals' | 'workflow' | 'questions' | 'notify';
 
-/** Each lost race is another question or another answer. */
-const maxTries = 12;
+/** Each lost race means that another request or decision was written in between. */
+const maxAttempts = 12;
 
-/** Closes a question's page and takes its buttons away. */
-export const closingNotice = (
+/** The notice that resolves an approval request's page and removes its buttons. */
+export const buildClosingNotice = (
   { id, purpose, validator, execution }: WaitingRecord,
   message: string,
 ): Notice => ({
@@ -25,8 +26,8 @@ export const closingNotice = (
   message,
 });
 
-const mustJoin = async (
-  deps: Pick<Deps, QuestionNeeds>,
+const mustYield = async (
+  deps: Pick<Deps, ApprovalRequestDeps>,
   plan: Plan,
   open: ApprovalRecord,
   signal: AbortSignal,
@@ -39,50 +40,52 @@ const mustJoin = async (
   return deps.workflow.isRunning(open.execution, signal).catch(() => true);
 };
 
-/** False when an answer came in between. */
-const replace = async (
-  deps: Pick<Deps, QuestionNeeds>,
+/** Closes an open request in favour of a new one. Returns false if a decision was written first. */
+const replaceRequest = async (
+  deps: Pick<Deps, ApprovalRequestDeps>,
   open: ApprovalRecord,
-  by: string,
+  execution: string,
   signal: AbortSignal,
 ): Promise<boolean> => {
   if (!isPending(open, deps.clock.epochMs()) && open.state !== 'expired') return true;
-  // One that is closed already was closed by a try that got no further.
+  // If it is already closed, an earlier attempt closed it and got no further.
   if (open.state === 'pending' && !(await deps.approvals.close(open, signal))) return false;
   await Promise.all([
-    open.execution === by ? undefined : deps.questions.sendReplaced(open.token, by, signal),
-    deps.notify.send(closingNotice(open, `The question of ${by} replaces it.`), signal),
+    open.execution === execution
+      ? undefined
+      : deps.questions.sendReplaced(open.token, execution, signal),
+    deps.notify.send(buildClosingNotice(open, `The question of ${execution} replaces it.`), signal),
   ]);
   return true;
 };
 
 /**
- * Makes this record the validator's one open question.
- * @returns false when this very record was answered before.
- * @throws BatonError QuestionOpen when the plan gives way to the question that is open.
+ * Makes this record the validator's only open approval request.
+ * @returns false if this record has already been decided.
+ * @throws BatonError QuestionOpen if the plan must yield to the request that is already open.
  */
-export const openQuestion = async (
-  deps: Pick<Deps, QuestionNeeds>,
+export const openApprovalRequest = async (
+  deps: Pick<Deps, ApprovalRequestDeps>,
   plan: Plan,
   record: ApprovalRecord,
   signal: AbortSignal,
 ): Promise<boolean> => {
   const { approvals } = deps;
   const fix = `baton status ${plan.validator}`;
-  for (let tries = 0; tries < maxTries; tries += 1) {
-    const seen = await approvals.newest(plan.validator, signal);
-    const open = seen === undefined ? undefined : await approvals.read(seen, signal);
+  for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
+    const newestId = await approvals.newest(plan.validator, signal);
+    const open = newestId === undefined ? undefined : await approvals.read(newestId, signal);
     if (open?.id === record.id) return open.state === 'pending';
-    if (open && record.purpose === 'approval' && (await mustJoin(deps, plan, open, signal))) {
+    if (open && record.purpose === 'approval' && (await mustYield(deps, plan, open, signal))) {
       throw new BatonError('QuestionOpen', `${open.execution} is already waiting for an answer`, {
         fix,
       });
     }
     if (!(await approvals.store(record, signal))) return false;
-    if (open && !(await replace(deps, open, plan.execution, signal))) continue;
-    if (await approvals.point(record, seen, signal)) return true;
+    if (open && !(await replaceRequest(deps, open, plan.execution, signal))) continue;
+    if (await approvals.point(record, newestId, signal)) return true;
   }
-  throw new BatonError('LeaseUnreachable', `${maxTries} other questions came in between`, {
+  throw new BatonError('LeaseUnreachable', `${maxAttempts} other questions came in between`, {
     reason: 'WriteContention',
     fix,
   });

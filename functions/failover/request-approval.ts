@@ -15,7 +15,7 @@ import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { recordBaselineProbe } from '../operators/require-stopped.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
-import { openQuestion, type QuestionNeeds } from './one-question.ts';
+import { openApprovalRequest, type ApprovalRequestDeps } from './one-question.ts';
 
 /** The text that approvers read, without the command to respond with. */
 const describeRequest = (
@@ -43,7 +43,7 @@ const describeRequest = (
  */
 export const requestApproval: Task<
   typeof contract,
-  QuestionNeeds | 'lease' | 'chains' | 'slack' | 'slackThreads' | 'stateMachine'
+  ApprovalRequestDeps | 'lease' | 'chains' | 'slack' | 'slackThreads' | 'stateMachine'
 > = async (input, deps, signal) => {
   const { plan, planHash, purpose } = input;
   const { config } = await requireConfig(deps, plan.validator, signal);
@@ -81,7 +81,7 @@ export const requestApproval: Task<
     ...(purpose === 'attestation' ? { term: input.term, node: input.node } : {}),
   };
   const [isOpen, status] = await Promise.all([
-    openQuestion(deps, plan, record, signal),
+    openApprovalRequest(deps, plan, record, signal),
     readStatusLine(deps, plan, signal),
   ]);
   if (!isOpen) return { approvalId: id, sentence: `This ${purpose} is closed already.` };

@@ -19,7 +19,7 @@ import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
 import { ec2Switch } from '../../adapters/power/ec2.ts';
 import type { PowerSwitch } from '../../adapters/power/switch.ts';
 import type { Deps } from '../middleware/deps.ts';
-import { readTries, stopByCommand, type Tries } from './fence-command.ts';
+import { readSentCommands, stopByCommand, type SentCommands } from './fence-command.ts';
 
 /**
  * Checks every kind of evidence that the policy accepts, in parallel. An error in one kind never
@@ -37,7 +37,7 @@ export interface Pass {
    */
   ordered: boolean;
   /** The fence commands of this term, loaded on first use. */
-  commands?: Tries;
+  commands?: SentCommands;
   /** The holder's report that Watch saw unchanged after a wake-up signal. */
   readonly silence?: ReportName | undefined;
   /** EC2 is still stopping the machine. */
@@ -74,7 +74,7 @@ const waitsForGuard = (
 
 const seekStop = async (search: ProofSearch): Promise<Proof> => {
   if (waitsForGuard(search, 'softFenceMs')) return noProof('the guard is asked first');
-  search.pass.commands ??= await readTries(search);
+  search.pass.commands ??= await readSentCommands(search);
   return stopByCommand(search, search.pass.commands);
 };
 

@@ -6,9 +6,9 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { registry } from '../../chains/registry.ts';
-import { programFor } from '../../cli/baton.ts';
+import { buildProgram } from '../../cli/baton.ts';
 import { verifyBundle } from '../../cli/commands/verify-bundle.ts';
-import { exitCodeOf, exitCodes } from '../../cli/exit-codes.ts';
+import { toExitCode, exitCodes } from '../../cli/exit-codes.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 import { loadTemplate } from '../../local/template/index.ts';
@@ -58,7 +58,7 @@ const fieldsOf = (
 describe.each(releases)('%s', (release) => {
   describe('the command line', () => {
     const then = sample<Cli>(release, 'cli.json');
-    const program = programFor();
+    const program = buildProgram();
 
     const taken = (command: CommandUnknownOpts | undefined, options: readonly Option[]): void => {
       for (const { flags, choices } of options) {
@@ -101,7 +101,7 @@ describe.each(releases)('%s', (release) => {
       expect(exitCodes).toMatchObject(then.exitCodes);
       expect(
         Object.fromEntries(
-          Object.keys(then.errors).map((code) => [code, exitCodeOf(code as ErrorCode)]),
+          Object.keys(then.errors).map((code) => [code, toExitCode(code as ErrorCode)]),
         ),
       ).toEqual(then.errors);
     });

@@ -1,9 +1,9 @@
 import { KMSClient } from '@aws-sdk/client-kms';
 import { onTestFinished } from 'vitest';
 import { Keys } from '../../adapters/aws/keys.ts';
-import { programFor } from '../../cli/baton.ts';
+import { buildProgram } from '../../cli/baton.ts';
 import type { Context } from '../../cli/context.ts';
-import { outputFor } from '../../cli/output.ts';
+import { createOutput } from '../../cli/output.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../local/aws/server.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
@@ -52,14 +52,14 @@ export const startStack = async ({ keyId, master }: CustodyKey): Promise<Stack> 
   const setExitCode = (code: number): void => {
     result.exitCode = code;
   };
-  const output = outputFor(
+  const output = createOutput(
     { json: false, verbose: false },
     { out: print, err: print, setExitCode, terminal: false },
   );
   const context = { ...contextFor(output), keys: new Keys({ keyId, client }) };
   const baton: Stack['baton'] = async (...args) => {
     result = { exitCode: 0, text: '' };
-    await programFor(
+    await buildProgram(
       () => context,
       () => output,
     ).parseAsync(args, { from: 'user' });

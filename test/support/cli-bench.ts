@@ -18,11 +18,11 @@ import { TableCheck, type TableSafety } from '../../adapters/aws/table.ts';
 import type { Execution, FullEvent, Listed, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
 import { getChain } from '../../chains/registry.ts';
-import { programFor } from '../../cli/baton.ts';
+import { buildProgram } from '../../cli/baton.ts';
 import type { Context } from '../../cli/context.ts';
-import type { StackLook } from '../../cli/doctor/stack-reader.ts';
+import type { StackReader } from '../../cli/doctor/stack-reader.ts';
 import { cliJson } from '../../cli/json/index.ts';
-import { outputFor, type Output } from '../../cli/output.ts';
+import { createOutput, type Output } from '../../cli/output.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { validatorId } from '../../core/safety/ids.ts';
@@ -81,7 +81,7 @@ let onSleep = async (): Promise<void> => undefined;
 /** KMS as validators' own keys see it: nothing is there unless a test says so. */
 let kms: { send: KMSClient['send'] } = { send: () => Promise.reject(new Error('no KMS')) };
 /** What AWS says beside the table; what is not set is well. */
-let look: Partial<StackLook> = {};
+let look: Partial<StackReader> = {};
 let onConfirm = async (): Promise<boolean> => false;
 
 /** Nobody waits at this bench: what would happen in the meantime happens at once. */
@@ -152,7 +152,7 @@ export const contextFor = (output: Output): Context => {
     requests: requestsOf(whoAmI, () => ({ ...context, notify: { send } })),
     secrets: parameters.secrets(),
     output,
-    look: { ...lookWell(), ...look },
+    stackReader: { ...lookWell(), ...look },
     chains: seen(),
     keys: {
       seal: async ({ plaintext }: { plaintext: Buffer }) => ({
@@ -220,9 +220,9 @@ export const interruptNow = (): void => {
 export const inWords = async (...args: string[]): Promise<number> => {
   text = '';
   exitCode = 0;
-  const outputOf = (options: Parameters<typeof outputFor>[0]): Output =>
-    outputFor(options, streams);
-  const program = programFor(contextFor, outputOf);
+  const outputOf = (options: Parameters<typeof createOutput>[0]): Output =>
+    createOutput(options, streams);
+  const program = buildProgram(contextFor, outputOf);
 
   await program.parseAsync(['node', 'baton', ...args]);
   return exitCode;
@@ -253,7 +253,7 @@ export const set = (of: {
   safety?: TableSafety;
   onSleep?: () => Promise<void>;
   onConfirm?: () => Promise<boolean>;
-  look?: Partial<StackLook>;
+  look?: Partial<StackReader>;
   kms?: typeof kms;
   terminal?: boolean;
   onStart?: typeof onStart;

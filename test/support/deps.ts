@@ -20,7 +20,11 @@ import {
   type LeaseWrite,
   type WriteOutcome,
 } from '../../core/safety/lease.ts';
-import { appendVotes, votesAt, type RecordedVote } from '../../core/safety/recorded-votes.ts';
+import {
+  appendVotes,
+  toRecordedVotes,
+  type RecordedVote,
+} from '../../core/safety/recorded-votes.ts';
 import type { PlacedReport, Adoption, TableFacts } from '../../core/safety/table-identity.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { WaitsFor } from '../../core/watch/standstill.ts';
@@ -170,7 +174,7 @@ export class World {
   deps(): Deps {
     const votes: Pick<VoteLog, keyof VoteLog> = {
       read: async () => this.#give('votes', this.votes),
-      readImported: async () => votesAt(null, this.vault?.watermark),
+      readImported: async () => toRecordedVotes(null, this.vault?.watermark),
       append: async (_, added) => {
         this.votes = appendVotes(this.#give('votes', this.votes), added) ?? this.votes;
       },

@@ -1,5 +1,5 @@
 import { registry } from '../../chains/registry.ts';
-import { nodeSteps } from '../../cli/init/next-steps.ts';
+import { buildNodeSteps } from '../../cli/init/next-steps.ts';
 import { validatorConfig } from '../../core/config/config.ts';
 import { chainSchemaOf } from '../../core/config/validators-file.ts';
 import { freePort } from '../../local/loopback.ts';
@@ -95,7 +95,7 @@ export const guardFileOf = async (
     .parse({ ...one, chain, custody });
   const [node] = config.nodes;
   if (node === undefined) throw new Error('no node');
-  const { guard } = nodeSteps(config, node, { unit: 'x.service' });
+  const { guard } = buildNodeSteps(config, node, { unit: 'x.service' });
   const known = { table: 'baton', keyId: 'k', build: 'b', region: 'eu-central-1' };
   return at(
     JSON.stringify({ ...guard, ...known, chain: { ...(guard['chain'] as object), ...filled } }),

@@ -23,7 +23,7 @@ export const typed = (
       if (next === undefined) throw new Error(`nobody answers ${question}`);
       return next;
     },
-    say: (line) => void said.push(line),
+    print: (line) => void said.push(line),
     close: () => undefined,
   };
   return { terminal, questions, said, left };

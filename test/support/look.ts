@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import type { StackLook } from '../../cli/doctor/stack-reader.ts';
+import type { StackReader } from '../../cli/doctor/stack-reader.ts';
 
 /** A stack and machines that are as they must be. */
 
@@ -10,7 +10,7 @@ const alarmNames = readdirSync(join(root, 'docs', 'runbooks')).flatMap(
   (file) => (/^([A-Z]\w+)\.md$/.exec(file)?.[1] ?? 'README').replace('README', '') || [],
 );
 
-export const lookWell = (): StackLook => ({
+export const lookWell = (): StackReader => ({
   stack: 'baton',
   document: async (name) =>
     parse(

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { programFor } from '../../../cli/baton.ts';
+import { buildProgram } from '../../../cli/baton.ts';
 import { alarmsOf, home } from './stack.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -14,7 +14,7 @@ const index = readFileSync(join(folder, 'README.md'), 'utf8');
 
 const sections = ['Meaning', 'Risk of two signers', 'Steps', 'Verify', 'Trigger'];
 
-const program = programFor();
+const program = buildProgram();
 
 /** Long options of every command. */
 const known = new Map<string, readonly string[]>([

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { keyOf } from '../../../adapters/aws/items.ts';
 import { nodeReport } from '../../../core/safety/report.ts';
-import { rest } from '../../../core/safety/table-identity.ts';
+import { tableClaim } from '../../../core/safety/table-identity.ts';
 import { ask } from './ask.ts';
 import { attributes, custody, guardItem, node, stacks, table, vaulted } from './denied/names.ts';
 import { grainsOf, unusedOf } from './grains.ts';
@@ -106,7 +106,7 @@ describe('what is allowed', () => {
   });
   test('to a node are the fields of its report, its place and its client, and their key', () => {
     expect([...guardItem].sort()).toEqual(
-      ['pk', 'client', ...Object.keys(nodeReport.shape), ...Object.keys(rest.shape)].sort(),
+      ['pk', 'client', ...Object.keys(nodeReport.shape), ...Object.keys(tableClaim.shape)].sort(),
     );
   });
 });

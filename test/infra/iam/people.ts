@@ -44,7 +44,7 @@ import { seal } from '../../../cli/commands/seal.ts';
 import { status } from '../../../cli/commands/status.ts';
 import { undo } from '../../../cli/commands/undo.ts';
 import type { Context } from '../../../cli/context.ts';
-import { lookBySdk, type LookClients } from '../../../cli/doctor/stack-reader-aws.ts';
+import { createStackReader, type ReaderClients } from '../../../cli/doctor/stack-reader-aws.ts';
 import { ServiceError } from '../../../local/aws/server.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { clientsFor, observed, type OnCall, type Services } from '../../safety/sim/clients.ts';
@@ -165,10 +165,10 @@ const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
     directWire,
     observed(served, onCall),
     caller,
-  ) as unknown as LookClients & ReturnType<typeof clientsFor> & { lambda: LambdaClient };
+  ) as unknown as ReaderClients & ReturnType<typeof clientsFor> & { lambda: LambdaClient };
   const table = { client: clients.dynamo, table: tableName };
   return {
-    look: lookBySdk({ clients, stack: 'baton', keyId, topic, clock: systemClock }),
+    stackReader: createStackReader({ clients, stack: 'baton', keyId, topic, clock: systemClock }),
     table,
     lease: new LeaseStore(table),
     records: createRecords(table),

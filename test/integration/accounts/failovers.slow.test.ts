@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { cloudContext } from '../../../cli/local/context.ts';
 import { apply } from '../../../cli/commands/apply.ts';
 import { answer } from '../../../cli/commands/approve.ts';
-import { findingsOf } from '../../../cli/commands/doctor.ts';
+import { runChecks } from '../../../cli/commands/doctor.ts';
 import { failover } from '../../../cli/commands/failover.ts';
 import { seal } from '../../../cli/commands/seal.ts';
 import { executionName, nodeId, validatorId } from '../../../core/safety/ids.ts';
@@ -236,7 +236,7 @@ test('fence tests, doctor, fences and rejoin reach each site', async () => {
     );
   };
   expect(await fences()).toEqual([true, true, true, true, true]);
-  const found = (await findingsOf(requester, validator, { vault: false })).filter(({ check }) =>
+  const found = (await runChecks(requester, validator, { vault: false })).filter(({ check }) =>
     ['agent', 'machine', 'reach'].includes(check),
   );
   expect(found.map(({ state }) => state)).toEqual(Array<string>(8).fill('ok'));

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { contextFromEnvironment } from '../../../cli/context.ts';
-import { outputFor } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/output.ts';
 import { takeRequest as contract } from '../../../functions/contract.ts';
 import { createHttpHandler } from '../../../functions/middleware/http.ts';
 import { parseEvent, takeRequest } from '../../../functions/operators/take-request.ts';
@@ -44,7 +44,7 @@ const started = {
   name: request.execution,
   input: { ...move, cause: { kind: 'operator', by: alice, reason: 'Down.' } },
 };
-const contextHere = () => contextFromEnvironment(outputFor({ json: true, verbose: false }));
+const contextHere = () => contextFromEnvironment(createOutput({ json: true, verbose: false }));
 
 beforeEach(() => {
   const { accessKeyId, secretAccessKey } = aws.principal(alice);

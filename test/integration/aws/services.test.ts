@@ -13,7 +13,7 @@ import { Keys, maxPlaintextBytes } from '../../../adapters/aws/keys.ts';
 import { Notify } from '../../../adapters/aws/notify.ts';
 import { Power } from '../../../adapters/aws/power.ts';
 import { Command } from '../../../adapters/aws/ssm-command.ts';
-import { lookBySdk } from '../../../cli/doctor/stack-reader-aws.ts';
+import { createStackReader } from '../../../cli/doctor/stack-reader-aws.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { localEc2 } from '../../../local/aws/ec2.ts';
@@ -348,7 +348,7 @@ describe('what the doctor asks', () => {
       sts: new STSClient(options),
       ec2: new EC2Client(options),
     };
-    return lookBySdk({
+    return createStackReader({
       clients,
       stack: 'baton',
       keyId: 'key',

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { outputFor } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/output.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { putQuestion } from '../../support/approvals-world.ts';
 import {
@@ -310,7 +310,7 @@ describe('other commands', () => {
   });
   test('an error message includes the next command', () => {
     let shown = '';
-    outputFor(
+    createOutput(
       { json: false, verbose: false },
       {
         out: () => undefined,

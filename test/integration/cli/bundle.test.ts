@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { programFor } from '../../../cli/baton.ts';
-import { bundleOf, type BundleRecord } from '../../../cli/bundle/format.ts';
-import { outputFor } from '../../../cli/output.ts';
+import { buildProgram } from '../../../cli/baton.ts';
+import { formatBundle, type BundleRecord } from '../../../cli/bundle/format.ts';
+import { createOutput } from '../../../cli/output.ts';
 import { hashOf } from '../../../core/canonical.ts';
 import {
   baton,
@@ -100,7 +100,7 @@ describe('bundle', () => {
   });
   test('contains no token and no key material', async () => {
     await happened();
-    const lease = await contextFor(outputFor({ json: false, verbose: false })).lease.read(hub);
+    const lease = await contextFor(createOutput({ json: false, verbose: false })).lease.read(hub);
     const { content } = await made();
     const secrets = [
       token,
@@ -135,7 +135,7 @@ describe('bundle', () => {
   });
   test('contains the complete proof while the lease still holds it', async () => {
     await happened();
-    const table = contextFor(outputFor({ json: false, verbose: false })).lease;
+    const table = contextFor(createOutput({ json: false, verbose: false })).lease;
     const driven = { validator: hub, term: t(2), claim: name };
     const { takeTerm, recordProof } = await import('../../../core/safety/lease.ts');
     await table.mustWrite(
@@ -172,7 +172,7 @@ describe('verify-bundle', () => {
   /** Writes a bundle of altered records, with correct hashes. */
   const rewritten = (list: readonly BundleRecord[]): string => {
     const file = join(dir, 'rewritten.jsonl');
-    writeFileSync(file, bundleOf(list).text);
+    writeFileSync(file, formatBundle(list).text);
     return file;
   };
   const withEvent = (
@@ -216,7 +216,7 @@ describe('verify-bundle', () => {
     const make = (): never => {
       throw new Error('it asked for AWS');
     };
-    await programFor(make, (options) => outputFor(options, streams)).parseAsync([
+    await buildProgram(make, (options) => createOutput(options, streams)).parseAsync([
       'node',
       'baton',
       'verify-bundle',

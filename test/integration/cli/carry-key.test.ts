@@ -5,8 +5,8 @@ import { KMSClient } from '@aws-sdk/client-kms';
 import { expect, onTestFinished, test } from 'vitest';
 import { keyOf } from '../../../adapters/aws/items.ts';
 import { Keys } from '../../../adapters/aws/keys.ts';
-import { programFor } from '../../../cli/baton.ts';
-import { outputFor } from '../../../cli/output.ts';
+import { buildProgram } from '../../../cli/baton.ts';
+import { createOutput } from '../../../cli/output.ts';
 import type { Sealed } from '../../../core/safety/lease.ts';
 import { LocalKms } from '../../../local/aws/kms.ts';
 import { rootArn, startAwsServer } from '../../../local/aws/server.ts';
@@ -55,14 +55,14 @@ const stackWith = async (keyId: string, others: LocalKms[] = []) => {
   });
   let printed = '';
   const add = (text: string) => void (printed += text);
-  const output = outputFor(
+  const output = createOutput(
     { json: false, verbose: false },
     { out: add, err: add, setExitCode: () => undefined, terminal: false },
   );
   const context = { ...contextFor(output), keys };
   const runCommand = async (...args: string[]) => {
     printed = '';
-    await programFor(
+    await buildProgram(
       () => context,
       () => output,
     ).parseAsync(args, { from: 'user' });

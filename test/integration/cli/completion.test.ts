@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
-import { programFor } from '../../../cli/baton.ts';
-import { knownNames } from '../../../cli/known-names.ts';
+import { buildProgram } from '../../../cli/baton.ts';
+import { listKnownNames } from '../../../cli/known-names.ts';
 import { completionsOf } from '../../../cli/program/completion.ts';
 import { yaml } from '../../support/core.ts';
 
 /** test/infra/package tests completion in real shells. */
 
-const program = programFor();
+const program = buildProgram();
 const offered = (line: string): Promise<string[]> =>
   completionsOf(program, line.split(' '), async (kind) =>
     kind === 'node' ? ['amber', 'birch'] : ['hub-1'],
@@ -73,10 +73,10 @@ test('names come from validators.yaml, and only plain ones reach the shell', asy
     rmSync(folder, { recursive: true });
   });
   const options = { json: false, verbose: false };
-  expect(await knownNames('validator', [], options)).toEqual([]);
+  expect(await listKnownNames('validator', [], options)).toEqual([]);
   writeFileSync('validators.yaml', stringify(yaml()));
-  expect(await knownNames('validator', [], options)).toEqual(['hub-1']);
-  expect(await knownNames('node', ['hub-1'], options)).toEqual(['amber', 'birch']);
+  expect(await listKnownNames('validator', [], options)).toEqual(['hub-1']);
+  expect(await listKnownNames('node', ['hub-1'], options)).toEqual(['amber', 'birch']);
   writeFileSync('validators.yaml', stringify(yaml((one) => void (one['id'] = '$(date)'))));
-  expect(await knownNames('validator', [], options)).toEqual([]);
+  expect(await listKnownNames('validator', [], options)).toEqual([]);
 });

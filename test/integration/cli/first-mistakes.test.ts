@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
-import { programFor } from '../../../cli/baton.ts';
+import { buildProgram } from '../../../cli/baton.ts';
 import { loadSettings } from '../../../cli/settings.ts';
 import { deployedHere } from '../../../infra/build/artifacts.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
@@ -90,7 +90,7 @@ test.each(savedForms)('a .env saved as %s is read', async (_, save) => {
   });
 });
 test('every command is in a help group, and every help text fits 80 columns', () => {
-  const program = programFor();
+  const program = buildProgram();
   expect(program.commands.filter((one) => one.summary() === '')).toEqual([]);
   const lines = [program, ...program.commands].flatMap((one) => one.helpInformation().split('\n'));
   expect(lines.filter((line) => line.length > 80)).toEqual([]);

@@ -1,7 +1,7 @@
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { expect, test } from 'vitest';
 import { keyOf, toItem } from '../../../adapters/aws/items.ts';
-import { oneLine, printableJson } from '../../../core/safety/text.ts';
+import { oneLine, toPrintableJson } from '../../../core/safety/text.ts';
 import { executionInput } from '../../../functions/contract.ts';
 import {
   client,
@@ -70,6 +70,6 @@ test('a reason reaches the workflow and notifications as a single line', async (
 test('other scripts and emoji are kept, padding is removed, and JSON keeps its value', () => {
   expect(oneLine('می\u200Cخواهم 👩\u200D💻 Größe')).toBe('می\u200Cخواهم 👩\u200D💻 Größe');
   expect(oneLine(`a${' '.repeat(200)}b`)).toBe('a b');
-  expectInert(printableJson(`${forged}\u{E0041}`));
-  expect(JSON.parse(printableJson(`${forged}\u{E0041}`))).toBe(`${forged}\u{E0041}`);
+  expectInert(toPrintableJson(`${forged}\u{E0041}`));
+  expect(JSON.parse(toPrintableJson(`${forged}\u{E0041}`))).toBe(`${forged}\u{E0041}`);
 });

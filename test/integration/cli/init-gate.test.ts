@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
 import { init } from '../../../cli/commands/init.ts';
 import type { Terminal } from '../../../cli/init/terminal.ts';
-import { valueOf } from '../../../cli/plan/text.ts';
+import { parseYaml } from '../../../cli/plan/text.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { guardConfigOf } from '../../../guard/config.ts';
 import { dir, useCli } from '../../support/cli-bench.ts';
@@ -15,7 +15,7 @@ useCli();
 
 const out = (): string => join(dir, 'fleet.yaml');
 const read = (): ReturnType<typeof parseValidatorsFile> =>
-  parseValidatorsFile(valueOf(readFileSync(out(), 'utf8'), 'f'), registry);
+  parseValidatorsFile(parseYaml(readFileSync(out(), 'utf8'), 'f'), registry);
 const withTerminal = (terminal: Terminal) =>
   init({ out: out(), add: false, force: false, yes: false, terminal: () => terminal });
 

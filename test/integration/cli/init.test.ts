@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
 import { init, type InitOptions } from '../../../cli/commands/init.ts';
 import type { Terminal } from '../../../cli/init/terminal.ts';
-import { valueOf } from '../../../cli/plan/text.ts';
+import { parseYaml } from '../../../cli/plan/text.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { guardConfigOf } from '../../../guard/config.ts';
 import { baton, dir, file, inWords, text, told, useCli } from '../../support/cli-bench.ts';
@@ -27,7 +27,7 @@ const plain = (yaml() as { validators: Record<string, unknown>[] }).validators[0
 const out = (): string => join(dir, 'fleet.yaml');
 const answers = (value: unknown): string => file('answers.json', JSON.stringify(value));
 const read = (): ReturnType<typeof parseValidatorsFile> =>
-  parseValidatorsFile(valueOf(readFileSync(out(), 'utf8'), 'f'), registry);
+  parseValidatorsFile(parseYaml(readFileSync(out(), 'utf8'), 'f'), registry);
 
 beforeEach(() => {
   rmSync(out(), { force: true });
@@ -382,7 +382,7 @@ validators:
     const shared = (kept + second)
       .replace('nodes:\n', 'nodes: &n\n')
       .replace(/( {4}nodes:)\n.*rack 4\n( {4}vantages:[\s\S]*)$/, '$1 *n\n$2');
-    expect(valueOf(shared, 'f')).toMatchObject({
+    expect(parseYaml(shared, 'f')).toMatchObject({
       validators: [{ id: 'hub-1' }, { id: 'hub-2', nodes: [{ name: 'amber' }] }],
     });
     file('fleet.yaml', shared);

@@ -1,13 +1,13 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { WorkflowEvent } from '../../../adapters/aws/workflow.ts';
 import {
-  figuresOf,
+  computeFigures,
   recoveryMs,
   sparkline,
-  trendOf,
+  computeTrend,
   type FailoverRun,
 } from '../../../cli/report/figures.ts';
-import { timingsOf } from '../../../cli/report/timings.ts';
+import { computeTimings } from '../../../cli/report/timings.ts';
 import { executionName } from '../../../core/safety/ids.ts';
 import {
   baton,
@@ -71,7 +71,7 @@ const history = (startMs: number, signedMs: number | null): WorkflowEvent[] => [
 
 describe('the timings of an execution', () => {
   test('are counted from its start', () => {
-    expect(timingsOf(history(5_000, 12_000))).toEqual({
+    expect(computeTimings(history(5_000, 12_000))).toEqual({
       approvedMs: 5_000,
       termTakenMs: 6_000,
       fencedMs: 8_000,
@@ -91,14 +91,14 @@ describe('the timings of an execution', () => {
       endedMs: null,
       askedMs: 0,
     };
-    expect(timingsOf([])).toEqual(nothing);
+    expect(computeTimings([])).toEqual(nothing);
     const failed = [
       exited('TakeTerm', 1, { Error: 'StaleTerm' }),
       exited('ReleaseKey', 1, { Error: 'x' }),
       exited('RequestApproval', 1, { answer: 'denied' }),
     ];
     expect(
-      timingsOf([
+      computeTimings([
         event('ExecutionStarted', 1),
         ...failed,
         { ...exited('Fence', 1, 0), output: 'x' },
@@ -111,13 +111,13 @@ describe('the timings of an execution', () => {
       entered('RequestAttestation', 10),
       event('TaskScheduled', 11),
     ];
-    expect(timingsOf(events).askedMs).toBe(0);
-    expect(timingsOf([...events, event('ExecutionAborted', 40)])).toMatchObject({
+    expect(computeTimings(events).askedMs).toBe(0);
+    expect(computeTimings([...events, event('ExecutionAborted', 40)])).toMatchObject({
       askedMs: 30,
       endedMs: 40,
     });
     expect(
-      timingsOf([
+      computeTimings([
         ...events,
         exited('RequestAttestation', 20, {}),
         entered('RequestApproval', 20),
@@ -141,7 +141,7 @@ describe('figures', () => {
       failoverRun({ tookTerm: false, toSignatureMs: null, end: 'Denied' }),
       failoverRun({ end: 'RUNNING' }),
     ];
-    expect(figuresOf(runs, 30_000)).toEqual({
+    expect(computeFigures(runs, 30_000)).toEqual({
       runs: 6,
       drills: 1,
       ends: { Denied: 1, RUNNING: 1, SUCCEEDED: 3, Unfenceable: 1 },
@@ -151,7 +151,7 @@ describe('figures', () => {
       within: 2,
       share: 0.5,
     });
-    expect(figuresOf([], 1)).toEqual({
+    expect(computeFigures([], 1)).toEqual({
       runs: 0,
       drills: 0,
       ends: {},
@@ -164,13 +164,13 @@ describe('figures', () => {
   });
   test('show a trend if both periods have a median', () => {
     const of = (ms: number | null) =>
-      figuresOf(ms === null ? [] : [failoverRun({ toSignatureMs: ms })], 1);
+      computeFigures(ms === null ? [] : [failoverRun({ toSignatureMs: ms })], 1);
     expect([
-      trendOf(of(9_000), of(10_000)),
-      trendOf(of(8_999), of(10_000)),
-      trendOf(of(11_001), of(10_000)),
+      computeTrend(of(9_000), of(10_000)),
+      computeTrend(of(8_999), of(10_000)),
+      computeTrend(of(11_001), of(10_000)),
     ]).toEqual(['same', 'faster', 'slower']);
-    expect([trendOf(of(null), of(1)), trendOf(of(1), of(null))]).toEqual([null, null]);
+    expect([computeTrend(of(null), of(1)), computeTrend(of(1), of(null))]).toEqual([null, null]);
   });
   test('draw a sparkline, oldest first', () => {
     const runs = [

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { registry } from '../../../chains/registry.ts';
 import { parseAt } from '../../../cli/move-window.ts';
-import { readText, valueOf } from '../../../cli/plan/text.ts';
+import { readValidatorsText, parseYaml } from '../../../cli/plan/text.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { guardConfigOf, loadGuardConfig } from '../../../guard/config.ts';
@@ -20,7 +20,10 @@ const read = (path: string): string => readFileSync(new URL(path, import.meta.ur
 describe.each(savedForms)('saved as %s', (_, save) => {
   test('validators.yaml and guard.json are read the same', async () => {
     expect(
-      valueOf(await readText(file('v.yaml', save(`# Zürich\n${stringify(yaml())}`))), 'f'),
+      parseYaml(
+        await readValidatorsText(file('v.yaml', save(`# Zürich\n${stringify(yaml())}`))),
+        'f',
+      ),
     ).toEqual(yaml());
     const guard = read('../../released/37763fa/guard.json');
     expect(loadGuardConfig(file('guard.json', save(guard)))).toEqual(guardConfigOf(guard, 'f'));
@@ -39,20 +42,22 @@ describe.each(savedForms)('saved as %s', (_, save) => {
 });
 
 test('a comment in a Windows code page does no harm', async () => {
-  expect(await readText(file('v.yaml', Buffer.from('# Zürich', 'latin1')))).toBe('# Zürich');
+  expect(await readValidatorsText(file('v.yaml', Buffer.from('# Zürich', 'latin1')))).toBe(
+    '# Zürich',
+  );
 });
 test('a missing file and a folder give different errors', async () => {
-  await expect(readText(`${dir}/none`)).rejects.toThrow('there is no such file');
-  await expect(readText(dir)).rejects.toThrow('it is a folder');
+  await expect(readValidatorsText(`${dir}/none`)).rejects.toThrow('there is no such file');
+  await expect(readValidatorsText(dir)).rejects.toThrow('it is a folder');
 });
 test('a thousand validators may share one policy, by alias or by merge', () => {
-  const shared = valueOf(`- &p {quorum: 2}\n${'- *p\n- {<<: *p}\n'.repeat(500)}`, 'f');
+  const shared = parseYaml(`- &p {quorum: 2}\n${'- *p\n- {<<: *p}\n'.repeat(500)}`, 'f');
   expect(shared).toEqual(Array.from({ length: 1_001 }, () => ({ quorum: 2 })));
-  expect(() => valueOf('&a [*a]', 'f')).toThrow('aliases');
+  expect(() => parseYaml('&a [*a]', 'f')).toThrow('aliases');
 });
 test('names and keys that look like numbers keep their digits', () => {
   const key = `0x${'0a'.repeat(48)}`;
-  expect(valueOf(`{system: 1, name: 007, quorum: 2, publicKeys: [${key}]}`, 'f')).toEqual({
+  expect(parseYaml(`{system: 1, name: 007, quorum: 2, publicKeys: [${key}]}`, 'f')).toEqual({
     system: '1',
     name: '007',
     quorum: 2,
@@ -66,7 +71,7 @@ test('a day that the month does not have is refused', () => {
 });
 test('the example names roles that the template creates by default', () => {
   const [example] = parseValidatorsFile(
-    valueOf(read('../../../validators.example.yaml'), 'f'),
+    parseYaml(read('../../../validators.example.yaml'), 'f'),
     registry,
   ).validators;
   const prefix = String(deployedHere().resolved.parameters['NodeRolePrefix']);

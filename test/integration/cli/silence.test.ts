@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { chains } from '../../../chains/index.ts';
-import { outputFor } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/output.ts';
 import { requireSilence } from '../../../cli/require-silence.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import type { DurationMs, EpochMs } from '../../../core/safety/time.ts';
@@ -27,7 +27,7 @@ const check = async (chain: object, urls: string[], advance = (): void => undefi
   }
   let [elapsedMs, text] = [0, ''];
   const write = (line: string) => void (text += line);
-  const output = outputFor(
+  const output = createOutput(
     { json: false, verbose: false },
     { out: write, err: write, setExitCode: () => undefined, terminal: false },
   );

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { keyOf, putItem } from '../../../adapters/aws/items.ts';
-import { unlist } from '../../../cli/commands/node-remove.ts';
+import { removeFromConfig } from '../../../cli/commands/node-remove.ts';
 import { chooseNodes, dropEntry, type NodeEntry, writeField } from '../../../cli/nodes/entries.ts';
 import { findHealthProblem } from '../../../cli/upgrade/actions.ts';
 import { silent } from '../../../cli/drill/enrol.ts';
@@ -107,7 +107,7 @@ test('nothing is removed during a failover, even one that begins in the meantime
     4,
     'StillInUse',
   ]);
-  await expect(unlist(context(), await findEntry(path, 'birch'))).rejects.toThrow(
+  await expect(removeFromConfig(context(), await findEntry(path, 'birch'))).rejects.toThrow(
     'about to take over',
   );
   expect((await stored())?.nodes).toHaveLength(2);

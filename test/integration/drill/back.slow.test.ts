@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { claimsOf } from '../../../cli/bundle/claims.ts';
+import { checkClaims } from '../../../cli/bundle/claims.ts';
 import { checkBundle } from '../../../cli/bundle/format.ts';
 import { answer } from '../../../cli/commands/approve.ts';
 import { bundle } from '../../../cli/commands/bundle.ts';
@@ -61,11 +61,11 @@ test('a standby that cannot start gives the key back, and the bundle holds both 
   await bundle(requester, String(json['execution']), { out, force: false });
   const checked = checkBundle(readFileSync(out, 'utf8'));
   const records = checked.ok ? checked.records : [];
-  expect(claimsOf(records).map(({ state }) => state)).toEqual(Array(8).fill('holds'));
+  expect(checkClaims(records).map(({ state }) => state)).toEqual(Array(8).fill('holds'));
   const proof = records.findLast(
     ({ content }) => content['name'] === 'Fence' && 'output' in content,
   );
-  expect(claimsOf(records.filter((one) => one !== proof))).toContainEqual(
+  expect(checkClaims(records.filter((one) => one !== proof))).toContainEqual(
     expect.objectContaining({ claim: 'release', state: 'broken' }),
   );
 });

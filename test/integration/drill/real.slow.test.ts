@@ -6,7 +6,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { cloudContext } from '../../../cli/local/context.ts';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { keyOf, readItem } from '../../../adapters/aws/items.ts';
-import { approvalIdsIn } from '../../../cli/bundle/records.ts';
+import { findApprovalIds } from '../../../cli/bundle/records.ts';
 import { answer } from '../../../cli/commands/approve.ts';
 import { bundle } from '../../../cli/commands/bundle.ts';
 import { drillReal } from '../../../cli/commands/drill-real.ts';
@@ -110,7 +110,7 @@ const secretsOf = async (context: Context, executions: readonly string[]): Promi
         ([, token = '']) => token,
       ),
     );
-    for (const one of approvalIdsIn(events)) {
+    for (const one of findApprovalIds(events)) {
       tokens.push((await new Approvals(table).read(one))?.token ?? '');
     }
   }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { cloudContext } from '../../../cli/local/context.ts';
 import { alertTest } from '../../../cli/commands/alert-test.ts';
-import { outputFor } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/output.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { everySecret, hookSecret, oldHookSecret, Receivers } from '../../support/relay.ts';
 import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
@@ -68,7 +68,7 @@ const streams = {
   terminal: false,
 };
 const context = () =>
-  cloudContext(cloud, people.requester, outputFor({ json: true, verbose: false }, streams));
+  cloudContext(cloud, people.requester, createOutput({ json: true, verbose: false }, streams));
 
 test('baton alert-test --wait tells what each destination made of it', async () => {
   const answer = await alertTest(context(), { wait: true });

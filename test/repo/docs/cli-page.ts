@@ -1,5 +1,5 @@
 import type { CommandUnknownOpts, Option } from 'commander';
-import { exitCodeOf } from '../../../cli/exit-codes.ts';
+import { toExitCode } from '../../../cli/exit-codes.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import type { ErrorCode } from '../../../core/errors.ts';
 
@@ -54,13 +54,13 @@ export interface Failure {
 }
 
 const byExitCode = (failures: readonly Failure[]): string[] =>
-  [...new Set(failures.map(({ code }) => exitCodeOf(code)))]
+  [...new Set(failures.map(({ code }) => toExitCode(code)))]
     .sort((a, b) => a - b)
     .flatMap((exitCode) => [
       `### Exit code ${exitCode}`,
       '',
       ...failures
-        .filter(({ code }) => exitCodeOf(code) === exitCode)
+        .filter(({ code }) => toExitCode(code) === exitCode)
         .map(({ code, about }) => `- \`${code}\`: ${about}`),
       '',
     ]);

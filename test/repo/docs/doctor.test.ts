@@ -3,22 +3,22 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
 import { healthStates } from '../../../cli/doctor/finding.ts';
-import { judgeClients } from '../../../cli/doctor/judge-client.ts';
+import { checkClients } from '../../../cli/doctor/judge-client.ts';
 import {
-  judgeDeployed,
-  judgeMachines,
+  checkDeployment,
+  checkMachines,
   silentAlarmMs,
   skewMs,
 } from '../../../cli/doctor/judge-stack.ts';
 import {
-  judgeStack,
-  judgeValidator,
+  checkFleet,
+  checkValidatorReading,
   overdueDays,
-  type ValidatorSeen,
+  type ValidatorReading,
 } from '../../../cli/doctor/judge-validator.ts';
 import { checkSharedKeys } from '../../../cli/doctor/shared-keys.ts';
 import type { StackFacts, ValidatorFacts } from '../../../cli/doctor/stack-reader.ts';
-import { judgeWatchers } from '../../../cli/doctor/watchers.ts';
+import { checkWatchers } from '../../../cli/doctor/watchers.ts';
 import { exitCodes } from '../../../cli/exit-codes.ts';
 import { noProofPrefix } from '../../../core/guard/client.ts';
 import { epochMs } from '../../../core/safety/time.ts';
@@ -33,7 +33,7 @@ const look = (sequence: number) => ({
   [amber]: reportOf({ sequence }),
   [birch]: reportOf({ sequence, node: birch }),
 });
-const seen: ValidatorSeen = {
+const seen: ValidatorReading = {
   validator: v,
   caller: { value: robin },
   config: { value: configOf() },
@@ -44,9 +44,9 @@ const seen: ValidatorSeen = {
   fenceTest: { value: undefined },
   vault: null,
   quarantined: { value: [] },
-  looks: { value: { before: look(1), after: look(2) } },
+  reports: { value: { before: look(1), after: look(2) } },
 };
-const stack = judgeStack(
+const stack = checkFleet(
   {
     table: { state: 'safe', sentence: 'x' },
     caller: { value: robin },
@@ -84,16 +84,16 @@ test('names every check, in their order', () => {
   const config = configOf((one) => (one['policy'] = { approvers: ['slack/T01/U01/robin'] }));
   const checks = [
     ...stack,
-    ...judgeDeployed(deployed, epochMs(1)),
-    judgeWatchers(deployed, [config]),
+    ...checkDeployment(deployed, epochMs(1)),
+    checkWatchers(deployed, [config]),
     checkSharedKeys([config]),
-    ...judgeValidator(seen, { nowMs: epochMs(1), chains: registry }),
-    ...judgeValidator(
-      { ...seen, looks: { unknown: 'x' } },
+    ...checkValidatorReading(seen, { nowMs: epochMs(1), chains: registry }),
+    ...checkValidatorReading(
+      { ...seen, reports: { unknown: 'x' } },
       { nowMs: epochMs(1), chains: registry },
     ),
-    ...judgeMachines(machines, config),
-    ...judgeClients(config, {
+    ...checkMachines(machines, config),
+    ...checkClients(config, {
       [amber]: { value: { release: null, setting: { state: 'off', sentence: '', fix: '' } } },
       [birch]: {
         value: { release: null, setting: { state: 'on', sentence: noProofPrefix, fix: '' } },

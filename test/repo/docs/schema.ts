@@ -5,7 +5,7 @@ import { format, resolveConfig } from 'prettier';
 import ts from 'typescript';
 import { z } from 'zod';
 import { validatorsFile } from '../../../chains/registry.ts';
-import { programFor } from '../../../cli/baton.ts';
+import { buildProgram } from '../../../cli/baton.ts';
 import { cliJson } from '../../../cli/json/index.ts';
 import { errorCodes } from '../../../core/errors.ts';
 import { cliPage, type Failure } from './cli-page.ts';
@@ -109,7 +109,7 @@ export const schemaText = async (): Promise<string> => {
 
 /** The whole program, of which no command can be run; what is mistyped throws. */
 export const wholeProgram = (): Command => {
-  const program = programFor(() => {
+  const program = buildProgram(() => {
     throw new Error('no command is run here');
   });
 

@@ -13,7 +13,7 @@ import {
   type MemberBinding,
   type MemberTableStatus,
 } from '../../../core/safety/member-table.ts';
-import { placeOf, type TableFacts } from '../../../core/safety/table-identity.ts';
+import { locateGuard, type TableFacts } from '../../../core/safety/table-identity.ts';
 import {
   heightOf,
   estimateWatermark,
@@ -184,7 +184,7 @@ const readStatus = (world: World): MemberTableStatus => {
 const adoptSteps = (world: World, { broken }: MemberTableScope): Step<World>[] => {
   const status = readStatus(world);
   const isMissing = status.nodes.some(
-    ({ id }) => placeOf(status.reports[id], status.table) !== 'here',
+    ({ id }) => locateGuard(status.reports[id], status.table) !== 'here',
   );
   const floor = findLastPossibleDuty({ duty, evidence: {}, head: world.head, margin });
   if (!needsAdoption(status) || (isMissing && broken !== 'adopted-early') || !floor) return [];

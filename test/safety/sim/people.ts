@@ -128,7 +128,7 @@ export class People {
     return {
       table,
       lease: new LeaseStore(table),
-      look: {} as Context['look'],
+      stackReader: {} as Context['stackReader'],
       records: createRecords(table),
       limits: new StartsSeen(table),
       arbiter: new ArbiterStore(table),

@@ -1,5 +1,5 @@
 import { keyOf } from '../../../adapters/aws/items.ts';
-import { adoptedHere, placeOf } from '../../../core/safety/table-identity.ts';
+import { getAdoption, locateGuard } from '../../../core/safety/table-identity.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { validator } from './enrolment.ts';
 import type { World } from './world.ts';
@@ -35,9 +35,9 @@ export const adoptRestored = async (world: World, by: string): Promise<void> => 
     for (const machine of world.machines.values()) {
       const report = await records.readPlaced(validator, machine.options.node.id);
       // A guard that had nothing to write meanwhile has not noticed it.
-      if (placeOf(report, facts) === 'elsewhere') machine.killGuard();
+      if (locateGuard(report, facts) === 'elsewhere') machine.killGuard();
     }
-    if (adoptedHere(facts, found)) return;
+    if (getAdoption(facts, found)) return;
     await tableCheck.adopt(
       { table: facts.id, validators: [validator], without: [], by, atMs: clock.epochMs() },
       found,

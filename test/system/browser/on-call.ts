@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { expect, vi } from 'vitest';
-import { programFor } from '../../../cli/baton.ts';
-import { outputFor } from '../../../cli/output.ts';
+import { buildProgram } from '../../../cli/baton.ts';
+import { createOutput } from '../../../cli/output.ts';
 import type { people } from '../../../local/cloud.ts';
 import type { Scenario } from '../../../cli/drill/scenarios.ts';
 import { makeWorld, type World } from '../../../cli/drill/world.ts';
@@ -68,9 +68,9 @@ export class OnCall {
     const note = (text: string): void => void (said += text);
     const streams = { out: note, err: note, setExitCode: () => undefined, terminal: false };
     const ask = async (): Promise<string | null> => answers.shift() ?? null;
-    const program = programFor(
+    const program = buildProgram(
       (output) => ({ ...this.world.contextOf(who), output, ask }),
-      (options) => outputFor(options, streams),
+      (options) => createOutput(options, streams),
     );
     await program.parseAsync(['node', ...line.split(' ')]);
     return said;

@@ -1,6 +1,6 @@
-import { claimsOf } from '../../../../cli/bundle/claims.ts';
+import { checkClaims } from '../../../../cli/bundle/claims.ts';
 import {
-  bundleOf,
+  formatBundle,
   checkBundle,
   withoutSecrets,
   type BundleRecord,
@@ -49,7 +49,7 @@ export const bundle = target<{ text: string }>({
   about: 'cli/bundle/format.ts checkBundle, cli/bundle/claims.ts',
   make: (random, valid) => {
     const records = Array.from({ length: random.between(1, 6) }, () => recordOf(random));
-    const { text } = bundleOf(records);
+    const { text } = formatBundle(records);
     if (valid) return { text };
     if (random.once(40)) return { text: `${text}${brackets(random)}\n` };
     if (random.once(20)) return { text: noise(random) };
@@ -61,7 +61,8 @@ export const bundle = target<{ text: string }>({
         content: { is: mutate(random, content) },
       }));
       return {
-        text: bundleOf(strange.map((one) => JSON.parse(JSON.stringify(one)) as BundleRecord)).text,
+        text: formatBundle(strange.map((one) => JSON.parse(JSON.stringify(one)) as BundleRecord))
+          .text,
       };
     }
     return { text: mutateText(random, text) };
@@ -72,9 +73,9 @@ export const bundle = target<{ text: string }>({
       hold(found.why.length > 0 && found.why.length < 200, 'it does not say why');
       return 'refused';
     }
-    same(bundleOf(found.records).text, text, 'the text of what was accepted');
+    same(formatBundle(found.records).text, text, 'the text of what was accepted');
     hold(!text.includes(canary), 'a secret is in it');
-    const claims = claimsOf(found.records);
+    const claims = checkClaims(found.records);
     hold(
       claims.length === 7 && claims.every(({ sentence }) => sentence.length > 0),
       'a claim is not told',

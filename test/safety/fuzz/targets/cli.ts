@@ -186,7 +186,7 @@ const worldFor = ({
   const context: Context = {
     table: at,
     lease: new LeaseStore(at),
-    look: {} as Context['look'],
+    stackReader: {} as Context['stackReader'],
     records: createRecords(at),
     limits: new StartsSeen(at),
     arbiter: new ArbiterStore(at),

@@ -1,6 +1,6 @@
 import { Command } from '../../../../adapters/aws/ssm-command.ts';
 import { nodeId } from '../../../../core/safety/ids.ts';
-import { fenceOutput, proofOfStop } from '../../../../core/safety/proofs.ts';
+import { fenceOutput, proveStopped } from '../../../../core/safety/proofs.ts';
 import { nonceOf } from '../../../../core/failover/fence-nonce.ts';
 import { fencing } from '../../../support/core.ts';
 import * as check from '../check.ts';
@@ -117,7 +117,7 @@ export const ssm = target<Input>({
       'done, though SSM does not say so',
     );
     same(result.output, JSON.parse(line), 'the output');
-    const proof = proofOfStop(
+    const proof = proveStopped(
       lease,
       {
         instance: lease.holder,

@@ -1,6 +1,6 @@
 import { registry } from '../../../../chains/registry.ts';
 import { stringify } from 'yaml';
-import { valueOf } from '../../../../cli/plan/text.ts';
+import { parseYaml } from '../../../../cli/plan/text.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
 import { filePlain } from '../examples.ts';
 import { mutate, mutateText, noise, weirdText } from '../mutate.ts';
@@ -126,7 +126,7 @@ export const yamlText = target<Input>({
     };
   },
   run: ({ text, given }) => {
-    const value = valueOf(text, 'validators.yaml');
+    const value = parseYaml(text, 'validators.yaml');
     checkFleet(parseValidatorsFile(value, registry), given ?? value);
     return 'accepted';
   },

@@ -8,7 +8,7 @@ import {
   proveAttested,
   proveLapsed,
   proveRelinquished,
-  proofOfStop,
+  proveStopped,
   type Proof,
 } from '../../../../core/safety/proofs.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
@@ -136,7 +136,7 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
   const report = (of: Partial<NodeReport>): NodeReport =>
     reportOf({ leaseMs: timing.leaseMs, armedTerm: lease.releasedTerm, ...of });
   const stop = (instance: NodeId, nonce: string, output: unknown): Proof =>
-    proofOfStop(
+    proveStopped(
       lease,
       { instance, nonce, commandId: 'c', output, report: undefined, atMs: 0 },
       nonceOf,
@@ -257,7 +257,7 @@ export const proofsOf = (world: World, execution: Execution, scope: Scope): Evid
       };
       if (said) {
         take('stopped', () =>
-          proofOfStop(lease, { ...by, output: outputOf(command.lease) }, nonceOf),
+          proveStopped(lease, { ...by, output: outputOf(command.lease) }, nonceOf),
         );
       }
     }
