@@ -9,7 +9,7 @@ import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { conclude as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { buildClosingNotice } from './one-question.ts';
+import { buildClosingNotice } from './open-approval.ts';
 
 /**
  * Downtime, counted from the first missed duty, or from the fence proof if Watch saw no missed

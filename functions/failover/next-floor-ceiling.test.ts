@@ -3,7 +3,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import type { PlacedReport } from '../../core/safety/table-identity.ts';
 import { amber, configOf, leaseOf, proof, reportOf, t } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import { requireStartingWatermark } from './next-floor.ts';
+import { requireStartingWatermark } from './starting-watermark.ts';
 
 /** Ethereum after a crash in epoch 100, when the chain has justified nothing since epoch 40. */
 

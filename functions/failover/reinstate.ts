@@ -10,7 +10,7 @@ import { reinstate as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { getApprovedLowering, withLowering } from './lower-floor.ts';
-import { withHandover, requireStartingWatermark } from './next-floor.ts';
+import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
 
 /**
  * Gives the current holder a new term. This is safe without proof, because the key was never

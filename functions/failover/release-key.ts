@@ -13,7 +13,7 @@ import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { releaseKey as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
-import { withHandover, requireStartingWatermark } from './next-floor.ts';
+import { withHandover, requireStartingWatermark } from './starting-watermark.ts';
 
 /**
  * The safety rule: the holder must be proven fenced in this term, by evidence that the policy

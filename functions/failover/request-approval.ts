@@ -15,7 +15,7 @@ import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
 import { recordBaselineProbe } from '../operators/require-stopped.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
-import { openApprovalRequest, type ApprovalRequestDeps } from './one-question.ts';
+import { openApprovalRequest, type ApprovalRequestDeps } from './open-approval.ts';
 
 /** The text that approvers read, without the command to respond with. */
 const describeRequest = (

@@ -262,12 +262,12 @@ export const watermarkBugs: readonly Bug[] = [
       'The next holder starts right after the recorded vote, however far the chain has moved on.',
     edits: [
       edit(
-        'functions/failover/next-floor.ts',
+        'functions/failover/starting-watermark.ts',
         'held && (highest(held, markUpTo(head, duty)) ?? undefined)',
         'held',
       ),
     ],
-    catchers: [test('functions/failover/next-floor.test.ts')],
+    catchers: [test('functions/failover/starting-watermark.test.ts')],
   },
   {
     name: 'known-vote-is-lowered-away',

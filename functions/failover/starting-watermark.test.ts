@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { amber, leaseOf, proof, t } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
-import { requireStartingWatermark } from './next-floor.ts';
+import { requireStartingWatermark } from './starting-watermark.ts';
 
 /**
  * Where the old node's record tells its last vote, the next holder may sign whatever comes after
