@@ -19,10 +19,10 @@ import { maxWatermark, watermark, type Watermark } from './watermark.ts';
 /**
  * The lease records which node may sign. This file defines every transition.
  *
- *     Enrol ─▶ HELD ─ TakeTerm ─▶ FENCING ─ RecordProof ─▶ FENCED ─ Release ─▶ RELEASED ─ Settle ─▶
- * HELD
- *                                    │                       │                    ▲
- *                                    └───────────────────────┴───── Reinstate ────┘
+ *     Enrol ─▶ HELD ─ TakeTerm ─▶ FENCING ─ RecordProof ─▶ FENCED ─ Release ─▶ RELEASED
+ *               ▲                    │                       │                  ▲  │
+ *               │                    └───────────────────────┴─── Reinstate ────┘  │
+ *               └───────────────────────────── Settle ─────────────────────────────┘
  *
  * TakeTerm may start from any phase. TakeTerm and Reinstate raise the term and keep the holder.
  * Only Release changes the holder. A retired validator's lease stays in FENCED under `endClaim`,

@@ -332,7 +332,7 @@ test('a copy of a holder that asks does not open when the report has stood still
   const now = {
     nowMs: at(40_000),
     timing,
-    seldomMs: durationMs(1),
+    idleReportMs: durationMs(1),
     lease: undefined,
     ended: false,
   };

@@ -44,7 +44,7 @@ describe('a new hold', () => {
     expect(createHoldState(amber, { relinquished: 5, highestTermSeen: 2 })).toStrictEqual({
       ...nothing,
       relinquished: 5,
-      floor: 5,
+      highestTermSeen: 5,
     });
   });
 });
@@ -208,7 +208,7 @@ describe('at the deadline', () => {
       state: nothing,
       action: 'stay-closed',
       relinquish: null,
-      sentence: 'Holds nothing.',
+      message: 'Holds nothing.',
     });
   });
   test('before it, goes on', () => {
@@ -216,7 +216,7 @@ describe('at the deadline', () => {
       state: holding,
       action: 'keep',
       relinquish: null,
-      sentence: 'Holds term 2.',
+      message: 'Holds term 2.',
     });
   });
   test('when it has passed, closes and owes nothing: no later term was seen', () => {
@@ -224,7 +224,7 @@ describe('at the deadline', () => {
       state: nothing,
       action: 'close',
       relinquish: null,
-      sentence: 'The lease could not be read in time: closes term 2.',
+      message: 'The lease could not be read in time: closes term 2.',
     });
   });
 });
@@ -235,21 +235,25 @@ test('a guard that is not proven to be the only one closes what it holds, and ow
     state: nothing,
     action: 'close',
     relinquish: null,
-    sentence: why,
+    message: why,
   });
   expect(onUnproven(nothing, why)).toStrictEqual({
     state: nothing,
     action: 'stay-closed',
     relinquish: null,
-    sentence: why,
+    message: why,
   });
 });
 
 test('a relinquish raises the floor and what was given up, and lowers neither', () => {
-  expect(onRelinquished(nothing, t(3))).toStrictEqual({ ...nothing, relinquished: 3, floor: 3 });
+  expect(onRelinquished(nothing, t(3))).toStrictEqual({
+    ...nothing,
+    relinquished: 3,
+    highestTermSeen: 3,
+  });
   expect(onRelinquished({ ...nothing, relinquished: 5, highestTermSeen: 6 }, t(3))).toStrictEqual({
     ...nothing,
     relinquished: 5,
-    floor: 6,
+    highestTermSeen: 6,
   });
 });

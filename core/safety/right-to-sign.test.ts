@@ -34,7 +34,7 @@ describe('one read', () => {
     expect(step).toMatchObject({
       action: 'open',
       relinquish: null,
-      state: { term: 1, deadlineMs: 13_000, floor: 1 },
+      state: { term: 1, deadlineMs: 13_000, highestTermSeen: 1 },
     });
     expect(maySign(step.state, steadyMs(12_999))).toBe(true);
     expect(maySign(step.state, steadyMs(13_000))).toBe(false);
@@ -55,7 +55,7 @@ describe('one read', () => {
     expect(onRead(holding(), { sentMs: steadyMs(2_000), lease: fencing() }, timing)).toMatchObject({
       action: 'close',
       relinquish: 2,
-      state: { term: null, deadlineMs: null, floor: 2 },
+      state: { term: null, deadlineMs: null, highestTermSeen: 2 },
     });
   });
   test('a recorded active that holds nothing owes the fenced term too', () => {

@@ -342,7 +342,7 @@ describe('what is remembered of the item', () => {
   });
   test('a guard whose report was put back to an earlier one stays closed, and says why', () => {
     const back = onRefused(seenAt(0, stored()), stored({ sequence: 6 }), at(200));
-    expect(back).toMatchObject({ mode: 'displaced', wentBack: true });
+    expect(back).toMatchObject({ mode: 'displaced', tableRolledBack: true });
     expect(checkTakeover(back, nowAt(1e9, { ended: true }))).toBe(
       'TableReplaced: the table was put back to an earlier state; this guard stays closed until it is started anew.',
     );
@@ -352,7 +352,7 @@ describe('what is remembered of the item', () => {
       for (const found of [undefined, stored()]) {
         expect(onRefused(state, found, at(200))).toMatchObject({
           mode: 'new',
-          wentBack: false,
+          tableRolledBack: false,
           seen: { report: found },
         });
       }

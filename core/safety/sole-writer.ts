@@ -177,10 +177,12 @@ const maySignWithoutTable = (report: NodeReport, lease: Lease | undefined): bool
  */
 const requiredSilenceMs = (
   report: NodeReport,
-  { timing, idleReportMs: seldomMs }: Pick<TakeoverInput, 'timing' | 'idleReportMs'>,
+  { timing, idleReportMs }: Pick<TakeoverInput, 'timing' | 'idleReportMs'>,
 ): DurationMs => {
   const closedMs = lapseMs(durationMs(report.leaseMs), timing);
-  return mayHoldTerm(report) ? closedMs : durationMs(Math.max(closedMs, lapseMs(seldomMs, timing)));
+  return mayHoldTerm(report)
+    ? closedMs
+    : durationMs(Math.max(closedMs, lapseMs(idleReportMs, timing)));
 };
 
 export interface TakeoverInput {
@@ -195,11 +197,11 @@ export interface TakeoverInput {
 
 /** Returns why this guard may not write its report yet, or null if it may. */
 export const checkTakeover = (
-  { mode, seen, tableRolledBack: wentBack }: WriterState,
-  { nowMs, timing, idleReportMs: seldomMs, lease, ended }: TakeoverInput,
+  { mode, seen, tableRolledBack }: WriterState,
+  { nowMs, timing, idleReportMs, lease, ended }: TakeoverInput,
 ): string | null => {
   if (mode === 'writer') return null;
-  if (wentBack) {
+  if (tableRolledBack) {
     return 'TableReplaced: the table was put back to an earlier state; this guard stays closed until it is started anew.';
   }
   if (mode === 'displaced') {
@@ -208,7 +210,7 @@ export const checkTakeover = (
   if (seen === null) return 'What this node said last is not known yet.';
   const { report, sinceMs } = seen;
   if (report === undefined || ended) return null;
-  const requiredMs = requiredSilenceMs(report, { timing, idleReportMs: seldomMs });
+  const requiredMs = requiredSilenceMs(report, { timing, idleReportMs });
   if (elapsedMs(sinceMs, nowMs) < requiredMs) {
     return `Waits until the guard that wrote before is surely closed: its report must stand still for ${requiredMs} ms.`;
   }
@@ -246,11 +248,11 @@ export interface WriterTiming {
 
 /** True while no other guard with this node's identity can have taken over. */
 export const isProvenWriter = (
-  { ackedMs, confirmed: firm }: WriterState,
+  { ackedMs, confirmed }: WriterState,
   nowMs: SteadyMs,
   { leaseMs, stopMs, timed }: WriterTiming,
 ): boolean =>
-  ackedMs !== null && firm && (!timed || nowMs < addMs(ackedMs, durationMs(leaseMs - stopMs)));
+  ackedMs !== null && confirmed && (!timed || nowMs < addMs(ackedMs, durationMs(leaseMs - stopMs)));
 
 /** @param timing `sentMs` is when the report was sent. */
 export const onAcknowledged = (
@@ -260,13 +262,13 @@ export const onAcknowledged = (
 ): WriterState => {
   if (state.mode === 'displaced') return state;
   // A new guard has no earlier acknowledgement that could have lapsed.
-  const firm = !state.confirmed || isProvenWriter(state, timing.sentMs, timing);
+  const confirmed = !state.confirmed || isProvenWriter(state, timing.sentMs, timing);
   return {
     ...state,
     mode: 'writer',
     seen: { report, sinceMs: timing.sentMs },
     ackedMs: timing.sentMs,
-    confirmed: firm,
+    confirmed,
   };
 };
 
@@ -286,10 +288,10 @@ export const onRefused = (
   found: NodeReport | undefined,
   nowMs: SteadyMs,
 ): WriterState => {
-  const wentBack = isRolledBack(state, found);
-  return state.mode === 'new' && !wentBack
+  const tableRolledBack = isRolledBack(state, found);
+  return state.mode === 'new' && !tableRolledBack
     ? onReportRead(state, found, nowMs)
-    : { ...state, mode: 'displaced', ackedMs: null, tableRolledBack: wentBack };
+    : { ...state, mode: 'displaced', ackedMs: null, tableRolledBack };
 };
 
 /**

@@ -159,17 +159,20 @@ describe('a report that has fallen', () => {
   test.each([reportOf({ sequence: 6 }), undefined])(
     'is that of a copy, for a guard that still waits too',
     (found) => {
-      expect(onRefused(seen, found, sent)).toMatchObject({ mode: 'displaced', wentBack: true });
+      expect(onRefused(seen, found, sent)).toMatchObject({
+        mode: 'displaced',
+        tableRolledBack: true,
+      });
     },
   );
   test('and one that rises is that of another guard', () => {
     expect(onRefused(seen, reportOf({ sequence: 8 }), sent)).toMatchObject({
       mode: 'new',
-      wentBack: false,
+      tableRolledBack: false,
     });
     expect(onRefused({ ...seen, mode: 'writer' }, reportOf({ sequence: 7 }), sent)).toMatchObject({
       mode: 'displaced',
-      wentBack: false,
+      tableRolledBack: false,
     });
   });
 });

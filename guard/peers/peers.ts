@@ -96,7 +96,7 @@ export class Peers {
     const { validator } = config;
     const asked = {
       validator,
-      hold: { ...hold, floor },
+      hold: { ...hold, highestTermSeen: floor },
       promises: reporter.promises,
       writer: reporter.writer,
       idle: view.idle(),

@@ -186,7 +186,7 @@ const landed = (node: Node): Partial<Node> => {
   if (!posted) return {};
   const given = owed !== null && posted.relinquished?.term === owed;
   const gate = hold.term !== null && posted.armedTerm === hold.term ? hold.term : node.gate;
-  const floored = { ...hold, floor: Math.max(hold.highestTermSeen, posted.floor) };
+  const floored = { ...hold, highestTermSeen: Math.max(hold.highestTermSeen, posted.floor) };
   const gone = given ? { hold: onRelinquished(floored, owed), owed: null } : { hold: floored };
   return { report: posted, posted: null, late: null, wrote: true, gate, ...gone };
 };
@@ -306,7 +306,10 @@ export const nodeSteps = (world: AskWorld, scope: AskScope, index: number): Step
     });
   }
   if (!node.up) {
-    const known = { relinquished: node.report.relinquished?.term ?? 0, floor: node.report.floor };
+    const known = {
+      relinquished: node.report.relinquished?.term ?? 0,
+      highestTermSeen: node.report.floor,
+    };
     add(`The guard of ${name} starts.`, {
       up: true,
       hold: createHoldState(node.hold.node, known),

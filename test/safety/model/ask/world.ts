@@ -127,7 +127,7 @@ export const startedMs = (scope: AskScope): SteadyMs =>
 
 /** The first node holds term 1 and has just read so; the others stand by. */
 const newNode = (index: number, scope: AskScope): Node => {
-  const known = { relinquished: 0, floor: 1 };
+  const known = { relinquished: 0, highestTermSeen: 1 };
   const held = index === 0 ? { term: t(1), deadlineMs: steadyMs(timing.leaseMs) } : {};
   const asks =
     index === 0
