@@ -9,15 +9,15 @@ import { version } from '../adapters/os/installation.ts';
 import type { Context } from './context.ts';
 import type { GlobalOptions } from './global-options.ts';
 import { createOutput, type Output } from './output.ts';
-import type { Program, Run, RunHere } from './program/action.ts';
+import type { Program, Run, RunOffline } from './program/action.ts';
 import { registerCompletion } from './program/completion.ts';
 import { registerControls } from './program/controls.ts';
-import { withExamples } from './program/examples.ts';
-import { withGroups } from './program/help.ts';
-import { registerLooks } from './program/looks.ts';
+import { addExamples } from './program/examples.ts';
+import { groupCommands } from './program/help.ts';
+import { registerInspection } from './program/looks.ts';
 import { registerMoves } from './program/moves.ts';
 import { registerInit, registerSetup } from './program/setup.ts';
-import { registerUpkeep } from './program/upkeep.ts';
+import { registerMaintenance } from './program/upkeep.ts';
 
 type ContextFactory = (output: Output, options: GlobalOptions) => Context | Promise<Context>;
 
@@ -58,7 +58,7 @@ export const buildProgram = (
     .exitOverride()
     .configureOutput({ outputError: () => undefined });
 
-  const runHere: RunHere =
+  const runOffline: RunOffline =
     (action) =>
     async (...args) => {
       const output = makeOutput(program.opts());
@@ -70,21 +70,21 @@ export const buildProgram = (
     };
   const connect = async (output: Output): Promise<Context> => createContext(output, program.opts());
   const run: Run = (action) =>
-    runHere(async (output, ...args) => action(await connect(output), ...args));
+    runOffline(async (output, ...args) => action(await connect(output), ...args));
 
-  registerDrill(program, runHere, connect);
-  registerLocal(program, runHere);
-  registerEject(program, runHere);
-  registerInit(program, runHere);
-  registerCost(program, runHere);
-  registerCompletion(program, runHere);
+  registerDrill(program, runOffline, connect);
+  registerLocal(program, runOffline);
+  registerEject(program, runOffline);
+  registerInit(program, runOffline);
+  registerCost(program, runOffline);
+  registerCompletion(program, runOffline);
   registerSetup(program, run);
-  registerUpkeep(program, run);
-  registerLooks(program, run, runHere);
+  registerMaintenance(program, run);
+  registerInspection(program, run, runOffline);
   registerMoves(program, run);
   registerControls(program, run);
-  withExamples(program);
-  withGroups(program);
+  addExamples(program);
+  groupCommands(program);
   return program;
 };
 

@@ -1,4 +1,4 @@
-import type { Program, RunHere } from '../program/action.ts';
+import type { Program, RunOffline } from '../program/action.ts';
 import { BatonError } from '../../core/errors.ts';
 
 const longestBlockMs = 600_000;
@@ -21,7 +21,7 @@ const blockMsOf = (text: string | undefined): number | undefined => {
 };
 
 /** `baton cost`: counted on this machine; asks AWS for nothing. */
-export const registerCost = (program: Program, runHere: RunHere): void => {
+export const registerCost = (program: Program, runHere: RunOffline): void => {
   program
     .command('cost <file>')
     .description('estimate the monthly cost of a file’s validators and their stack, offline')

@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { Context } from '../context.ts';
 import type { Output } from '../output.ts';
-import type { Program, RunHere } from '../program/action.ts';
+import type { Program, RunOffline } from '../program/action.ts';
 import { scenarioNames, scenarios } from './scenarios.ts';
 
 /**
@@ -10,7 +10,7 @@ import { scenarioNames, scenarios } from './scenarios.ts';
  */
 export const registerDrill = (
   program: Program,
-  runHere: RunHere,
+  runHere: RunOffline,
   connect: (output: Output) => Promise<Context>,
 ): void => {
   program

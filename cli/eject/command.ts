@@ -1,6 +1,6 @@
-import type { Program, RunHere } from '../program/action.ts';
+import type { Program, RunOffline } from '../program/action.ts';
 
-export const registerEject = (program: Program, runHere: RunHere): void => {
+export const registerEject = (program: Program, runHere: RunOffline): void => {
   program
     .command('eject [folder]')
     .description(

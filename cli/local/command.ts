@@ -1,8 +1,8 @@
 import { Argument, Option } from 'commander';
-import type { Program, RunHere } from '../program/action.ts';
+import type { Program, RunOffline } from '../program/action.ts';
 import { askLocal, faults, verbs } from './control.ts';
 
-export const registerLocal = (program: Program, runHere: RunHere): void => {
+export const registerLocal = (program: Program, runHere: RunOffline): void => {
   program
     .command('local')
     .description(

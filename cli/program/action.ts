@@ -20,7 +20,7 @@ type ActionWrapper<First> = <Args extends unknown[]>(
 ) => (...args: Args) => Promise<void>;
 
 /** For commands that do not need AWS. */
-export type RunHere = ActionWrapper<Output>;
+export type RunOffline = ActionWrapper<Output>;
 
 /** For commands that need a connection to the stack. */
 export type Run = ActionWrapper<Context>;

@@ -1,15 +1,15 @@
 import { Argument, type CommandUnknownOpts, type Option } from 'commander';
 import type { GlobalOptions } from '../global-options.ts';
 import type { CommandResult } from '../output.ts';
-import type { Program, RunHere } from './action.ts';
+import type { Program, RunOffline } from './action.ts';
 
 /**
- * Completion. The script of each shell hands the typed words back to
- * `baton completion SHELL -- WORDS`, which answers from the commands themselves.
+ * Shell completion. Each shell's script passes the typed words to `baton completion SHELL --
+ * WORDS`, which derives the candidates from the registered commands.
  */
 
-/** Tells the shell to complete a path by itself. */
-const files = ':files';
+/** Makes the shell complete a path itself. */
+const filesMarker = ':files';
 
 const shells = ['bash', 'zsh', 'fish'] as const;
 
@@ -18,7 +18,7 @@ const scripts: Readonly<Record<(typeof shells)[number], string>> = {
 _baton() {
   local IFS=$'\\n'
   COMPREPLY=($(baton completion bash -- "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
-  if [[ \${COMPREPLY[0]-} == ${files} ]]; then
+  if [[ \${COMPREPLY[0]-} == ${filesMarker} ]]; then
     COMPREPLY=($(compgen -f -- "\${COMP_WORDS[COMP_CWORD]}"))
     compopt -o filenames 2>/dev/null
   fi
@@ -31,7 +31,7 @@ complete -F _baton baton
 _baton() {
   local -a found
   found=(\${(f)"$(baton completion zsh -- "\${(@)words[2,CURRENT]}" 2>/dev/null)"})
-  if [[ $found[1] == ${files} ]]; then _files; else compadd -- $found; fi
+  if [[ $found[1] == ${filesMarker} ]]; then _files; else compadd -- $found; fi
 }
 compdef _baton baton
 `,
@@ -41,7 +41,7 @@ function __baton_complete
   set -l before (commandline -opc)
   set -e before[1]
   set -l found (baton completion fish -- $before "$word" 2>/dev/null)
-  if test "$found[1]" = ${files}
+  if test "$found[1]" = ${filesMarker}
     __fish_complete_path "$word"
   else
     string join \\n -- $found
@@ -51,28 +51,28 @@ complete -c baton -f -a '(__baton_complete)'
 `,
 };
 
-/** Words of first arguments that the commands judge themselves. */
-const verbs: Readonly<Record<string, readonly string[]>> = {
+/** Subcommands that Commander does not know about, because the commands validate them. */
+const subcommands: Readonly<Record<string, readonly string[]>> = {
   gate: ['show', 'add', 'remove', 'close'],
   explain: ['policy', 'gates'],
 };
 
-/** Names of the validators, or of the nodes of those among `typed`. */
-export type NamesOf = (
+/** Lists the validators, or the nodes of the validators among `typed`. */
+export type NameLister = (
   kind: 'validator' | 'node',
   typed: readonly string[],
   options: GlobalOptions,
 ) => Promise<readonly string[]>;
 
-const candidates = async (
+const listCandidates = async (
   program: Program,
   words: readonly string[],
-  namesOf: NamesOf,
+  listNames: NameLister,
 ): Promise<readonly string[]> => {
   const operands: string[] = [];
   const given: Record<string, string> = {};
   const command = (): CommandUnknownOpts | undefined =>
-    program.commands.find((one) => one.name() === operands[0]);
+    program.commands.find((entry) => entry.name() === operands[0]);
   let pending: Option | undefined;
   for (const word of words.slice(0, -1)) {
     if (pending) given[pending.attributeName()] = word;
@@ -81,56 +81,60 @@ const candidates = async (
       ({ long, required }) => required && long === word,
     );
   }
-  const valuesOf = async (kind: string): Promise<readonly string[]> => {
-    if (['file', 'folder', 'template'].includes(kind)) return [files];
+  const listValues = async (kind: string): Promise<readonly string[]> => {
+    if (['file', 'folder', 'template'].includes(kind)) return [filesMarker];
     if (kind !== 'validator' && kind !== 'node') return [];
-    return namesOf(kind, [...operands, ...Object.values(given)], {
+    return listNames(kind, [...operands, ...Object.values(given)], {
       ...given,
       json: false,
       verbose: false,
     });
   };
 
-  if (pending) return pending.argChoices ?? valuesOf(/<(\w+)/.exec(pending.flags)?.[1] ?? '');
+  if (pending) return pending.argChoices ?? listValues(/<(\w+)/.exec(pending.flags)?.[1] ?? '');
   if (words.at(-1)?.startsWith('-')) {
     return [...(command() ?? program).options.map(({ long }) => long ?? ''), '--help'];
   }
   const [name = 'help', ...typed] = operands;
   if (name === 'help' && typed.length === 0) {
-    return [...program.commands.map((one) => one.name()), 'help'];
+    return [...program.commands.map((entry) => entry.name()), 'help'];
   }
   const argument = command()?.registeredArguments[typed.length];
   if (!argument) return [];
   return (
     argument.argChoices ??
-    (typed.length === 0 ? verbs[name] : undefined) ??
-    valuesOf(argument.name())
+    (typed.length === 0 ? subcommands[name] : undefined) ??
+    listValues(argument.name())
   );
 };
 
-/** What may stand in the place of the last of these words. */
-export const completionsOf = async (
+/** The candidates for the last of these words. */
+export const listCompletions = async (
   program: Program,
   words: readonly string[],
-  namesOf: NamesOf,
+  listNames: NameLister,
 ): Promise<string[]> => {
-  const all = await candidates(program, words, namesOf);
-  return [...new Set(all)].filter((one) => one === files || one.startsWith(words.at(-1) ?? ''));
+  const all = await listCandidates(program, words, listNames);
+  return [...new Set(all)].filter(
+    (candidate) => candidate === filesMarker || candidate.startsWith(words.at(-1) ?? ''),
+  );
 };
 
-export const registerCompletion = (program: Program, runHere: RunHere): void => {
+export const registerCompletion = (program: Program, runOffline: RunOffline): void => {
   program
     .command('completion')
     .description('print a completion script for bash, zsh or fish')
     .addArgument(new Argument('<shell>', 'which shell').choices(shells))
     .argument('[words...]', 'the words to complete (used by the script)')
     .action(
-      runHere(async (_output, shell, words) => {
+      runOffline(async (_output, shell, words) => {
         const script = scripts[shell];
-        const namesOf: NamesOf = async (...query) =>
+        const listNames: NameLister = async (...query) =>
           (await import('../known-names.ts')).listKnownNames(...query);
         const lines =
-          words.length === 0 ? [script.trimEnd()] : await completionsOf(program, words, namesOf);
+          words.length === 0
+            ? [script.trimEnd()]
+            : await listCompletions(program, words, listNames);
         return { lines, json: { shell, script } } satisfies CommandResult<'completion'>;
       }),
     );

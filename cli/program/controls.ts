@@ -3,7 +3,7 @@ import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import type { Program, Run } from './action.ts';
 
-/** Commands by which people answer, and hold failovers back. */
+/** Commands that approve, deny or hold back failovers, and manage active-active members. */
 
 const registerPauses = (program: Program, run: Run): void => {
   program
@@ -57,9 +57,9 @@ const registerGate = (program: Program, run: Run): void => {
     )
     .option('--yes', 'do not ask for confirmation')
     .action(
-      run(async (context, verb, validator, node, options) => {
+      run(async (context, subcommand, validator, node, options) => {
         const { gate } = await import('../commands/gate.ts');
-        return gate(context, { verb, validator, node }, options);
+        return gate(context, { verb: subcommand, validator, node }, options);
       }),
     );
 };
@@ -75,7 +75,7 @@ const decide = async (
   return answer(context, validator, options);
 };
 
-const registerAnswers = (program: Program, run: Run): void => {
+const registerDecisions = (program: Program, run: Run): void => {
   program
     .command('approve <validator>')
     .description('approve the pending plan')
@@ -115,7 +115,7 @@ const registerAnswers = (program: Program, run: Run): void => {
 };
 
 export const registerControls = (program: Program, run: Run): void => {
-  registerAnswers(program, run);
+  registerDecisions(program, run);
   registerPauses(program, run);
   registerBreaker(program, run);
   registerGate(program, run);

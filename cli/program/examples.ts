@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-/** What `baton COMMAND --help` shows last: a line to type. */
+/** The examples at the end of `baton COMMAND --help`. */
 
 export const examples: Readonly<Record<string, readonly string[]>> = {
   init: ['baton init', 'baton init --answers answers.json --yes', 'baton init --add'],
@@ -92,8 +92,7 @@ export const examples: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** Adds to each command the lines that show how it is typed. */
-export const withExamples = (program: Command): void => {
+export const addExamples = (program: Command): void => {
   for (const command of program.commands) {
     const lines = examples[command.name()];
     if (lines) {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-/** `baton --help`: the commands in groups, with one line each. `baton COMMAND --help` says more. */
+/** The groups of commands in `baton --help`, with a one-line summary of each. */
 
 const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Try it:': {
@@ -58,12 +58,12 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Audit:': { bundle: 'save the record of one incident', 'verify-bundle': 'check a saved record' },
 };
 
-export const withGroups = (program: Command): void => {
+export const groupCommands = (program: Command): void => {
   const ordered = Object.entries(groups).flatMap(([heading, summaries]) =>
     Object.entries(summaries).flatMap(
       ([name, summary]) =>
         program.commands
-          .find((one) => one.name() === name)
+          .find((command) => command.name() === name)
           ?.helpGroup(heading)
           .summary(summary) ?? [],
     ),

@@ -1,6 +1,6 @@
-import type { Program, Run, RunHere } from './action.ts';
+import type { Program, Run, RunOffline } from './action.ts';
 
-/** Commands that look, test and keep records. */
+/** Commands that inspect, test and keep records. */
 
 const registerStatus = (program: Program, run: Run): void => {
   program
@@ -109,7 +109,7 @@ const registerFenceTest = (program: Program, run: Run): void => {
     );
 };
 
-export const registerLooks = (program: Program, run: Run, runHere: RunHere): void => {
+export const registerInspection = (program: Program, run: Run, runOffline: RunOffline): void => {
   registerStatus(program, run);
   registerDoctor(program, run);
   registerHistory(program, run);
@@ -123,9 +123,9 @@ export const registerLooks = (program: Program, run: Run, runHere: RunHere): voi
       'show what an execution did and why; `explain policy` and `explain gates` show how Baton would assess a failover now',
     )
     .action(
-      run(async (context, name, of) => {
+      run(async (context, name, validator) => {
         const { runExplain: explainAny } = await import('../commands/explain-policy.ts');
-        return explainAny(context, name, of);
+        return explainAny(context, name, validator);
       }),
     );
   program
@@ -133,7 +133,7 @@ export const registerLooks = (program: Program, run: Run, runHere: RunHere): voi
     .description('check offline that a bundle is complete and consistent')
     .option('--expect <hash>', 'the last hash that baton bundle printed')
     .action(
-      runHere(async (_output, file, options) => {
+      runOffline(async (_output, file, options) => {
         const { verifyBundle } = await import('../commands/verify-bundle.ts');
         return verifyBundle(file, options);
       }),

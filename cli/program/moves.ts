@@ -26,7 +26,7 @@ const registerRecover = (program: Program, run: Run): void => {
 
 export const registerMoves = (program: Program, run: Run): void => {
   for (const kind of ['failover', 'switchover'] as const) {
-    const moving = program
+    const command = program
       .command(`${kind} <validator>`)
       .description(
         kind === 'failover'
@@ -37,11 +37,11 @@ export const registerMoves = (program: Program, run: Run): void => {
       .option('--reason <text>', 'the reason to record', `${kind} by hand`)
       .option('--no-wait', 'do not wait for the result');
     if (kind === 'switchover') {
-      moving
+      command
         .option('--at <time>', 'start at HH:MM (UTC) or RFC 3339, at most 24 hours ahead')
         .option('--window <from-to>', 'start as early as possible within HH:MM-HH:MM (UTC)');
     }
-    moving.action(
+    command.action(
       run(async (context, validator, options) => {
         const { failover } = await import('../commands/failover.ts');
         return failover(context, validator, { ...options, kind });

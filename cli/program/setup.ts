@@ -1,6 +1,6 @@
 import type { GlobalOptions } from '../global-options.ts';
 import type { GuardStack } from '../init/next-steps.ts';
-import type { Program, Run, RunHere } from './action.ts';
+import type { Program, Run, RunOffline } from './action.ts';
 
 /** Commands that bring a validator in, or change it. */
 
@@ -145,7 +145,7 @@ export const registerSetup = (program: Program, run: Run): void => {
   registerLockSecrets(program, run);
 };
 
-const stackOf = async (options: GlobalOptions): Promise<GuardStack | undefined> => {
+const loadGuardStack = async (options: GlobalOptions): Promise<GuardStack | undefined> => {
   if ((options.stack ?? options.settings) === undefined) return undefined;
   const { loadSettings } = await import('../settings.ts');
   await loadSettings(options);
@@ -158,7 +158,7 @@ const stackOf = async (options: GlobalOptions): Promise<GuardStack | undefined> 
 };
 
 /** `baton init`: needs no AWS, unless `--stack` asks it to fill in the guards' files. */
-export const registerInit = (program: Program, runHere: RunHere): void => {
+export const registerInit = (program: Program, runOffline: RunOffline): void => {
   program
     .command('init')
     .description(
@@ -170,10 +170,10 @@ export const registerInit = (program: Program, runHere: RunHere): void => {
     .option('--force', 'overwrite an existing file')
     .option('--yes', 'do not ask for confirmation')
     .action(
-      runHere(async (_output, options) => {
+      runOffline(async (_output, options) => {
         const { init } = await import('../commands/init.ts');
         const { openTerminal: terminalHere } = await import('../init/terminal.ts');
-        const stack = await stackOf(program.opts());
+        const stack = await loadGuardStack(program.opts());
         return init({ ...options, stack, terminal: terminalHere });
       }),
     );

@@ -80,7 +80,7 @@ const registerUpgrade = (program: Program, run: Run): void => {
     );
 };
 
-export const registerUpkeep = (program: Program, run: Run): void => {
+export const registerMaintenance = (program: Program, run: Run): void => {
   registerNode(program, run);
   registerUpgrade(program, run);
 

@@ -5,14 +5,14 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { buildProgram } from '../../../cli/baton.ts';
 import { listKnownNames } from '../../../cli/known-names.ts';
-import { completionsOf } from '../../../cli/program/completion.ts';
+import { listCompletions } from '../../../cli/program/completion.ts';
 import { yaml } from '../../support/core.ts';
 
 /** test/infra/package tests completion in real shells. */
 
 const program = buildProgram();
 const offered = (line: string): Promise<string[]> =>
-  completionsOf(program, line.split(' '), async (kind) =>
+  listCompletions(program, line.split(' '), async (kind) =>
     kind === 'node' ? ['amber', 'birch'] : ['hub-1'],
   );
 
