@@ -1,7 +1,7 @@
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { textOf } from '../adapters/os/reply.ts';
-import { Turns } from '../adapters/os/turns.ts';
+import { FairLimiter } from '../adapters/os/turns.ts';
 
 /**
  * HTTP requests to a chain's endpoint: limited in time, size and concurrency, and without
@@ -14,7 +14,7 @@ const maxBodyBytes = 2_000_000;
  * Limits concurrent requests, per endpoint and in total. Each uses a connection, and Lambda allows
  * 1,024 file descriptors.
  */
-const limiter = new Turns({ each: 8, all: 256 });
+const limiter = new FairLimiter({ each: 8, all: 256 });
 
 export interface HttpLimits {
   readonly requestMs: DurationMs;
@@ -53,7 +53,7 @@ export const request = async (
   signal: AbortSignal,
 ): Promise<{ status: number; text: string }> => {
   const limits = options.limits ?? { requestMs, maxBytes: maxBodyBytes };
-  const release = await limiter.take(url.origin);
+  const release = await limiter.acquire(url.origin);
   try {
     const response = await fetch(url, {
       signal: AbortSignal.any([signal, systemClock.timeout(limits.requestMs)]),

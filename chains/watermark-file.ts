@@ -134,7 +134,7 @@ export class StateFile {
 
   #inspect(): StateOnDisk | null {
     const text = this.#read();
-    const { words: labels, own } = this.#tag.read();
+    const { labels, own } = this.#tag.read();
     const state = text === null ? null : parseSignState(text, this.#file);
     try {
       const highestKnown = maxWatermark(state?.watermark ?? null, highestTagged(labels));

@@ -2,7 +2,7 @@ import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats } from '
 import { release } from 'node:os';
 import { dirname, normalize, resolve } from 'node:path';
 import { isSea } from 'node:sea';
-import { clockSamples, type ClockSample } from '../adapters/os/clock.ts';
+import { sampleClocks, type ClockSample } from '../adapters/os/clock.ts';
 
 /** What the kernel tells of a machine, in its own texts. */
 
@@ -145,5 +145,5 @@ export const thisMachine: Machine = {
   real: (path) => realpathSync(path),
   list: (folder) => readdirSync(folder),
   read: (path) => absent(() => readFileSync(path, 'utf8')),
-  clocks: clockSamples,
+  clocks: sampleClocks,
 };

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { registry } from '../chains/registry.ts';
 import { BatonError } from '../core/errors.ts';
-import { clockFault } from '../adapters/os/clock.ts';
+import { findClockFault } from '../adapters/os/clock.ts';
 import type { GuardConfig } from './config.ts';
 import { hibernatesBy } from './hibernation.ts';
 import {
@@ -273,7 +273,7 @@ const hibernationFaults: Check = (asked) => {
 };
 
 const clockFaults = async ({ machine }: PreflightInput): Promise<BatonError[]> => {
-  const fault = clockFault(await machine.clocks());
+  const fault = findClockFault(await machine.clocks());
   if (fault === null) return [];
   const fix =
     'cat /proc/uptime /sys/devices/system/clocksource/clocksource0/current_clocksource; take another clocksource, or another machine';

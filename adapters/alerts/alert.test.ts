@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { alarmOf, snsOf } from '../../test/support/sns.ts';
-import { alertOf, cut } from './alert.ts';
+import { toAlert, truncate } from './alert.ts';
 
 const id = '95df01b4-ee98-5cb9-9903-4c221d41eb5e';
 const common = { id, at: '2026-11-28T04:00:00.123Z', stack: 'baton' };
@@ -14,7 +14,7 @@ describe('a notice', () => {
     ['ended', 'critical', false],
   ] as const)('of kind %s about an execution is %s, over: %s', (kind, severity, over) => {
     expect(
-      alertOf(
+      toAlert(
         snsOf({ message: 'm' }, { kind, validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' }),
         'baton',
       ),
@@ -41,17 +41,17 @@ describe('a notice', () => {
     });
   });
   test('about a validator alone is kept together with all of that validator', () => {
-    const found = alertOf(snsOf({}, { kind: 'trouble', validator: 'hub-1' }), 'baton');
+    const found = toAlert(snsOf({}, { kind: 'trouble', validator: 'hub-1' }), 'baton');
     expect([found.key, found.links]).toEqual(['baton:validator:hub-1', []]);
   });
   test('about nothing stands for itself', () => {
-    expect(alertOf(snsOf({}, { kind: 'trouble' }), 'baton').key).toBe(`baton:message:${id}`);
+    expect(toAlert(snsOf({}, { kind: 'trouble' }), 'baton').key).toBe(`baton:message:${id}`);
   });
   test.each([
     [{ kind: 'test' }, `baton:test:${id}`],
     [{ kind: 'test', test: '0a1b2c3d4e5f6071', validator: 'hub-1' }, 'baton:test:0a1b2c3d4e5f6071'],
   ])('of a test %j is apart from everything else', (attributes, key) => {
-    expect(alertOf(snsOf({}, attributes), 'baton')).toMatchObject({
+    expect(toAlert(snsOf({}, attributes), 'baton')).toMatchObject({
       kind: 'test',
       severity: 'info',
       over: false,
@@ -59,7 +59,7 @@ describe('a notice', () => {
     });
   });
   test('keeps no attribute that is too long to be what it says', () => {
-    const found = alertOf(
+    const found = toAlert(
       snsOf({}, { kind: 'trouble', validator: 'v'.repeat(41), execution: 'e'.repeat(81) }),
       'baton',
     );
@@ -73,7 +73,7 @@ describe('a notice', () => {
 
 describe('an alarm', () => {
   test('that rings', () => {
-    expect(alertOf(alarmOf('baton-ValidatorNeedsHuman'), 'baton')).toEqual({
+    expect(toAlert(alarmOf('baton-ValidatorNeedsHuman'), 'baton')).toEqual({
       ...common,
       kind: 'alarm',
       over: false,
@@ -94,7 +94,7 @@ describe('an alarm', () => {
     const [rings, green] = [
       alarmOf('baton-ValidatorNeedsHuman'),
       alarmOf('baton-ValidatorNeedsHuman', 'OK'),
-    ].map((one) => alertOf(one, 'baton'));
+    ].map((one) => toAlert(one, 'baton'));
     expect([green?.over, green?.key, green?.subject]).toEqual([
       true,
       rings?.key,
@@ -107,10 +107,10 @@ describe('an alarm', () => {
     ['other-ValidatorNeedsHuman', 'error'],
     ['disk full', 'error'],
   ])('%s is %s', (name, severity) => {
-    expect(alertOf(alarmOf(name), 'baton')).toMatchObject({ alarm: name, severity });
+    expect(toAlert(alarmOf(name), 'baton')).toMatchObject({ alarm: name, severity });
   });
   test('without data is not over', () => {
-    expect(alertOf(alarmOf('baton-DeadLetters', 'INSUFFICIENT_DATA'), 'baton').over).toBe(false);
+    expect(toAlert(alarmOf('baton-DeadLetters', 'INSUFFICIENT_DATA'), 'baton').over).toBe(false);
   });
   test('is one also without a word of why', () => {
     const message = JSON.stringify({
@@ -119,7 +119,7 @@ describe('an alarm', () => {
       AlarmDescription: null,
       NewStateReason: '',
     });
-    expect(alertOf(snsOf({ message }), 'baton').text).toBe('a is ALARM.');
+    expect(toAlert(snsOf({ message }), 'baton').text).toBe('a is ALARM.');
   });
 });
 
@@ -127,7 +127,7 @@ describe('a message that is neither', () => {
   test.each(['Somebody typed this.', '{"AlarmName":"a"}', '[]', 'null', '{'])(
     'is passed on as it is: %s',
     (message) => {
-      expect(alertOf(snsOf({ message }, { kind: 'shout' }), 'baton')).toMatchObject({
+      expect(toAlert(snsOf({ message }, { kind: 'shout' }), 'baton')).toMatchObject({
         kind: 'other',
         severity: 'warning',
         over: false,
@@ -141,10 +141,10 @@ describe('a message that is neither', () => {
     ['  ', 'First line', 'First line'],
     [null, '  ', 'baton: a message without words'],
   ])('with the subject %j has one all the same', (subject, message, shown) => {
-    expect(alertOf(snsOf({ subject, message }), 'baton').subject).toBe(shown);
+    expect(toAlert(snsOf({ subject, message }), 'baton').subject).toBe(shown);
   });
   test.each([{}, { kind: 'ended' }])('without words has those of its subject', (attributes) => {
-    expect(alertOf(snsOf({ subject: 'Look', message: ' ' }, attributes), 'baton').text).toBe(
+    expect(toAlert(snsOf({ subject: 'Look', message: ' ' }, attributes), 'baton').text).toBe(
       'Look',
     );
   });
@@ -152,18 +152,18 @@ describe('a message that is neither', () => {
 
 describe('lengths', () => {
   test('are bounded, and no character is cut in two', () => {
-    expect([cut('abc', 3), cut('abcd', 3), cut('a😀b', 3), cut('\uD83D', 5)]).toEqual([
-      'abc',
-      'ab…',
-      'a…',
-      '\uFFFD',
-    ]);
-    expect(cut('a\u0000b\tc\nd\r\u001Be\u007F', 20)).toBe('a b\tc\nd  e ');
-    const found = alertOf(snsOf({ message: '😀'.repeat(100_000) }, { kind: 'ended' }), 'baton');
+    expect([
+      truncate('abc', 3),
+      truncate('abcd', 3),
+      truncate('a😀b', 3),
+      truncate('\uD83D', 5),
+    ]).toEqual(['abc', 'ab…', 'a…', '\uFFFD']);
+    expect(truncate('a\u0000b\tc\nd\r\u001Be\u007F', 20)).toBe('a b\tc\nd  e ');
+    const found = toAlert(snsOf({ message: '😀'.repeat(100_000) }, { kind: 'ended' }), 'baton');
     expect([found.text.length, found.text.isWellFormed()]).toEqual([5_999, true]);
   });
   test('of keys are bounded, and two long ones stay apart', () => {
-    const keys = ['a', 'b'].map((end) => alertOf(alarmOf('n'.repeat(254) + end), 'baton').key);
+    const keys = ['a', 'b'].map((end) => toAlert(alarmOf('n'.repeat(254) + end), 'baton').key);
     expect(keys.map((key) => key.length)).toEqual([255, 255]);
     expect(keys[0]).not.toBe(keys[1]);
   });

@@ -6,8 +6,8 @@ import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { toPrintable } from '../../core/safety/text.ts';
 
 /**
- * What a message of the topic says, whoever published it: a notice of Baton, an alarm of
- * CloudWatch, or neither. No message is dropped.
+ * Converts every message on the topic to an alert: a Baton notice, a CloudWatch alarm, or anything
+ * else. No message is dropped.
  */
 
 export type Severity = 'critical' | 'error' | 'warning' | 'info';
@@ -18,12 +18,12 @@ export interface AlertLink {
 }
 
 export interface Alert {
-  /** Of the message on the topic: the same each time that it is delivered. */
+  /** The SNS message id, which is the same on every redelivery. */
   readonly id: string;
   /** When it was published, in ISO 8601. */
   readonly at: string;
   readonly kind: NoticeKind | 'alarm' | 'other';
-  /** What it is about is over: an alarm is green again, an answer was given. */
+  /** The condition is resolved: an alarm is OK again, or an approval was decided. */
   readonly over: boolean;
   readonly severity: Severity;
   readonly stack: string;
@@ -32,17 +32,14 @@ export interface Alert {
   readonly validator?: string;
   readonly execution?: string;
   readonly alarm?: string;
-  /** Names the alert test that it belongs to. */
+  /** The id of the alert test that it belongs to. */
   readonly test?: string;
-  /**
-   * The same for all that is said about one thing, so that whoever gets it keeps it together; at
-   * most 255 letters.
-   */
+  /** The deduplication key, shared by all alerts about one subject. At most 255 characters. */
   readonly key: string;
   readonly links: readonly AlertLink[];
 }
 
-/** The part of SNS in its event to a function. */
+/** The `Sns` field of a Lambda event record. */
 export interface SnsMessage {
   readonly MessageId: string;
   readonly TopicArn: string;
@@ -53,25 +50,25 @@ export interface SnsMessage {
     Readonly<Record<string, { readonly Type: string; readonly Value: string }>> | undefined;
 }
 
-const longestKey = 255;
-const longestAlarm = 255;
-const longestSubject = 200;
-const longestText = 6_000;
+const maxKeyLength = 255;
+const maxAlarmLength = 255;
+const maxSubjectLength = 200;
+const maxTextLength = 6_000;
 
-/** At most so many UTF-16 units, with no half of a character at its end. */
-export const cut = (text: string, longest: number): string => {
+/** Truncates to at most `maxLength` UTF-16 units, without splitting a surrogate pair. */
+export const truncate = (text: string, maxLength: number): string => {
   const short =
-    text.length <= longest
+    text.length <= maxLength
       ? text
-      : `${text.slice(0, longest - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
+      : `${text.slice(0, maxLength - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;
   return toPrintable(short.toWellFormed());
 };
 
-const keyOf = (stack: string, what: string, name: string): string => {
-  const key = `${stack}:${what}:${name}`;
-  if (key.length <= longestKey) return key;
-  // Two long names may begin alike.
-  return `${key.slice(0, longestKey - 65)}:${createHash('sha256').update(key).digest('hex')}`;
+const buildKey = (stack: string, kind: string, name: string): string => {
+  const key = `${stack}:${kind}:${name}`;
+  if (key.length <= maxKeyLength) return key;
+  // Add a hash, because two long names may share a prefix.
+  return `${key.slice(0, maxKeyLength - 65)}:${createHash('sha256').update(key).digest('hex')}`;
 };
 
 const severities: Readonly<Record<NoticeKind, Severity>> = {
@@ -81,9 +78,9 @@ const severities: Readonly<Record<NoticeKind, Severity>> = {
   ended: 'critical',
   test: 'info',
 };
-/** The one alarm that can wait until morning. */
-const canWait = 'FleetNeedsCare';
-const pages = [
+/** The only alarm that can wait until morning. */
+const nonUrgentAlarm = 'FleetNeedsCare';
+const pagingAlarms = [
   'ValidatorNeedsHuman',
   'TwoSignersSuspected',
   'WatcherSilent',
@@ -96,13 +93,13 @@ const pages = [
 ];
 
 const alarmMessage = z.looseObject({
-  AlarmName: z.string().min(1).max(longestAlarm),
+  AlarmName: z.string().min(1).max(maxAlarmLength),
   AlarmDescription: z.string().nullish(),
   NewStateValue: z.enum(['ALARM', 'OK', 'INSUFFICIENT_DATA']),
   NewStateReason: z.string().nullish(),
 });
 
-const consoleOf = (
+const getConsole = (
   topic: string,
 ): { readonly base: string; readonly arn: (service: string, rest: string) => string } => {
   const [, partition = '', , region = '', account = ''] = topic.split(':');
@@ -113,7 +110,7 @@ const consoleOf = (
 };
 
 const executionLink = (topic: string, stack: string, execution: string): AlertLink => {
-  const { base, arn } = consoleOf(topic);
+  const { base, arn } = getConsole(topic);
   const name = encodeURIComponent(arn('states', `execution:${stack}-failover:${execution}`));
   return {
     href: `${base}/states/home#/v2/executions/details/${name}`,
@@ -121,16 +118,19 @@ const executionLink = (topic: string, stack: string, execution: string): AlertLi
   };
 };
 const alarmLink = (topic: string, alarm: string): AlertLink => ({
-  href: `${consoleOf(topic).base}/cloudwatch/home#alarmsV2:alarm/${encodeURIComponent(alarm)}`,
+  href: `${getConsole(topic).base}/cloudwatch/home#alarmsV2:alarm/${encodeURIComponent(alarm)}`,
   text: 'The alarm in the console',
 });
 
-/** An attribute that is not what its name says is none: anybody who may publish can write it. */
-const attribute = (sns: SnsMessage, name: string, schema: z.ZodType<string>): string | undefined =>
-  schema.safeParse(sns.MessageAttributes?.[name]?.Value).data;
+/** Ignores an invalid attribute, because any publisher can set it. */
+const readAttribute = (
+  sns: SnsMessage,
+  name: string,
+  schema: z.ZodType<string>,
+): string | undefined => schema.safeParse(sns.MessageAttributes?.[name]?.Value).data;
 const testId = z.string().regex(/^[a-f0-9]{1,40}$/);
 
-const aboutOf = (of: {
+const buildNoticeKey = (notice: {
   stack: string;
   kind: NoticeKind;
   id: string;
@@ -139,90 +139,93 @@ const aboutOf = (of: {
   execution?: string;
   validator?: string;
 }): string => {
-  if (of.kind === 'test') return keyOf(of.stack, 'test', of.test ?? of.id);
-  if (of.page !== undefined) return keyOf(of.stack, 'page', of.page);
-  if (of.execution !== undefined) return keyOf(of.stack, 'execution', of.execution);
-  return of.validator === undefined
-    ? keyOf(of.stack, 'message', of.id)
-    : keyOf(of.stack, 'validator', of.validator);
+  if (notice.kind === 'test') return buildKey(notice.stack, 'test', notice.test ?? notice.id);
+  if (notice.page !== undefined) return buildKey(notice.stack, 'page', notice.page);
+  if (notice.execution !== undefined) return buildKey(notice.stack, 'execution', notice.execution);
+  return notice.validator === undefined
+    ? buildKey(notice.stack, 'message', notice.id)
+    : buildKey(notice.stack, 'validator', notice.validator);
 };
 
-// Not every service takes a message without words.
-const textOf = (sns: SnsMessage, subject: string): string =>
-  cut(sns.Message.trim() === '' ? subject : sns.Message, longestText);
+// Some services reject an empty message.
+const getText = (sns: SnsMessage, subject: string): string =>
+  truncate(sns.Message.trim() === '' ? subject : sns.Message, maxTextLength);
 
-const noticeOf = (
+const toNoticeAlert = (
   sns: SnsMessage,
   stack: string,
   kind: NoticeKind,
   common: Pick<Alert, 'id' | 'at' | 'stack' | 'subject'>,
 ): Alert => {
-  const validator = attribute(sns, 'validator', validatorId);
-  const execution = attribute(sns, 'execution', executionName);
-  const test = attribute(sns, 'test', testId);
-  const page = attribute(sns, 'page', testId);
-  const over = attribute(sns, 'over', z.enum(['true', 'false']));
-  const about = {
+  const validator = readAttribute(sns, 'validator', validatorId);
+  const execution = readAttribute(sns, 'execution', executionName);
+  const test = readAttribute(sns, 'test', testId);
+  const page = readAttribute(sns, 'page', testId);
+  const over = readAttribute(sns, 'over', z.enum(['true', 'false']));
+  const subjects = {
     ...(validator === undefined ? {} : { validator }),
     ...(execution === undefined ? {} : { execution }),
     ...(test === undefined ? {} : { test }),
   };
   return {
     ...common,
-    ...about,
+    ...subjects,
     kind,
     over: over === undefined ? kind === 'answered' : over === 'true',
     severity: severities[kind],
-    text: textOf(sns, common.subject),
-    key: aboutOf({ stack, kind, id: common.id, page, ...about }),
+    text: getText(sns, common.subject),
+    key: buildNoticeKey({ stack, kind, id: common.id, page, ...subjects }),
     links: execution === undefined ? [] : [executionLink(sns.TopicArn, stack, execution)],
   };
 };
 
-const severityOf = (name: string): 'warning' | 'critical' | 'error' => {
-  if (name === canWait) return 'warning';
-  return pages.includes(name) ? 'critical' : 'error';
+const getAlarmSeverity = (name: string): 'warning' | 'critical' | 'error' => {
+  if (name === nonUrgentAlarm) return 'warning';
+  return pagingAlarms.includes(name) ? 'critical' : 'error';
 };
 
-/** One message as an alert. @param stack name of the stack whose topic it came by. */
-export const alertOf = (sns: SnsMessage, stack: string): Alert => {
-  const subject = cut(
+/** @param stack the name of the stack that owns the topic. */
+export const toAlert = (sns: SnsMessage, stack: string): Alert => {
+  const subject = truncate(
     (sns.Subject ?? '').trim() ||
       sns.Message.trim().split('\n')[0] ||
       `${stack}: a message without words`,
-    longestSubject,
+    maxSubjectLength,
   );
   const common = { id: sns.MessageId, at: sns.Timestamp, stack, subject };
-  const kind = noticeKinds.find((one) => one === sns.MessageAttributes?.['kind']?.Value);
-  if (kind !== undefined) return noticeOf(sns, stack, kind, common);
-  const found = jsonBy(alarmMessage, sns.Message);
-  if (found === undefined) {
+  const kind = noticeKinds.find(
+    (candidate) => candidate === sns.MessageAttributes?.['kind']?.Value,
+  );
+  if (kind !== undefined) return toNoticeAlert(sns, stack, kind, common);
+  const parsed = jsonBy(alarmMessage, sns.Message);
+  if (parsed === undefined) {
     return {
       ...common,
       kind: 'other',
       over: false,
       severity: 'warning',
-      text: textOf(sns, subject),
-      key: keyOf(stack, 'message', sns.MessageId),
+      text: getText(sns, subject),
+      key: buildKey(stack, 'message', sns.MessageId),
       links: [],
     };
   }
-  const { AlarmDescription: about, NewStateValue: state, NewStateReason: why } = found;
-  const alarm = cut(found.AlarmName, longestAlarm);
+  const { AlarmDescription: description, NewStateValue: state, NewStateReason: reason } = parsed;
+  const alarm = truncate(parsed.AlarmName, maxAlarmLength);
   const name = alarm.startsWith(`${stack}-`) ? alarm.slice(stack.length + 1) : alarm;
   return {
     ...common,
     kind: 'alarm',
     over: state === 'OK',
-    severity: severityOf(name),
-    subject: cut(`${state}: ${alarm}`, longestSubject),
-    text: cut(
-      [about, why].filter((part) => typeof part === 'string' && part !== '').join('\n\n') ||
-        `${alarm} is ${state}.`,
-      longestText,
+    severity: getAlarmSeverity(name),
+    subject: truncate(`${state}: ${alarm}`, maxSubjectLength),
+    text: truncate(
+      [description, reason]
+        .filter((part) => typeof part === 'string' && part !== '')
+        .join('\n\n') || `${alarm} is ${state}.`,
+      maxTextLength,
     ),
     alarm,
-    key: keyOf(stack, 'alarm', alarm),
+    key: buildKey(stack, 'alarm', alarm),
     links: [alarmLink(sns.TopicArn, alarm)],
   };
 };

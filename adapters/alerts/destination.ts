@@ -1,11 +1,10 @@
 import * as z from 'zod';
 import type { Alert } from './alert.ts';
 
-/** The one small shape that every kind of destination has. */
+/** The interface of every kind of alert destination. */
 
 /**
- * One HTTP request, a POST. Its URL and headers may hold secrets: they are in no message and no
- * log.
+ * One HTTP POST. Its URL and headers may contain secrets, so they never appear in a message or log.
  */
 export interface DestinationRequest {
   readonly url: string;
@@ -13,7 +12,7 @@ export interface DestinationRequest {
   readonly body: string;
 }
 
-/** Where the services are; the local cloud and tests have their own. Without a slash at the end. */
+/** The services' base URLs, without a trailing slash. The local cloud and tests use their own. */
 export interface Hosts {
   readonly pagerduty: Readonly<Record<'us' | 'eu', string>>;
   readonly opsgenie: Readonly<Record<'us' | 'eu' | 'jsm', string>>;
@@ -22,33 +21,33 @@ export interface Hosts {
 
 export interface DestinationReply {
   readonly status: number;
-  /** As much of it as is read. */
+  /** Empty if it exceeds the size limit. */
   readonly body: string;
 }
 
 export interface DestinationKind<S> {
-  /** Pure: the same alert, settings and second give the same request. */
-  readonly requestOf: (
+  /** Pure: the same alert, settings and time give the same request. */
+  readonly buildRequest: (
     alert: Alert,
     settings: S,
-    of: { readonly hosts: Hosts; readonly nowSeconds: number },
+    context: { readonly hosts: Hosts; readonly nowSeconds: number },
   ) => DestinationRequest;
-  /** Whether the service says that it took it. */
-  readonly took: (answer: DestinationReply) => boolean;
+  /** Whether the service accepted the alert. */
+  readonly isAccepted: (reply: DestinationReply) => boolean;
   /**
-   * How long the service asks to wait, where it does not say so in the header `retry-after`; in
-   * seconds.
+   * The delay in seconds that the service requests, for services that do not use the `retry-after`
+   * header.
    */
-  readonly waitSeconds?: (answer: DestinationReply) => number | undefined;
+  readonly getRetryAfter?: (reply: DestinationReply) => number | undefined;
 }
 
 /**
- * Its name, in messages, logs and figures: it tells two destinations of one kind apart and is no
- * secret.
+ * Identifies a destination in messages, logs and metrics. It distinguishes two of the same kind,
+ * and is not secret.
  */
 export const destinationName = z.string().regex(/^[a-z0-9](?:[a-z0-9-]{0,38}[a-z0-9])?$/);
 
-export const json = (
+export const jsonBody = (
   value: unknown,
 ): { readonly headers: { readonly 'content-type': string }; readonly body: string } => ({
   headers: { 'content-type': 'application/json' },

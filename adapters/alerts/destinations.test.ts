@@ -8,19 +8,19 @@ import {
   routingKey,
 } from '../../test/support/relay.ts';
 import { alarmOf, snsOf } from '../../test/support/sns.ts';
-import { alertOf } from './alert.ts';
-import { boundOf, publicHosts, relaySettings, type Destination } from './index.ts';
-import { signatureOf } from './webhook.ts';
+import { toAlert } from './alert.ts';
+import { bindDestination, publicHosts, relaySettings, type Destination } from './index.ts';
+import { signWebhook } from './webhook.ts';
 
 const nowSeconds = 1_764_302_400;
 const id = '95df01b4-ee98-5cb9-9903-4c221d41eb5e';
 const about = { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.e' };
-const waiting = alertOf(snsOf({ subject: 'Approve?', message: 'a < b & c' }, about), 'baton');
-const answered = alertOf(
+const waiting = toAlert(snsOf({ subject: 'Approve?', message: 'a < b & c' }, about), 'baton');
+const answered = toAlert(
   snsOf({ subject: 'Approved', message: 'By alex.' }, { ...about, kind: 'answered' }),
   'baton',
 );
-const green = alertOf(alarmOf('baton-ValidatorNeedsHuman', 'OK'), 'baton');
+const green = toAlert(alarmOf('baton-ValidatorNeedsHuman', 'OK'), 'baton');
 const executionLink = [
   'https://eu-central-1.console.aws.amazon.com/states/home#/v2/executions/details/',
   'arn%3Aaws%3Astates%3Aeu-central-1%3A123456789012%3Aexecution%3Abaton-failover%3Ahub-1.t7.e',
@@ -28,7 +28,7 @@ const executionLink = [
 const links = [{ href: executionLink, text: 'The execution in the console' }];
 
 const requestOf = (destination: Destination, alert: typeof waiting) => {
-  const { url, headers, body } = boundOf(destination).requestOf(alert, {
+  const { url, headers, body } = bindDestination(destination).buildRequest(alert, {
     hosts: publicHosts,
     nowSeconds,
   });
@@ -117,9 +117,9 @@ describe('opsgenie', () => {
     expect(requestOf({ ...opsgenie, region }, waiting).url).toBe(url);
   });
   test.each([
-    [alertOf(alarmOf('baton-TwoSignersSuspected'), 'baton'), 'P1'],
-    [alertOf(alarmOf('baton-FleetNeedsCare'), 'baton'), 'P3'],
-    [alertOf(snsOf({}, { kind: 'test' }), 'baton'), 'P5'],
+    [toAlert(alarmOf('baton-TwoSignersSuspected'), 'baton'), 'P1'],
+    [toAlert(alarmOf('baton-FleetNeedsCare'), 'baton'), 'P3'],
+    [toAlert(snsOf({}, { kind: 'test' }), 'baton'), 'P5'],
   ])('has priorities', (alert, priority) => {
     expect(requestOf(opsgenie, alert).body).toMatchObject({ priority, entity: 'baton' });
   });
@@ -141,7 +141,7 @@ describe('telegram', () => {
   });
   test('rings for nothing that is over, or a test', () => {
     expect(
-      [answered, green, alertOf(snsOf({}, { kind: 'test' }), 'baton')].map(
+      [answered, green, toAlert(snsOf({}, { kind: 'test' }), 'baton')].map(
         (one) => requestOf(telegram, one).body['disable_notification'],
       ),
     ).toEqual([true, true, true]);
@@ -153,7 +153,7 @@ describe('telegram', () => {
     [200, '', false],
     [500, '{"ok":true}', false],
   ])('took it at status %i with %s: %s', (status, body, took) => {
-    expect(boundOf(telegram).took({ status, body })).toBe(took);
+    expect(bindDestination(telegram).isAccepted({ status, body })).toBe(took);
   });
   test.each([
     ['{"ok":false,"parameters":{"retry_after":3}}', 3],
@@ -161,7 +161,7 @@ describe('telegram', () => {
     ['{"ok":false}', undefined],
     ['<html>', undefined],
   ])('asks to wait: %s', (body, seconds) => {
-    expect(boundOf(telegram).waitSeconds({ status: 429, body })).toBe(seconds);
+    expect(bindDestination(telegram).getRetryAfter({ status: 429, body })).toBe(seconds);
   });
 });
 
@@ -212,21 +212,25 @@ describe('webhook', () => {
       seconds: 1_614_265_330,
       body: '{"test": 2432232314}',
     };
-    expect(signatureOf('whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw', of)).toBe(
+    expect(signWebhook('whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw', of)).toBe(
       'v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=',
     );
   });
   test.each([199, 200, 204, 299, 300, 302, 410, 500])(
     'took it at status %i only when that is 2xx',
     (status) => {
-      expect(boundOf(webhook).took({ status, body: '' })).toBe([200, 204, 299].includes(status));
+      expect(bindDestination(webhook).isAccepted({ status, body: '' })).toBe(
+        [200, 204, 299].includes(status),
+      );
     },
   );
 });
 
 test.each([pagerduty, opsgenie])('$kind took it at 202 alone', (destination) => {
   expect(
-    [200, 201, 202, 204, 400].map((status) => boundOf(destination).took({ status, body: '' })),
+    [200, 201, 202, 204, 400].map((status) =>
+      bindDestination(destination).isAccepted({ status, body: '' }),
+    ),
   ).toEqual([false, false, true, false, false]);
 });
 

@@ -11,13 +11,13 @@ import { pagerduty, pagerdutySettings } from './pagerduty.ts';
 import { telegram, telegramSettings } from './telegram.ts';
 import { loopbackWebhookSettings, webhook, webhookSettings } from './webhook.ts';
 
-/** Every kind of destination, and the settings that name them. */
+/** Every kind of destination, and the schema of their settings. */
 
 export type { Alert } from './alert.ts';
-export { alertOf } from './alert.ts';
+export { toAlert } from './alert.ts';
 export type { Hosts, DestinationRequest } from './destination.ts';
 
-const mostDestinations = 10;
+const maxDestinations = 10;
 
 const schemaWith = (webhooks: typeof webhookSettings) =>
   z.strictObject({
@@ -31,22 +31,26 @@ const schemaWith = (webhooks: typeof webhookSettings) =>
         ]),
       )
       .min(1)
-      .max(mostDestinations)
-      // What each has taken is remembered by its name.
-      .refine((all) => new Set(all.map(({ name }) => name)).size === all.length, 'each name once'),
+      .max(maxDestinations)
+      // Deliveries are recorded by destination name.
+      .refine(
+        (destinations) =>
+          new Set(destinations.map(({ name }) => name)).size === destinations.length,
+        'each name once',
+      ),
   });
 
 /**
- * What the parameter holds.
- * @param reach `loopback` for the local cloud, whose webhooks go to this machine alone.
+ * The schema of the SSM parameter.
+ * @param scope `loopback` for the local cloud, whose webhooks go only to this machine.
  */
-export const relaySettings = (reach: Reach) =>
-  schemaWith(reach === 'public' ? webhookSettings : loopbackWebhookSettings);
+export const relaySettings = (scope: AlertScope) =>
+  schemaWith(scope === 'public' ? webhookSettings : loopbackWebhookSettings);
 export type RelaySettings = z.output<ReturnType<typeof relaySettings>>;
 export type Destination = RelaySettings['destinations'][number];
 
-/** Which addresses may be called: the public internet, or this machine alone. */
-export type Reach = 'public' | 'loopback';
+/** Which addresses may be called: the public internet, or only this machine. */
+export type AlertScope = 'public' | 'loopback';
 
 export const publicHosts: Hosts = {
   pagerduty: { us: 'https://events.pagerduty.com', eu: 'https://events.eu.pagerduty.com' },
@@ -58,31 +62,34 @@ export const publicHosts: Hosts = {
   telegram: 'https://api.telegram.org',
 };
 
-/** One destination with the kind that it is of. */
-export interface Bound {
-  readonly requestOf: (
+/** A destination's kind, bound to its settings. */
+export interface BoundDestination {
+  readonly buildRequest: (
     alert: Alert,
-    of: { readonly hosts: Hosts; readonly nowSeconds: number },
+    context: { readonly hosts: Hosts; readonly nowSeconds: number },
   ) => DestinationRequest;
-  readonly took: (answer: DestinationReply) => boolean;
-  readonly waitSeconds: (answer: DestinationReply) => number | undefined;
+  readonly isAccepted: (reply: DestinationReply) => boolean;
+  readonly getRetryAfter: (reply: DestinationReply) => number | undefined;
 }
 
-const boundTo = <S>({ requestOf, took, waitSeconds }: DestinationKind<S>, settings: S): Bound => ({
-  requestOf: (alert, of) => requestOf(alert, settings, of),
-  took,
-  waitSeconds: waitSeconds ?? (() => undefined),
+const bind = <S>(
+  { buildRequest: requestOf, isAccepted: took, getRetryAfter: waitSeconds }: DestinationKind<S>,
+  settings: S,
+): BoundDestination => ({
+  buildRequest: (alert, context) => requestOf(alert, settings, context),
+  isAccepted: took,
+  getRetryAfter: waitSeconds ?? (() => undefined),
 });
 
-export const boundOf = (destination: Destination): Bound => {
+export const bindDestination = (destination: Destination): BoundDestination => {
   switch (destination.kind) {
     case 'pagerduty':
-      return boundTo(pagerduty, destination);
+      return bind(pagerduty, destination);
     case 'opsgenie':
-      return boundTo(opsgenie, destination);
+      return bind(opsgenie, destination);
     case 'telegram':
-      return boundTo(telegram, destination);
+      return bind(telegram, destination);
     case 'webhook':
-      return boundTo(webhook, destination);
+      return bind(webhook, destination);
   }
 };

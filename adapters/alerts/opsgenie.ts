@@ -1,21 +1,21 @@
 import * as z from 'zod';
-import { cut, type Alert, type Severity } from './alert.ts';
-import { destinationName, json, type DestinationKind } from './destination.ts';
+import { truncate, type Alert, type Severity } from './alert.ts';
+import { destinationName, jsonBody, type DestinationKind } from './destination.ts';
 
 /**
- * Opsgenie's Alert API, which Jira Service Management has too: one alert for each alias, created
- * and closed.
+ * Opsgenie's Alert API, which Jira Service Management also offers. Each alias has one alert, which
+ * is created and closed.
  */
 
 export const opsgenieSettings = z.strictObject({
   name: destinationName,
   kind: z.literal('opsgenie'),
   apiKey: z.string().regex(/^[A-Za-z0-9_-]{20,200}$/),
-  /** `jsm` is Jira Service Management, into which Opsgenie moves. */
+  /** `jsm` is Jira Service Management, the successor of Opsgenie. */
   region: z.enum(['us', 'eu', 'jsm']).default('us'),
 });
 
-const longest = { message: 130, description: 15_000, entity: 512, note: 1_000 } as const;
+const maxLength = { message: 130, description: 15_000, entity: 512, note: 1_000 } as const;
 const priorities: Readonly<Record<Severity, string>> = {
   critical: 'P1',
   error: 'P2',
@@ -24,12 +24,12 @@ const priorities: Readonly<Record<Severity, string>> = {
 };
 const source = 'Baton';
 
-const created = (alert: Alert): Record<string, unknown> => ({
-  message: cut(alert.subject, longest.message),
+const buildCreateBody = (alert: Alert): Record<string, unknown> => ({
+  message: truncate(alert.subject, maxLength.message),
   alias: alert.key,
-  description: cut(
+  description: truncate(
     [alert.text, ...alert.links.map(({ href, text }) => `${text}: ${href}`)].join('\n\n'),
-    longest.description,
+    maxLength.description,
   ),
   tags: ['baton', alert.kind],
   details: Object.fromEntries(
@@ -40,16 +40,16 @@ const created = (alert: Alert): Record<string, unknown> => ({
       alarm: alert.alarm,
     }).filter(([, value]) => value !== undefined),
   ),
-  entity: cut(alert.validator ?? alert.stack, longest.entity),
+  entity: truncate(alert.validator ?? alert.stack, maxLength.entity),
   source,
   priority: priorities[alert.severity],
 });
 
 export const opsgenie: DestinationKind<z.output<typeof opsgenieSettings>> = {
-  requestOf: (alert, { apiKey, region }, { hosts }) => {
+  buildRequest: (alert, { apiKey, region }, { hosts }) => {
     const alerts = `${hosts.opsgenie[region]}/v2/alerts`;
-    const { headers, body } = json(
-      alert.over ? { source, note: cut(alert.text, longest.note) } : created(alert),
+    const { headers, body } = jsonBody(
+      alert.over ? { source, note: truncate(alert.text, maxLength.note) } : buildCreateBody(alert),
     );
     return {
       url: alert.over
@@ -59,5 +59,5 @@ export const opsgenie: DestinationKind<z.output<typeof opsgenieSettings>> = {
       body,
     };
   },
-  took: ({ status }) => status === 202,
+  isAccepted: ({ status }) => status === 202,
 };

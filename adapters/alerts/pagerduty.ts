@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { cut, type Alert } from './alert.ts';
-import { destinationName, json, type DestinationKind } from './destination.ts';
+import { truncate, type Alert } from './alert.ts';
+import { destinationName, jsonBody, type DestinationKind } from './destination.ts';
 
 /**
- * PagerDuty, Events API v2: one alert for each key, triggered and resolved. The routing key stands
- * in the body.
+ * PagerDuty's Events API v2. Each key has one alert, which is triggered and resolved. The routing
+ * key is in the body.
  */
 
 export const pagerdutySettings = z.strictObject({
@@ -14,39 +14,39 @@ export const pagerdutySettings = z.strictObject({
   region: z.enum(['us', 'eu']).default('us'),
 });
 
-const longestSummary = 1_024;
+const maxSummaryLength = 1_024;
 
-const detailsOf = ({ text, validator, execution, alarm }: Alert): Record<string, string> =>
+const buildDetails = ({ text, validator, execution, alarm }: Alert): Record<string, string> =>
   Object.fromEntries(
     Object.entries({ text, validator, execution, alarm }).filter(
       (entry): entry is [string, string] => entry[1] !== undefined,
     ),
   );
 
-const trigger = (alert: Alert): Record<string, unknown> => ({
+const buildTrigger = (alert: Alert): Record<string, unknown> => ({
   payload: {
-    summary: cut(alert.subject, longestSummary),
+    summary: truncate(alert.subject, maxSummaryLength),
     source: alert.stack,
     severity: alert.severity,
     timestamp: alert.at,
     ...(alert.validator === undefined ? {} : { component: alert.validator }),
     group: alert.stack,
     class: alert.kind,
-    custom_details: detailsOf(alert),
+    custom_details: buildDetails(alert),
   },
   links: alert.links,
   client: 'Baton',
 });
 
 export const pagerduty: DestinationKind<z.output<typeof pagerdutySettings>> = {
-  requestOf: (alert, { routingKey, region }, { hosts }) => ({
+  buildRequest: (alert, { routingKey, region }, { hosts }) => ({
     url: `${hosts.pagerduty[region]}/v2/enqueue`,
-    ...json({
+    ...jsonBody({
       routing_key: routingKey,
       event_action: alert.over ? 'resolve' : 'trigger',
       dedup_key: alert.key,
-      ...(alert.over ? {} : trigger(alert)),
+      ...(alert.over ? {} : buildTrigger(alert)),
     }),
   }),
-  took: ({ status }) => status === 202,
+  isAccepted: ({ status }) => status === 202,
 };

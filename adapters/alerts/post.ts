@@ -3,85 +3,89 @@ import { request as requestByHttp } from 'node:http';
 import { request as requestByHttps } from 'node:https';
 import { isIP, type LookupFunction } from 'node:net';
 import type { DestinationReply, DestinationRequest } from './destination.ts';
-import type { Reach } from './index.ts';
+import type { AlertScope } from './index.ts';
 import { isPublic } from './public-address.ts';
 
 /**
- * One POST to an address that somebody wrote into a parameter. The address is looked at when the
- * connection is made, so that no name can lead elsewhere afterwards; no redirect is followed; of an
- * answer no more is read than anybody needs. What failed is told without the address.
+ * One POST to a URL from an SSM parameter. The address is checked at connection time, so DNS cannot
+ * redirect it afterwards. No redirect is followed, and the response is limited in size. Errors
+ * never quote the URL.
  */
 
 const maxBodyBytes = 16_384;
 const maxHeaderBytes = 16_384;
 
-export interface Posted extends DestinationReply {
-  /** As in the header; undefined when there is none that can be read. */
+export interface PostResponse extends DestinationReply {
+  /** From the `retry-after` header; undefined if it is missing or invalid. */
   readonly retryAfterSeconds: number | undefined;
 }
 
-/** Why there is no answer, in words that hold nothing of the request. */
-export class Unanswered extends Error {}
+/** Why there is no response. The message never quotes the request. */
+export class NoResponseError extends Error {}
 
-class Inside extends Error {}
-const inside = (): Error => new Inside('it leads to an address that is not public');
+class ForbiddenAddressError extends Error {}
+const forbiddenAddress = (): Error =>
+  new ForbiddenAddressError('it leads to an address that is not public');
 
-/** Looks a name up, and gives no address when one of those found may not be called. */
-export const lookupWithin =
-  (mayCallAddress: (address: string) => boolean): LookupFunction =>
+/** A DNS lookup that fails if any resolved address is not allowed. */
+export const restrictLookup =
+  (isAllowed: (address: string) => boolean): LookupFunction =>
   (hostname, options, callback) => {
-    lookup(hostname, { ...options, all: true }, (error, found: LookupAddress[]) => {
-      const [first] = found ?? [];
-      if (error || first === undefined) callback(error ?? inside(), []);
-      else if (!found.every(({ address }) => mayCallAddress(address))) callback(inside(), []);
-      else if (options.all === true) callback(null, found);
+    lookup(hostname, { ...options, all: true }, (error, addresses: LookupAddress[]) => {
+      const [first] = addresses ?? [];
+      if (error || first === undefined) callback(error ?? forbiddenAddress(), []);
+      else if (!addresses.every(({ address }) => isAllowed(address)))
+        callback(forbiddenAddress(), []);
+      else if (options.all === true) callback(null, addresses);
       else callback(null, first.address, first.family);
     });
   };
-const publicLookup = lookupWithin(isPublic);
+const publicLookup = restrictLookup(isPublic);
 
-const mayCall = (url: URL, reach: Reach): boolean => {
+const isAllowedUrl = (url: URL, scope: AlertScope): boolean => {
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
-  if (reach === 'loopback') return url.protocol === 'http:' && host === '127.0.0.1';
-  // A name is looked at by publicLookup, which a bare address does not pass.
+  if (scope === 'loopback') return url.protocol === 'http:' && host === '127.0.0.1';
+  // `publicLookup` checks host names, but an IP address bypasses it.
   return url.protocol === 'https:' && (isIP(host) === 0 || isPublic(host));
 };
 
 /**
- * Names of system and TLS errors, for example ECONNREFUSED. Their messages may quote what was sent.
+ * Matches system and TLS error codes, such as ECONNREFUSED. Their messages are not used, because
+ * they may quote the request.
  */
-const knownError = /^[A-Z][A-Z_]{2,60}$/;
+const errorCodePattern = /^[A-Z][A-Z_]{2,60}$/;
 
-/** What failed, in words that hold nothing of the request. */
-export const whyOf = (error: unknown, signal: AbortSignal): Unanswered => {
-  if (error instanceof Unanswered) return error;
-  if (signal.aborted) return new Unanswered('no answer in time');
-  if (error instanceof Inside) return new Unanswered(error.message);
+/** Describes a failure without quoting the request. */
+export const toNoResponseError = (error: unknown, signal: AbortSignal): NoResponseError => {
+  if (error instanceof NoResponseError) return error;
+  if (signal.aborted) return new NoResponseError('no answer in time');
+  if (error instanceof ForbiddenAddressError) return new NoResponseError(error.message);
   const { code } = error as { code?: unknown };
-  return new Unanswered(
-    typeof code === 'string' && knownError.test(code) ? code : 'the connection failed',
+  return new NoResponseError(
+    typeof code === 'string' && errorCodePattern.test(code) ? code : 'the connection failed',
   );
 };
 
-const secondsIn = (header: string | undefined): number | undefined =>
+const parseSeconds = (header: string | undefined): number | undefined =>
   /^\d{1,6}$/.test(header ?? '') ? Number(header) : undefined;
 
 /**
- * @throws Unanswered when there was no whole answer before `signal` ended it, or the address may
- * not be called.
+ * @throws NoResponseError if no complete response arrived before `signal` aborted, or if the
+ * address is not allowed.
  */
 export const post = async (
   request: DestinationRequest,
-  of: { readonly reach: Reach; readonly signal: AbortSignal },
-): Promise<Posted> => {
-  const { reach, signal } = of;
+  target: { readonly reach: AlertScope; readonly signal: AbortSignal },
+): Promise<PostResponse> => {
+  const { reach: scope, signal } = target;
   const url = new URL(request.url);
-  if (!mayCall(url, reach)) throw new Unanswered('it leads to an address that is not public');
+  if (!isAllowedUrl(url, scope))
+    throw new NoResponseError('it leads to an address that is not public');
   const body = Buffer.from(request.body, 'utf8');
   const headers = { ...request.headers, 'content-length': String(body.length) };
-  const send = reach === 'public' ? requestByHttps : requestByHttp;
+  const send = scope === 'public' ? requestByHttps : requestByHttp;
   try {
-    return await new Promise<Posted>((resolve, reject) => {
+    return await new Promise<PostResponse>((resolve, reject) => {
       const options = {
         method: 'POST',
         headers,
@@ -91,9 +95,9 @@ export const post = async (
       };
       const call = send(
         url,
-        reach === 'public' ? { ...options, lookup: publicLookup } : options,
+        scope === 'public' ? { ...options, lookup: publicLookup } : options,
         (response) => {
-          const { statusCode: status = 0, headers: given } = response;
+          const { statusCode: status = 0, headers: responseHeaders } = response;
           const chunks: Buffer[] = [];
           let size = 0;
           const done = (): void => {
@@ -101,7 +105,7 @@ export const post = async (
             resolve({
               status,
               body: size > maxBodyBytes ? '' : text,
-              retryAfterSeconds: secondsIn(given['retry-after']),
+              retryAfterSeconds: parseSeconds(responseHeaders['retry-after']),
             });
           };
           response.on('data', (chunk: Buffer) => {
@@ -120,6 +124,6 @@ export const post = async (
       call.end(body);
     });
   } catch (error) {
-    throw whyOf(error, signal);
+    throw toNoResponseError(error, signal);
   }
 };

@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net';
 
-/** Which addresses are the public internet. All that is not surely so is not. */
+/** Decides which addresses are on the public internet. When in doubt, an address is not public. */
 
 const notPublic4 = new BlockList();
 for (const [net, bits] of [
@@ -23,8 +23,8 @@ for (const [net, bits] of [
 }
 
 /**
- * Of IPv6 only what is given out as unicast, without tunnels, which lead to IPv4 addresses, and
- * documentation.
+ * Public IPv6 is global unicast, minus documentation ranges and tunnels, which lead to IPv4
+ * addresses.
  */
 const unicast6 = new BlockList();
 unicast6.addSubnet('2000::', 3, 'ipv6');

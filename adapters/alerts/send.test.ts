@@ -2,8 +2,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { everySecret, Receivers, type Script } from '../../test/support/relay.ts';
 import { alarmOf, snsOf } from '../../test/support/sns.ts';
-import { alertOf, type Alert } from './alert.ts';
-import { publicHosts, type Destination, type Reach } from './index.ts';
+import { toAlert, type Alert } from './alert.ts';
+import { publicHosts, type Destination, type AlertScope } from './index.ts';
 import { post } from './post.ts';
 import { sendTo, type SendOutcome } from './send.ts';
 
@@ -26,7 +26,7 @@ const clock: Clock = {
   timeout: (length) => AbortSignal.timeout(Math.min(length, tryMs)),
 };
 const never = new AbortController().signal;
-const waiting = alertOf(
+const waiting = toAlert(
   snsOf({ subject: 'Approve?' }, { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.e' }),
   'baton',
 );
@@ -76,17 +76,17 @@ const told = (): number[] => [
 describe('each service', () => {
   const monsters = [
     waiting,
-    alertOf(
+    toAlert(
       snsOf(
         { subject: '<b>&amp; "\u{1F600}'.repeat(20), message: '<script>&'.repeat(20_000) },
         { kind: 'ended', validator: 'hub-1' },
       ),
       'baton',
     ),
-    alertOf(snsOf({ subject: null, message: `\uD83D ${'\u{1F600}'.repeat(90_000)}` }), 'baton'),
-    alertOf(alarmOf(`baton-${'n'.repeat(249)}`), 'baton'),
-    alertOf(alarmOf('baton-FleetNeedsCare'), 'baton'),
-    alertOf(snsOf({}, { kind: 'test', test: '0a1b2c3d' }), 'baton'),
+    toAlert(snsOf({ subject: null, message: `\uD83D ${'\u{1F600}'.repeat(90_000)}` }), 'baton'),
+    toAlert(alarmOf(`baton-${'n'.repeat(249)}`), 'baton'),
+    toAlert(alarmOf('baton-FleetNeedsCare'), 'baton'),
+    toAlert(snsOf({}, { kind: 'test', test: '0a1b2c3d' }), 'baton'),
   ];
   test.each(kinds)('%s takes whatever an alert holds', async (kind) => {
     for (const alert of monsters) {
@@ -105,7 +105,7 @@ describe('each service', () => {
     const [rings, green] = [
       alarmOf('baton-ValidatorNeedsHuman'),
       alarmOf('baton-ValidatorNeedsHuman', 'OK'),
-    ].map((one) => alertOf(one, 'baton')) as [Alert, Alert];
+    ].map((one) => toAlert(one, 'baton')) as [Alert, Alert];
     await send(named(kind), rings);
     await send(named(kind), { ...rings, id: 'another-message' });
     expect(open()).toBe(1);
@@ -228,7 +228,7 @@ describe('who answers with malice', () => {
 });
 
 describe('where it may go', () => {
-  const why = (url: string, reach: Reach): Promise<string> =>
+  const why = (url: string, reach: AlertScope): Promise<string> =>
     post({ url, headers: {}, body: '{}' }, { reach, signal: AbortSignal.timeout(5_000) }).then(
       ({ status }) => `status ${status}`,
       (error: unknown) => (error as Error).message,

@@ -1,36 +1,35 @@
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { Alert } from './alert.ts';
-import { boundOf, type Destination, type Hosts, type Reach } from './index.ts';
-import { post, Unanswered, type Posted } from './post.ts';
+import { bindDestination, type Destination, type Hosts, type AlertScope } from './index.ts';
+import { post, NoResponseError, type PostResponse } from './post.ts';
 
 /**
- * One alert to one destination: a few tries within one invocation; Lambda tries the whole again
- * after a minute and after two more.
+ * Sends one alert to one destination, with a few attempts per invocation. Lambda retries the whole
+ * invocation after one minute, and again after two more.
  */
 
-const tryMs = durationMs(5_000);
-/** Before each further try. */
-const pauses: readonly DurationMs[] = [durationMs(500), durationMs(2_000)];
-/** Who asks for longer is asked again by the next invocation. */
-const longestPauseMs = 5_000;
+const attemptTimeoutMs = durationMs(5_000);
+const retryDelays: readonly DurationMs[] = [durationMs(500), durationMs(2_000)];
+/** If a service requests a longer delay, the next invocation retries. */
+const maxRetryDelayMs = 5_000;
 
 export interface SendOutcome {
   readonly name: string;
   readonly kind: Destination['kind'];
   readonly taken: boolean;
-  /** For people: `taken`, or why not. It holds nothing of the request. */
+  /** For operators: `taken`, or the reason for the failure. It never quotes the request. */
   readonly how: string;
 }
 
 export interface SendDeps {
   readonly clock: Clock;
   readonly hosts: Hosts;
-  readonly reach: Reach;
+  readonly reach: AlertScope;
 }
 
-const mayPass = (status: number): boolean => status === 408 || status === 429 || status >= 500;
+const isRetryable = (status: number): boolean => status === 408 || status === 429 || status >= 500;
 
-const refusedBy = (status: number): string => {
+const describeRefusal = (status: number): string => {
   if (status >= 300 && status < 400) {
     return `answered with a redirect, which is not followed (status ${status})`;
   }
@@ -40,7 +39,7 @@ const refusedBy = (status: number): string => {
   return `refused it (status ${status})`;
 };
 
-/** Never rejects: what became of it is its result. */
+/** Never rejects: a failure is part of the result. */
 export const sendTo = async (
   destination: Destination,
   alert: Alert,
@@ -49,31 +48,32 @@ export const sendTo = async (
 ): Promise<SendOutcome> => {
   const { name, kind } = destination;
   const { clock, hosts, reach } = deps;
-  const bound = boundOf(destination);
-  let how = 'no time was left';
-  for (const pause of [...pauses, undefined]) {
+  const bound = bindDestination(destination);
+  let reason = 'no time was left';
+  for (const delay of [...retryDelays, undefined]) {
     if (signal.aborted) break;
-    let answer: Posted | undefined;
+    let response: PostResponse | undefined;
     try {
-      const request = bound.requestOf(alert, {
+      const request = bound.buildRequest(alert, {
         hosts,
         nowSeconds: Math.floor(clock.epochMs() / 1_000),
       });
-      answer = await post(request, {
+      response = await post(request, {
         reach,
-        signal: AbortSignal.any([signal, clock.timeout(tryMs)]),
+        signal: AbortSignal.any([signal, clock.timeout(attemptTimeoutMs)]),
       });
-      if (bound.took(answer)) return { name, kind, taken: true, how: 'taken' };
-      how = refusedBy(answer.status);
-      if (!mayPass(answer.status)) break;
+      if (bound.isAccepted(response)) return { name, kind, taken: true, how: 'taken' };
+      reason = describeRefusal(response.status);
+      if (!isRetryable(response.status)) break;
     } catch (error) {
-      how = error instanceof Unanswered ? error.message : 'the request could not be made';
+      reason = error instanceof NoResponseError ? error.message : 'the request could not be made';
     }
-    const asked = answer && (answer.retryAfterSeconds ?? bound.waitSeconds(answer));
-    if (pause === undefined || (asked !== undefined && asked * 1_000 > longestPauseMs)) break;
+    const retryAfter = response && (response.retryAfterSeconds ?? bound.getRetryAfter(response));
+    if (delay === undefined || (retryAfter !== undefined && retryAfter * 1_000 > maxRetryDelayMs))
+      break;
     await clock
-      .sleep(asked === undefined ? pause : durationMs(asked * 1_000), signal)
+      .sleep(retryAfter === undefined ? delay : durationMs(retryAfter * 1_000), signal)
       .catch(() => undefined);
   }
-  return { name, kind, taken: false, how };
+  return { name, kind, taken: false, how: reason };
 };

@@ -2,70 +2,71 @@ import { createHmac } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import type { Alert } from './alert.ts';
-import { destinationName, json, type DestinationKind } from './destination.ts';
+import { destinationName, jsonBody, type DestinationKind } from './destination.ts';
 import { isPublic } from './public-address.ts';
 
-/** Any receiver that speaks HTTPS, signed by the scheme of Standard Webhooks. */
+/** Any HTTPS receiver. Requests are signed with the Standard Webhooks scheme. */
 
-const longestUrl = 1_000;
-const leastSecretBytes = 24;
-const mostSecretBytes = 64;
+const maxUrlLength = 1_000;
+const minSecretBytes = 24;
+const maxSecretBytes = 64;
 const prefix = 'whsec_';
 
-const bytesOf = (secret: string): Buffer => Buffer.from(secret.slice(prefix.length), 'base64');
+const decodeSecret = (secret: string): Buffer => Buffer.from(secret.slice(prefix.length), 'base64');
 
-const dotted = /^(?:[a-z0-9_-]+\.)+[a-z0-9-]+$/;
-/** Names that no public receiver has. What a name leads to is looked at when it is called. */
-const insideName = /(?:^|\.)(?:localhost|local|internal|lan|home\.arpa)$/;
+const dottedHostPattern = /^(?:[a-z0-9_-]+\.)+[a-z0-9-]+$/;
+/** Host names that are never public. The resolved address is checked when the request is made. */
+const internalHostPattern = /(?:^|\.)(?:localhost|local|internal|lan|home\.arpa)$/;
 
-const isOutside = (text: string): boolean => {
+const isPublicUrl = (text: string): boolean => {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '' || url.hash !== '') {
     return false;
   }
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1').replace(/\.$/, '');
-  return isIP(host) === 0 ? dotted.test(host) && !insideName.test(host) : isPublic(host);
+  return isIP(host) === 0
+    ? dottedHostPattern.test(host) && !internalHostPattern.test(host)
+    : isPublic(host);
 };
 
 const isSecret = (text: string): boolean => {
-  const bytes = bytesOf(text);
+  const bytes = decodeSecret(text);
   return (
     text === `${prefix}${bytes.toString('base64')}` &&
-    bytes.length >= leastSecretBytes &&
-    bytes.length <= mostSecretBytes
+    bytes.length >= minSecretBytes &&
+    bytes.length <= maxSecretBytes
   );
 };
 
-/** One, or two while one replaces the other. */
+/** One secret, or two during a rotation. */
 export const webhookSecrets = z
   .array(z.string().startsWith(prefix).max(100).refine(isSecret))
   .min(1)
   .max(2);
 
-/** @param isUrl which addresses may be called at all. */
-const settingsWith = (isUrl: (text: string) => boolean) =>
+const settingsWith = (isAllowedUrl: (text: string) => boolean) =>
   z.strictObject({
     name: destinationName,
     kind: z.literal('webhook'),
-    url: z.string().max(longestUrl).refine(isUrl),
-    /** Two while one replaces the other: then there are two signatures. */
+    url: z.string().max(maxUrlLength).refine(isAllowedUrl),
+    /** During a rotation there are two secrets, and so two signatures. */
     secrets: webhookSecrets,
   });
 
-export const webhookSettings = settingsWith(isOutside);
-/** For the local cloud: this machine and nothing else. */
+export const webhookSettings = settingsWith(isPublicUrl);
+/** For the local cloud: allows only this machine. */
 export const loopbackWebhookSettings = settingsWith((text) =>
   /^http:\/\/127\.0\.0\.1:\d{1,5}\//.test(text),
 );
 
-/** HMAC-SHA256 over id, second and body, as `v1,` and base64. */
-export const signatureOf = (
+/** HMAC-SHA256 over id, timestamp and body, formatted as `v1,` and base64. */
+export const signWebhook = (
   secret: string,
-  of: { readonly id: string; readonly seconds: number; readonly body: string },
+  message: { readonly id: string; readonly seconds: number; readonly body: string },
 ): string =>
-  `v1,${createHmac('sha256', bytesOf(secret)).update(`${of.id}.${of.seconds}.${of.body}`).digest('base64')}`;
+  `v1,${createHmac('sha256', decodeSecret(secret)).update(`${message.id}.${message.seconds}.${message.body}`).digest('base64')}`;
 
-const dataOf = ({
+const toPayload = ({
   subject,
   text,
   severity,
@@ -90,16 +91,16 @@ const dataOf = ({
 });
 
 export const webhook: DestinationKind<z.output<typeof webhookSettings>> = {
-  requestOf: (alert, settings, { nowSeconds }) => {
-    const { headers, body } = json({
+  buildRequest: (alert, settings, { nowSeconds }) => {
+    const { headers, body } = jsonBody({
       type: `baton.${alert.kind}`,
       timestamp: alert.at,
-      data: dataOf(alert),
+      data: toPayload(alert),
     });
-    // The id stays through every try, so that the receiver can tell a repetition.
+    // The id is the same on every retry, so that the receiver can deduplicate.
     const id = `msg_${alert.id}`;
     const signatures = settings.secrets.map((secret) =>
-      signatureOf(secret, { id, seconds: nowSeconds, body }),
+      signWebhook(secret, { id, seconds: nowSeconds, body }),
     );
     return {
       url: settings.url,
@@ -113,5 +114,5 @@ export const webhook: DestinationKind<z.output<typeof webhookSettings>> = {
       body,
     };
   },
-  took: ({ status }) => status >= 200 && status < 300,
+  isAccepted: ({ status }) => status >= 200 && status < 300,
 };

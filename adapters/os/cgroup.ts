@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** What a unit's cgroup holds: the processes themselves, where systemd counts none. */
+/** Looks for a unit's processes in its cgroups, for when systemd does not count them. */
 
-/** Where systemd keeps its tree: cgroup v1, hybrid, and v2. */
+/** Where systemd mounts its tree under cgroup v1, hybrid and v2. */
 const cgroupRoots: readonly string[] = [
   '/sys/fs/cgroup/systemd',
   '/sys/fs/cgroup/unified',
@@ -11,7 +11,7 @@ const cgroupRoots: readonly string[] = [
 ];
 const maxFolders = 1_000;
 
-/** `a-b.slice` lies in `a.slice`. */
+/** `a-b.slice` is inside `a.slice`. */
 const slicePath = (slice: string): string => {
   if (slice === '-.slice' || slice === '') return '/';
   const parts = slice.replace(/\.slice$/, '').split('-');
@@ -19,24 +19,26 @@ const slicePath = (slice: string): string => {
 };
 
 /**
- * Every place where processes of the unit may be. systemd names none for a unit that it thinks
- * empty, and no slice for a masked one.
+ * Every cgroup that may hold the unit's processes. systemd reports no cgroup for a unit that it
+ * considers empty, and no slice for a masked one.
  */
-export const cgroupsOf = (
+export const getCgroupPaths = (
   unit: string,
-  told: { controlGroup: string; slice: string },
+  properties: { controlGroup: string; slice: string },
 ): string[] => {
   const [, prefix] = /^([^@]+)@/.exec(unit) ?? [];
   const slices = [
-    ...(told.slice === '' ? [] : [told.slice]),
+    ...(properties.slice === '' ? [] : [properties.slice]),
     'system.slice',
-    // The slice of an instance, where a dash of the name is no dash of the path.
+    // The slice of a template instance. Dashes in its name are escaped, so they do not nest.
     ...(prefix === undefined ? [] : [`system-${prefix.replaceAll('-', String.raw`\x2d`)}.slice`]),
   ];
   const paths = slices.map((slice) => join(slicePath(slice), unit));
   return [
     ...new Set([
-      ...(told.controlGroup === '' || told.controlGroup === '/' ? [] : [told.controlGroup]),
+      ...(properties.controlGroup === '' || properties.controlGroup === '/'
+        ? []
+        : [properties.controlGroup]),
       ...paths,
     ]),
   ];
@@ -45,16 +47,16 @@ export const cgroupsOf = (
 const isAbsent = (cause: unknown): boolean =>
   ['ENOENT', 'ENODEV'].includes((cause as NodeJS.ErrnoException).code ?? '');
 
-/** True when a process is in the folder or below it, or when that cannot be told. */
-const livesBelow = (top: string): boolean => {
-  const waiting = [top];
-  for (let seen = 0; seen < maxFolders; seen += 1) {
-    const folder = waiting.pop();
+/** True if a process is in this cgroup or below it, or if that cannot be determined. */
+const mayHaveProcesses = (top: string): boolean => {
+  const pending = [top];
+  for (let visited = 0; visited < maxFolders; visited += 1) {
+    const folder = pending.pop();
     if (folder === undefined) return false;
     try {
       if (readFileSync(join(folder, 'cgroup.procs'), 'utf8').trim() !== '') return true;
       for (const entry of readdirSync(folder, { withFileTypes: true })) {
-        if (entry.isDirectory()) waiting.push(join(folder, entry.name));
+        if (entry.isDirectory()) pending.push(join(folder, entry.name));
       }
     } catch (cause) {
       if (!isAbsent(cause)) return true;
@@ -64,8 +66,7 @@ const livesBelow = (top: string): boolean => {
 };
 
 /**
- * True only when the tree can be read and none of these cgroups, or of those within them, holds a
- * process.
+ * True only if the tree is readable, and none of these cgroups or their descendants has a process.
  */
 export const cgroupsEmpty = (
   paths: readonly string[],
@@ -74,6 +75,6 @@ export const cgroupsEmpty = (
   const readable = roots.filter((root) => existsSync(join(root, 'cgroup.procs')));
   return (
     readable.length > 0 &&
-    !readable.some((root) => paths.some((path) => livesBelow(join(root, path))))
+    !readable.some((root) => paths.some((path) => mayHaveProcesses(join(root, path))))
   );
 };

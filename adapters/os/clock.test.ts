@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
-import { randomHex, steadyOf, systemClock } from './clock.ts';
+import { randomHex, createMonotonicClock, systemClock } from './clock.ts';
 
 test('the steady clock never goes back', () => {
   let last = systemClock.steadyMs();
@@ -43,7 +43,7 @@ describe('of two steady clocks', () => {
   const at = { fine: 1_000, boot: 5_000 as number | undefined };
   const fresh = (): (() => number) => {
     Object.assign(at, { fine: 1_000, boot: 5_000 });
-    return steadyOf({ fineMs: () => at.fine, bootMs: () => at.boot });
+    return createMonotonicClock({ fineMs: () => at.fine, bootMs: () => at.boot });
   };
   test.each<[string, number, number, number]>([
     ['the fine one counts while they agree', 100, 110, 100],
@@ -67,7 +67,7 @@ describe('of two steady clocks', () => {
   test('a machine that never had it goes by the fine one', () => {
     at.boot = undefined;
     at.fine = 1_000;
-    const now = steadyOf({ fineMs: () => at.fine, bootMs: () => at.boot });
+    const now = createMonotonicClock({ fineMs: () => at.fine, bootMs: () => at.boot });
     at.fine = 1_200;
     expect(now()).toBe(200);
   });

@@ -3,7 +3,7 @@ import { openSync, readSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { epochMs, steadyMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 
-const uptimeFile = (): number | undefined => {
+const openUptime = (): number | undefined => {
   try {
     return openSync('/proc/uptime', 'r');
   } catch {
@@ -11,10 +11,10 @@ const uptimeFile = (): number | undefined => {
   }
 };
 
-// Linux's first field of /proc/uptime counts through a suspend (CLOCK_BOOTTIME); process.hrtime
-// does not. Open from the start: a process that has no file descriptors left must not lose this
-// clock.
-const uptime = uptimeFile();
+// The first field of Linux's /proc/uptime keeps counting during a suspend (CLOCK_BOOTTIME), and
+// process.hrtime does not. The file is opened at startup, so that a process that runs out of file
+// descriptors does not lose this clock.
+const uptime = openUptime();
 const bootMs = (): number | undefined => {
   if (uptime === undefined) return undefined;
   const buffer = Buffer.alloc(64);
@@ -26,16 +26,17 @@ const bootMs = (): number | undefined => {
 
 const fineMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
 
-// The coarse clock ticks in 10 ms and is trusted only when a suspend shows.
-const suspendShowsMs = 50;
+// The coarse clock ticks every 10 ms, and is used only when it reveals a suspend.
+const suspendThresholdMs = 50;
 
 /**
- * The larger of two steady clocks: the fine one, and the coarse one that also counts a suspended
- * machine; undefined where there is none. Reading late closes a gate early, which is the safe side.
- * @throws Error when the coarse one was there at the start and gives no number now: without it a
- * suspend would make a lease longer.
+ * Combines two monotonic clocks, and returns the later: the fine one, and the coarse one that also
+ * counts a suspend (undefined if unavailable). A later reading closes the gate earlier, which is
+ * the safe direction.
+ * @throws Error if the coarse clock worked at startup but fails now. Without it, a suspend would
+ * extend a lease.
  */
-export const steadyOf = (clocks: {
+export const createMonotonicClock = (clocks: {
   fineMs: () => number;
   bootMs: () => number | undefined;
 }): (() => SteadyMs) => {
@@ -50,22 +51,22 @@ export const steadyOf = (clocks: {
         'ClockLost: the clock that counts a suspended machine (/proc/uptime) gives no time any more',
       );
     }
-    lastMs = Math.max(lastMs, coarse - fine > suspendShowsMs ? coarse : fine);
+    lastMs = Math.max(lastMs, coarse - fine > suspendThresholdMs ? coarse : fine);
     return steadyMs(lastMs);
   };
 };
 
-/** Both clocks, at one moment; the coarse one is null where there is none. */
+/** Both clocks at one moment. The coarse one is null if unavailable. */
 export interface ClockSample {
   readonly fineMs: number;
   readonly bootMs: number | null;
 }
 
 /**
- * What is wrong with clocks of which these samples were taken one after the other, with time
- * between them; null when nothing is.
+ * Checks samples that were taken in order and some time apart. Returns what is wrong with the
+ * clocks, or null.
  */
-export const clockFault = (samples: readonly ClockSample[]): string | null => {
+export const findClockFault = (samples: readonly ClockSample[]): string | null => {
   const first = samples[0];
   const last = samples.at(-1);
   if (!first || !last) return 'not there';
@@ -78,43 +79,45 @@ export const clockFault = (samples: readonly ClockSample[]): string | null => {
   if (pairs.some(({ fine, coarse }) => !Number.isFinite(fine) || !Number.isFinite(coarse))) {
     return 'without a number';
   }
-  const goesBack = pairs.some((now, index) => {
-    const before = pairs[index - 1];
-    return before !== undefined && (now.fine < before.fine || now.coarse < before.coarse);
+  const goesBack = pairs.some((sample, index) => {
+    const previous = pairs[index - 1];
+    return (
+      previous !== undefined && (sample.fine < previous.fine || sample.coarse < previous.coarse)
+    );
   });
   if (goesBack) return 'going backwards';
   const fine = last.fineMs - first.fineMs;
   const coarse = (last.bootMs ?? Number.NaN) - (first.bootMs ?? Number.NaN);
   if (fine <= 0) return 'standing still';
-  // Ahead is a suspend. Behind, it would not see one.
-  return fine - coarse > suspendShowsMs
+  // A coarse clock that is ahead shows a suspend. One that is behind would miss it.
+  return fine - coarse > suspendThresholdMs
     ? `slower where it counts a suspended machine (${Math.round(coarse)} ms in ${Math.round(fine)} ms)`
     : null;
 };
 
-const samples = 5;
-const betweenSamplesMs = 50;
+const sampleCount = 5;
+const sampleIntervalMs = 50;
 
 /** Takes a fifth of a second. */
-export const clockSamples = async (): Promise<ClockSample[]> => {
+export const sampleClocks = async (): Promise<ClockSample[]> => {
   const taken: ClockSample[] = [];
-  for (let one = 0; one < samples; one += 1) {
-    if (one > 0) await delay(betweenSamplesMs);
+  for (let index = 0; index < sampleCount; index += 1) {
+    if (index > 0) await delay(sampleIntervalMs);
     taken.push({ fineMs: fineMs(), bootMs: bootMs() ?? null });
   }
   return taken;
 };
 
-/** The machine's clock. The only place that asks the system for the time. */
+/** The machine's clock. This is the only place that reads the system time. */
 export const systemClock: Clock = {
   epochMs: () => epochMs(Date.now()),
-  steadyMs: steadyOf({ fineMs, bootMs }),
+  steadyMs: createMonotonicClock({ fineMs, bootMs }),
   sleep: async (length, signal) => {
     await delay(length, undefined, signal ? { signal } : undefined);
   },
-  // A fraction of a millisecond is refused by the platform.
+  // Node rejects a fractional timeout.
   timeout: (length) => AbortSignal.timeout(Math.ceil(length)),
 };
 
-/** `bytes` of randomness from the operating system, in lower-case hex. */
+/** `bytes` random bytes from the operating system, in lower-case hex. */
 export const randomHex = (bytes: number): string => randomBytes(bytes).toString('hex');

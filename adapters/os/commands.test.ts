@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { cgroupsEmpty, cgroupsOf } from './cgroup.ts';
-import { isDownBy, readProperties, runCommand } from './commands.ts';
+import { cgroupsEmpty, getCgroupPaths } from './cgroup.ts';
+import { isUnitDown, readProperties, runCommand } from './commands.ts';
 
 const unit = 'gaiad.service';
 const resting = {
@@ -16,7 +16,7 @@ const resting = {
   Slice: 'system.slice',
 };
 const isDown = (of: Partial<Record<keyof typeof resting, string>>, empty = true): boolean =>
-  isDownBy(unit, new Map(Object.entries({ ...resting, ...of })), () => empty);
+  isUnitDown(unit, new Map(Object.entries({ ...resting, ...of })), () => empty);
 
 describe('a program', () => {
   test('gets its input whole, and then its end', async () => {
@@ -72,13 +72,13 @@ describe('a unit is down', () => {
     expect(isDown(of)).toBe(false);
   });
   test('not when systemd tells nothing, or only a part', () => {
-    expect(isDownBy(unit, new Map(), () => true)).toBe(false);
+    expect(isUnitDown(unit, new Map(), () => true)).toBe(false);
     for (const name of Object.keys(resting).filter(
       (one) => one !== 'ControlGroup' && one !== 'Slice',
     )) {
       const told = new Map(Object.entries(resting));
       told.delete(name);
-      expect([name, isDownBy(unit, told, () => true)]).toEqual([name, false]);
+      expect([name, isUnitDown(unit, told, () => true)]).toEqual([name, false]);
     }
   });
   test('not when tasks are not counted and a process of it is left', () => {
@@ -97,21 +97,21 @@ test('properties are read by their name, whatever their order', () => {
 
 describe('the cgroups of a unit', () => {
   test('are the one that systemd names, and those where it may be when it names none', () => {
-    expect(cgroupsOf(unit, { controlGroup: '', slice: 'system.slice' })).toEqual([
+    expect(getCgroupPaths(unit, { controlGroup: '', slice: 'system.slice' })).toEqual([
       '/system.slice/gaiad.service',
     ]);
-    expect(cgroupsOf(unit, { controlGroup: '/x/gaiad.service', slice: 'chain-hub.slice' })).toEqual(
-      [
-        '/x/gaiad.service',
-        '/chain.slice/chain-hub.slice/gaiad.service',
-        '/system.slice/gaiad.service',
-      ],
-    );
-    expect(cgroupsOf('my-node@a.service', { controlGroup: '/', slice: '' })).toEqual([
+    expect(
+      getCgroupPaths(unit, { controlGroup: '/x/gaiad.service', slice: 'chain-hub.slice' }),
+    ).toEqual([
+      '/x/gaiad.service',
+      '/chain.slice/chain-hub.slice/gaiad.service',
+      '/system.slice/gaiad.service',
+    ]);
+    expect(getCgroupPaths('my-node@a.service', { controlGroup: '/', slice: '' })).toEqual([
       '/system.slice/my-node@a.service',
       String.raw`/system.slice/system-my\x2dnode.slice/my-node@a.service`,
     ]);
-    expect(cgroupsOf(unit, { controlGroup: '', slice: '-.slice' })[0]).toBe('/gaiad.service');
+    expect(getCgroupPaths(unit, { controlGroup: '', slice: '-.slice' })[0]).toBe('/gaiad.service');
   });
 });
 

@@ -1,66 +1,68 @@
 import { execFile } from 'node:child_process';
-import { cgroupsEmpty, cgroupsOf } from './cgroup.ts';
+import { cgroupsEmpty, getCgroupPaths } from './cgroup.ts';
 
-export interface Ran {
+export interface CommandResult {
   readonly exitCode: number;
   readonly stdout: string;
 }
 
 const maxOutputBytes = 65_536;
 /**
- * Not for what the guard runs: with the first two it could feed the guard's watchdog, with the
- * others act as the node.
+ * Hidden from child processes. With the first two, a child could feed the guard's watchdog, and
+ * with the AWS ones it could act as the node.
  */
-const ownVariables = /^(NOTIFY_SOCKET|WATCHDOG_|AWS_)/;
+const privateVariables = /^(NOTIFY_SOCKET|WATCHDOG_|AWS_)/;
 
 const environment = (extra: Readonly<Record<string, string>> | undefined): NodeJS.ProcessEnv => ({
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !ownVariables.test(name))),
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !privateVariables.test(name)),
+  ),
   ...extra,
 });
 
-const exitCodeOf = (error: { readonly code?: unknown } | null): number => {
+const getExitCode = (error: { readonly code?: unknown } | null): number => {
   if (error === null) return 0;
   return typeof error.code === 'number' ? error.code : 127;
 };
 
 /**
- * Runs a program without a shell, bounded in time and output. Never rejects: a program that cannot
- * run, or was killed, has exit code 127.
- * @param options.input its standard input, which it gets the end of: secrets go there, and touch
- * neither arguments nor files.
+ * Runs a program without a shell, with limits on time and output. Never rejects: a program that
+ * cannot start, or is killed, has exit code 127.
+ * @param options.input its standard input, which is then closed. Secrets go here, never into
+ * arguments or files.
  */
 export const runCommand = (
   argv: readonly string[],
   options: { timeoutMs: number; env?: Readonly<Record<string, string>>; input?: Buffer },
-): Promise<Ran> =>
+): Promise<CommandResult> =>
   new Promise((resolve) => {
     const [program = '', ...args] = argv;
-    // Zero would be no bound at all.
+    // Zero would mean no timeout.
     const timeout = Math.max(1, Math.ceil(options.timeoutMs));
     const child = execFile(
       program,
       args,
       { timeout, killSignal: 'SIGKILL', maxBuffer: maxOutputBytes, env: environment(options.env) },
       (error, stdout) => {
-        const code = exitCodeOf(error);
+        const code = getExitCode(error);
         resolve({ exitCode: code, stdout });
       },
     );
-    // A program that ends without reading its input is judged by its exit code.
+    // A program may exit without reading its input. Only its exit code matters.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(options.input ?? '');
   });
 
-/** Says `true` only when none of these cgroups holds a process. */
+/** Returns true only if none of these cgroups has a process. */
 export type CgroupsEmpty = (paths: readonly string[]) => boolean;
 
-// A number that systemd prints for "none" in versions before 240.
+// The last value is what systemd before version 240 prints for "none".
 const noTasks: readonly string[] = ['0', '[not set]', '18446744073709551615'];
-// Between two tries of Restart=, systemd calls a unit inactive too: only the substate tells that it
-// stays down.
-const restingSubStates: readonly string[] = ['dead', 'failed', 'dead-resources-pinned'];
+// Between two Restart= attempts, systemd also reports a unit as inactive. Only the substate shows
+// that it stays down.
+const stoppedSubStates: readonly string[] = ['dead', 'failed', 'dead-resources-pinned'];
 
-/** What of a unit is asked to tell whether it is down. */
+/** The properties that show whether a unit is down. */
 const downProperties = [
   'LoadState',
   'ActiveState',
@@ -71,7 +73,7 @@ const downProperties = [
   'Slice',
 ] as const;
 
-/** The lines `Name=value` of `systemctl show`. */
+/** Parses the `Name=value` lines of `systemctl show`. */
 export const readProperties = (stdout: string): ReadonlyMap<string, string> =>
   new Map(
     stdout
@@ -81,46 +83,45 @@ export const readProperties = (stdout: string): ReadonlyMap<string, string> =>
   );
 
 /**
- * True only when systemd says that the unit is down and stays down, and nothing of it runs. What is
- * not told is not down.
+ * True only if systemd reports that the unit is down and stays down, and none of its processes is
+ * running. A missing property counts as not down.
  */
-export const isDownBy = (
+export const isUnitDown = (
   unit: string,
-  told: ReadonlyMap<string, string>,
-  empty: CgroupsEmpty,
+  properties: ReadonlyMap<string, string>,
+  areEmpty: CgroupsEmpty,
 ): boolean => {
-  // A unit that systemd does not know may be a wrong name, and the validator runs under another
-  // one.
-  if (!['loaded', 'masked'].includes(told.get('LoadState') ?? '')) return false;
-  if (!['inactive', 'failed'].includes(told.get('ActiveState') ?? '')) return false;
-  if (!restingSubStates.includes(told.get('SubState') ?? '')) return false;
-  if (!['', '0'].includes(told.get('Job') ?? 'unknown')) return false;
-  const tasks = told.get('TasksCurrent') ?? 'unknown';
+  // A unit that systemd does not know may be misnamed, with the validator running under another
+  // name.
+  if (!['loaded', 'masked'].includes(properties.get('LoadState') ?? '')) return false;
+  if (!['inactive', 'failed'].includes(properties.get('ActiveState') ?? '')) return false;
+  if (!stoppedSubStates.includes(properties.get('SubState') ?? '')) return false;
+  if (!['', '0'].includes(properties.get('Job') ?? 'unknown')) return false;
+  const tasks = properties.get('TasksCurrent') ?? 'unknown';
   if (!noTasks.includes(tasks)) return false;
-  // "[not set]" is also what a running unit has where tasks are not counted: the processes
-  // themselves are looked for.
+  // A running unit also shows "[not set]" if task accounting is off, so check the cgroups directly.
   return (
     tasks === '0' ||
-    empty(
-      cgroupsOf(unit, {
-        controlGroup: told.get('ControlGroup') ?? '',
-        slice: told.get('Slice') ?? '',
+    areEmpty(
+      getCgroupPaths(unit, {
+        controlGroup: properties.get('ControlGroup') ?? '',
+        slice: properties.get('Slice') ?? '',
       }),
     )
   );
 };
 
 /** The processes in the tree that `systemctl status` draws, with or without Unicode. */
-export const commandLinesIn = (status: string): string[] =>
+export const parseCommandLines = (status: string): string[] =>
   [...status.matchAll(/^[ │|]*(?:[├└]─|[|`]-) *\d+ (.+)$/gm)].map(([, line = '']) => line);
 
-/** Older versions print this for a unit without a user. */
+/** Older systemd versions print this for a unit without a user. */
 const noUid = 4_294_967_295;
 
-/** systemd's view of a unit. Anything that cannot be told is `unknown`. */
+/** Queries and controls units through `systemctl`. A property that cannot be read is `unknown`. */
 export class Systemctl {
   readonly #timeoutMs: number;
-  readonly #empty: CgroupsEmpty;
+  readonly #cgroupsEmpty: CgroupsEmpty;
   readonly #run: typeof runCommand;
 
   constructor(options: {
@@ -130,19 +131,19 @@ export class Systemctl {
   }) {
     this.#run = options.run ?? runCommand;
     this.#timeoutMs = options.timeoutMs;
-    this.#empty = options.cgroupsEmpty ?? cgroupsEmpty;
+    this.#cgroupsEmpty = options.cgroupsEmpty ?? cgroupsEmpty;
   }
 
   async property(unit: string, name: string): Promise<string> {
     return (await this.properties(unit, [name])).get(name) ?? 'unknown';
   }
 
-  /** Empty when systemd gives no answer. */
+  /** Empty if systemd does not respond. */
   async properties(unit: string, names: readonly string[]): Promise<ReadonlyMap<string, string>> {
     return readProperties(await this.show(unit, names));
   }
 
-  /** The same as text, in which a property may have several lines. */
+  /** The raw output, in which a property may have several lines. */
   async show(unit: string, names: readonly string[]): Promise<string> {
     const { exitCode, stdout } = await this.#run(
       ['systemctl', 'show', '-p', names.join(','), unit],
@@ -152,20 +153,23 @@ export class Systemctl {
   }
 
   /**
-   * The user that the unit runs as. Null when systemd gives no answer, or the unit has a user and
-   * does not run.
+   * The uid that the unit runs as. Null if systemd does not respond, or if the unit has a user but
+   * is not running.
    */
   async uid(unit: string): Promise<number | null> {
-    const told = await this.properties(unit, ['User', 'UID']);
-    const uid = Number.parseInt(told.get('UID') ?? '', 10);
+    const properties = await this.properties(unit, ['User', 'UID']);
+    const uid = Number.parseInt(properties.get('UID') ?? '', 10);
     if (uid < noUid) return uid;
-    return ['', 'root', '0'].includes(told.get('User') ?? 'unknown') ? 0 : null;
+    return ['', 'root', '0'].includes(properties.get('User') ?? 'unknown') ? 0 : null;
   }
 
-  /** Of the processes in the unit. systemd tells them, because the guard cannot see into /proc. */
+  /**
+   * The command lines of the unit's processes. They come from systemd, because the guard cannot see
+   * them in /proc.
+   */
   async commandLines(unit: string): Promise<string[]> {
     const argv = ['systemctl', 'status', '--full', '--no-pager', '--lines=0', unit];
-    return commandLinesIn((await this.#run(argv, { timeoutMs: this.#timeoutMs })).stdout);
+    return parseCommandLines((await this.#run(argv, { timeoutMs: this.#timeoutMs })).stdout);
   }
 
   async start(unit: string): Promise<boolean> {
@@ -179,8 +183,8 @@ export class Systemctl {
   }
 
   /**
-   * Starts it anew when it runs. One job of systemd: whoever asked may go away before the unit is
-   * up again.
+   * Restarts the unit if it is running. This is a single systemd job, so it completes even if the
+   * caller exits first.
    */
   async restart(unit: string): Promise<boolean> {
     return (
@@ -190,8 +194,8 @@ export class Systemctl {
   }
 
   /**
-   * SIGKILL to all of its processes: the option that says so has another name before systemd 252,
-   * and is not needed. Whether they are gone `isDown` tells.
+   * Sends SIGKILL to all of the unit's processes. That is the default, and the explicit option has
+   * another name before systemd 252. Use `isDown` to verify the result.
    */
   async kill(unit: string): Promise<void> {
     await this.#run(['systemctl', 'kill', '--signal=SIGKILL', unit], {
@@ -199,8 +203,8 @@ export class Systemctl {
     });
   }
 
-  /** True only when systemd says that the unit is down and nothing of it runs. */
+  /** True only if systemd reports the unit down and none of its processes is running. */
   async isDown(unit: string): Promise<boolean> {
-    return isDownBy(unit, await this.properties(unit, downProperties), this.#empty);
+    return isUnitDown(unit, await this.properties(unit, downProperties), this.#cgroupsEmpty);
   }
 }

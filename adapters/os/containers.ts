@@ -1,4 +1,4 @@
-import type { Ran } from './commands.ts';
+import type { CommandResult } from './commands.ts';
 import type { ContainerTarget } from './workload.ts';
 
 /** Queries and stops containers through the command line of docker, podman or nerdctl. */
@@ -6,14 +6,17 @@ import type { ContainerTarget } from './workload.ts';
 export interface Container {
   readonly id: string;
   readonly status: string;
-  /** On the host; 0 when it has no process. */
+  /** The pid on the host, or 0 if it has no process. */
   readonly pid: number;
   /** It has a restart policy, which may also start it after a reboot. */
   readonly restarts: boolean;
 }
 
 /** Runs a command outside the guard's sandbox, under these unit settings. Never rejects. */
-export type RunOnHost = (argv: readonly string[], settings: readonly string[]) => Promise<Ran>;
+export type RunOnHost = (
+  argv: readonly string[],
+  settings: readonly string[],
+) => Promise<CommandResult>;
 
 export interface ContainerHost {
   readonly run: RunOnHost;
@@ -56,7 +59,7 @@ export class Containers {
     return this.#target.selector;
   }
 
-  #call(...args: readonly string[]): Promise<Ran> {
+  #call(...args: readonly string[]): Promise<CommandResult> {
     return this.#host.run([this.#target.runtime, ...args], this.#target.settings);
   }
 
@@ -76,9 +79,9 @@ export class Containers {
     const ids = listed.stdout.match(/\S+/g) ?? [];
     if (ids.length === 0) return [];
     const inspected = await this.#call('container', 'inspect', '--format', inspectFormat, ...ids);
-    const found = inspected.stdout.split('\n').flatMap((line) => parseContainer(line) ?? []);
-    if (inspected.exitCode !== 0 || found.length !== ids.length) return null;
-    return Promise.all(found.map((container) => this.#markOrphan(container)));
+    const containers = inspected.stdout.split('\n').flatMap((line) => parseContainer(line) ?? []);
+    if (inspected.exitCode !== 0 || containers.length !== ids.length) return null;
+    return Promise.all(containers.map((container) => this.#markOrphan(container)));
   }
 
   /** Podman learns of an exit only from conmon, which dies with the unit that started it. */
@@ -93,10 +96,10 @@ export class Containers {
    * and an orphan blocks the next start; there only removal helps.
    */
   async settle(listed?: Container[] | null): Promise<Container[] | null> {
-    const found = listed === undefined ? await this.list() : listed;
+    const containers = listed === undefined ? await this.list() : listed;
     const unsettled =
-      found?.filter(({ restarts, status }) => restarts || status === 'orphaned') ?? [];
-    if (unsettled.length === 0) return found;
+      containers?.filter(({ restarts, status }) => restarts || status === 'orphaned') ?? [];
+    if (unsettled.length === 0) return containers;
     for (const container of unsettled) {
       const { exitCode } = await this.#call('update', '--restart=no', container.id);
       const mustGo = exitCode !== 0 || container.status === 'orphaned';
@@ -108,8 +111,8 @@ export class Containers {
   }
 
   /**
-   * The user on the host that the containers' programs run as; null unless there is exactly one. An
-   * entry point may start as root and drop its rights, so any other user comes before root.
+   * The host uid that the containers' programs run as; null unless there is exactly one. An entry
+   * point may start as root and drop privileges, so any other user takes precedence over root.
    */
   async findUid(): Promise<number | null> {
     const pids = new Set(

@@ -2,7 +2,7 @@ import { closeSync, fsyncSync, openSync, renameSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Tag } from './tag.ts';
 
-/** The calls to the disk, so that their order can be tested. */
+/** The file system calls, injected so that tests can check their order. */
 export interface DurableDisk {
   readonly openSync: typeof openSync;
   readonly writeSync: (fd: number, text: string) => number;
@@ -21,18 +21,18 @@ export const durableDisk: DurableDisk = {
 
 const withOpen = (
   disk: DurableDisk,
-  of: { file: string; flags: string; mode?: number },
-  act: (fd: number) => void,
+  target: { file: string; flags: string; mode?: number },
+  action: (fd: number) => void,
 ): void => {
-  const fd = disk.openSync(of.file, of.flags, of.mode);
+  const fd = disk.openSync(target.file, target.flags, target.mode);
   try {
-    act(fd);
+    action(fd);
   } finally {
     disk.closeSync(fd);
   }
 };
 
-/** What is in this folder, and under which names, is on the disk when it returns. */
+/** Makes the folder's entries durable. */
 export const syncFolder = (folder: string, disk: DurableDisk = durableDisk): void => {
   withOpen(disk, { file: folder, flags: 'r' }, (fd) => {
     disk.fsyncSync(fd);
@@ -43,34 +43,35 @@ export interface Replacement {
   readonly file: string;
   readonly temporary: string;
   readonly text: string;
-  /** What is written, for the error. */
+  /** Names the content in error messages. */
   readonly what: string;
-  /** Says beside the file what it says last. */
-  readonly tag?: { readonly of: Tag; readonly word: string };
+  /** A tag to write beside the file, and its new label. */
+  readonly tag?: { readonly writer: Tag; readonly label: string };
 }
 
 /**
- * Replaces a file as a whole: its content and then its name in the folder are on the disk when it
- * returns, and its tag with it.
- * @throws when the disk did not take it.
+ * Replaces a file atomically. On return, its content, its directory entry and its tag are all
+ * durable.
+ * @throws if a write fails.
  */
 export const replaceDurably = (
-  { file, temporary, text, what, tag }: Replacement,
+  { file, temporary, text, what: description, tag }: Replacement,
   disk: DurableDisk = durableDisk,
 ): void => {
   withOpen(disk, { file: temporary, flags: 'w', mode: 0o600 }, (fd) => {
     if (disk.writeSync(fd, text) !== Buffer.byteLength(text)) {
-      throw new Error(`the disk took only a part of ${what}`);
+      throw new Error(`the disk took only a part of ${description}`);
     }
     disk.fsyncSync(fd);
   });
-  // A file that says that it has a tag is never without one, wherever the power goes.
-  const isFirst = tag !== undefined && !tag.of.isThere;
-  if (isFirst) {
-    tag.of.write(tag.word);
+  // Write the first tag before the file, so that no power cut leaves a file that claims a tag but
+  // has none.
+  const isFirstTag = tag !== undefined && !tag.writer.exists;
+  if (isFirstTag) {
+    tag.writer.write(tag.label);
     syncFolder(dirname(file), disk);
   }
   disk.renameSync(temporary, file);
-  if (!isFirst) tag?.of.write(tag.word);
+  if (!isFirstTag) tag?.writer.write(tag.label);
   syncFolder(dirname(file), disk);
 };

@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Where Baton's own files lie. A checkout runs TypeScript; the package holds the same tree as
+ * Where Baton is installed. A checkout runs TypeScript, and the package has the same tree in
  * JavaScript.
  */
 
 export const root = join(import.meta.dirname, '..', '..');
 export const isPackage = import.meta.filename.endsWith('.js');
 
-/** A program that Baton starts as a process, by its path in the checkout. */
+/** The file of a program that Baton starts as a process, given its path in the checkout. */
 export const programFile = (path: string): string =>
   join(root, isPackage ? path.replace(/\.ts$/, '.js') : path);
 

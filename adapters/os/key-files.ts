@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 
-/** Keys in a folder that is in memory: written for root alone, and overwritten before they go. */
+/** Key files in a tmpfs folder: readable only by root, and overwritten before deletion. */
 
 const maxDepth = 8;
 
@@ -21,8 +21,8 @@ const wipeFile = (file: string, size: number): void => {
   const fd = openSync(file, constants.O_RDWR | constants.O_NOFOLLOW);
   try {
     const zeros = Buffer.alloc(Math.min(size, 65_536));
-    for (let at = 0; at < size; at += zeros.length) {
-      writeSync(fd, zeros, 0, Math.min(zeros.length, size - at), at);
+    for (let offset = 0; offset < size; offset += zeros.length) {
+      writeSync(fd, zeros, 0, Math.min(zeros.length, size - offset), offset);
     }
     fsyncSync(fd);
   } finally {
@@ -31,28 +31,28 @@ const wipeFile = (file: string, size: number): void => {
 };
 
 /**
- * Empties the folder, whatever a validator has left in it. What a link leads to is not touched: it
- * may be anything.
- * @throws when something stays.
+ * Empties the folder, including anything that a validator left in it. Symbolic links are not
+ * followed, because they may point anywhere.
+ * @throws if something remains.
  */
 export const wipe = (folder: string, depth = 0): void => {
   if (depth > maxDepth) throw new Error(`${folder} is too deep to be wiped`);
   for (const name of readdirSync(folder)) {
     const path = join(folder, name);
-    const found = lstatSync(path);
-    if (found.isDirectory()) {
+    const stats = lstatSync(path);
+    if (stats.isDirectory()) {
       wipe(path, depth + 1);
       rmdirSync(path);
       continue;
     }
-    if (found.isFile()) wipeFile(path, found.size);
+    if (stats.isFile()) wipeFile(path, stats.size);
     unlinkSync(path);
   }
 };
 
 /**
- * A file that was not there before; nobody can have opened it.
- * @throws when it is there, or was not written as a whole.
+ * Creates a new file, which no other process can already have open.
+ * @throws if it exists, or if the write is incomplete.
  */
 export const writeNew = (file: string, content: Buffer | string): void => {
   const bytes = Buffer.from(content);
@@ -62,7 +62,7 @@ export const writeNew = (file: string, content: Buffer | string): void => {
       throw new Error(`${file} was not written as a whole`);
     }
   } finally {
-    // The caller's own bytes are the caller's to wipe; these are a copy.
+    // Wipe this copy. The caller wipes its own.
     bytes.fill(0);
     closeSync(fd);
   }

@@ -1,30 +1,31 @@
 /**
- * Does it for all, at most so many at a time.
- * @param act never rejects: its result says what became of it.
+ * Maps all items, at most `maxConcurrent` at a time.
+ * @param action must not reject. It returns failures as values.
  */
 export const mapConcurrently = async <T, R>(
-  all: readonly T[],
-  most: number,
-  act: (one: T) => Promise<R>,
+  items: readonly T[],
+  maxConcurrent: number,
+  action: (item: T) => Promise<R>,
 ): Promise<R[]> => {
   const results: R[] = [];
-  const left = [...all.entries()];
+  const queue = [...items.entries()];
   const work = async (): Promise<void> => {
-    for (let next = left.shift(); next; next = left.shift()) results[next[0]] = await act(next[1]);
+    for (let next = queue.shift(); next; next = queue.shift())
+      results[next[0]] = await action(next[1]);
   };
-  await Promise.all(Array.from({ length: Math.min(most, all.length) }, work));
+  await Promise.all(Array.from({ length: Math.min(maxConcurrent, items.length) }, work));
   return results;
 };
 
-/** The same for work that may fail. It waits for every call, then throws the first error. */
+/** The same for actions that may reject. Waits for every call, then throws the first error. */
 export const mapAll = async <T, R>(
   items: readonly T[],
   maxConcurrent: number,
-  act: (item: T) => Promise<R>,
+  action: (item: T) => Promise<R>,
 ): Promise<R[]> => {
   const results = await mapConcurrently(items, maxConcurrent, async (item) => {
     try {
-      return { value: await act(item) };
+      return { value: await action(item) };
     } catch (error) {
       return { error };
     }

@@ -1,8 +1,7 @@
-/** What comes back over HTTP, from whoever answers: read up to a limit, and trusted by nobody. */
+/** Reads untrusted HTTP responses, with a size limit. */
 
 /**
- * The body of a reply as text.
- * @throws Error when it is larger than `maxBytes`: whoever answers does not decide how much is
+ * @throws Error if the body is larger than `maxBytes`, so that the server cannot decide how much is
  * read.
  */
 export const textOf = async (response: Response, maxBytes: number): Promise<string> => {
@@ -16,13 +15,13 @@ export const textOf = async (response: Response, maxBytes: number): Promise<stri
   return Buffer.concat(chunks).toString('utf8');
 };
 
-/** The JSON in it; undefined when there is none: then it says nothing that could be told. */
+/** Returns undefined if the text is not JSON. */
 export const jsonIn = (text: string | undefined): unknown => {
   let body: unknown;
   try {
     body = JSON.parse(String(text));
   } catch {
-    // Whoever wants it parses what comes, and finds nothing.
+    // The caller validates the result, and rejects undefined.
   }
   return body;
 };

@@ -2,25 +2,26 @@ import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 
 /**
- * Which user stands at the other end of a connection from 127.0.0.1, by the kernel's own tables.
+ * Finds the user at the other end of a connection from 127.0.0.1, using the kernel's socket tables.
  */
 
-/** The second is 127.0.0.1 as a socket of IPv6 has it; Java uses those. */
+/** The second address is 127.0.0.1 mapped to IPv6, which Java uses. */
 const tables = {
   '/proc/net/tcp': '0100007F',
   '/proc/net/tcp6': '0000000000000000FFFF00000100007F',
 };
 const established = '01';
-/** A read may skip a row while others come and go. */
-const reads = 4;
+/** A read may skip a row while other sockets open and close. */
+const maxReads = 4;
 
 /**
- * Uids by `PORT>PORT`. A socket that its owner has closed shows uid 0 and inode 0, and is nobody's.
+ * Uids keyed by `PORT>PORT`. A socket that its owner has closed shows uid 0 and inode 0, and is
+ * skipped.
  */
 export const ownersIn = (table: string, loopback: string): [string, number][] =>
   table.split('\n').flatMap((row) => {
-    const [, near = '', far = '', state, , , , uid, , inode] = row.trim().split(/\s+/);
-    const ends = [near, far].map((end) => end.split(':'));
+    const [, local = '', remote = '', state, , , , uid, , inode] = row.trim().split(/\s+/);
+    const ends = [local, remote].map((end) => end.split(':'));
     if (state !== established || inode === '0' || ends.some(([host]) => host !== loopback)) {
       return [];
     }
@@ -28,39 +29,39 @@ export const ownersIn = (table: string, loopback: string): [string, number][] =>
   });
 
 const readOwners = async (): Promise<Map<string, number>> => {
-  const found = await Promise.all(
+  const owners = await Promise.all(
     Object.entries(tables).map(async ([file, loopback]) =>
       ownersIn(await readFile(file, 'utf8').catch(() => ''), loopback),
     ),
   );
-  return new Map(found.flat());
+  return new Map(owners.flat());
 };
 
-let last: Promise<unknown> = Promise.resolve();
-let next: Promise<Map<string, number>> | null = null;
+let lastRead: Promise<unknown> = Promise.resolve();
+let nextRead: Promise<Map<string, number>> | null = null;
 
 /**
- * Connections that come together share one read. It begins after they ask: an older one could show
- * a port's earlier owner.
+ * Concurrent callers share one read. It starts after they call, because an older read could show a
+ * port's previous owner.
  */
-const ownersFromNow = (): Promise<Map<string, number>> => {
-  next ??= last.then(() => {
-    next = null;
+const readFreshOwners = (): Promise<Map<string, number>> => {
+  nextRead ??= lastRead.then(() => {
+    nextRead = null;
     return readOwners();
   });
-  last = next;
-  return next;
+  lastRead = nextRead;
+  return nextRead;
 };
 
-/** Null when nobody can tell. */
+/** Returns null if the user cannot be determined. */
 export const ownerOf = async ({
   remoteAddress,
   remotePort,
   localPort,
 }: Socket): Promise<number | null> => {
   if (remoteAddress !== '127.0.0.1') return null;
-  for (let read = 0; read < reads; read += 1) {
-    const uid = (await ownersFromNow()).get(`${remotePort}>${localPort}`);
+  for (let attempt = 0; attempt < maxReads; attempt += 1) {
+    const uid = (await readFreshOwners()).get(`${remotePort}>${localPort}`);
     if (uid !== undefined) return uid;
   }
   return null;

@@ -2,93 +2,100 @@ import { mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 
 /**
- * What a file says last, told once more by the name of an empty folder beside it: a rename, and no
- * further sync of the disk.
+ * Detects a file that was restored from a copy. A tag is an empty folder beside the file, whose
+ * name repeats the file's latest state as a *label*. Updating it costs one rename and no extra
+ * sync.
  *
  *     watermark.json
  *     watermark.json@consensus-105-0-3.5f2a9c1d@k3j2h1
  *
- * A copy that is put back over the file leaves the tag as it was, so the two disagree. A tag that
- * was copied itself is told by the time of its making, which no copy brings along. It is a folder,
- * for of two links to one file a rename does nothing, and says nothing.
+ * Restoring the file leaves the tag unchanged, so the two disagree. A copied tag is recognized by
+ * its birth time, which a copy does not preserve. The tag is a folder because renaming between two
+ * hard links to one file silently does nothing.
  */
 
-/** The calls to the disk, so that their order can be tested. */
+/** The file system calls, injected so that tests can check their order. */
 export interface TagDisk {
   readonly mkdirSync: typeof mkdirSync;
   readonly renameSync: typeof renameSync;
   readonly rmSync: typeof rmSync;
-  readonly namesIn: (folder: string) => string[];
-  /** When this folder was made, as a word; `0` where the file system does not keep it. */
-  readonly birthOf: (path: string) => string;
+  readonly listFolder: (folder: string) => string[];
+  /** The folder's birth time in base 36; `0` if the file system does not record it. */
+  readonly getBirthTime: (path: string) => string;
 }
 
 const unknownBirth = '0';
 
-const timesOf = (path: string): { birth: bigint; change: bigint } => {
+const readTimes = (path: string): { birth: bigint; change: bigint } => {
   const { birthtimeNs: birth, ctimeNs: change } = statSync(path, { bigint: true });
   return { birth, change };
 };
 
 /**
- * Where the kernel does not tell births (no statx), the time of the last change stands for them, of
- * every file.
+ * If the kernel has no birth times (no statx), Node reports the change time instead, for every
+ * file.
  */
-let tellsBirths: boolean | null = null;
-const areBirthsTold = (): boolean => {
-  tellsBirths ??= ['/', process.execPath].some((path) => {
-    const { birth, change } = timesOf(path);
+let hasBirthTimes: boolean | null = null;
+const supportsBirthTimes = (): boolean => {
+  hasBirthTimes ??= ['/', process.execPath].some((path) => {
+    const { birth, change } = readTimes(path);
     return birth !== change;
   });
-  return tellsBirths;
+  return hasBirthTimes;
 };
 
 export const tagDisk: TagDisk = {
   mkdirSync,
   renameSync,
   rmSync,
-  namesIn: (folder) => readdirSync(folder),
-  birthOf: (path) => (areBirthsTold() ? timesOf(path).birth.toString(36) : unknownBirth),
+  listFolder: (folder) => readdirSync(folder),
+  getBirthTime: (path) =>
+    supportsBirthTimes() ? readTimes(path).birth.toString(36) : unknownBirth,
 };
 
 export interface FoundTags {
-  /** Of all that are there. More than one: somebody has put a copy back. */
-  readonly words: readonly string[];
-  /** The word of the one that was made here, and of no copy. */
+  /** The labels of all tags. More than one means that a copy was restored. */
+  readonly labels: readonly string[];
+  /** The label of the tag that was created here, not copied. */
   readonly own: string | null;
 }
 
 export class Tag {
   readonly #file: string;
   readonly #disk: TagDisk;
-  /** The tag that is renamed next; null when the folder has to be looked at. */
+  /** The tag to rename next; null if the folder must be listed first. */
   #own: { readonly path: string; readonly birth: string } | null = null;
-  /** No other stands beside it. */
-  #isAlone = false;
+  /** True if no other tag is beside the file. */
+  #isOnlyTag = false;
 
   constructor(file: string, disk: TagDisk = tagDisk) {
     this.#file = file;
     this.#disk = disk;
   }
 
-  #found(): { path: string; word: string; birth: string; isOwn: boolean }[] {
+  #list(): { path: string; word: string; birth: string; isOwn: boolean }[] {
     const folder = dirname(this.#file);
-    const begin = `${basename(this.#file)}@`;
-    return this.#namesIn(folder).flatMap((name) => {
-      const [word, birth, ...more] = name.startsWith(begin)
-        ? name.slice(begin.length).split('@')
+    const prefix = `${basename(this.#file)}@`;
+    return this.#listFolder(folder).flatMap((name) => {
+      const [label, birth, ...extra] = name.startsWith(prefix)
+        ? name.slice(prefix.length).split('@')
         : [];
-      if (word === undefined || birth === undefined || more.length > 0) return [];
+      if (label === undefined || birth === undefined || extra.length > 0) return [];
       const path = join(folder, name);
       return [
-        { path, word, birth, isOwn: birth === unknownBirth || birth === this.#disk.birthOf(path) },
+        {
+          path,
+          word: label,
+          birth,
+          isOwn: birth === unknownBirth || birth === this.#disk.getBirthTime(path),
+        },
       ];
     });
   }
 
-  #namesIn(folder: string): string[] {
+  #listFolder(folder: string): string[] {
     try {
-      return this.#disk.namesIn(folder);
+      return this.#disk.listFolder(folder);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
       throw error;
@@ -97,81 +104,81 @@ export class Tag {
 
   read(): FoundTags {
     this.#own = null;
-    this.#isAlone = false;
-    const found = this.#found();
+    this.#isOnlyTag = false;
+    const tags = this.#list();
     return {
-      words: found.map(({ word }) => word),
-      own: found.find(({ isOwn }) => isOwn)?.word ?? null,
+      labels: tags.map(({ word: label }) => label),
+      own: tags.find(({ isOwn }) => isOwn)?.word ?? null,
     };
   }
 
-  /** True when there is one to rename. */
-  get isThere(): boolean {
-    return this.#look() !== null;
+  /** True if there is a tag to rename. */
+  get exists(): boolean {
+    return this.#findOwn() !== null;
   }
 
-  #look(): { readonly path: string; readonly birth: string } | null {
-    this.#own ??= this.#found().find(({ isOwn }) => isOwn) ?? null;
+  #findOwn(): { readonly path: string; readonly birth: string } | null {
+    this.#own ??= this.#list().find(({ isOwn }) => isOwn) ?? null;
     return this.#own;
   }
 
   /**
-   * From now on there is this one alone. Durable once the folder is synced.
-   * @throws when the disk does not take it.
+   * Makes this the only tag. Durable once the folder is synced.
+   * @throws if the write fails.
    */
-  write(word: string): void {
-    const before = this.#look();
+  write(label: string): void {
+    const current = this.#findOwn();
     this.#own = null;
-    const now = (before && this.#rename(before, word)) ?? this.#make(word);
-    // Others are of copies, and what they say counts already in what is written now.
-    if (!this.#isAlone) this.#clear(now.path);
-    this.#isAlone = true;
-    this.#own = now;
+    const written = (current && this.#rename(current, label)) ?? this.#create(label);
+    // Other tags come from copies, and the new label already accounts for them.
+    if (!this.#isOnlyTag) this.#clear(written.path);
+    this.#isOnlyTag = true;
+    this.#own = written;
   }
 
-  #pathOf(word: string, birth: string): string {
-    return `${this.#file}@${word}@${birth}`;
+  #toPath(label: string, birth: string): string {
+    return `${this.#file}@${label}@${birth}`;
   }
 
   /**
-   * Null when it is gone, or lies in a lower layer of an overlay, where no folder is renamed: who
-   * writes knows what it said.
+   * Returns null if the tag is gone, or is in a lower overlay layer, where folders cannot be
+   * renamed. The caller has already read its label, and creates a new tag.
    */
   #rename(
     { path, birth }: { readonly path: string; readonly birth: string },
-    word: string,
+    label: string,
   ): { path: string; birth: string } | null {
-    const next = this.#pathOf(word, birth);
+    const next = this.#toPath(label, birth);
     if (next === path) return { path, birth };
     try {
       this.#disk.renameSync(path, next);
       return { path: next, birth };
     } catch (error) {
       if (!['ENOENT', 'EXDEV'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
-      this.#isAlone = false;
+      this.#isOnlyTag = false;
       return null;
     }
   }
 
-  #make(word: string): { path: string; birth: string } {
-    const fresh = `${this.#file}@new`;
-    this.#disk.rmSync(fresh, { recursive: true, force: true });
-    this.#disk.mkdirSync(fresh, { mode: 0o700 });
-    const birth = this.#disk.birthOf(fresh);
-    const path = this.#pathOf(word, birth);
-    this.#disk.renameSync(fresh, path);
+  #create(label: string): { path: string; birth: string } {
+    const temporary = `${this.#file}@new`;
+    this.#disk.rmSync(temporary, { recursive: true, force: true });
+    this.#disk.mkdirSync(temporary, { mode: 0o700 });
+    const birth = this.#disk.getBirthTime(temporary);
+    const path = this.#toPath(label, birth);
+    this.#disk.renameSync(temporary, path);
     return { path, birth };
   }
 
   remove(): void {
     this.#own = null;
-    this.#isAlone = false;
+    this.#isOnlyTag = false;
     this.#clear();
   }
 
-  #clear(but?: string): void {
-    for (const { path } of this.#found()) {
-      if (path !== but) this.#disk.rmSync(path, { recursive: true, force: true });
+  #clear(except?: string): void {
+    for (const { path } of this.#list()) {
+      if (path !== except) this.#disk.rmSync(path, { recursive: true, force: true });
     }
   }
 }

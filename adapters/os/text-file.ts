@@ -2,8 +2,8 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 
 /**
- * The one reader of text that people bring: UTF-8 or UTF-16, with or without a byte-order mark,
- * with any line end. It also reads pipes, such as `<(pass show key)`.
+ * The single reader for text files from users: UTF-8 or UTF-16, with or without a byte-order mark,
+ * and with any line ending. It also reads pipes, such as `<(pass show key)`.
  */
 
 export interface FileKind {
@@ -11,32 +11,32 @@ export interface FileKind {
   readonly field: string;
   readonly maxBytes: number;
   readonly fix: string;
-  /** InputInvalid when not given. */
+  /** Defaults to InputInvalid. */
   readonly code?: ErrorCode;
   readonly tooLarge?: ErrorCode;
 }
 
 const chunkBytes = 65_536;
 
-/** Text holds no zero byte, so zeros are the upper halves of UTF-16. */
-export const encodingOf = (bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
+/** UTF-8 text has no zero bytes, so zeros are the upper halves of UTF-16. */
+export const detectEncoding = (bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' => {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be';
   const start = bytes.subarray(0, 1_024);
-  const zerosAt = (side: number): number =>
-    start.filter((byte, index) => byte === 0 && index % 2 === side).length;
-  if (zerosAt(0) === zerosAt(1)) return 'utf-8';
-  return zerosAt(1) > zerosAt(0) ? 'utf-16le' : 'utf-16be';
+  const countZeros = (parity: number): number =>
+    start.filter((byte, index) => byte === 0 && index % 2 === parity).length;
+  if (countZeros(0) === countZeros(1)) return 'utf-8';
+  return countZeros(1) > countZeros(0) ? 'utf-16le' : 'utf-16be';
 };
 
 /**
- * The text without its mark and with `\n` for every line end. What is no Unicode is read as
- * Windows' "ANSI".
+ * Removes the byte-order mark, and normalizes line endings. Invalid Unicode is decoded as
+ * Windows-1252.
  */
 export const decodeText = (bytes: Uint8Array): string => {
   let text: string;
   try {
-    text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
+    text = new TextDecoder(detectEncoding(bytes), { fatal: true }).decode(bytes);
   } catch {
     text = new TextDecoder('windows-1252').decode(bytes);
   }
@@ -49,8 +49,8 @@ const causes: Readonly<Record<string, string>> = {
   EACCES: 'you may not read it',
 };
 
-/** Each chunk is overwritten by the next, and the last is wiped: it may hold a key. */
-function* chunksOf(file: string, kind: FileKind): Generator<Buffer> {
+/** Each chunk is overwritten by the next, and the last is wiped, because it may hold a key. */
+function* readChunks(file: string, kind: FileKind): Generator<Buffer> {
   const { field, fix, maxBytes, code = 'InputInvalid', tooLarge = code } = kind;
   const chunk = Buffer.alloc(chunkBytes);
   let handle: number | undefined;
@@ -63,8 +63,9 @@ function* chunksOf(file: string, kind: FileKind): Generator<Buffer> {
       yield chunk.subarray(0, length);
     }
   } catch (cause) {
-    const why = causes[String((cause as NodeJS.ErrnoException).code)] ?? (cause as Error).message;
-    throw new BatonError(code, `cannot read ${file}: ${why}`, { cause, field, fix });
+    const reason =
+      causes[String((cause as NodeJS.ErrnoException).code)] ?? (cause as Error).message;
+    throw new BatonError(code, `cannot read ${file}: ${reason}`, { cause, field, fix });
   } finally {
     chunk.fill(0);
     if (handle !== undefined) closeSync(handle);
@@ -75,23 +76,23 @@ function* chunksOf(file: string, kind: FileKind): Generator<Buffer> {
   });
 }
 
-/** @throws BatonError when the file cannot be read or is too large. */
+/** @throws BatonError if the file is unreadable or too large. */
 export const readBytes = (file: string, kind: FileKind): Buffer => {
-  const chunks = Array.from(chunksOf(file, kind), (chunk) => Buffer.from(chunk));
+  const chunks = Array.from(readChunks(file, kind), (chunk) => Buffer.from(chunk));
   const bytes = Buffer.concat(chunks);
   for (const chunk of chunks) chunk.fill(0);
   return bytes;
 };
 
-/** @throws BatonError when the file cannot be read or is too large. */
+/** @throws BatonError if the file is unreadable or too large. */
 export const readTextFile = (file: string, kind: FileKind): string =>
   decodeText(readBytes(file, kind));
 
-/** The text piece by piece, for files that are too large to hold. Line ends stay as they are. */
+/** Yields the text in chunks, for files too large for memory. Line endings are unchanged. */
 export function* streamTextFile(file: string, kind: FileKind): Generator<string> {
   let decoder: InstanceType<typeof TextDecoder> | undefined;
-  for (const chunk of chunksOf(file, kind)) {
-    decoder ??= new TextDecoder(encodingOf(chunk));
+  for (const chunk of readChunks(file, kind)) {
+    decoder ??= new TextDecoder(detectEncoding(chunk));
     yield decoder.decode(chunk, { stream: true });
   }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Turns } from './turns.ts';
+import { FairLimiter } from './turns.ts';
 
 const settled = async (): Promise<void> => {
   for (let turn = 0; turn < 5; turn += 1) await Promise.resolve();
@@ -7,13 +7,13 @@ const settled = async (): Promise<void> => {
 
 /** Takes turns in this order; notes who has one, and gives them back by name. */
 const rig = (most: { each: number; all: number }) => {
-  const turns = new Turns(most);
+  const turns = new FairLimiter(most);
   const began: string[] = [];
   const held = new Map<string, () => void>();
   return {
     began,
     take: (name: string) => {
-      void turns.take(name.slice(0, 1)).then((done) => {
+      void turns.acquire(name.slice(0, 1)).then((done) => {
         began.push(name);
         held.set(name, done);
       });

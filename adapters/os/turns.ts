@@ -1,60 +1,60 @@
 /**
- * At most so many at once, for each of several and in all. Whose turn it is goes round, so that a
- * slow one with many waiting delays no other.
+ * Limits concurrency per key and in total. Keys are served round-robin, so a slow key with a long
+ * queue does not delay the others.
  */
 
-interface TurnQueue {
+interface Lane {
   running: number;
   readonly waiting: (() => void)[];
 }
 
-export class Turns {
-  readonly #most: { readonly each: number; readonly all: number };
-  readonly #lanes = new Map<string, TurnQueue>();
-  /** Lanes in which somebody waits and may go on, the longest-waiting lane first. */
-  readonly #ready = new Map<string, TurnQueue>();
+export class FairLimiter {
+  readonly #limits: { readonly each: number; readonly all: number };
+  readonly #lanes = new Map<string, Lane>();
+  /** Lanes with a waiter that may proceed, longest-waiting first. */
+  readonly #ready = new Map<string, Lane>();
   #running = 0;
 
-  constructor(most: { readonly each: number; readonly all: number }) {
-    this.#most = most;
+  constructor(limits: { readonly each: number; readonly all: number }) {
+    this.#limits = limits;
   }
 
-  /** Resolves when it is the caller's turn, who gives it back by what this returns, once. */
-  take(key: string): Promise<() => void> {
+  /** Resolves when the caller may proceed, with a release function to call exactly once. */
+  acquire(key: string): Promise<() => void> {
     const lane = this.#lanes.get(key) ?? { running: 0, waiting: [] };
     this.#lanes.set(key, lane);
     return new Promise((resolve) => {
       lane.waiting.push(() => {
         resolve(() => {
-          this.#giveBack(key, lane);
+          this.#release(key, lane);
         });
       });
-      this.#note(key, lane);
-      this.#serve();
+      this.#markIfReady(key, lane);
+      this.#dispatch();
     });
   }
 
-  #note(key: string, lane: TurnQueue): void {
-    if (lane.waiting.length > 0 && lane.running < this.#most.each) this.#ready.set(key, lane);
+  #markIfReady(key: string, lane: Lane): void {
+    if (lane.waiting.length > 0 && lane.running < this.#limits.each) this.#ready.set(key, lane);
   }
 
-  #giveBack(key: string, lane: TurnQueue): void {
+  #release(key: string, lane: Lane): void {
     lane.running -= 1;
     this.#running -= 1;
-    this.#note(key, lane);
+    this.#markIfReady(key, lane);
     if (lane.running === 0 && lane.waiting.length === 0) this.#lanes.delete(key);
-    this.#serve();
+    this.#dispatch();
   }
 
-  #serve(): void {
+  #dispatch(): void {
     for (const [key, lane] of this.#ready) {
-      if (this.#running >= this.#most.all) return;
+      if (this.#running >= this.#limits.all) return;
       this.#ready.delete(key);
       lane.running += 1;
       this.#running += 1;
       lane.waiting.shift()?.();
-      // It stands last now: the loop comes to it again after the others.
-      this.#note(key, lane);
+      // The lane moves to the end, so the loop returns to it after the others.
+      this.#markIfReady(key, lane);
     }
   }
 }

@@ -9,8 +9,8 @@ import {
 } from 'node:fs';
 
 /**
- * Root replaces a file in another user's folder. A link that this user has put there leads root
- * nowhere.
+ * Replaces a file in another user's folder, as root. A symbolic link that the user placed there is
+ * not followed.
  */
 export const replaceForUser = (
   file: string,

@@ -10,7 +10,7 @@ const namePattern = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 const name = z.string().regex(namePattern, 'expected letters, digits, _, . and -');
 const declaredRuntime = {
   runtime: z.enum(['docker', 'podman', 'nerdctl']),
-  /** Who calls the runtime, if that is not the unit's user. */
+  /** The user that calls the runtime, if it is not the unit's user. */
   user: name.optional(),
 };
 
@@ -80,8 +80,8 @@ const shellScript = /^#! ?\S*\/(env +)?(sh|bash|dash)(\s|$)/;
 /** These start nothing. */
 const utilities = anyOf(`: [[] test true false set unset cd ulimit umask echo printf trap wait
   exit fi done mkdir rm cp mv ln chown chmod touch install cat sleep sysctl kill logger`);
-const launchVerbs = anyOf('run start up compose container');
-const passiveVerbs = anyOf(
+const launchSubcommands = anyOf('run start up compose container');
+const passiveSubcommands = anyOf(
   'pull build create stop kill rm down wait logs ps inspect network volume image login',
 );
 /** Options of the runtimes that take no value. */
@@ -113,33 +113,33 @@ const skipOptions = (
 const parseCompose = (args: readonly string[]): string | null => {
   let project = '';
   let isKnown = true as boolean;
-  const [verb = '', ...rest] = skipOptions(args, (option, value) => {
+  const [subcommand = '', ...rest] = skipOptions(args, (option, value) => {
     if (option === '-p' || option === '--project-name') project = value;
     else isKnown &&= ['-f', '--file', '--env-file', '--project-directory'].includes(option);
   });
-  if (passiveVerbs.test(verb)) return '';
+  if (passiveSubcommands.test(subcommand)) return '';
   // A named service starts its dependencies too, and any of them may be the signer.
-  const isWhole = verb === 'up' && rest.every((word) => switches.test(word));
-  return isKnown && isWhole && namePattern.test(project) ? `${project}/` : null;
+  const startsWholeProject = subcommand === 'up' && rest.every((word) => switches.test(word));
+  return isKnown && startsWholeProject && namePattern.test(project) ? `${project}/` : null;
 };
 
 /** The same for a command of docker, podman or nerdctl. */
 const parseRuntime = (args: readonly string[]): string | null => {
-  const [verb = '', ...rest] = args[0] === 'container' ? args.slice(1) : args;
-  if (verb === 'compose') return parseCompose(rest);
-  if (passiveVerbs.test(verb)) return '';
+  const [subcommand = '', ...rest] = args[0] === 'container' ? args.slice(1) : args;
+  if (subcommand === 'compose') return parseCompose(rest);
+  if (passiveSubcommands.test(subcommand)) return '';
   let container = '';
   const operands = skipOptions(rest, (option, value) => {
-    if (verb === 'run' && option === '--name') container = value;
+    if (subcommand === 'run' && option === '--name') container = value;
   });
-  if (verb === 'start' && operands.length === 1) container = operands[0] ?? '';
+  if (subcommand === 'start' && operands.length === 1) container = operands[0] ?? '';
   return namePattern.test(container) ? container : null;
 };
 
 /** The first bytes of a file, at most `maxScriptBytes`; null if it cannot be read. */
 export type ReadHead = (file: string) => Promise<string | null>;
 
-/** `main`: the command that the unit lives and ends with. `stop`: one that runs at its end. */
+/** `main`: the command whose lifetime is the unit's. `stop`: one that runs when the unit stops. */
 type CommandRole = 'main' | 'helper' | 'stop';
 
 /** Collects what the commands of one unit start. */
@@ -215,7 +215,7 @@ class CommandScan {
     const tool = basename(program);
     const passesRuntime = args.some(
       (word, index) =>
-        containerTools.test(basename(word)) && launchVerbs.test(args[index + 1] ?? ''),
+        containerTools.test(basename(word)) && launchSubcommands.test(args[index + 1] ?? ''),
     );
     if (passesRuntime || args.some((word) => /(docker|podman)\.sock/.test(word))) {
       this.unnamed ??= `runs a container through ${tool}`;
@@ -236,10 +236,12 @@ class CommandScan {
     file: string,
     { role, depth, isScript }: { role: CommandRole; depth: number; isScript: boolean },
   ): Promise<void> {
-    const places = file.includes('/') ? [file] : this.#path.map((folder) => `${folder}/${file}`);
+    const candidates = file.includes('/')
+      ? [file]
+      : this.#path.map((folder) => `${folder}/${file}`);
     let head: string | null = null;
-    for (const place of places.filter((path) => path.startsWith('/'))) {
-      head ??= await this.#readHead(place);
+    for (const candidate of candidates.filter((path) => path.startsWith('/'))) {
+      head ??= await this.#readHead(candidate);
     }
     if (head === null) this.unreadable ??= `runs ${file}, which Baton cannot read`;
     else if (head.startsWith('\x7fELF')) {
@@ -271,8 +273,8 @@ class CommandScan {
 }
 
 /** Every non-empty value of a property: systemd prints one line for each command or file. */
-const readValues = (shown: string, property: string): string[] =>
-  shown
+const readValues = (output: string, property: string): string[] =>
+  output
     .split('\n')
     .filter((line) => line.startsWith(`${property}=`) && line.length > property.length + 1)
     .map((line) => line.slice(property.length + 1));
@@ -283,24 +285,24 @@ const parseCommand = (value: string): string[] | null => {
   return path === undefined ? null : [path, ...splitWords(args)];
 };
 
-const scanUnit = async (shown: string, readHead: ReadHead): Promise<CommandScan> => {
-  const starts = readValues(shown, 'ExecStart');
+const scanUnit = async (output: string, readHead: ReadHead): Promise<CommandScan> => {
+  const starts = readValues(output, 'ExecStart');
   const scan = new CommandScan({
     readHead,
-    path: /^Environment=(?:.* )?PATH=(\S+)/m.exec(shown)?.[1] ?? defaultPath,
+    path: /^Environment=(?:.* )?PATH=(\S+)/m.exec(output)?.[1] ?? defaultPath,
     mainProgram: parseCommand(starts.at(-1) ?? '')?.[0] ?? '',
   });
   if (starts.length === 0) scan.opaque = 'has no command that systemd reports';
   for (const property of commandProperties) {
     let role: CommandRole = property.startsWith('ExecStop') ? 'stop' : 'helper';
     if (property === 'ExecStart' && starts.length === 1) role = 'main';
-    for (const words of readValues(shown, property).map(parseCommand)) {
+    for (const words of readValues(output, property).map(parseCommand)) {
       if (words === null) scan.opaque ??= 'has a command that Baton cannot parse';
       else await scan.command(words, role, 0);
     }
   }
-  if (/^PAMName=./m.test(shown)) scan.opaque ??= 'moves its processes into a login session';
-  if (scan.targets.size === 0 && /^(Type=oneshot|RemainAfterExit=yes)$/m.test(shown)) {
+  if (/^PAMName=./m.test(output)) scan.opaque ??= 'moves its processes into a login session';
+  if (scan.targets.size === 0 && /^(Type=oneshot|RemainAfterExit=yes)$/m.test(output)) {
     scan.opaque ??= 'stays active without a process';
   }
   if (scan.targets.size === 0 && scan.attaches) {
@@ -313,25 +315,25 @@ const scanUnit = async (shown: string, readHead: ReadHead): Promise<CommandScan>
   return scan;
 };
 
-const readSettings = (shown: string, user: string | undefined): string[] => {
+const readSettings = (output: string, user: string | undefined): string[] => {
   if (user !== undefined) return user === 'root' ? [] : [`User=${user}`];
   return [
     ...settingProperties.flatMap((property) =>
-      readValues(shown, property).map((value) => `${property}=${value}`),
+      readValues(output, property).map((value) => `${property}=${value}`),
     ),
-    ...readValues(shown, 'EnvironmentFiles').map(
+    ...readValues(output, 'EnvironmentFiles').map(
       (value) => `EnvironmentFile=-${value.replace(/ \(ignore_errors=.*/, '')}`,
     ),
   ];
 };
 
 /**
- * @param shown the output of `systemctl show` for `workloadProperties`.
- * @param options.wasPlain whether this main program was found to launch only processes before. A
- * failed upgrade may have removed it since, and that is when a proof is needed.
+ * @param output the output of `systemctl show` for `workloadProperties`.
+ * @param options.wasPlain whether this main program was earlier found to launch only processes. A
+ * failed upgrade may have removed it since, which is exactly when a proof is needed.
  */
 export const resolveWorkload = async (
-  shown: string,
+  output: string,
   options: {
     declared: Launches | undefined;
     readHead: ReadHead;
@@ -339,7 +341,7 @@ export const resolveWorkload = async (
   },
 ): Promise<Workload> => {
   const { declared, readHead, wasPlain } = options;
-  const scan = await scanUnit(shown, readHead);
+  const scan = await scanUnit(output, readHead);
   const unknown = (reason: string, usesRuntime: boolean): Workload => ({
     kind: 'unknown',
     reason: `${reason}: ${usesRuntime ? declareContainer : declareEither}`,
@@ -358,7 +360,7 @@ export const resolveWorkload = async (
       kind: 'container',
       runtime: declared.runtime,
       selector,
-      settings: readSettings(shown, declared.user),
+      settings: readSettings(output, declared.user),
       disposable: scan.targets.get(selector)?.disposable ?? false,
     };
   }
@@ -370,6 +372,6 @@ export const resolveWorkload = async (
   }
   if (target === undefined) return { kind: 'processes', program: scan.mainProgram };
   const [selector, { runtime, disposable, asRoot }] = target;
-  const settings = readSettings(shown, asRoot ? 'root' : undefined);
+  const settings = readSettings(output, asRoot ? 'root' : undefined);
   return { kind: 'container', runtime, selector, settings, disposable };
 };

@@ -1,26 +1,26 @@
 import { request as requestByHttp, type IncomingHttpHeaders } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
-import { lookupWithin, Unanswered, whyOf } from '../alerts/post.ts';
+import { restrictLookup, NoResponseError, toNoResponseError } from '../alerts/post.ts';
 import { isPublic } from '../alerts/public-address.ts';
 
 /**
- * One request over TLS to a machine that the operator configured. Nothing is sent before the server
- * is known to be the right one; no redirect is followed; of an answer no more is read than it may
- * have. What failed is told without the request.
+ * One TLS request to an endpoint that the operator configured. Nothing is sent until the server is
+ * verified, no redirect is followed, and the response is limited in size. Errors never quote the
+ * request.
  */
 
 /**
- * Which addresses may be called: the public internet, private networks too, or this machine alone
+ * Which addresses may be called: the public internet, also private networks, or only this machine
  * (for tests).
  */
-export type Within = 'public' | 'private' | 'loopback';
+export type AddressScope = 'public' | 'private' | 'loopback';
 
-/** Where the operator lets this power's switch be called. */
-export const reachOf = (
+/** The scope that the operator allows for this power controller. */
+export const getAddressScope = (
   { allowPrivate }: { readonly allowPrivate?: boolean | undefined },
   loopback: boolean,
-): Within => {
+): AddressScope => {
   if (loopback) return 'loopback';
   return allowPrivate === true ? 'private' : 'public';
 };
@@ -33,10 +33,13 @@ export interface PowerCall {
 }
 
 export interface CallOptions {
-  readonly within: Within;
-  /** SHA-256 of the certificate in hex; without it an authority must vouch for the name. */
+  readonly scope: AddressScope;
+  /**
+   * The certificate's SHA-256 in hex. Without it, the certificate must be valid for the host name
+   * under a trusted CA.
+   */
   readonly fingerprint: string | undefined;
-  readonly mostBytes: number;
+  readonly maxBytes: number;
   readonly signal: AbortSignal;
 }
 
@@ -57,42 +60,45 @@ for (const [net, bits] of [
 }
 privateNets.addSubnet('fc00::', 7, 'ipv6');
 
-/** Never link-local: there the metadata of the machine itself would answer. */
-export const mayCall = (address: string, within: Within): boolean => {
-  if (within === 'loopback') return address === '127.0.0.1';
+/** Never allows link-local addresses, which would reach the instance metadata service. */
+export const isAllowedAddress = (address: string, scope: AddressScope): boolean => {
+  if (scope === 'loopback') return address === '127.0.0.1';
   if (isPublic(address)) return true;
   const family = isIP(address);
   return (
-    within === 'private' &&
+    scope === 'private' &&
     family !== 0 &&
     privateNets.check(address, family === 4 ? 'ipv4' : 'ipv6')
   );
 };
 
 const maxHeaderBytes = 16_384;
-const hostOf = (url: URL): string => url.hostname.replace(/^\[(.*)\]$/, '$1');
-const otherCertificate = (): Unanswered =>
-  new Unanswered('it shows another certificate than the configured one');
+const getHost = (url: URL): string => url.hostname.replace(/^\[(.*)\]$/, '$1');
+const certificateMismatchError = (): NoResponseError =>
+  new NoResponseError('it shows another certificate than the configured one');
 
-const fingerprintOf = (socket: TLSSocket): string | undefined => {
+const getFingerprint = (socket: TLSSocket): string | undefined => {
   const { fingerprint256 } = socket.getPeerX509Certificate() ?? {};
   return fingerprint256?.replaceAll(':', '').toLowerCase();
 };
 
-/** @throws Unanswered and whatever TLS throws; then nothing was sent. */
-const connected = (url: URL, { within, fingerprint, signal }: CallOptions): Promise<TLSSocket> => {
-  const host = hostOf(url);
-  if (isIP(host) !== 0 && !mayCall(host, within)) {
-    throw new Unanswered('it leads to an address that may not be called');
+/** @throws NoResponseError or a TLS error. Nothing has been sent in that case. */
+const connectVerified = (
+  url: URL,
+  { scope, fingerprint, signal }: CallOptions,
+): Promise<TLSSocket> => {
+  const host = getHost(url);
+  if (isIP(host) !== 0 && !isAllowedAddress(host, scope)) {
+    throw new NoResponseError('it leads to an address that may not be called');
   }
   return new Promise((resolve, reject) => {
     const socket = connect({
       host,
       port: url.port === '' ? 443 : Number(url.port),
       ...(isIP(host) === 0 ? { servername: host } : {}),
-      lookup: lookupWithin((address) => mayCall(address, within)),
+      lookup: restrictLookup((address) => isAllowedAddress(address, scope)),
       minVersion: 'TLSv1.2',
-      // With a fingerprint the certificate itself is compared, below, before a byte is sent.
+      // With a fingerprint, the certificate is compared below, before any byte is sent.
       rejectUnauthorized: fingerprint === undefined,
     });
     const stop = (): void => {
@@ -102,24 +108,24 @@ const connected = (url: URL, { within, fingerprint, signal }: CallOptions): Prom
     if (signal.aborted) stop();
     socket.once('close', () => {
       signal.removeEventListener('abort', stop);
-      reject(new Unanswered('the connection failed'));
+      reject(new NoResponseError('the connection failed'));
     });
     socket.on('error', reject);
     socket.once('secureConnect', () => {
-      if (fingerprint === undefined || fingerprintOf(socket) === fingerprint) resolve(socket);
+      if (fingerprint === undefined || getFingerprint(socket) === fingerprint) resolve(socket);
       else {
         socket.destroy();
-        reject(otherCertificate());
+        reject(certificateMismatchError());
       }
     });
   });
 };
 
-const answerOn = (
+const sendRequest = (
   socket: TLSSocket,
   url: URL,
   { method, headers, body }: PowerCall,
-  mostBytes: number,
+  maxBytes: number,
 ): Promise<Reply> =>
   new Promise((resolve, reject) => {
     const bytes = body === undefined ? undefined : Buffer.from(body, 'utf8');
@@ -141,12 +147,12 @@ const answerOn = (
         let size = 0;
         response.on('data', (chunk: Buffer) => {
           size += chunk.length;
-          if (size <= mostBytes) chunks.push(chunk);
-          else socket.destroy(new Unanswered('its answer is too long'));
+          if (size <= maxBytes) chunks.push(chunk);
+          else socket.destroy(new NoResponseError('its answer is too long'));
         });
         response.once('end', () => {
-          if (size > mostBytes) {
-            reject(new Unanswered('its answer is too long'));
+          if (size > maxBytes) {
+            reject(new NoResponseError('its answer is too long'));
           } else {
             resolve({
               status: response.statusCode ?? 0,
@@ -158,7 +164,9 @@ const answerOn = (
         response.once('error', reject);
         response.once('aborted', () => {
           reject(
-            new Unanswered(size > mostBytes ? 'its answer is too long' : 'the connection failed'),
+            new NoResponseError(
+              size > maxBytes ? 'its answer is too long' : 'the connection failed',
+            ),
           );
         });
       },
@@ -168,18 +176,18 @@ const answerOn = (
   });
 
 /**
- * @throws Unanswered when there was no whole answer before `signal` ended it, or the server is not
- * the configured one.
+ * @throws NoResponseError if no complete response arrived before `signal` aborted, or if the server
+ * is not the configured one.
  */
-export const call = async (of: PowerCall, options: CallOptions): Promise<Reply> => {
+export const call = async (request: PowerCall, options: CallOptions): Promise<Reply> => {
   let socket: TLSSocket | undefined;
   try {
-    const url = new URL(of.url);
-    if (url.protocol !== 'https:') throw new Unanswered('it is not spoken to over TLS');
-    socket = await connected(url, options);
-    return await answerOn(socket, url, of, options.mostBytes);
+    const url = new URL(request.url);
+    if (url.protocol !== 'https:') throw new NoResponseError('it is not spoken to over TLS');
+    socket = await connectVerified(url, options);
+    return await sendRequest(socket, url, request, options.maxBytes);
   } catch (error) {
-    throw whyOf(error, options.signal);
+    throw toNoResponseError(error, options.signal);
   } finally {
     socket?.destroy();
   }

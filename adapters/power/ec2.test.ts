@@ -33,7 +33,7 @@ const ec2With = (of: {
       if (answer instanceof Error) throw answer;
       return answer;
     },
-    look: async (node) => {
+    describe: async (node) => {
       heard.push(`look ${node}`);
       const view = next(of.views);
       return {

@@ -6,28 +6,28 @@ import type { Ec2InstanceState, PowerRequest } from '../../core/safety/power-pro
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import type { PowerSwitch } from './switch.ts';
 
-/** What EC2's adapter can do. */
+/** The operations of the EC2 adapter. */
 export interface Ec2Power {
-  /** @returns the state in EC2's own answer to the order. */
+  /** @returns the instance state in EC2's response to the stop request. */
   off(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<string>;
-  look(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2InstanceState>;
+  describe(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2InstanceState>;
   test(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<PowerTest>;
 }
 
-/** EC2 takes seconds to stop a machine, and refuses who asks too often. */
-const betweenOrdersMs = durationMs(1_000);
+/** EC2 takes seconds to stop an instance, and throttles frequent requests. */
+const minOrderIntervalMs = durationMs(1_000);
 
-/** The last order of a node, and what EC2 answered: the state that it named, or its refusal. */
+/** The last stop order for a node, and EC2's response: the state that it returned, or its error. */
 interface Order {
-  readonly of: string;
+  readonly termKey: string;
   readonly atMs: SteadyMs;
-  readonly answer: string | Error;
-  /** It was given because EC2 showed the instance as stopped. */
+  readonly response: string | Error;
+  /** True if it was sent because EC2 described the instance as stopped. */
   readonly confirms: boolean;
 }
 
-/** To cut the power of a machine whose `stopped` proves nothing would only cost its signatures. */
-const leftAlone = ({ validator, node }: PowerRequest): BatonError =>
+/** If `stopped` would prove nothing, cutting the power would only cost signatures. */
+const hibernationError = ({ validator, node }: PowerRequest): BatonError =>
   new BatonError(
     'PowerFailed',
     `${node} was not told to stop: it is set up to hibernate, so stopped would prove nothing`,
@@ -36,60 +36,71 @@ const leftAlone = ({ validator, node }: PowerRequest): BatonError =>
     },
   );
 
-/** By adapter: it lives as long as its function, while a switch is made anew for each look. */
+/**
+ * Keyed by adapter, which lives as long as the Lambda instance. A switch is recreated for each
+ * poll.
+ */
 const orders = new WeakMap<Ec2Power, Map<NodeId, Order>>();
 
 /**
- * EC2 in the shape of every other switch: the instance's id is its identity, so its answer is about
- * that instance or about nothing.
+ * EC2 as a `PowerSwitch`. The instance id identifies the machine, so a response cannot be about
+ * another one.
  *
- * What EC2 shows lags behind what is, by seconds as a rule and by minutes at worst. Its answer to
- * an order does not: asked again to stop an instance that is stopped, it names that state. So it is
- * asked again when the instance is shown as stopped, which also stops one that was started
+ * EC2's description of an instance lags, usually by seconds and at worst by minutes. Its response
+ * to a stop request does not: for a stopped instance, it returns that state. So the request is
+ * repeated when the instance is described as stopped, which also stops one that was started
  * meanwhile.
  */
 export const ec2Switch = (power: Ec2Power, clock: Clock, site?: NamedSite): PowerSwitch => {
-  const known = orders.get(power) ?? new Map<NodeId, Order>();
-  orders.set(power, known);
-  const nameOf = ({ validator, term }: PowerRequest): string => `${validator}/${term}`;
+  const lastOrders = orders.get(power) ?? new Map<NodeId, Order>();
+  orders.set(power, lastOrders);
+  const toTermKey = ({ validator, term }: PowerRequest): string => `${validator}/${term}`;
   /**
-   * What EC2 answers to an order of this term; the last answer while that is young. The first order
-   * that is to confirm a stop does not wait.
+   * EC2's response to a stop order in this term, reusing the last one while it is recent. The first
+   * order that confirms a stop is sent without waiting.
    */
   const order = async (
-    ask: PowerRequest,
+    request: PowerRequest,
     signal: AbortSignal,
     confirms = false,
   ): Promise<string | Error> => {
-    const last = known.get(ask.node);
+    const last = lastOrders.get(request.node);
     const atMs = clock.steadyMs();
-    const isYoung = last?.of === nameOf(ask) && elapsedMs(last.atMs, atMs) < betweenOrdersMs;
-    const isNews = confirms && last?.answer === 'stopping' && !last.confirms;
-    if (isYoung && !isNews) return last.answer;
-    const answer = await power
-      .off(ask.node, signal, site)
+    const isRecent =
+      last?.termKey === toTermKey(request) && elapsedMs(last.atMs, atMs) < minOrderIntervalMs;
+    const needsConfirmation = confirms && last?.response === 'stopping' && !last.confirms;
+    if (isRecent && !needsConfirmation) return last.response;
+    const response = await power
+      .off(request.node, signal, site)
       .catch((error: unknown) => error as Error);
-    known.set(ask.node, { of: nameOf(ask), atMs, answer, confirms });
-    return answer;
+    lastOrders.set(request.node, { termKey: toTermKey(request), atMs, response, confirms });
+    return response;
   };
   return {
-    off: async (ask, signal) => {
-      const { state, hibernates } = await power.look(ask.node, signal, site);
-      // It takes no order, and has nothing left to cut.
+    off: async (request, signal) => {
+      const { state, hibernates } = await power.describe(request.node, signal, site);
+      // A terminated instance accepts no order, and has no power to cut.
       if (state === 'terminated') return true;
-      if (hibernates) throw leftAlone(ask);
-      const answer = await order(ask, signal);
-      if (answer instanceof Error) throw answer;
+      if (hibernates) throw hibernationError(request);
+      const response = await order(request, signal);
+      if (response instanceof Error) throw response;
       return true;
     },
-    state: async (ask, signal) => {
-      const { node } = ask;
-      const shown = await power.look(node, signal, site);
-      const last = known.get(node);
-      const told = last?.of === nameOf(ask) ? last.answer : null;
-      const answer =
-        shown.state === 'stopped' && told !== 'stopped' ? await order(ask, signal, true) : told;
-      return { kind: 'ec2', node, shown, answered: answer instanceof Error ? null : answer };
+    state: async (request, signal) => {
+      const { node } = request;
+      const described = await power.describe(node, signal, site);
+      const last = lastOrders.get(node);
+      const lastResponse = last?.termKey === toTermKey(request) ? last.response : null;
+      const response =
+        described.state === 'stopped' && lastResponse !== 'stopped'
+          ? await order(request, signal, true)
+          : lastResponse;
+      return {
+        kind: 'ec2',
+        node,
+        shown: described,
+        answered: response instanceof Error ? null : response,
+      };
     },
     test: ({ node }, signal) => power.test(node, signal, site),
   };

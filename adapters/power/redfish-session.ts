@@ -1,13 +1,13 @@
 import * as z from 'zod';
 import type { RedfishPower } from '../../core/config/power.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
-import { call, reachOf, type Reply } from './call.ts';
-import { mostMs, type ReadSecret, type Sightings } from './switch.ts';
-import { Trouble, troubleOf } from './trouble.ts';
+import { call, getAddressScope, type Reply } from './call.ts';
+import { requestTimeoutMs, type ReadSecret, type PowerOnLog } from './switch.ts';
+import { PowerError, toPowerError } from './trouble.ts';
 
 /**
- * Being let in by a management controller. It has few sessions and keeps each for half an hour, so
- * one serves a whole pass, and every one is ended.
+ * Authenticates to a management controller. A controller allows few sessions and keeps each for
+ * half an hour, so one session serves a whole fence pass, and every session is logged out.
  */
 
 export const printable = z
@@ -16,20 +16,20 @@ export const printable = z
   .max(200)
   .regex(/^[\x20-\x7e]+$/);
 
-/** What the parameter holds. */
+/** The content of the SSM parameter. */
 export const redfishSecret = z.strictObject({
-  // A colon would end the name in basic authentication.
+  // In basic authentication, a colon would end the user name.
   user: printable.regex(/^[^:]+$/),
   password: printable,
-  /** Sessions unless the controller knows only the other. */
+  /** Use `basic` only if the controller does not support sessions. */
   auth: z.enum(['session', 'basic']).prefault('session'),
 });
 
 export type RedfishSecret = z.output<typeof redfishSecret>;
 
-const mostBytes = 262_144;
-const logOutMs = durationMs(1_000);
-const sessions = '/redfish/v1/SessionService/Sessions';
+const maxBytes = 262_144;
+const logoutTimeoutMs = durationMs(1_000);
+const sessionsPath = '/redfish/v1/SessionService/Sessions';
 
 export type RedfishRequest = (
   method: 'GET' | 'POST' | 'DELETE',
@@ -40,65 +40,72 @@ export type RedfishRequest = (
 export interface RedfishOptions {
   readonly clock: Clock;
   readonly secret: ReadSecret<RedfishSecret>;
-  readonly sightings: Sightings;
-  /** For tests: this machine alone may be called. */
+  readonly sightings: PowerOnLog;
+  /** For tests: allows only this machine. */
   readonly loopback: boolean;
 }
 
-export const refusedBy = (status: number, what: string): Trouble => {
+export const toStatusError = (status: number, action: string): PowerError => {
   if (status === 401 || status === 403) {
-    return new Trouble('PowerNotAllowed', `the controller refuses ${what} (status ${status})`);
+    return new PowerError('PowerNotAllowed', `the controller refuses ${action} (status ${status})`);
   }
   if (status >= 300 && status < 400) {
-    return new Trouble(
+    return new PowerError(
       'PowerUnusable',
-      `the controller answers ${what} with a redirect, which is not followed`,
+      `the controller answers ${action} with a redirect, which is not followed`,
     );
   }
-  return new Trouble(
+  return new PowerError(
     status >= 500 || status === 429 ? 'PowerUnreachable' : 'PowerUnusable',
-    `the controller answers ${what} with status ${status}`,
+    `the controller answers ${action} with status ${status}`,
   );
 };
 
-/** A path on the controller itself, or null: nothing it says leads anywhere else. */
-export const pathOf = (link: string): string | null =>
+/**
+ * Returns the link if it is a path on the controller itself, or else null. No response can redirect
+ * a request elsewhere.
+ */
+export const toSafePath = (link: string): string | null =>
   /^\/redfish\/v1\/[A-Za-z0-9._~%=:@+/-]{1,280}$/.test(link) && !link.includes('..') ? link : null;
 
-const urlOf = (link: unknown, base: string): URL | null =>
+const parseUrl = (link: unknown, base: string): URL | null =>
   typeof link === 'string' && URL.canParse(link, base) ? new URL(link, base) : null;
 
-const followed: readonly number[] = [301, 307, 308];
+const followedStatuses: readonly number[] = [301, 307, 308];
 
 /**
- * Some controllers know a resource only with a slash at its end, and say so by a redirect. No other
- * one is followed.
+ * Some controllers serve a resource only with a trailing slash, and redirect to it. No other
+ * redirect is followed.
  */
-const withSlash = ({ status, headers }: Reply, asked: string): string | null => {
-  const to = followed.includes(status) ? urlOf(headers.location, asked) : null;
-  const from = new URL(asked);
-  return to?.host === from.host && to.pathname === `${from.pathname}/` && to.search === ''
-    ? `${asked}/`
+const findSlashRedirect = ({ status, headers }: Reply, requestedUrl: string): string | null => {
+  const target = followedStatuses.includes(status)
+    ? parseUrl(headers.location, requestedUrl)
+    : null;
+  const from = new URL(requestedUrl);
+  return target?.host === from.host &&
+    target.pathname === `${from.pathname}/` &&
+    target.search === ''
+    ? `${requestedUrl}/`
     : null;
 };
 
-const created = z.looseObject({ '@odata.id': z.string() });
+const createdSession = z.looseObject({ '@odata.id': z.string() });
 
-const idIn = (body: string): string | undefined => {
+const parseSessionId = (body: string): string | undefined => {
   try {
-    return created.safeParse(JSON.parse(body)).data?.['@odata.id'];
+    return createdSession.safeParse(JSON.parse(body)).data?.['@odata.id'];
   } catch {
     return undefined;
   }
 };
 
 /**
- * Where the new session is ended. Behind another name or address the controller may call itself by
- * its own: only the path counts.
+ * The path at which to log the new session out. Behind a proxy or alias, the controller may return
+ * its own host name, so only the path is used.
  */
-const sessionPath = ({ headers, body }: Reply): string | null => {
-  for (const link of [headers.location, idIn(body)]) {
-    const path = pathOf(urlOf(link, 'https://controller')?.pathname ?? '');
+const findSessionPath = ({ headers, body }: Reply): string | null => {
+  for (const link of [headers.location, parseSessionId(body)]) {
+    const path = toSafePath(parseUrl(link, 'https://controller')?.pathname ?? '');
     if (path !== null && /\/Sessions\/[^/]+\/?$/.test(path)) return path;
   }
   return null;
@@ -107,37 +114,37 @@ const sessionPath = ({ headers, body }: Reply): string | null => {
 interface SessionInput {
   readonly power: RedfishPower;
   readonly signal: AbortSignal;
-  /** The session is kept for the next question of this pass. */
+  /** Keep the session for the next request of this pass. */
   readonly keep: boolean;
 }
 
 interface Session {
   readonly token: string;
-  readonly leave: () => Promise<void>;
+  readonly logOut: () => Promise<void>;
 }
 
-/** The controller has forgotten a session that was kept. */
-class Forgotten extends Error {}
+/** The controller no longer accepts a cached session. */
+class SessionExpired extends Error {}
 
 export class RedfishSessions {
   readonly #options: RedfishOptions;
-  /** Those that nobody uses now, by controller. */
-  readonly #kept = new Map<string, Session>();
-  readonly #busy = new Set<Promise<unknown>>();
+  /** Sessions that are not in use, by controller. */
+  readonly #idle = new Map<string, Session>();
+  readonly #inFlight = new Set<Promise<unknown>>();
 
   constructor(options: RedfishOptions) {
     this.#options = options;
   }
 
-  #requestBy(
+  #createRequest(
     power: RedfishPower,
     auth: Readonly<Record<string, string>>,
     signal: AbortSignal,
   ): RedfishRequest {
     const options = {
-      within: reachOf(power, this.#options.loopback),
+      within: getAddressScope(power, this.#options.loopback),
       fingerprint: power.fingerprint,
-      mostBytes,
+      mostBytes: maxBytes,
       signal,
     };
     const base = power.url.replace(/\/$/, '');
@@ -145,7 +152,7 @@ export class RedfishSessions {
       const headers = {
         accept: 'application/json',
         'odata-version': '4.0',
-        // A state of a while ago would be none.
+        // A cached power state would be worthless.
         'cache-control': 'no-cache',
         ...auth,
         ...(body === undefined ? {} : { 'content-type': 'application/json' }),
@@ -156,8 +163,8 @@ export class RedfishSessions {
           options,
         );
       const reply = await send(`${base}${path}`);
-      const again = withSlash(reply, `${base}${path}`);
-      return again === null ? reply : send(again);
+      const redirect = findSlashRedirect(reply, `${base}${path}`);
+      return redirect === null ? reply : send(redirect);
     };
   }
 
@@ -166,87 +173,93 @@ export class RedfishSessions {
     { user, password }: RedfishSecret,
     signal: AbortSignal,
   ): Promise<Session> {
-    const reply = await this.#requestBy(power, {}, signal)('POST', sessions, {
+    const reply = await this.#createRequest(power, {}, signal)('POST', sessionsPath, {
       UserName: user,
       Password: password,
     });
-    if (reply.status !== 200 && reply.status !== 201) throw refusedBy(reply.status, 'the login');
+    if (reply.status !== 200 && reply.status !== 201)
+      throw toStatusError(reply.status, 'the login');
     const token = reply.headers['x-auth-token'];
     if (typeof token !== 'string' || token === '') {
-      throw new Trouble('PowerUnusable', 'the login gives no token');
+      throw new PowerError('PowerUnusable', 'the login gives no token');
     }
-    const path = sessionPath(reply);
-    const leave = async (): Promise<void> => {
-      const request = this.#requestBy(
+    const path = findSessionPath(reply);
+    const logOut = async (): Promise<void> => {
+      const request = this.#createRequest(
         power,
         { 'x-auth-token': token },
-        this.#options.clock.timeout(logOutMs),
+        this.#options.clock.timeout(logoutTimeoutMs),
       );
       if (path !== null) await request('DELETE', path).catch(() => undefined);
     };
-    return { token, leave };
+    return { token, logOut };
   }
 
-  async #inSession<T>(
-    of: SessionInput,
+  async #runInSession<T>(
+    input: SessionInput,
     secret: RedfishSecret,
     signal: AbortSignal,
-    act: (request: RedfishRequest) => Promise<T>,
+    action: (request: RedfishRequest) => Promise<T>,
   ): Promise<T> {
-    const { power, keep } = of;
-    const name = [power.url, power.parameter, power.fingerprint].join(' ');
-    const kept = this.#kept.get(name);
-    this.#kept.delete(name);
-    const session = kept ?? (await this.#logIn(power, secret, signal));
-    const request = this.#requestBy(power, { 'x-auth-token': session.token }, signal);
+    const { power, keep } = input;
+    const cacheKey = [power.url, power.parameter, power.fingerprint].join(' ');
+    const cached = this.#idle.get(cacheKey);
+    this.#idle.delete(cacheKey);
+    const session = cached ?? (await this.#logIn(power, secret, signal));
+    const request = this.#createRequest(power, { 'x-auth-token': session.token }, signal);
     try {
-      const done = await act(async (method, path, body) => {
+      const result = await action(async (method, path, body) => {
         const reply = await request(method, path, body);
-        if (kept && reply.status === 401) throw new Forgotten();
+        if (cached && reply.status === 401) throw new SessionExpired();
         return reply;
       });
-      if (keep && !this.#kept.has(name)) this.#kept.set(name, session);
-      else await session.leave();
-      return done;
+      if (keep && !this.#idle.has(cacheKey)) this.#idle.set(cacheKey, session);
+      else await session.logOut();
+      return result;
     } catch (error) {
-      await session.leave();
-      if (error instanceof Forgotten) return this.#inSession(of, secret, signal, act);
+      await session.logOut();
+      if (error instanceof SessionExpired) return this.#runInSession(input, secret, signal, action);
       throw error;
     }
   }
 
-  async #within<T>(of: SessionInput, act: (request: RedfishRequest) => Promise<T>): Promise<T> {
-    const signal = AbortSignal.any([of.signal, this.#options.clock.timeout(mostMs)]);
+  async #authenticateAndRun<T>(
+    input: SessionInput,
+    action: (request: RedfishRequest) => Promise<T>,
+  ): Promise<T> {
+    const signal = AbortSignal.any([input.signal, this.#options.clock.timeout(requestTimeoutMs)]);
     try {
-      const secret = await this.#options.secret(of.power.parameter, signal);
-      if (secret.auth === 'session') return await this.#inSession(of, secret, signal, act);
+      const secret = await this.#options.secret(input.power.parameter, signal);
+      if (secret.auth === 'session') return await this.#runInSession(input, secret, signal, action);
       const basic = Buffer.from(`${secret.user}:${secret.password}`).toString('base64');
-      return await act(this.#requestBy(of.power, { authorization: `Basic ${basic}` }, signal));
+      return await action(
+        this.#createRequest(input.power, { authorization: `Basic ${basic}` }, signal),
+      );
     } catch (error) {
-      throw troubleOf(error, 'the controller');
+      throw toPowerError(error, 'the controller');
     }
   }
 
-  /** Does it within a session, which is ended when something goes wrong. @throws Trouble. */
-  async within<T>(of: SessionInput, act: (request: RedfishRequest) => Promise<T>): Promise<T> {
-    const done = this.#within(of, act);
-    const settled = done.catch(() => undefined);
-    this.#busy.add(settled);
+  /** Runs `action` in a session, which is logged out on any error. @throws PowerError. */
+  async run<T>(input: SessionInput, action: (request: RedfishRequest) => Promise<T>): Promise<T> {
+    const result = this.#authenticateAndRun(input, action);
+    const settled = result.catch(() => undefined);
+    this.#inFlight.add(settled);
     try {
-      return await done;
+      return await result;
     } finally {
-      this.#busy.delete(settled);
+      this.#inFlight.delete(settled);
     }
   }
 
   /**
-   * Ends every session, also those of questions that were given up and are still on their way out.
+   * Logs out of every session, including those of abandoned requests that are still in flight.
    * Never rejects.
    */
   async end(): Promise<void> {
-    await Promise.all(this.#busy);
-    const all = [...this.#kept.values()];
-    this.#kept.clear();
-    await Promise.all(all.map((session) => session.leave()));
+    await Promise.all(this.#inFlight);
+    const sessions = [...this.#idle.values()];
+    this.#idle.clear();
+    await Promise.all(sessions.map((session) => session.logOut()));
   }
 }

@@ -6,24 +6,24 @@ import { offStates, type PowerRequest, type PowerReading } from '../../core/safe
 import { durationMs } from '../../core/safety/time.ts';
 import type { Reply } from './call.ts';
 import {
-  pathOf,
+  toSafePath,
   RedfishSessions,
-  refusedBy,
+  toStatusError,
   type RedfishOptions,
   type RedfishRequest,
 } from './redfish-session.ts';
-import { Orders, type Ordered, type PowerSwitch } from './switch.ts';
-import { readJson, Trouble } from './trouble.ts';
+import { OrderTracker, type PowerTarget, type PowerSwitch } from './switch.ts';
+import { parseJson, PowerError } from './trouble.ts';
 
 /**
- * A machine's own management controller, by Redfish (DMTF DSP0266): it cuts the power under the
- * operating system.
+ * Cuts the power below the operating system, through the machine's management controller and
+ * Redfish (DMTF DSP0266).
  */
 
-const stillOffMs = durationMs(1_000);
+const confirmOffDelayMs = durationMs(1_000);
 
 const names = z.array(z.string().max(40)).max(40);
-/** As much of a ComputerSystem as is used; a controller may say more. */
+/** The fields of a ComputerSystem that Baton uses. A controller may return more. */
 export const computerSystem = z.looseObject({
   Id: z.string().max(100),
   UUID: z
@@ -50,35 +50,37 @@ const actionInfo = z.looseObject({
 
 const knownStates: readonly string[] = ['On', 'Off', 'PoweringOn', 'PoweringOff', 'Paused'];
 
-const mostChassis = 10;
-const linked = z.array(z.looseObject({ '@odata.id': z.string().max(300) }));
-const housed = z.looseObject({ Links: z.looseObject({ Chassis: linked.min(1).max(mostChassis) }) });
+const maxChassis = 10;
+const links = z.array(z.looseObject({ '@odata.id': z.string().max(300) }));
+const chassisLinks = z.looseObject({
+  Links: z.looseObject({ Chassis: links.min(1).max(maxChassis) }),
+});
 const chassis = z.looseObject({
   PowerState: z.string().max(40).nullish(),
-  Links: z.looseObject({ ComputerSystems: linked.nullish() }).nullish(),
+  Links: z.looseObject({ ComputerSystems: links.nullish() }).nullish(),
 });
 
-/** @throws Trouble. */
-export const readAsRedfish = <S extends z.ZodType>(
+/** @throws PowerError. */
+export const parseRedfish = <S extends z.ZodType>(
   body: string,
   schema: S,
-  what: string,
-): z.output<S> => readJson(body, schema, { what, wanted: 'as Redfish has it' });
+  subject: string,
+): z.output<S> => parseJson(body, schema, { subject, expected: 'as Redfish has it' });
 
 const systemPath = ({ system }: RedfishPower): string => `/redfish/v1/Systems/${system}`;
 
-interface Talk {
+interface Connection {
   readonly power: RedfishPower;
   readonly request: RedfishRequest;
 }
 
-/** The system, when it is the configured one. @throws Trouble. */
-const systemOf = async ({ power, request }: Talk): Promise<ComputerSystem> => {
+/** Fetches the system, and verifies that it is the configured one. @throws PowerError. */
+const fetchSystem = async ({ power, request }: Connection): Promise<ComputerSystem> => {
   const reply = await request('GET', systemPath(power));
-  if (reply.status !== 200) throw refusedBy(reply.status, 'the question for the system');
-  const system = readAsRedfish(reply.body, computerSystem, 'the system');
+  if (reply.status !== 200) throw toStatusError(reply.status, 'the question for the system');
+  const system = parseRedfish(reply.body, computerSystem, 'the system');
   if (system.Id !== power.system || system.UUID !== power.uuid) {
-    throw new Trouble(
+    throw new PowerError(
       'PowerOtherMachine',
       `the system there is another one than ${power.system} with UUID ${power.uuid}`,
     );
@@ -86,71 +88,74 @@ const systemOf = async ({ power, request }: Talk): Promise<ComputerSystem> => {
   return system;
 };
 
-/** The types of reset that are listed elsewhere; undefined when they are not. @throws Trouble. */
-const resetsIn = async (
+/**
+ * The reset types in a separate ActionInfo resource; undefined if there is none. @throws
+ * PowerError.
+ */
+const fetchResetTypes = async (
   request: RedfishRequest,
   info: string | undefined,
 ): Promise<readonly string[] | null | undefined> => {
   if (info === undefined) return undefined;
-  const path = pathOf(info);
-  if (path === null) throw new Trouble('PowerUnusable', 'it describes its reset elsewhere');
+  const path = toSafePath(info);
+  if (path === null) throw new PowerError('PowerUnusable', 'it describes its reset elsewhere');
   const reply = await request('GET', path);
   if (reply.status === 404) return undefined;
-  if (reply.status !== 200) throw refusedBy(reply.status, 'the question for its resets');
-  return readAsRedfish(reply.body, actionInfo, 'the list of its resets').Parameters.find(
+  if (reply.status !== 200) throw toStatusError(reply.status, 'the question for its resets');
+  return parseRedfish(reply.body, actionInfo, 'the list of its resets').Parameters.find(
     ({ Name }) => Name === 'ResetType',
   )?.AllowableValues;
 };
 
 /**
- * Where a reset is ordered, if it can cut the power at once. A controller should list its types of
- * reset and need not: without a list ForceOff is tried, and the state shows what came of it.
- * @throws Trouble.
+ * The reset URL, if it can cut the power immediately. A controller need not list its reset types.
+ * Without a list, ForceOff is tried, and the power state shows whether it worked.
+ * @throws PowerError.
  */
-const targetOf = async (
-  { power, request }: Talk,
+const findResetTarget = async (
+  { power, request }: Connection,
   system: ComputerSystem,
 ): Promise<{ target: string; listed: boolean }> => {
   const reset = system.Actions['#ComputerSystem.Reset'];
-  const own = `${systemPath(power)}/Actions/ComputerSystem.Reset`;
-  if (reset.target !== own && reset.target !== `${own}/`) {
-    throw new Trouble('PowerUnusable', 'the reset it offers is of another system');
+  const expectedTarget = `${systemPath(power)}/Actions/ComputerSystem.Reset`;
+  if (reset.target !== expectedTarget && reset.target !== `${expectedTarget}/`) {
+    throw new PowerError('PowerUnusable', 'the reset it offers is of another system');
   }
   const allowed =
     reset['ResetType@Redfish.AllowableValues'] ??
-    (await resetsIn(request, reset['@Redfish.ActionInfo']));
+    (await fetchResetTypes(request, reset['@Redfish.ActionInfo']));
   const listed = allowed !== null && allowed !== undefined && allowed.length > 0;
   if (listed && !allowed.includes('ForceOff')) {
-    throw new Trouble('PowerUnusable', 'it offers no ForceOff');
+    throw new PowerError('PowerUnusable', 'it offers no ForceOff');
   }
   return { target: reset.target, listed };
 };
 
 /**
- * The power of the chassis that belongs to this system alone: one that holds other systems too
- * stays on with them. Null when none tells it.
- * @throws Trouble.
+ * The power state of the chassis that holds only this system, or null if none reports one. A shared
+ * chassis stays on for its other systems.
+ * @throws PowerError.
  */
-const chassisPower = async (
-  { power, request }: Talk,
+const fetchChassisPower = async (
+  { power, request }: Connection,
   system: ComputerSystem,
 ): Promise<string | null> => {
   const states: string[] = [];
-  for (const { '@odata.id': link } of housed.safeParse(system).data?.Links.Chassis ?? []) {
-    const path = pathOf(link);
+  for (const { '@odata.id': link } of chassisLinks.safeParse(system).data?.Links.Chassis ?? []) {
+    const path = toSafePath(link);
     if (path === null) return null;
     const reply = await request('GET', path);
     if (reply.status !== 200) return null;
-    const { PowerState: state, Links: inside } = readAsRedfish(reply.body, chassis, 'the chassis');
-    const others = (inside?.ComputerSystems ?? []).filter(
-      (one) => one['@odata.id'].replace(/\/$/, '') !== systemPath(power),
+    const { PowerState: state, Links: contents } = parseRedfish(reply.body, chassis, 'the chassis');
+    const others = (contents?.ComputerSystems ?? []).filter(
+      (member) => member['@odata.id'].replace(/\/$/, '') !== systemPath(power),
     );
     if (others.length === 0 && state) states.push(state);
   }
   return states.find((state) => state !== offStates.redfish) ?? states[0] ?? null;
 };
 
-const refusal = z.looseObject({
+const errorBody = z.looseObject({
   error: z.looseObject({
     '@Message.ExtendedInfo': z.array(
       z.looseObject({ MessageId: z.string().nullish(), MessageID: z.string().nullish() }),
@@ -159,17 +164,16 @@ const refusal = z.looseObject({
 });
 
 /**
- * Whether an order was refused because there is no power to cut. A controller of HPE says so with
- * status 400, which is also the answer to an order that it does not understand: then its own name
- * for the reason decides.
+ * Whether an order was refused because the power is already off. HPE controllers report that with
+ * status 400, which they also use for a malformed order, so their message id decides.
  */
-const isIdle = ({ status, body }: Reply): boolean => {
+const isAlreadyOffError = ({ status, body }: Reply): boolean => {
   if (status === 409) return true;
   if (status !== 400) return false;
   try {
-    const told = readAsRedfish(body, refusal, 'the refusal').error['@Message.ExtendedInfo'];
-    return told.some(({ MessageId: id, MessageID: old }) =>
-      (id ?? old ?? '').endsWith('.InvalidOperationForSystemState'),
+    const messages = parseRedfish(body, errorBody, 'the refusal').error['@Message.ExtendedInfo'];
+    return messages.some(({ MessageId: id, MessageID: legacyId }) =>
+      (id ?? legacyId ?? '').endsWith('.InvalidOperationForSystemState'),
     );
   } catch {
     return false;
@@ -178,39 +182,39 @@ const isIdle = ({ status, body }: Reply): boolean => {
 
 export class Redfish implements PowerSwitch<RedfishPower> {
   readonly #options: RedfishOptions;
-  readonly #orders: Orders;
+  readonly #orders: OrderTracker;
   readonly #sessions: RedfishSessions;
 
   constructor(options: RedfishOptions) {
     this.#options = options;
-    this.#orders = new Orders(options);
+    this.#orders = new OrderTracker(options);
     this.#sessions = new RedfishSessions(options);
   }
 
-  #within<T>(
+  #withConnection<T>(
     power: RedfishPower,
     signal: AbortSignal,
-    act: (talk: Talk) => Promise<T>,
+    action: (connection: Connection) => Promise<T>,
     keep = true,
   ): Promise<T> {
-    return this.#sessions.within({ power, signal, keep }, (request) => act({ power, request }));
+    return this.#sessions.run({ power, signal, keep }, (request) => action({ power, request }));
   }
 
   async off(ask: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<boolean> {
-    if (this.#orders.isYoung(ask)) return true;
+    if (this.#orders.isRecent(ask)) return true;
     try {
-      await this.#within(ask.power, signal, async (talk) => {
-        const system = await systemOf(talk);
-        if (system.PowerState !== 'Off') await this.#orders.sawOn(ask, signal);
-        if (system.PowerState === 'Off' && this.#orders.taken(ask)) return;
-        const { target } = await targetOf(talk, system);
-        const reply = await talk.request('POST', target, { ResetType: 'ForceOff' });
-        // 202 is a task of the controller: what came of it is seen in the state.
-        const idle = system.PowerState === 'Off' && isIdle(reply);
-        if (![200, 202, 204].includes(reply.status) && !idle) {
-          throw refusedBy(reply.status, 'the order');
+      await this.#withConnection(ask.power, signal, async (connection) => {
+        const system = await fetchSystem(connection);
+        if (system.PowerState !== 'Off') await this.#orders.recordOn(ask, signal);
+        if (system.PowerState === 'Off' && this.#orders.wasAccepted(ask)) return;
+        const { target } = await findResetTarget(connection, system);
+        const reply = await connection.request('POST', target, { ResetType: 'ForceOff' });
+        // 202 means that the controller started a task. The power state shows its result.
+        const isAlreadyOff = system.PowerState === 'Off' && isAlreadyOffError(reply);
+        if (![200, 202, 204].includes(reply.status) && !isAlreadyOff) {
+          throw toStatusError(reply.status, 'the order');
         }
-        this.#orders.note(ask);
+        this.#orders.recordOrder(ask);
       });
       return true;
     } catch (cause) {
@@ -226,32 +230,32 @@ export class Redfish implements PowerSwitch<RedfishPower> {
   }
 
   /**
-   * A chassis that had power in this term and has none now: so has the system in it, whatever was
-   * said of that one before.
+   * True if the chassis had power in this term and has none now. The system in it is then off too,
+   * whatever was reported for it earlier.
    */
-  async #wentOff(of: Ordered, power: string, signal: AbortSignal): Promise<boolean> {
-    if (power === 'Off') return this.#orders.wasOn(of, signal);
-    await this.#orders.sawOn(of, signal);
+  async #wentOff(subject: PowerTarget, power: string, signal: AbortSignal): Promise<boolean> {
+    if (power === 'Off') return this.#orders.wasOn(subject, signal);
+    await this.#orders.recordOn(subject, signal);
     return false;
   }
 
-  async state(ask: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<PowerReading> {
-    const { node, power } = ask;
+  async state(target: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<PowerReading> {
+    const { node, power } = target;
     try {
-      return await this.#within(power, signal, async (talk) => {
-        let system = await systemOf(talk);
-        // What is off stays off: one look may meet a controller that has not yet seen the machine
-        // start.
+      return await this.#withConnection(power, signal, async (connection) => {
+        let system = await fetchSystem(connection);
+        // Read twice, because a single read may come before the controller has noticed a start.
         if (system.PowerState === 'Off') {
-          await this.#options.clock.sleep(stillOffMs, signal);
-          system = await systemOf(talk);
+          await this.#options.clock.sleep(confirmOffDelayMs, signal);
+          system = await fetchSystem(connection);
         }
         const { PowerState: state, Id, UUID: uuid } = system;
-        if (state !== 'Off') await this.#orders.sawOn(ask, signal);
-        const wasOn = await this.#orders.wasOn(ask, signal);
-        const own = wasOn ? null : await chassisPower(talk, system);
-        const went =
-          own !== null && (await this.#wentOff({ ...ask, part: 'chassis' }, own, signal));
+        if (state !== 'Off') await this.#orders.recordOn(target, signal);
+        const wasOn = await this.#orders.wasOn(target, signal);
+        const chassisState = wasOn ? null : await fetchChassisPower(connection, system);
+        const chassisWentOff =
+          chassisState !== null &&
+          (await this.#wentOff({ ...target, part: 'chassis' }, chassisState, signal));
         return {
           kind: 'redfish',
           node,
@@ -259,8 +263,8 @@ export class Redfish implements PowerSwitch<RedfishPower> {
           system: Id,
           uuid,
           state,
-          wasOn: wasOn || went,
-          chassis: own,
+          wasOn: wasOn || chassisWentOff,
+          chassis: chassisState,
         };
       });
     } catch (error) {
@@ -269,11 +273,11 @@ export class Redfish implements PowerSwitch<RedfishPower> {
   }
 
   async test({ power }: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<PowerTest> {
-    const look = async (talk: Talk): Promise<PowerTest> => {
-      const system = await systemOf(talk);
-      const { listed } = await targetOf(talk, system);
+    const inspect = async (connection: Connection): Promise<PowerTest> => {
+      const system = await fetchSystem(connection);
+      const { listed } = await findResetTarget(connection, system);
       if (!knownStates.includes(system.PowerState)) {
-        throw new Trouble('PowerUnusable', 'it knows no state of its power');
+        throw new PowerError('PowerUnusable', 'it knows no state of its power');
       }
       const restores =
         system.PowerRestorePolicy === 'AlwaysOn' || system.PowerRestorePolicy === 'LastState';
@@ -290,9 +294,9 @@ export class Redfish implements PowerSwitch<RedfishPower> {
       };
     };
     try {
-      return await this.#within(power, signal, look, false);
+      return await this.#withConnection(power, signal, inspect, false);
     } catch (error) {
-      const { code, message } = error as Trouble;
+      const { code, message } = error as PowerError;
       return { works: false, code, how: `Redfish: ${message}.` };
     }
   }

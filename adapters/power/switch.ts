@@ -3,128 +3,134 @@ import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { PowerRequest, PowerReading } from '../../core/safety/power-proof.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 
-/** The one small shape that everything has which can cut a node's power. */
+/** The interface of everything that can cut a node's power. */
 export interface PowerSwitch<P extends PowerConfig = PowerConfig> {
   /**
    * Orders the power to be cut.
-   * @returns whether an order of this term was taken by now, or there is nothing left to cut.
-   * @throws BatonError PowerFailed; it may have happened all the same.
+   * @returns true if an order in this term has been accepted, or if there is nothing left to cut.
+   * @throws BatonError PowerFailed. The power may have been cut anyway.
    */
-  off(ask: PowerRequest<P>, signal: AbortSignal): Promise<boolean>;
-  /** What is said of the power now, and of which machine. Never rejects: trouble is `unknown`. */
-  state(ask: PowerRequest<P>, signal: AbortSignal): Promise<PowerReading>;
+  off(target: PowerRequest<P>, signal: AbortSignal): Promise<boolean>;
   /**
-   * Shows, without stopping anything, that the power could be cut and its state be known. Never
+   * The reported power state, and which machine it refers to. Never rejects: an error gives
+   * `unknown`.
+   */
+  state(target: PowerRequest<P>, signal: AbortSignal): Promise<PowerReading>;
+  /**
+   * Checks, without stopping anything, that the power could be cut and its state read. Never
    * rejects.
    */
-  test(ask: PowerRequest<P>, signal: AbortSignal): Promise<PowerTest>;
-  /** Ends what was kept open between the questions of one pass. Never rejects. */
+  test(target: PowerRequest<P>, signal: AbortSignal): Promise<PowerTest>;
+  /** Closes whatever was kept open between the requests of one pass. Never rejects. */
   end?(): Promise<void>;
 }
 
-/** What is not EC2: the function that has no account there works with these. */
+/** The kinds other than EC2. They are used by the function that has no EC2 permissions. */
 export type RemoteKind = Exclude<PowerConfig['kind'], 'ec2'>;
 export type RemoteSwitches = {
   readonly [K in RemoteKind]: PowerSwitch<Extract<PowerConfig, { kind: K }>>;
 };
 
-/** At the end of a pass. Never rejects. */
+/** Call at the end of a pass. Never rejects. */
 export const endAll = async (switches: RemoteSwitches): Promise<void> => {
   await Promise.all([switches.redfish.end?.(), switches.webhook.end?.()]);
 };
 
 /**
- * Reads one secret of the stack by its name.
+ * Reads one of the stack's secrets by name.
  * @throws BatonError ConfigInvalid or WorkflowFailed.
  */
 export type ReadSecret<T> = (name: string, signal: AbortSignal) => Promise<T>;
 
-export const orderAgainMs = durationMs(5_000);
-/** All of one question: a controller that is slow to let in takes some seconds. */
-export const mostMs = durationMs(6_000);
+export const repeatOrderMs = durationMs(5_000);
+/** Timeout for an entire query, including a slow login, which can take seconds. */
+export const requestTimeoutMs = durationMs(6_000);
 
-export type Ordered = Pick<PowerRequest, 'validator' | 'node' | 'term'> & {
-  /** What the machine stands in has a power of its own. */
+export type PowerTarget = Pick<PowerRequest, 'validator' | 'node' | 'term'> & {
+  /** The chassis has its own power state. */
   readonly part?: 'chassis';
 };
-const nameOf = ({ validator, node, term, part }: Ordered): string =>
+const toKey = ({ validator, node, term, part }: PowerTarget): string =>
   `${validator}/${node}/${term}` + (part ?? '');
 
 /**
- * That a machine was called anything but off since its term was taken: what another pass saw,
- * perhaps in another process.
+ * Records that a machine was reported as anything but off since its term was taken. Shared between
+ * passes, which may run in different processes.
  */
-export interface Sightings {
-  note(of: Ordered, signal: AbortSignal): Promise<void>;
-  has(of: Ordered, signal: AbortSignal): Promise<boolean>;
+export interface PowerOnLog {
+  record(target: PowerTarget, signal: AbortSignal): Promise<void>;
+  has(target: PowerTarget, signal: AbortSignal): Promise<boolean>;
 }
 
-interface KnownOrder {
-  /** When the last order was taken. */
+interface TrackedOrder {
+  /** When the last order was accepted. */
   readonly atMs: SteadyMs | null;
   readonly wasOn: boolean;
 }
 
-/**
- * So many failovers may go through one function at once before what is known of the oldest is
- * forgotten.
- */
-const mostKnown = 100;
+/** How many concurrent failovers one function instance tracks before it evicts the oldest. */
+const maxTracked = 100;
 
 /**
- * The orders to cut power that were taken: a controller that is busy with one refuses the next. And
- * what was said of the power since the term was taken.
+ * Tracks accepted power-off orders, because a controller that is busy with one refuses the next.
+ * Also tracks whether the power was seen on in this term.
  */
-export class Orders {
+export class OrderTracker {
   readonly #clock: Clock;
-  readonly #sightings: Sightings;
-  readonly #known = new Map<string, KnownOrder>();
+  readonly #sightings: PowerOnLog;
+  readonly #tracked = new Map<string, TrackedOrder>();
 
-  constructor({ clock, sightings }: { readonly clock: Clock; readonly sightings: Sightings }) {
+  constructor({ clock, sightings }: { readonly clock: Clock; readonly sightings: PowerOnLog }) {
     this.#clock = clock;
     this.#sightings = sightings;
   }
 
-  #set(ask: Ordered, change: Partial<KnownOrder>): void {
-    const name = nameOf(ask);
-    const before = this.#known.get(name) ?? { atMs: null, wasOn: false };
-    this.#known.delete(name);
-    this.#known.set(name, { ...before, ...change });
-    const [oldest] = this.#known.keys();
-    if (this.#known.size > mostKnown && oldest !== undefined) this.#known.delete(oldest);
+  #set(target: PowerTarget, change: Partial<TrackedOrder>): void {
+    const key = toKey(target);
+    const previous = this.#tracked.get(key) ?? { atMs: null, wasOn: false };
+    this.#tracked.delete(key);
+    this.#tracked.set(key, { ...previous, ...change });
+    const [oldest] = this.#tracked.keys();
+    if (this.#tracked.size > maxTracked && oldest !== undefined) this.#tracked.delete(oldest);
   }
 
-  #takenAt(ask: Ordered): SteadyMs | null {
-    return this.#known.get(nameOf(ask))?.atMs ?? null;
+  #acceptedAt(target: PowerTarget): SteadyMs | null {
+    return this.#tracked.get(toKey(target))?.atMs ?? null;
   }
 
-  /** True when one of exactly this term and node was taken. */
-  taken(ask: Ordered): boolean {
-    return this.#takenAt(ask) !== null;
+  /** True if an order for exactly this term and node was accepted. */
+  wasAccepted(target: PowerTarget): boolean {
+    return this.#acceptedAt(target) !== null;
   }
 
-  /** True when it is so young that it need not be given again. */
-  isYoung(ask: Ordered): boolean {
-    const atMs = this.#takenAt(ask);
-    return atMs !== null && elapsedMs(atMs, this.#clock.steadyMs()) < orderAgainMs;
+  /** True if the last order is too recent to need repeating. */
+  isRecent(target: PowerTarget): boolean {
+    const atMs = this.#acceptedAt(target);
+    return atMs !== null && elapsedMs(atMs, this.#clock.steadyMs()) < repeatOrderMs;
   }
 
-  note(ask: Ordered): void {
-    this.#set(ask, { atMs: this.#clock.steadyMs() });
+  recordOrder(target: PowerTarget): void {
+    this.#set(target, { atMs: this.#clock.steadyMs() });
   }
 
-  /** The power was called anything but off. That it cannot be stored holds up no order. */
-  async sawOn(ask: Ordered, signal: AbortSignal): Promise<void> {
-    if (this.#known.get(nameOf(ask))?.wasOn) return;
-    this.#set(ask, { wasOn: true });
-    await this.#sightings.note(ask, signal).catch(() => undefined);
+  /**
+   * Records that the power was reported as anything but off. A failure to store that does not delay
+   * the order.
+   */
+  async recordOn(target: PowerTarget, signal: AbortSignal): Promise<void> {
+    if (this.#tracked.get(toKey(target))?.wasOn) return;
+    this.#set(target, { wasOn: true });
+    await this.#sightings.record(target, signal).catch(() => undefined);
   }
 
-  /** Whether it was called anything but off in this term. What cannot be read was not. */
-  async wasOn(ask: Ordered, signal: AbortSignal): Promise<boolean> {
-    if (this.#known.get(nameOf(ask))?.wasOn) return true;
-    const found = await this.#sightings.has(ask, signal).catch(() => false);
-    if (found) this.#set(ask, { wasOn: true });
-    return found;
+  /**
+   * Whether the power was reported as anything but off in this term. False if the record cannot be
+   * read.
+   */
+  async wasOn(target: PowerTarget, signal: AbortSignal): Promise<boolean> {
+    if (this.#tracked.get(toKey(target))?.wasOn) return true;
+    const wasOn = await this.#sightings.has(target, signal).catch(() => false);
+    if (wasOn) this.#set(target, { wasOn: true });
+    return wasOn;
   }
 }

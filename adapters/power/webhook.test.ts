@@ -2,11 +2,11 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
-import { signatureOf } from '../alerts/webhook.ts';
+import { signWebhook } from '../alerts/webhook.ts';
 import { cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../../test/support/power-hook.ts';
 import { SeenOn } from '../../test/support/sightings.ts';
-import { readAnswer, WebhookSwitch } from './webhook.ts';
+import { parseResponse, WebhookSwitch } from './webhook.ts';
 
 /**
  * The real client against a real TLS server, also when it lies, repeats itself or is somebody else.
@@ -242,15 +242,15 @@ describe('secrets', () => {
       state: 'off',
     });
     const headers = { 'webhook-id': 'msg_1.answer', 'webhook-timestamp': '7' };
-    const signed = signatureOf(secretOne, { id: 'msg_1.answer', seconds: 7, body });
+    const signed = signWebhook(secretOne, { id: 'msg_1.answer', seconds: 7, body });
     const reply = {
       status: 200,
       headers: { ...headers, 'webhook-signature': `v1,AAAA ${signed}` },
       body,
     };
-    expect(readAnswer(reply, { secrets: [secretOne], id: 'msg_1' }).state).toBe('off');
-    expect(() => readAnswer(reply, { secrets: [secretOne], id: 'msg_2' })).toThrow('not signed');
-    expect(() => readAnswer(reply, { secrets: [secretTwo], id: 'msg_1' })).toThrow('not signed');
+    expect(parseResponse(reply, { secrets: [secretOne], id: 'msg_1' }).state).toBe('off');
+    expect(() => parseResponse(reply, { secrets: [secretOne], id: 'msg_2' })).toThrow('not signed');
+    expect(() => parseResponse(reply, { secrets: [secretTwo], id: 'msg_1' })).toThrow('not signed');
   });
 });
 

@@ -10,196 +10,222 @@ import {
   type PowerSubject,
 } from '../../core/safety/power-proof.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import { signatureOf, webhookSecrets } from '../alerts/webhook.ts';
-import { call, reachOf, type Reply } from './call.ts';
-import { mostMs, Orders, type PowerSwitch, type ReadSecret, type Sightings } from './switch.ts';
-import { readJson, Trouble, troubleOf } from './trouble.ts';
+import { signWebhook, webhookSecrets } from '../alerts/webhook.ts';
+import { call, getAddressScope, type Reply } from './call.ts';
+import {
+  requestTimeoutMs,
+  OrderTracker,
+  type PowerSwitch,
+  type ReadSecret,
+  type PowerOnLog,
+} from './switch.ts';
+import { parseJson, PowerError, toPowerError } from './trouble.ts';
 
 /**
- * Anything that can cut the power: a question signed by the scheme of Standard Webhooks, and an
- * answer signed by the same secret.
+ * Cuts the power through any webhook. Requests are signed with the Standard Webhooks scheme, and
+ * responses with the same secret.
  */
 
-const mostBytes = 4_096;
+const maxBytes = 4_096;
 const nonceBytes = 16;
-const mostSignatures = 10;
+const maxSignatures = 10;
 
-/** What the parameter holds: two secrets while one replaces the other. */
+/** The content of the SSM parameter. It holds two secrets during a rotation. */
 export const webhookPowerSecret = z.strictObject({ secrets: webhookSecrets });
 export type WebhookPowerSecret = z.output<typeof webhookPowerSecret>;
 
-const words = z.string().min(1).max(100);
+const shortText = z.string().min(1).max(100);
 /**
- * What the receiver answers. Its `type` is none of a question: a question sent back is no answer.
+ * The receiver's response. Its `type` differs from every request's, so an echoed request is not a
+ * valid response.
  */
-export const fenceAnswer = z.strictObject({
+export const fenceResponse = z.strictObject({
   type: z.literal('fence.answer'),
-  validator: words,
-  node: words,
+  validator: shortText,
+  node: shortText,
   term: z.number().int().min(1),
-  nonce: words,
-  /** `off` alone counts. */
+  nonce: shortText,
+  /** Only `off` counts as proof. */
   state: z.enum(['on', 'off', 'unknown']),
-  /** To `fence.test`: whether it could cut the power now. */
+  /** For `fence.test`: whether it could cut the power now. */
   able: z.boolean().optional(),
 });
-export type FenceAnswer = z.output<typeof fenceAnswer>;
+export type FenceResponse = z.output<typeof fenceResponse>;
 
-export type FenceQuestion = 'fence.off' | 'fence.state' | 'fence.test';
+export type FenceRequestType = 'fence.off' | 'fence.state' | 'fence.test';
 
-const one = (header: string | string[] | undefined): string =>
+const singleHeader = (header: string | string[] | undefined): string =>
   typeof header === 'string' ? header : '';
 
-const isSame = (a: string, b: string): boolean => {
+const equalsConstantTime = (a: string, b: string): boolean => {
   const left = Buffer.from(a);
   const right = Buffer.from(b);
   return left.length === right.length && timingSafeEqual(left, right);
 };
 
 /**
- * Whether one of the signatures is made with one of the secrets over exactly this answer. Its
- * second is signed, and compared with no clock.
+ * Whether any of the signatures matches exactly this response under any of the secrets. The
+ * timestamp is signed, but is not compared with a clock.
  */
 const isSigned = (
   { headers, body }: Pick<Reply, 'headers' | 'body'>,
   secrets: readonly string[],
   id: string,
 ): boolean => {
-  const given = one(headers['webhook-id']);
-  const seconds = one(headers['webhook-timestamp']);
-  if (given !== id || !/^\d{1,12}$/.test(seconds)) return false;
-  const signatures = one(headers['webhook-signature']).split(' ').slice(0, mostSignatures);
+  const responseId = singleHeader(headers['webhook-id']);
+  const seconds = singleHeader(headers['webhook-timestamp']);
+  if (responseId !== id || !/^\d{1,12}$/.test(seconds)) return false;
+  const signatures = singleHeader(headers['webhook-signature']).split(' ').slice(0, maxSignatures);
   const expected = secrets.map((secret) =>
-    signatureOf(secret, { id, seconds: Number(seconds), body }),
+    signWebhook(secret, { id, seconds: Number(seconds), body }),
   );
-  return expected.some((made) => signatures.some((signature) => isSame(signature, made)));
+  return expected.some((valid) =>
+    signatures.some((signature) => equalsConstantTime(signature, valid)),
+  );
 };
 
-/** Each question has a name of its own; the answer is signed under `ID.answer`. */
-export const answerId = (id: string): string => `${id}.answer`;
+/** Each request has a unique id, and its response is signed under `ID.answer`. */
+export const toResponseId = (id: string): string => `${id}.answer`;
 
-/** What a signed answer says. @throws Trouble for anything else. */
-export const readAnswer = (
+/** Verifies and parses a signed response. @throws PowerError for anything else. */
+export const parseResponse = (
   reply: Reply,
-  of: { readonly secrets: readonly string[]; readonly id: string },
-): FenceAnswer => {
+  expected: { readonly secrets: readonly string[]; readonly id: string },
+): FenceResponse => {
   if (reply.status === 401 || reply.status === 403) {
-    throw new Trouble('PowerNotAllowed', `it refuses the signature (status ${reply.status})`);
+    throw new PowerError('PowerNotAllowed', `it refuses the signature (status ${reply.status})`);
   }
   if (reply.status !== 200) {
-    throw new Trouble(
+    throw new PowerError(
       reply.status >= 500 ? 'PowerUnreachable' : 'PowerUnusable',
       `it answers with status ${reply.status}`,
     );
   }
-  if (!isSigned(reply, of.secrets, answerId(of.id))) {
-    throw new Trouble('PowerNotAllowed', 'its answer is not signed with the secret');
+  if (!isSigned(reply, expected.secrets, toResponseId(expected.id))) {
+    throw new PowerError('PowerNotAllowed', 'its answer is not signed with the secret');
   }
-  return readJson(reply.body, fenceAnswer, { what: 'its answer', wanted: 'as it must be' });
+  return parseJson(reply.body, fenceResponse, { subject: 'its answer', expected: 'as it must be' });
 };
 
 export interface WebhookOptions {
   readonly clock: Clock;
   readonly randomHex: (bytes: number) => string;
   readonly secret: ReadSecret<WebhookPowerSecret>;
-  readonly sightings: Sightings;
-  /** For tests: this machine alone may be called. */
+  readonly sightings: PowerOnLog;
+  /** For tests: allows only this machine. */
   readonly loopback: boolean;
 }
 
-const isAbout = (asked: PowerSubject, answered: PowerSubject): boolean =>
-  asked.nonce === answered.nonce &&
-  asked.node === answered.node &&
-  asked.validator === answered.validator &&
-  asked.term === answered.term;
+const isAbout = (requested: PowerSubject, response: PowerSubject): boolean =>
+  requested.nonce === response.nonce &&
+  requested.node === response.node &&
+  requested.validator === response.validator &&
+  requested.term === response.term;
 
 export class WebhookSwitch implements PowerSwitch<WebhookPower> {
   readonly #options: WebhookOptions;
-  readonly #orders: Orders;
+  readonly #orders: OrderTracker;
 
   constructor(options: WebhookOptions) {
     this.#options = options;
-    this.#orders = new Orders(options);
+    this.#orders = new OrderTracker(options);
   }
 
-  /** @throws Trouble. */
-  async #ask(
-    type: FenceQuestion,
-    ask: PowerRequest<WebhookPower>,
-    outer: AbortSignal,
-  ): Promise<{ asked: PowerSubject; answered: FenceAnswer }> {
+  /** @throws PowerError. */
+  async #send(
+    type: FenceRequestType,
+    target: PowerRequest<WebhookPower>,
+    callerSignal: AbortSignal,
+  ): Promise<{ asked: PowerSubject; answered: FenceResponse }> {
     const { clock, randomHex, secret, loopback } = this.#options;
-    const { power, validator, node, term } = ask;
-    const signal = AbortSignal.any([outer, clock.timeout(mostMs)]);
+    const { power, validator, node, term } = target;
+    const signal = AbortSignal.any([callerSignal, clock.timeout(requestTimeoutMs)]);
     try {
       const { secrets } = await secret(power.parameter, signal);
-      // A new one for each question, so that no earlier answer fits, be it of this very term.
-      const asked = { validator, node, term, nonce: randomHex(nonceBytes) };
-      const at = clock.epochMs();
-      const id = `msg_${asked.nonce}`;
-      const seconds = Math.floor(at / 1_000);
-      const body = JSON.stringify({ type, ...asked, at: new Date(at).toISOString() });
+      // A new nonce for each request, so that no earlier response can be replayed, even within this
+      // term.
+      const requested = { validator, node, term, nonce: randomHex(nonceBytes) };
+      const nowMs = clock.epochMs();
+      const id = `msg_${requested.nonce}`;
+      const seconds = Math.floor(nowMs / 1_000);
+      const body = JSON.stringify({ type, ...requested, at: new Date(nowMs).toISOString() });
       const headers = {
         'content-type': 'application/json',
         'user-agent': 'Baton',
         'webhook-id': id,
         'webhook-timestamp': String(seconds),
         'webhook-signature': secrets
-          .map((one) => signatureOf(one, { id, seconds, body }))
+          .map((key) => signWebhook(key, { id, seconds, body }))
           .join(' '),
       };
       const reply = await call(
         { url: power.url, method: 'POST', headers, body },
-        { within: reachOf(power, loopback), fingerprint: power.fingerprint, mostBytes, signal },
+        {
+          scope: getAddressScope(power, loopback),
+          fingerprint: power.fingerprint,
+          maxBytes,
+          signal,
+        },
       );
-      return { asked, answered: readAnswer(reply, { secrets, id }) };
+      return { asked: requested, answered: parseResponse(reply, { secrets, id }) };
     } catch (error) {
-      throw troubleOf(error, 'it');
+      throw toPowerError(error, 'it');
     }
   }
 
   /**
-   * What the answer says of the state is not believed: the receiver may have taken the order and
-   * not yet done it.
+   * Ignores the state in the response, because the receiver may have accepted the order without
+   * carrying it out yet.
    */
-  async off(ask: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<boolean> {
-    if (this.#orders.isYoung(ask)) return true;
+  async off(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<boolean> {
+    if (this.#orders.isRecent(target)) return true;
     try {
-      // What it says before tells later whether the power has gone off, or was called off all
+      // Read the state first. It shows later whether the power went off, or was reported off all
       // along.
-      if (!this.#orders.taken(ask) && (await this.state(ask, signal)).kind === 'unknown') {
-        throw new Trouble('PowerUnreachable', 'it does not tell the state of the power');
+      if (
+        !this.#orders.wasAccepted(target) &&
+        (await this.state(target, signal)).kind === 'unknown'
+      ) {
+        throw new PowerError('PowerUnreachable', 'it does not tell the state of the power');
       }
-      const { asked, answered } = await this.#ask('fence.off', ask, signal);
-      if (!isAbout(asked, answered)) {
-        throw new Trouble('PowerOtherMachine', 'its answer is about something else');
+      const { asked: requested, answered: response } = await this.#send(
+        'fence.off',
+        target,
+        signal,
+      );
+      if (!isAbout(requested, response)) {
+        throw new PowerError('PowerOtherMachine', 'its answer is about something else');
       }
-      this.#orders.note(ask);
+      this.#orders.recordOrder(target);
       return true;
     } catch (cause) {
       throw new BatonError(
         'PowerFailed',
-        `the webhook did not take the order to cut the power of ${ask.node}: ${(cause as Error).message}`,
+        `the webhook did not take the order to cut the power of ${target.node}: ${(cause as Error).message}`,
         {
           cause,
-          fix: `baton fence-test ${ask.validator}`,
+          fix: `baton fence-test ${target.validator}`,
         },
       );
     }
   }
 
-  async state(ask: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerReading> {
+  async state(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerReading> {
     try {
-      const { asked, answered } = await this.#ask('fence.state', ask, signal);
-      const { validator, node, term, nonce, state } = answered;
-      if (state !== offStates.webhook && isAbout(asked, answered)) {
-        await this.#orders.sawOn(ask, signal);
+      const { asked: requested, answered: response } = await this.#send(
+        'fence.state',
+        target,
+        signal,
+      );
+      const { validator, node, term, nonce, state } = response;
+      if (state !== offStates.webhook && isAbout(requested, response)) {
+        await this.#orders.recordOn(target, signal);
       }
-      const wasOn = await this.#orders.wasOn(ask, signal);
+      const wasOn = await this.#orders.wasOn(target, signal);
       return {
         kind: 'webhook',
-        host: new URL(ask.power.url).host,
-        asked,
+        host: new URL(target.power.url).host,
+        asked: requested,
         answered: { validator, node, term, nonce, state },
         wasOn,
       };
@@ -208,25 +234,29 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     }
   }
 
-  async test(ask: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerTest> {
+  async test(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerTest> {
     try {
-      const { asked, answered } = await this.#ask('fence.test', ask, signal);
-      if (!isAbout(asked, answered)) {
-        throw new Trouble('PowerOtherMachine', 'its answer is about something else');
+      const { asked: requested, answered: response } = await this.#send(
+        'fence.test',
+        target,
+        signal,
+      );
+      if (!isAbout(requested, response)) {
+        throw new PowerError('PowerOtherMachine', 'its answer is about something else');
       }
-      if (answered.able !== true) {
-        throw new Trouble('PowerUnusable', 'it says that it could not cut the power now');
+      if (response.able !== true) {
+        throw new PowerError('PowerUnusable', 'it says that it could not cut the power now');
       }
-      if (answered.state === 'unknown') {
-        throw new Trouble('PowerUnusable', 'it does not know the state of the power');
+      if (response.state === 'unknown') {
+        throw new PowerError('PowerUnusable', 'it does not know the state of the power');
       }
       return {
         works: true,
         code: 'works',
-        how: `The webhook says that the power is ${answered.state} and that it could cut it.`,
+        how: `The webhook says that the power is ${response.state} and that it could cut it.`,
       };
     } catch (error) {
-      const { code, message } = error as Trouble;
+      const { code, message } = error as PowerError;
       return { works: false, code, how: `The webhook: ${message}.` };
     }
   }

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
-import { decodeText, encodingOf } from '../../adapters/os/text-file.ts';
+import { decodeText, detectEncoding } from '../../adapters/os/text-file.ts';
 import { checkClaims, type Claim } from '../bundle/claims.ts';
 import { checkBundle, maxBundleLength } from '../bundle/format.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -35,7 +35,7 @@ const readBundleFile = (file: string): Buffer => {
  * checked.
  */
 const detectResave = (bytes: Buffer, text: string): string[] => [
-  ...(encodingOf(bytes) === 'utf-8' && bytes[0] !== 0xef
+  ...(detectEncoding(bytes) === 'utf-8' && bytes[0] !== 0xef
     ? []
     : ['its encoding or byte-order mark']),
   ...(bytes.includes('\r') ? ['its line ends'] : []),

@@ -18,7 +18,7 @@ import type { Workflow } from '../../adapters/aws/workflow.ts';
 import type { Chains } from '../../chains/index.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import type { RemoteSwitches } from '../../adapters/power/switch.ts';
-import type { Hosts, Reach, RelaySettings } from '../../adapters/alerts/index.ts';
+import type { Hosts, AlertScope, RelaySettings } from '../../adapters/alerts/index.ts';
 import type { LastHeads } from '../cache/last-heads.ts';
 import type { LastReports } from '../cache/last-reports.ts';
 import type { MetricsRecorder } from './metrics.ts';
@@ -86,7 +86,7 @@ export interface Relay {
   /** The stack name, used as the prefix of alert keys. */
   readonly stack: string;
   readonly hosts: Hosts;
-  readonly reach: Reach;
+  readonly reach: AlertScope;
   /** @throws BatonError ConfigInvalid or WorkflowFailed. */
   readonly settings: (signal: AbortSignal) => Promise<RelaySettings>;
 }

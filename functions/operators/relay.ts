@@ -1,7 +1,7 @@
 import type { Relayed } from '../../adapters/aws/alert-test.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { alertOf, type Alert } from '../../adapters/alerts/index.ts';
+import { toAlert, type Alert } from '../../adapters/alerts/index.ts';
 import { sendTo, type SendOutcome } from '../../adapters/alerts/send.ts';
 import { relay as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -84,7 +84,7 @@ export const relay: Task<
   const outcomes: SendOutcome[] = [];
   for (const { Sns: sns } of input.Records) {
     outcomes.push(
-      ...(await forwardAlert(alertOf(sns, deps.relay.stack), deps, signal, sendSignal)),
+      ...(await forwardAlert(toAlert(sns, deps.relay.stack), deps, signal, sendSignal)),
     );
   }
   const failures = outcomes

@@ -28,7 +28,7 @@ export const restoreFolder = (folder: string, files: StoredFolder): void => {
     const path = join(folder, name);
     if (text === null) {
       mkdirSync(path);
-      renameSync(path, path.replace(/[^@]+$/, tagDisk.birthOf(path)));
+      renameSync(path, path.replace(/[^@]+$/, tagDisk.getBirthTime(path)));
     } else writeFileSync(path, text, { mode: 0o600 });
   }
 };

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { WebhookPower } from '../../core/config/power.ts';
-import { signatureOf } from '../../adapters/alerts/webhook.ts';
+import { signWebhook } from '../../adapters/alerts/webhook.ts';
 import { selfSigned } from './certificate.ts';
 import { TlsServer } from './tls-server.ts';
 
@@ -77,7 +77,7 @@ export class PowerHook {
     this.#seen.add(id);
     return String(headers['webhook-signature'])
       .split(' ')
-      .includes(signatureOf(secretOne, { id, seconds, body }));
+      .includes(signWebhook(secretOne, { id, seconds, body }));
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -104,7 +104,7 @@ export class PowerHook {
     const sent = this.send(question);
     const body = sent.text ?? JSON.stringify(this.change(answer, question));
     const id = sent.id ?? `${String(request.headers['webhook-id'])}.answer`;
-    const signature = signatureOf(sent.secret ?? secretOne, { id, seconds: this.nowSeconds, body });
+    const signature = signWebhook(sent.secret ?? secretOne, { id, seconds: this.nowSeconds, body });
     const headers = {
       'webhook-id': id,
       'webhook-timestamp': String(this.nowSeconds),

@@ -145,7 +145,7 @@ export class HistoryStore {
 
   /** True if nothing was signed after this text was written. */
   #isCurrent(text: string): boolean {
-    const { words: labels, own } = this.#tag.read();
+    const { labels, own } = this.#tag.read();
     return labels.length === 0 ? !isTagged(text) : own !== null && hasPrefixWithHash(text, own);
   }
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { RelayLog } from '../../../adapters/aws/relay-log.ts';
 import { TaskAnswers } from '../../../adapters/aws/task-tokens.ts';
 import { requestOf } from '../../../core/slack/request.ts';
-import { alertOf } from '../../../adapters/alerts/alert.ts';
+import { toAlert } from '../../../adapters/alerts/alert.ts';
 import { execution, posted, tell, waiting } from '../../support/announced.ts';
 import { client, useCli } from '../../support/cli-bench.ts';
 import { formOf, payloadOf } from '../../support/slack.ts';
@@ -13,7 +13,7 @@ import { formOf, payloadOf } from '../../support/slack.ts';
 useCli();
 
 const alert = (minute: number, attributes: Record<string, string>) =>
-  alertOf(
+  toAlert(
     {
       MessageId: `m-${minute}`,
       TopicArn: 'arn:aws:sns:us-east-1:1:t',

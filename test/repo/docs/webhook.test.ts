@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { alertOf } from '../../../adapters/alerts/alert.ts';
-import { boundOf, publicHosts, type Destination } from '../../../adapters/alerts/index.ts';
+import { toAlert } from '../../../adapters/alerts/alert.ts';
+import { bindDestination, publicHosts, type Destination } from '../../../adapters/alerts/index.ts';
 import { hookSecret, oldHookSecret } from '../../support/relay.ts';
 import { snsOf } from '../../support/sns.ts';
 import { read } from './typed.ts';
@@ -36,7 +36,7 @@ afterAll(() => {
 });
 
 const nowSeconds = 1_764_302_400;
-const alert = alertOf(
+const alert = toAlert(
   snsOf(
     { message: 'ünï < 😀' },
     {
@@ -55,7 +55,7 @@ const sent = (secrets: string[]) => {
     url: 'https://hooks.example.com/baton',
     secrets,
   };
-  return boundOf(destination).requestOf(alert, { hosts: publicHosts, nowSeconds });
+  return bindDestination(destination).buildRequest(alert, { hosts: publicHosts, nowSeconds });
 };
 
 describe('a receiver', () => {

@@ -3,7 +3,7 @@ import { fenceOutput } from '../../../core/safety/proofs.ts';
 import { scriptOf } from '../../../local/aws/ssm.ts';
 import { factsOf } from '../../../local/node/facts.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { commandLinesIn } from '../../../adapters/os/commands.ts';
+import { parseCommandLines } from '../../../adapters/os/commands.ts';
 import {
   documentOf,
   environmentOf,
@@ -204,6 +204,6 @@ test.each(['C', 'C.UTF-8'])(
     const status = await sh(
       `LC_ALL=${locale} systemctl status --full --no-pager --lines=0 ${validator}`,
     );
-    expect(commandLinesIn(status)).toContain('sleep 20005');
+    expect(parseCommandLines(status)).toContain('sleep 20005');
   },
 );

@@ -196,8 +196,8 @@ const memoryDisk: StoreDisk = {
   renameSync: () => undefined,
   mkdirSync: () => undefined,
   rmSync: () => undefined,
-  namesIn: () => [],
-  birthOf: () => '0',
+  listFolder: () => [],
+  getBirthTime: () => '0',
   readFileSync: () => {
     throw Object.assign(new Error('none'), { code: 'ENOENT' });
   },

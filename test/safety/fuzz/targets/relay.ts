@@ -1,7 +1,12 @@
 import { SecretParameter } from '../../../../adapters/aws/parameter.ts';
 import { parseWith } from '../../../../core/parse.ts';
 import { relay as contract } from '../../../../functions/contract.ts';
-import { alertOf, boundOf, publicHosts, relaySettings } from '../../../../adapters/alerts/index.ts';
+import {
+  toAlert,
+  bindDestination,
+  publicHosts,
+  relaySettings,
+} from '../../../../adapters/alerts/index.ts';
 import { isPublic } from '../../../../adapters/alerts/public-address.ts';
 import {
   apiKey,
@@ -80,7 +85,7 @@ const event = target<{ event: unknown }>({
       code: 'InputInvalid',
     });
     for (const { Sns: sns } of records) {
-      const alert = alertOf(sns, 'baton');
+      const alert = toAlert(sns, 'baton');
       hold(
         alert.key.length <= 255 &&
           alert.key.startsWith('baton:') &&
@@ -89,7 +94,7 @@ const event = target<{ event: unknown }>({
         'an alert without bounds',
       );
       for (const destination of destinations) {
-        const { url, body } = boundOf(destination).requestOf(alert, {
+        const { url, body } = bindDestination(destination).buildRequest(alert, {
           hosts: publicHosts,
           nowSeconds: 1_764_302_400,
         });

@@ -4,7 +4,7 @@ import { voteTypes, type Proposal, type Vote } from '../../../../chains/cometbft
 import type { Clock } from '../../../../core/safety/time.ts';
 import type { GuardConfig } from '../../../../guard/config.ts';
 import { ValidatorUnit } from '../../../../guard/validator-unit.ts';
-import { runCommand, type Ran } from '../../../../adapters/os/commands.ts';
+import { runCommand, type CommandResult } from '../../../../adapters/os/commands.ts';
 import { markFile, type Daemon } from '../guard-run.ts';
 import type { Machine } from '../machine.ts';
 import type { Proc } from '../proc.ts';
@@ -105,7 +105,7 @@ export class SystemdDaemon implements Daemon {
   hostGuard<T>(proc: Proc, guard: () => T): T {
     const { scheduler, random } = this.#machine.options;
     const exec: Exec = (argv, timeoutMs, reply) => {
-      const end = (result: Ran | null): void => {
+      const end = (result: CommandResult | null): void => {
         if (timeout.fire === null) return;
         scheduler.cancel(timeout);
         proc.deliver(() => {
@@ -122,7 +122,7 @@ export class SystemdDaemon implements Daemon {
     return currentMachine.run(exec, guard);
   }
 
-  #run([program, ...args]: readonly string[], reply: (result: Ran) => void): boolean {
+  #run([program, ...args]: readonly string[], reply: (result: CommandResult) => void): boolean {
     const { synced, options } = this.#machine;
     switch (program) {
       case 'systemctl':

@@ -1,4 +1,4 @@
-import type { Ran } from '../../../../adapters/os/commands.ts';
+import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import type { Prng } from '../prng.ts';
 import type { Signer } from './signer.ts';
 import { failure, printed, type After, type MainProcess } from './systemd.ts';
@@ -150,7 +150,7 @@ export class Docker implements MainProcess {
   }
 
   /** Without `--all` it shows only a running container, as podman does. */
-  #list(args: readonly string[]): Ran {
+  #list(args: readonly string[]): CommandResult {
     const pattern = args.find((word) => word.startsWith('name='))?.slice('name='.length) ?? '';
     const isShown = args.includes('--all') ? this.#status !== 'absent' : this.#status === 'running';
     return printed(
@@ -158,7 +158,7 @@ export class Docker implements MainProcess {
     );
   }
 
-  #inspect(format: string): Ran {
+  #inspect(format: string): CommandResult {
     const fields: Readonly<Record<string, string>> = {
       '.Id': this.#id,
       '.State.Status': this.#status,
@@ -173,7 +173,7 @@ export class Docker implements MainProcess {
   }
 
   /** @returns false if the command is not simulated. */
-  docker(args: readonly string[], reply: (result: Ran) => void): boolean {
+  docker(args: readonly string[], reply: (result: CommandResult) => void): boolean {
     if (this.isHung) return true;
     const [verb, ...rest] = args[0] === 'container' ? args.slice(1) : args;
     const readOption = (option: string): string => rest[rest.indexOf(option) + 1] ?? '';

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Ran } from '../../../../adapters/os/commands.ts';
+import type { CommandResult } from '../../../../adapters/os/commands.ts';
 import type { Prng } from '../prng.ts';
 
 /**
@@ -17,7 +17,7 @@ import type { Prng } from '../prng.ts';
 export type Exec = (
   argv: readonly string[],
   timeoutMs: number,
-  reply: (result: Ran | null) => void,
+  reply: (result: CommandResult | null) => void,
 ) => void;
 
 /** The programs of the machine on which the calling code runs. */

@@ -1,4 +1,4 @@
-import type { Ran } from '../../../../adapters/os/commands.ts';
+import type { CommandResult } from '../../../../adapters/os/commands.ts';
 
 /** systemd with one validator unit, as guard/systemd/validator-bound.conf configures it. */
 
@@ -22,8 +22,8 @@ const subStates = {
   failed: 'failed',
 } as const;
 
-export const printed = (stdout = ''): Ran => ({ exitCode: 0, stdout });
-export const failure: Ran = { exitCode: 1, stdout: '' };
+export const printed = (stdout = ''): CommandResult => ({ exitCode: 0, stdout });
+export const failure: CommandResult = { exitCode: 1, stdout: '' };
 
 export class Systemd {
   #state: keyof typeof subStates = 'inactive';
@@ -44,7 +44,7 @@ export class Systemd {
   }
 
   /** Type=simple: the start succeeds as soon as the process is forked. */
-  #start(reply: (result: Ran) => void): void {
+  #start(reply: (result: CommandResult) => void): void {
     if (this.#state === 'deactivating') {
       this.#waitingForStop.push(() => {
         this.#start(reply);
@@ -108,7 +108,7 @@ export class Systemd {
   }
 
   /** @returns false if the command is not simulated. */
-  systemctl(args: readonly string[], reply: (result: Ran) => void): boolean {
+  systemctl(args: readonly string[], reply: (result: CommandResult) => void): boolean {
     if (args.at(-1) !== unitName) return false;
     switch (args[0]) {
       case 'show': {
