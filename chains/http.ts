@@ -1,7 +1,7 @@
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { textOf } from '../adapters/os/reply.ts';
-import { FairLimiter } from '../adapters/os/turns.ts';
+import { FairLimiter } from '../adapters/os/fair-limiter.ts';
 
 /**
  * HTTP requests to a chain's endpoint: limited in time, size and concurrency, and without

@@ -3,7 +3,7 @@ import type { RedfishPower } from '../../core/config/power.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { call, getAddressScope, type Reply } from './call.ts';
 import { requestTimeoutMs, type ReadSecret, type PowerOnLog } from './switch.ts';
-import { PowerError, toPowerError } from './trouble.ts';
+import { PowerError, toPowerError } from './errors.ts';
 
 /**
  * Authenticates to a management controller. A controller allows few sessions and keeps each for

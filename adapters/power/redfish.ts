@@ -13,7 +13,7 @@ import {
   type RedfishRequest,
 } from './redfish-session.ts';
 import { OrderTracker, type PowerTarget, type PowerSwitch } from './switch.ts';
-import { parseJson, PowerError } from './trouble.ts';
+import { parseJson, PowerError } from './errors.ts';
 
 /**
  * Cuts the power below the operating system, through the machine's management controller and

@@ -19,7 +19,7 @@ import {
   type ReadSecret,
   type PowerOnLog,
 } from './switch.ts';
-import { parseJson, PowerError, toPowerError } from './trouble.ts';
+import { parseJson, PowerError, toPowerError } from './errors.ts';
 
 /**
  * Cuts the power through any webhook. Requests are signed with the Standard Webhooks scheme, and

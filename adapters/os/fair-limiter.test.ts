@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FairLimiter } from './turns.ts';
+import { FairLimiter } from './fair-limiter.ts';
 
 const settled = async (): Promise<void> => {
   for (let turn = 0; turn < 5; turn += 1) await Promise.resolve();
