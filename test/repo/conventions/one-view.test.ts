@@ -38,7 +38,7 @@ test('the search finds such a sentence, and no comment', () => {
 
 test('only the view says who may sign', () => {
   // The guard and the safety kernel decide it; they give their reasons in their own words.
-  const files = globSync('{aws,cli,console,core,functions,local,readers,relay}/**/*.ts', {
+  const files = globSync('{adapters/aws,adapters/alerts,cli,core,functions,local}/**/*.ts', {
     cwd: root,
   }).filter((file) => !/\.test\.ts$|^core\/safety\/|node_modules/.test(file));
   const saying = files.filter((file) =>

@@ -1,0 +1,125 @@
+// The import rules. `npm run lint` checks them, and CONTRIBUTING.md explains the folders.
+
+/** The folders that each top-level folder may import. No import runs upward. */
+const layers = {
+  core: [],
+  adapters: ['core'],
+  chains: ['core', 'adapters'],
+  functions: ['core', 'adapters', 'chains'],
+  guard: ['core', 'adapters', 'chains'],
+  local: ['core', 'adapters', 'chains', 'functions'],
+  infra: ['core', 'adapters', 'guard', 'local'],
+  cli: ['core', 'adapters', 'chains', 'functions', 'local', 'infra'],
+};
+
+/** Subfolders from the bottom up. Each imports only those before it. '' is the folder's own files. */
+const subfolders = {
+  core: [
+    'safety',
+    '',
+    'config',
+    'guard',
+    'watch',
+    'approvals',
+    'slack',
+    'failover',
+    'fleet',
+    'view',
+  ],
+  adapters: ['os', 'aws', 'alerts', 'power'],
+  functions: [
+    'queries',
+    'console',
+    '',
+    'cache',
+    'middleware',
+    'watch',
+    'operators',
+    'failover',
+    'drills',
+  ],
+};
+
+const tests = '\\.test\\.ts$';
+const anyOf = (names) => `(${names.join('|')})`;
+const subfolderPath = (folder, name) => (name === '' ? `^${folder}/[^/]+$` : `^${folder}/${name}/`);
+const forbid = (name, from, to) => ({
+  name,
+  severity: 'error',
+  from: { pathNot: tests, ...from },
+  to,
+});
+
+const layerRules = Object.entries(layers).map(([folder, allowed]) =>
+  forbid(
+    `${folder}-imports-downward`,
+    { path: `^${folder}/` },
+    { dependencyTypes: ['local'], pathNot: `^${anyOf([folder, ...allowed])}/|^dist/` },
+  ),
+);
+
+const subfolderRules = Object.entries(subfolders).flatMap(([folder, order]) =>
+  order.map((name, index) =>
+    forbid(
+      `${folder}-subfolders-import-downward`,
+      { path: subfolderPath(folder, name) },
+      {
+        path: `^${folder}/`,
+        pathNot: order.slice(0, index + 1).map((lower) => subfolderPath(folder, lower)),
+      },
+    ),
+  ),
+);
+
+export default {
+  forbidden: [
+    ...layerRules,
+    ...subfolderRules,
+    forbid('no-cycles', { pathNot: [tests, '^test/'] }, { circular: true }),
+    forbid(
+      'no-runtime-cycles-in-test-code',
+      { path: '^test/' },
+      { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
+    ),
+    forbid(
+      'core-is-pure',
+      { path: '^core/' },
+      { pathNot: ['^core/', '^node_modules/zod/', '^(node:)?crypto$'] },
+    ),
+    forbid(
+      'safety-kernel-stands-alone',
+      { path: '^core/safety/' },
+      { pathNot: ['^core/safety/', '^node_modules/zod/'] },
+    ),
+    forbid(
+      'chains-know-no-services',
+      { path: '^chains/' },
+      { path: '^adapters/', pathNot: '^adapters/os/' },
+    ),
+    forbid(
+      'aws-sdk-behind-adapters',
+      { path: '^(chains|functions|infra|adapters/(os|alerts|power))/' },
+      { path: '^node_modules/@aws-sdk/' },
+    ),
+    forbid(
+      'real-commands-avoid-the-simulation',
+      { path: '^cli/', pathNot: [tests, '^cli/(drill|local|cost|eject)/'] },
+      { path: '^(local|infra)/' },
+    ),
+    // The IAM simulator is under the AGPL, so nothing that ships may depend on it.
+    forbid(
+      'agpl-stays-in-the-iam-tests',
+      { pathNot: '^test/infra/iam/' },
+      { path: '^node_modules/@cloud-copilot/' },
+    ),
+  ],
+  options: {
+    doNotFollow: { path: '^(node_modules|dist)/' },
+    tsPreCompilationDeps: true,
+    skipAnalysisNotInRules: true,
+    enhancedResolveOptions: {
+      exportsFields: ['exports'],
+      conditionNames: ['import', 'require', 'node', 'default', 'types'],
+    },
+  },
+};
