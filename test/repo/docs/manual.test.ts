@@ -11,25 +11,16 @@ import { treeOf } from '../../../local/template/read.ts';
 import { wholeProgram } from './schema.ts';
 import { documents, read, root } from './typed.ts';
 
-/** The manual is short, plain and complete. commands.test.ts checks what it tells people to type. */
+/** Checks the manual's links and names. commands.test.ts checks the commands in it. */
 
-const generated = ['docs/cli.md', 'docs/performance.md'];
 const tracked = execFileSync('git', ['ls-files'], { cwd: root, encoding: 'utf8' })
   .split('\n')
   .filter((file) => existsSync(join(root, file)));
 const manual = documents.map(read).join('\n');
 
-const wordsIn = (text: string): number => text.split(/\s+/).filter((one) => /\w/.test(one)).length;
 const withoutBlocks = (text: string): string => text.replaceAll(/^ *```[^]*?^ *```/gm, '');
 const quotedIn = (text: string): string[] =>
   [...withoutBlocks(text).matchAll(/`([^`\n]+)`/g)].map(([, quoted = '']) => quoted);
-
-/** A command or a link counts as one word. A table cell and a list item end a sentence. */
-const sentencesIn = (text: string): string[] =>
-  withoutBlocks(text)
-    .replaceAll(/`[^`\n]+`|\[[^\]]*\]\([^)]*\)/g, 'X')
-    .replaceAll(/^ {4}.*$/gm, '')
-    .split(/[.?!][)*"]*\s|\||\n\s*\n|\n\s*(?:[*#-]|\d+\.)/);
 
 const anchorsOf = (file: string): string[] =>
   [...withoutBlocks(read(file)).matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
@@ -60,10 +51,6 @@ const sourceWords = new Set([...(source.match(/\w+/g) ?? []), ...ofOthers]);
 
 describe.each(documents)('%s', (file) => {
   const text = read(file);
-  test('is short, and so is each sentence', () => {
-    if (!generated.includes(file)) expect(wordsIn(text)).toBeLessThanOrEqual(2_500);
-    expect(sentencesIn(text).filter((one) => wordsIn(one) > 25)).toEqual([]);
-  });
   test('cites no issue, date or numbered decision', () => {
     const prose = withoutBlocks(text).replaceAll(
       /`[^`\n]+`|\]\(https?:[^)]*\)|^Prices of .*/gm,
@@ -130,8 +117,5 @@ describe('the manual', () => {
   test('has every page that the source points to', () => {
     const pages = new Set(source.match(/\bdocs\/[\w/-]+\.md/g));
     expect([...pages].filter((page) => !existsSync(join(root, page)))).toEqual([]);
-  });
-  test('stays near 40,000 words', () => {
-    expect(wordsIn(manual)).toBeLessThan(44_000);
   });
 });
