@@ -101,11 +101,13 @@ export const defaultParts: readonly CiPart[] = [
   },
   {
     name: 'lint',
-    description: 'eslint, prettier and shellcheck, on source and tests',
-    needs: ['shellcheck'],
+    description:
+      'eslint, the import rules, prettier, shellcheck and actionlint, on source and tests',
+    needs: ['shellcheck', 'actionlint'],
     jobs: [
       lowPriority(npm('lint')),
       lowPriority("git ls-files -z -- .ci/run '*.sh' | xargs -0 shellcheck"),
+      lowPriority('.cache/bin/actionlint'),
     ],
   },
   {
