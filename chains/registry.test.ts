@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { validatorConfig } from '../core/config/config.ts';
-import { chainSchemaOf } from '../core/config/validators-file.ts';
+import { buildChainSchema } from '../core/config/validators-file.ts';
 import { yaml } from '../test/support/core.ts';
 import { holdsRows, long } from '../test/support/schema.ts';
 import { getChain, registry } from './registry.ts';
@@ -10,7 +10,7 @@ const base = (): Record<string, unknown> => {
   if (!one) throw new Error('no validator');
   return one;
 };
-const schema = validatorConfig.extend({ chain: chainSchemaOf(registry) });
+const schema = validatorConfig.extend({ chain: buildChainSchema(registry) });
 
 test('each chain stands under its own kind, and its schemas accept no other', () => {
   for (const [kind, chain] of Object.entries(registry)) {

@@ -1,6 +1,10 @@
-import { rulesOf } from '../core/config/chain-rules.ts';
-import { validatorsFileOf, type ChainConfig, type ValidatorConfig } from '../core/config/config.ts';
-import { chainSchemaOf } from '../core/config/validators-file.ts';
+import { getChainRules } from '../core/config/chain-rules.ts';
+import {
+  buildValidatorsFileSchema,
+  type ChainConfig,
+  type ValidatorConfig,
+} from '../core/config/config.ts';
+import { buildChainSchema } from '../core/config/validators-file.ts';
 import type { DutyNumbering } from '../core/safety/watermark.ts';
 import type { Chain } from './chain.ts';
 import { cometbft } from './cometbft/index.ts';
@@ -21,11 +25,11 @@ export const registry: Readonly<Record<string, Chain>> = {
 };
 
 /** The schema of validators.yaml, for all chains. */
-export const validatorsFile = validatorsFileOf(chainSchemaOf(registry));
+export const validatorsFile = buildValidatorsFileSchema(buildChainSchema(registry));
 
 /** @throws BatonError ChainUnknown. */
 export const getChain = (config: { readonly id: string; readonly chain: ChainConfig }): Chain =>
-  rulesOf(config, registry);
+  getChainRules(config, registry);
 
 /** @throws BatonError ChainUnknown. */
 export const getDutyNumbering = (config: ValidatorConfig): DutyNumbering =>

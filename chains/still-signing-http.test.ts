@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
-import type { Compared, Signs } from '../core/watch/still-signing.ts';
+import type { Baselines, SigningCheck } from '../core/watch/still-signing.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { probeForSignatures } from '../functions/queries/still-signing.ts';
 import { configOf } from '../test/support/core.ts';
@@ -53,10 +53,10 @@ const statesOf = async (
   config: ValidatorConfig,
   seconds: number,
   changes: readonly Partial<typeof world>[],
-): Promise<Signs['state'][]> => {
+): Promise<SigningCheck['state'][]> => {
   const clock = new VirtualClock();
-  const states: Signs['state'][] = [];
-  let compared: Compared | undefined;
+  const states: SigningCheck['state'][] = [];
+  let compared: Baselines | undefined;
   for (const change of changes) {
     Object.assign(world, change);
     const found = await probeForSignatures(

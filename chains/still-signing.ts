@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
-import type { Silence } from '../core/watch/still-signing.ts';
+import type { RequiredSilence } from '../core/watch/still-signing.ts';
 import { probeLatestVote } from './ethereum/newest-vote.ts';
 import type { Chains } from './index.ts';
 import type { PreviousProbe, ProbeMemory, ProbeReading } from './probe.ts';
@@ -74,7 +74,7 @@ const refine = (
  * How long the validator must be silent. On chains with irregular duties, this is the time after
  * which the operator's policy counts it as failing.
  */
-export const getRequiredSilence = ({ chain, timing, policy }: ValidatorConfig): Silence => {
+export const getRequiredSilence = ({ chain, timing, policy }: ValidatorConfig): RequiredSilence => {
   if (registry[chain.kind]?.signsEachBlock === true) return { blocks: blocksInARow, ms: 0 };
   return {
     blocks: 1,

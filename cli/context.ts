@@ -23,9 +23,9 @@ import { Workflow } from '../adapters/aws/workflow.ts';
 import { chains, type Chains } from '../chains/index.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import type { PersonRequest, RequestReply, Requests } from '../core/failover/request.ts';
+import type { OperatorRequest, RequestResponse, RequestClient } from '../core/failover/request.ts';
 import { parseWith } from '../core/parse.ts';
-import type { Answers } from '../core/approvals/answer.ts';
+import type { DecisionClient } from '../core/approvals/answer.ts';
 import { validatorId, type ValidatorId } from '../core/safety/ids.ts';
 import { oneLine } from '../core/safety/text.ts';
 import type { Clock } from '../core/safety/time.ts';
@@ -51,7 +51,7 @@ export interface Context {
   readonly members: MemberStore;
   readonly approvals: Approvals;
   /** Submits an approver's decision. */
-  readonly answers: Answers;
+  readonly answers: DecisionClient;
   readonly alertTests: AlertTests;
   readonly fenceTests: Pick<FenceTests, 'read'>;
   readonly fenceTester: Pick<FenceTester, 'run'>;
@@ -64,7 +64,7 @@ export interface Context {
   readonly kmsKeys: Pick<KmsKeys, 'read' | 'policy' | 'check'>;
   readonly workflow: Workflow;
   /** Submits a requester's request for a move or a notification. */
-  readonly requests: Requests;
+  readonly requests: RequestClient;
   readonly secrets: Pick<StackSecrets, 'look' | 'lock'>;
   readonly clock: Clock;
   readonly output: Output;
@@ -113,9 +113,9 @@ const createEndpoint = (url: string): ApprovalsEndpoint =>
   });
 
 /** Only approvers need the endpoint, so a missing URL fails at the first decision. */
-const createDecisionClient = (url: string | undefined): Answers => ({
-  give: async (request) => {
-    if (url !== undefined && url !== '') return createEndpoint(url).give(request);
+const createDecisionClient = (url: string | undefined): DecisionClient => ({
+  submit: async (request) => {
+    if (url !== undefined && url !== '') return createEndpoint(url).submit(request);
     throw new BatonError(
       'InputInvalid',
       'BATON_APPROVALS_URL is not set: approve, deny and attest need it',
@@ -138,8 +138,8 @@ const findTopicArn = (): string | undefined => {
  */
 const runWithCallerRights = async (
   context: Context,
-  request: PersonRequest,
-): Promise<RequestReply> => {
+  request: OperatorRequest,
+): Promise<RequestResponse> => {
   const topic = findTopicArn();
   if (topic === undefined && request.want !== 'move') throw notSet('BATON_TOPIC');
   const notify = new Notify({ client: sns(), topic: topic ?? '' });
@@ -150,8 +150,8 @@ const runWithCallerRights = async (
 const sendRequest = async (
   context: Context,
   configuredUrl: string | undefined,
-  request: PersonRequest,
-): Promise<RequestReply> => {
+  request: OperatorRequest,
+): Promise<RequestResponse> => {
   try {
     const url =
       configuredUrl ?? (await readStackVariables(context.stackReader.stack))['BATON_APPROVALS_URL'];

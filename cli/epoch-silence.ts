@@ -2,7 +2,7 @@ import { readEpochSilence, type EpochSilence } from '../chains/ethereum/epoch-si
 import { RoundCache } from '../chains/round-cache.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
-import type { Signs } from '../core/watch/still-signing.ts';
+import type { SigningCheck } from '../core/watch/still-signing.ts';
 import type { Context } from './context.ts';
 
 /** Checks through every vantage that all keys of an Ethereum validator were silent for an epoch. */
@@ -35,7 +35,7 @@ const readVantages = (
   );
 
 /** One signature outweighs any silence, and silence needs a majority of the vantages. */
-const combine = (results: readonly VantageResult[]): Signs => {
+const combine = (results: readonly VantageResult[]): SigningCheck => {
   const signing = results.find(({ state }) => state === 'signs');
   if (signing) {
     const sentence = `${signing.vantage}: ${signing.reason} Every key must miss an attestation first, which takes up to two epochs.`;
@@ -53,7 +53,7 @@ export const checkEpochSilence = async (
   context: SilenceContext,
   config: ValidatorConfig,
   shared: RoundCache,
-): Promise<Signs> => {
+): Promise<SigningCheck> => {
   let signs = combine(await readVantages(context, config, shared));
   for (let attempt = 1; attempt < maxAttempts && signs.state === 'open'; attempt += 1) {
     context.output.progress(`${config.id}: waiting for the next slot. ${signs.sentence}`);

@@ -3,7 +3,7 @@ import { dutyPeriods } from '../chains/still-signing.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
-import { atStake, type Compared, type Signs } from '../core/watch/still-signing.ts';
+import { atStake, type Baselines, type SigningCheck } from '../core/watch/still-signing.ts';
 import { probeForSignatures } from '../functions/queries/still-signing.ts';
 import { mapConcurrently } from '../adapters/os/map-concurrently.ts';
 import type { Context } from './context.ts';
@@ -30,8 +30,8 @@ type SilenceContext = Pick<Context, 'chains' | 'clock' | 'output'>;
 const probeSignatures = async (
   context: SilenceContext,
   config: ValidatorConfig,
-): Promise<Signs> => {
-  const probe = (forMs: DurationMs, compared?: Compared) =>
+): Promise<SigningCheck> => {
+  const probe = (forMs: DurationMs, compared?: Baselines) =>
     probeForSignatures(
       context,
       { config, compared, forMs },
@@ -49,8 +49,8 @@ const probeSignatures = async (
 const checkDutyPeriod = async (
   { chains, clock }: SilenceContext,
   config: ValidatorConfig,
-  probed: Signs,
-): Promise<Signs> => {
+  probed: SigningCheck,
+): Promise<SigningCheck> => {
   const period = dutyPeriods[config.chain.kind];
   // On a halted chain the period would never pass.
   if (period === undefined || probed.state === 'signs' || probed.state === 'still') return probed;
@@ -71,12 +71,12 @@ const checkKeys = async (
   context: SilenceContext,
   config: ValidatorConfig,
   cache: RoundCache,
-): Promise<Signs> =>
+): Promise<SigningCheck> =>
   config.chain.kind === 'ethereum'
     ? checkEpochSilence(context, config, cache)
     : checkDutyPeriod(context, config, await probeSignatures(context, config));
 
-const warnIfUnconfirmed = ({ output }: SilenceContext, id: string, signs: Signs): void => {
+const warnIfUnconfirmed = ({ output }: SilenceContext, id: string, signs: SigningCheck): void => {
   if (signs.state === 'signs' || signs.state === 'stopped') return;
   output.progress(
     `! ${id}: the chain cannot confirm that nobody signs with this key. ${signs.sentence} ${atStake}`,

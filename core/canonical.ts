@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 
-/** JSON with sorted keys and no spaces: one text for one meaning. */
+/** JSON with sorted keys and no whitespace, so that equal values give equal text. */
 export const canonicalJson = (value: unknown): string => {
   if (Array.isArray(value)) {
     return `[${value.map((item) => canonicalJson(item ?? null)).join(',')}]`;
@@ -9,10 +9,10 @@ export const canonicalJson = (value: unknown): string => {
     const fields = new Map<string, unknown>(
       Object.entries(value).filter(([, item]) => item !== undefined),
     );
-    const texts = [...fields.keys()]
+    const members = [...fields.keys()]
       .sort()
       .map((key) => `${JSON.stringify(key)}:${canonicalJson(fields.get(key))}`);
-    return `{${texts.join(',')}}`;
+    return `{${members.join(',')}}`;
   }
   return JSON.stringify(value);
 };

@@ -3,7 +3,7 @@ import { t, v } from '../test/support/core.ts';
 import { BatonError } from './errors.ts';
 import { drillName, failoverName, isDrill } from './failover/execution-names.ts';
 
-test('an error is named by its code and says what, why, where and the fix', () => {
+test('an error is named by its code, and has a message, cause, field and fix', () => {
   const cause = new Error('refused');
   const error = new BatonError('StaleTerm', 'term 2 is over', {
     fix: 'Run baton status hub-1.',
@@ -65,12 +65,12 @@ test('an execution’s name is deterministic and bounded', () => {
   );
 });
 
-test('the name of a drill tells that it is one, and which way', () => {
-  expect(drillName({ validator: v, term: t(3), way: 'back', mark: '20260304' })).toBe(
+test("a drill's name identifies it as a drill, and its leg", () => {
+  expect(drillName({ validator: v, term: t(3), way: 'back', suffix: '20260304' })).toBe(
     'hub-1.t3.drill-back-20260304',
   );
   for (const way of ['there', 'back', 'real'] as const) {
-    const name = drillName({ validator: v, term: t(12), way, mark: 'ab' });
+    const name = drillName({ validator: v, term: t(12), way, suffix: 'ab' });
     expect(isDrill(name)).toBe(true);
     for (const other of ['there', 'back', 'real'] as const) {
       expect(isDrill(name, other)).toBe(other === way);

@@ -1,4 +1,4 @@
-/** Every failure a person can meet: a stable code, what happened, and the next thing to type. */
+/** Every failure that an operator can encounter has a stable code, a message and a fix. */
 
 export const errorCodes = [
   /** A command, request or event is invalid. */
@@ -131,7 +131,7 @@ export const errorCodes = [
   'NothingToUndo',
 ] as const;
 
-/** Stable code of a failure: also the error name that the state machine matches. */
+/** A stable error code. It is also the error name that the state machine matches. */
 export type ErrorCode = (typeof errorCodes)[number];
 
 /** Codes are frozen, and some cover several situations. A reason tells those apart. */

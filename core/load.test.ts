@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 
 /**
- * zod refuses some schemas while their module loads. Here that fails a test; elsewhere it only
- * leaves a file without tests.
+ * zod rejects some schemas while their module loads. Here that fails a test. Anywhere else it would
+ * only leave a file without tests.
  */
 
 const modules = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' })
@@ -12,8 +12,8 @@ const modules = readdirSync(import.meta.dirname, { recursive: true, encoding: 'u
   .map((file) => file.replace(/\.ts$/, ''));
 const failures = new Map<string, unknown>();
 
-// Before the tests, not within one: mutation testing would else take a module's own code as covered
-// by that one test alone.
+// Loaded outside any test, because mutation testing would otherwise attribute a module's top-level
+// code to that one test.
 beforeAll(async () => {
   for (const name of modules) {
     await import(join(import.meta.dirname, `${name}.ts`)).catch((error: unknown) =>

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
-import { parseWritten, unreadIn, withUnread } from './other-builds.ts';
+import { parseCompatible, listUnknownFields, restoreUnknownFields } from './other-builds.ts';
 
 const entry = z.strictObject({ by: z.string() });
 const schema = z.strictObject({
@@ -14,9 +14,9 @@ const schema = z.strictObject({
   custody: z.literal('release').optional(),
 });
 const read = (value: unknown): z.output<typeof schema> =>
-  parseWritten(schema, value, { what: 'lease#v', code: 'LeaseInvalid', fix: 'By hand.' });
+  parseCompatible(schema, value, { what: 'lease#v', code: 'LeaseInvalid', fix: 'By hand.' });
 
-describe('what another build wrote', () => {
+describe('an item from another build', () => {
   test.each<[string, object, object]>([
     ['at the top', { term: 2, colour: 'red' }, { term: 2 }],
     [
@@ -35,7 +35,7 @@ describe('what another build wrote', () => {
       { term: 2, a: { b: 1 }, power: { by: 'a', c: [1] }, entries: [{ by: 'a', d: null }] },
       { term: 2, power: { by: 'a' }, entries: [{ by: 'a' }] },
     ],
-  ])('is read without a field that is not known, %s', (_, written, expected) => {
+  ])('is read without an unknown field, %s', (_, written, expected) => {
     const before = structuredClone(written);
     expect(() => read(written)).not.toThrow();
     expect(JSON.parse(JSON.stringify(read(written)))).toEqual(expected);
@@ -108,7 +108,7 @@ describe('what another build wrote', () => {
     ['what stands nowhere in it', { term: 2, needs: ['quorum of regions'] }, 'quorum of regions'],
     ['something that is no list', { term: 2, needs: 'term' }, 'more than it can say'],
     ['something that is no name', { term: 2, needs: [1] }, 'more than it can say'],
-  ])('is refused when it needs %s: the reader is to be upgraded', (_, written, names) => {
+  ])('is refused with a request to upgrade when it needs %s', (_, written, names) => {
     expect(() => read(written)).toThrow(
       expect.objectContaining({
         code: 'LeaseInvalid',
@@ -120,7 +120,7 @@ describe('what another build wrote', () => {
   });
 });
 
-describe('a change of what another build wrote', () => {
+describe('an update of an item from another build', () => {
   const written = {
     term: 2,
     colour: 'red',
@@ -128,35 +128,35 @@ describe('a change of what another build wrote', () => {
     entries: [{ by: 'a', size: 1 }, { by: 'b' }],
     power: { by: 'c', size: 3 },
   };
-  test('is stored with all that was not known', () => {
+  test('is stored with all unknown fields', () => {
     const found = read(written);
     const next = { ...found, term: 3, entries: [...(found.entries ?? []), { by: 'new' }] };
     expect(schema.safeParse(next).success).toBe(true);
-    expect(withUnread(next)).toEqual({
+    expect(restoreUnknownFields(next)).toEqual({
       ...written,
       term: 3,
       entries: [...written.entries, { by: 'new' }],
     });
   });
-  test('keeps nothing of an entry that was taken out, and nothing where another value stands', () => {
+  test('keeps nothing of a removed entry or a replaced value', () => {
     const found = read(written);
-    expect(withUnread({ ...found, entries: [], power: false })).toEqual({
+    expect(restoreUnknownFields({ ...found, entries: [], power: false })).toEqual({
       ...written,
       entries: [],
       power: false,
     });
   });
-  test('of something new keeps nothing of the one before', () => {
+  test('that is a new object keeps nothing of the previous one', () => {
     read(written);
-    expect(withUnread({ term: 3 })).toEqual({ term: 3 });
+    expect(restoreUnknownFields({ term: 3 })).toEqual({ term: 3 });
   });
-  test('can be told by name', () => {
-    expect(unreadIn(read(written))).toEqual(['needs', 'colour', 'size', 'size']);
-    expect(unreadIn(read({ term: 2 }))).toEqual([]);
+  test('lists the unknown fields by name', () => {
+    expect(listUnknownFields(read(written))).toEqual(['needs', 'colour', 'size', 'size']);
+    expect(listUnknownFields(read({ term: 2 }))).toEqual([]);
   });
-  test('leaves what is no plain object as it is', () => {
+  test('leaves values that are not plain objects unchanged', () => {
     const bytes = new Uint8Array([1]);
-    expect(withUnread({ bytes, none: null, list: [1, 'a'] })).toEqual({
+    expect(restoreUnknownFields({ bytes, none: null, list: [1, 'a'] })).toEqual({
       bytes,
       none: null,
       list: [1, 'a'],
@@ -164,63 +164,65 @@ describe('a change of what another build wrote', () => {
   });
 });
 
-describe('what two shapes of a union would take but for unknown fields', () => {
+describe('a value that matches two branches of a union except for unknown fields', () => {
   const dated = z.strictObject({ by: z.string(), at: z.number().optional() });
   const count = z.strictObject({ count: z.number() });
   const either = z.union([count, entry, dated]);
   const of = { what: 'lease#v', code: 'LeaseInvalid' } as const;
-  test('is read without them', () => {
-    expect(parseWritten(either, { by: 'a', colour: 'red' }, of)).toMatchObject({ by: 'a' });
-    expect(unreadIn(parseWritten(either, { by: 'a', colour: 'red' }, of))).toEqual(['colour']);
+  test('is read without those fields', () => {
+    expect(parseCompatible(either, { by: 'a', colour: 'red' }, of)).toMatchObject({ by: 'a' });
+    expect(listUnknownFields(parseCompatible(either, { by: 'a', colour: 'red' }, of))).toEqual([
+      'colour',
+    ]);
   });
-  test('is read by the shape that knows most of it, wherever that stands', () => {
+  test('is read by the branch that knows the most fields, in any order', () => {
     for (const options of [[entry, dated] as const, [dated, entry] as const]) {
-      const found = parseWritten(z.union(options), { by: 'a', at: 1, colour: 'red' }, of);
+      const found = parseCompatible(z.union(options), { by: 'a', at: 1, colour: 'red' }, of);
       expect(JSON.parse(JSON.stringify(found))).toEqual({ by: 'a', at: 1 });
-      expect(unreadIn(found)).toEqual(['colour']);
+      expect(listUnknownFields(found)).toEqual(['colour']);
     }
   });
   test('is read inside another union too', () => {
     const outer = z.union([z.boolean(), z.strictObject({ who: either })]);
-    const found = parseWritten(outer, { who: { by: 'a', colour: 'red' } }, of);
+    const found = parseCompatible(outer, { who: { by: 'a', colour: 'red' } }, of);
     expect(JSON.parse(JSON.stringify(found))).toEqual({ who: { by: 'a' } });
   });
-  test('is read by none whose own fields are wrong in it', () => {
+  test('is not read by a branch whose own fields are invalid', () => {
     const painted = z.strictObject({ by: z.string(), colour: z.string().optional() });
     const sized = painted.extend({ size: z.number().optional() });
-    const found = parseWritten(
+    const found = parseCompatible(
       z.union([dated, painted, sized]),
       { by: 'a', at: 'noon', colour: 'red', weight: 1 },
       of,
     );
     expect(JSON.parse(JSON.stringify(found))).toEqual({ by: 'a', colour: 'red' });
   });
-  test('is refused when a value is wrong in each of them', () => {
+  test('is refused if it is invalid for every branch', () => {
     for (const wrong of [{ by: 1, colour: 'red' }, { count: 'a', colour: 'red' }, 7]) {
-      expect(() => parseWritten(either, wrong, of)).toThrow(
+      expect(() => parseCompatible(either, wrong, of)).toThrow(
         expect.objectContaining({ code: 'LeaseInvalid' }),
       );
     }
   });
 });
 
-test('a reader of a part takes the rest as it is, whatever is needed of it', () => {
+test('a schema for part of an item passes the rest through, even fields listed in `needs`', () => {
   const part = z.object({ term: z.number() });
   const loose = z.looseObject({ kind: z.string() });
   const of = { what: 'config', code: 'LeaseInvalid' } as const;
-  expect(parseWritten(part, { term: 2, colour: 'red', needs: ['colour'] }, of).term).toBe(2);
-  expect(parseWritten(loose, { kind: 'slot', colour: 'red', needs: ['colour'] }, of)).toMatchObject(
-    { kind: 'slot', colour: 'red' },
-  );
+  expect(parseCompatible(part, { term: 2, colour: 'red', needs: ['colour'] }, of).term).toBe(2);
   expect(
-    parseWritten(loose, { kind: 'slot', more: [{ colour: 'red' }], needs: ['colour'] }, of),
+    parseCompatible(loose, { kind: 'slot', colour: 'red', needs: ['colour'] }, of),
+  ).toMatchObject({ kind: 'slot', colour: 'red' });
+  expect(
+    parseCompatible(loose, { kind: 'slot', more: [{ colour: 'red' }], needs: ['colour'] }, of),
   ).toMatchObject({ kind: 'slot' });
-  expect(() => parseWritten(part, { term: 2, needs: ['colour'] }, of)).toThrow(
+  expect(() => parseCompatible(part, { term: 2, needs: ['colour'] }, of)).toThrow(
     'for readers that know colour',
   );
 });
 
-test('a schema that names itself is known too', () => {
+test('a recursive schema works too', () => {
   const tree = z.strictObject({
     by: z.string(),
     get inner() {
@@ -228,39 +230,41 @@ test('a schema that names itself is known too', () => {
     },
   });
   const of = { what: 'config', code: 'LeaseInvalid' } as const;
-  expect(parseWritten(tree, { by: 'a', needs: ['inner'] }, of).by).toBe('a');
-  expect(() => parseWritten(tree, { by: 'a', needs: ['colour'] }, of)).toThrow(
+  expect(parseCompatible(tree, { by: 'a', needs: ['inner'] }, of).by).toBe('a');
+  expect(() => parseCompatible(tree, { by: 'a', needs: ['colour'] }, of)).toThrow(
     'for readers that know colour',
   );
 });
 
-test('what this build could have written is parsed once', () => {
+test('an item that this build could have written is parsed only once', () => {
   let parsed = 0;
   const counted = z.strictObject({ by: z.string().refine(() => (parsed += 1) > 0) });
-  expect(parseWritten(counted, { by: 'a' }, { what: 'config', code: 'LeaseInvalid' })).toEqual({
+  expect(parseCompatible(counted, { by: 'a' }, { what: 'config', code: 'LeaseInvalid' })).toEqual({
     by: 'a',
   });
   expect(parsed).toBe(1);
 });
 
-test('a reader that makes a word of an object has no place for what it does not know', () => {
-  const word = entry.transform(({ by }) => by);
+test('a schema that transforms an object into a string cannot keep unknown fields', () => {
+  const toName = entry.transform(({ by }) => by);
   expect(
-    parseWritten(word, { by: 'a', colour: 'red' }, { what: 'config', code: 'LeaseInvalid' }),
+    parseCompatible(toName, { by: 'a', colour: 'red' }, { what: 'config', code: 'LeaseInvalid' }),
   ).toBe('a');
 });
 
 test('an item full of unknown fields is read, and keeps them all', () => {
   const names = ['__proto__', ...Array.from({ length: 30_000 }, (_, index) => `f${index}`)];
   const fields = Object.fromEntries(names.map((name) => [name, 1]));
-  expect(unreadIn(read({ term: 2, ...fields }))).toEqual(expect.arrayContaining(['f0', 'f29999']));
+  expect(listUnknownFields(read({ term: 2, ...fields }))).toEqual(
+    expect.arrayContaining(['f0', 'f29999']),
+  );
 });
 
-test('binary in the place of an object is refused', () => {
+test('binary data in place of an object is refused', () => {
   expect(() => read({ term: 2, entries: [new Uint8Array(3)] })).toThrow('entries.0');
 });
 
-test('an unknown field may be as deep as DynamoDB allows, and no deeper', () => {
+test('an unknown field may be nested as deeply as DynamoDB allows, and no deeper', () => {
   const nested = (levels: number): unknown =>
     JSON.parse(`${'['.repeat(levels)}1${']'.repeat(levels)}`);
   expect(read({ term: 2, deep: nested(31) }).term).toBe(2);

@@ -3,18 +3,19 @@ import { BatonError, type ErrorCode } from './errors.ts';
 import { parseWith } from './parse.ts';
 
 /**
- * What one build of Baton writes, another one reads: a guard under a newer stack, or a stack that
- * was taken back.
+ * Forward-compatible parsing. One build of Baton must read what another wrote: a guard under a
+ * newer stack, or a stack that was rolled back.
  *
- *     a field that the reader does not know ──▶ ignored, unless the writer names it in `needs` ──▶ refused: upgrade this program
- *     a field that it knows, with a wrong value ──▶ refused
+ * - An unknown field is ignored, unless the writer lists it in `needs`. Then the reader refuses the
+ * item and asks for an upgrade.
+ * - A known field with an invalid value is refused.
  *
- * The schemas are strict for what this build writes itself. What was ignored goes along, out of
- * sight, with the object that it stood in: a copy (`{ ...record, state }`) that is stored in its
- * place says it again.
+ * The schemas stay strict for what this build writes itself. Ignored fields are kept under a symbol
+ * on the object that contained them, so that storing a copy (`{ ...record, state }`) writes them
+ * back.
  */
 
-const unread = Symbol('what another build wrote here');
+const unknownFields = Symbol('what another build wrote here');
 
 type Issue = z.core.$ZodIssue;
 type Path = readonly PropertyKey[];
@@ -24,133 +25,142 @@ interface Field {
   readonly key: string;
 }
 
-/** Nothing is wrong but fields that are not known. */
-const onlyUnknown = (issues: readonly Issue[]): boolean =>
+const hasOnlyUnknownFields = (issues: readonly Issue[]): boolean =>
   issues.every(
     (issue) =>
       issue.code === 'unrecognized_keys' ||
-      (issue.code === 'invalid_union' && issue.errors.some(onlyUnknown)),
+      (issue.code === 'invalid_union' && issue.errors.some(hasOnlyUnknownFields)),
   );
 
-const unknownIn = (issues: readonly Issue[], at: Path = []): Field[] =>
+const findUnknownFields = (issues: readonly Issue[], basePath: Path = []): Field[] =>
   issues.flatMap((issue) => {
-    const path = [...at, ...issue.path];
+    const path = [...basePath, ...issue.path];
     if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => ({ path, key }));
     if (issue.code !== 'invalid_union') return [];
-    // Of several shapes that would take it, the one that knows most of it.
-    const ways = issue.errors.filter(onlyUnknown).map((way) => unknownIn(way, path));
-    return ways.sort((one, other) => one.length - other.length)[0] ?? [];
+    // If several branches of a union match, choose the one that knows the most fields.
+    const branches = issue.errors
+      .filter(hasOnlyUnknownFields)
+      .map((branch) => findUnknownFields(branch, path));
+    return branches.sort((a, b) => a.length - b.length)[0] ?? [];
   });
 
 const isObject = (value: unknown): value is Record<PropertyKey, unknown> =>
   value !== null && typeof value === 'object';
 
-const inside = (value: unknown, path: Path): unknown =>
-  path.reduce<unknown>((found, part) => (isObject(found) ? found[part] : undefined), value);
+const getAtPath = (value: unknown, path: Path): unknown =>
+  path.reduce<unknown>((current, part) => (isObject(current) ? current[part] : undefined), value);
 
-interface Taken extends Field {
+interface RemovedField extends Field {
   readonly value: unknown;
 }
 
-const takeOut = (from: unknown, fields: readonly Field[]): Taken[] =>
+const removeFields = (root: unknown, fields: readonly Field[]): RemovedField[] =>
   fields.flatMap(({ path, key }) => {
-    const holder = inside(from, path);
-    if (!isObject(holder) || !Object.hasOwn(holder, key)) return [];
-    const value = holder[key];
-    // The bytes of a binary value cannot be deleted, and would be found again without end.
-    return Reflect.deleteProperty(holder, key) ? [{ path, key, value }] : [];
+    const parent = getAtPath(root, path);
+    if (!isObject(parent) || !Object.hasOwn(parent, key)) return [];
+    const value = parent[key];
+    // The bytes of a binary value cannot be deleted, and would be found again forever.
+    return Reflect.deleteProperty(parent, key) ? [{ path, key, value }] : [];
   });
 
-/** Adds every field that stands in it. */
-const addFields = (value: unknown, to: Set<unknown>): void => {
+/** Adds the name of every field in the value, at any depth. */
+const collectFieldNames = (value: unknown, names: Set<unknown>): void => {
   if (!isObject(value)) return;
   for (const [name, inner] of Object.entries(value)) {
-    if (!Array.isArray(value)) to.add(name);
-    addFields(inner, to);
+    if (!Array.isArray(value)) names.add(name);
+    collectFieldNames(inner, names);
   }
 };
 
 /**
- * Adds every field and every word that a schema names, at whatever depth: what Zod calls `shape`,
- * `entries` of an enum and `values` of a literal.
+ * Adds every field name and constant in a schema, at any depth: Zod's `shape`, an enum's `entries`
+ * and a literal's `values`.
  */
-const addNamed = (part: unknown, to: Set<unknown>, seen = new Set<unknown>()): void => {
-  if (!isObject(part) || seen.has(part)) return;
-  seen.add(part);
+const collectSchemaNames = (
+  part: unknown,
+  names: Set<unknown>,
+  visited = new Set<unknown>(),
+): void => {
+  if (!isObject(part) || visited.has(part)) return;
+  visited.add(part);
   const { shape, entries, values } = part as Readonly<Record<string, object | undefined>>;
   for (const name of [
     ...Object.keys(shape ?? {}),
     ...Object.values<unknown>({ ...entries }),
     ...Object.values<unknown>({ ...values }),
   ]) {
-    to.add(name);
+    names.add(name);
   }
-  for (const inner of Object.values(part)) addNamed(inner, to, seen);
+  for (const inner of Object.values(part)) collectSchemaNames(inner, names, visited);
 };
 
 /**
- * DynamoDB's own limit. What is kept unread is copied by recursion, which a deeper value would
- * overflow.
+ * DynamoDB's own nesting limit. Unknown fields are copied recursively, and a deeper value could
+ * overflow the stack.
  */
-const deepest = 32;
+const maxDepth = 32;
 const isDeeperThan = (value: unknown, levels: number): boolean =>
   isObject(value) &&
   (levels === 0 || Object.values(value).some((inner) => isDeeperThan(inner, levels - 1)));
 
-const longestNames = 300;
+const maxNamesLength = 300;
 
-/** What of `needs` this build does not know, for people; null when it knows all of it. */
-const missingOf = (
+/**
+ * Lists the entries of `needs` that this build does not know, for an error message. Returns null if
+ * it knows them all.
+ */
+const findUnmetNeeds = (
   needs: unknown,
-  of: { schema: z.ZodType; value: unknown; taken: readonly Field[] },
+  context: { schema: z.ZodType; value: unknown; taken: readonly Field[] },
 ): string | null => {
   if (!Array.isArray(needs) || needs.some((name) => typeof name !== 'string')) {
     return 'more than it can say';
   }
-  const unknown = new Set(of.taken.map(({ key }) => key));
+  const unknown = new Set(context.taken.map(({ key }) => key));
   const known = new Set<unknown>();
-  addNamed(of.schema, known);
-  // A reader of a part takes the rest as it is.
-  addFields(of.value, known);
+  collectSchemaNames(context.schema, known);
+  // A schema that reads only part of an item passes the other fields through.
+  collectFieldNames(context.value, known);
   const missing = needs.filter((name) => unknown.has(name as string) || !known.has(name));
-  return missing.length === 0 ? null : missing.join(', ').slice(0, longestNames);
+  return missing.length === 0 ? null : missing.join(', ').slice(0, maxNamesLength);
 };
 
 /**
- * Parses what another build of Baton may have written.
- * @throws BatonError with `of.code`.
+ * Parses a value that another build of Baton may have written.
+ * @throws BatonError with `options.code`.
  */
-export const parseWritten = <S extends z.ZodType>(
+export const parseCompatible = <S extends z.ZodType>(
   schema: S,
   written: unknown,
-  of: { what: string; code: ErrorCode; fix?: string },
+  options: { what: string; code: ErrorCode; fix?: string },
 ): z.output<S> => {
   const asIs = schema.safeParse(written);
   if (asIs.success && !(isObject(written) && Object.hasOwn(written, 'needs'))) return asIs.data;
-  if (isDeeperThan(written, deepest)) {
-    throw new BatonError(of.code, `${of.what} is nested deeper than ${deepest} levels`, {
+  if (isDeeperThan(written, maxDepth)) {
+    throw new BatonError(options.code, `${options.what} is nested deeper than ${maxDepth} levels`, {
       fix: 'Find out who wrote it: no build of Baton does.',
     });
   }
   const value = structuredClone(written);
-  const needs = takeOut(value, [{ path: [], key: 'needs' }]);
-  const unknownNow = (): Field[] => unknownIn(schema.safeParse(value).error?.issues ?? []);
-  const taken: Taken[] = [];
-  // A union tells what else is unknown only once the first fields are gone.
+  const needs = removeFields(value, [{ path: [], key: 'needs' }]);
+  const findRemainingUnknown = (): Field[] =>
+    findUnknownFields(schema.safeParse(value).error?.issues ?? []);
+  const removed: RemovedField[] = [];
+  // A union may reveal more unknown fields once the first ones are removed.
   for (
-    let found = takeOut(value, unknownNow());
-    found.length > 0;
-    found = takeOut(value, unknownNow())
+    let batch = removeFields(value, findRemainingUnknown());
+    batch.length > 0;
+    batch = removeFields(value, findRemainingUnknown())
   ) {
-    taken.push(...found);
+    removed.push(...batch);
   }
   const missing = needs
-    .map((one) => missingOf(one.value, { schema, value, taken }))
-    .find((one) => one !== null);
+    .map((field) => findUnmetNeeds(field.value, { schema, value, taken: removed }))
+    .find((names) => names !== null);
   if (missing !== undefined) {
     throw new BatonError(
-      of.code,
-      `${of.what}: upgrade this program: a newer one wrote it, for readers that know ${missing}`,
+      options.code,
+      `${options.what}: upgrade this program: a newer one wrote it, for readers that know ${missing}`,
       {
         reason: 'UpgradeRequired',
         field: 'needs',
@@ -158,14 +168,14 @@ export const parseWritten = <S extends z.ZodType>(
       },
     );
   }
-  const parsed: unknown = parseWith(schema, value, of);
-  for (const { path, key, value: said } of [...needs, ...taken]) {
-    const holder = inside(parsed, path);
-    if (isObject(holder)) {
-      // In place: a copy for each of many thousand fields would take minutes. One may be called
-      // `__proto__`.
-      holder[unread] ??= {};
-      Object.defineProperty(holder[unread], key, { value: said, enumerable: true });
+  const parsed: unknown = parseWith(schema, value, options);
+  for (const { path, key, value: fieldValue } of [...needs, ...removed]) {
+    const parent = getAtPath(parsed, path);
+    if (isObject(parent)) {
+      // Mutates in place, because a copy for each of thousands of fields would take minutes.
+      // `defineProperty` is safe for a field called `__proto__`.
+      parent[unknownFields] ??= {};
+      Object.defineProperty(parent[unknownFields], key, { value: fieldValue, enumerable: true });
     }
   }
   return parsed as z.output<S>;
@@ -174,21 +184,21 @@ export const parseWritten = <S extends z.ZodType>(
 const isPlain = (value: unknown): value is Record<PropertyKey, unknown> =>
   isObject(value) && Object.getPrototypeOf(value) === Object.prototype;
 
-/**
- * Names of the fields that another build had written into the value, or into what it is made of.
- */
-export const unreadIn = (value: unknown): string[] =>
+/** The names of the fields that another build wrote into the value, at any depth. */
+export const listUnknownFields = (value: unknown): string[] =>
   isObject(value)
     ? [
-        ...Object.keys((value[unread] as object | undefined) ?? {}),
-        ...Object.values(value).flatMap(unreadIn),
+        ...Object.keys((value[unknownFields] as object | undefined) ?? {}),
+        ...Object.values(value).flatMap(listUnknownFields),
       ]
     : [];
 
-/** The value with what another build had written into the objects that it is made of. */
-export const withUnread = (value: unknown): unknown => {
-  if (Array.isArray(value)) return value.map(withUnread);
+/** Returns the value with the fields that another build wrote put back, at any depth. */
+export const restoreUnknownFields = (value: unknown): unknown => {
+  if (Array.isArray(value)) return value.map(restoreUnknownFields);
   if (!isPlain(value)) return value;
-  const fields = Object.entries(value).map(([name, inner]) => [name, withUnread(inner)] as const);
-  return { ...(value[unread] as object | undefined), ...Object.fromEntries(fields) };
+  const fields = Object.entries(value).map(
+    ([name, inner]) => [name, restoreUnknownFields(inner)] as const,
+  );
+  return { ...(value[unknownFields] as object | undefined), ...Object.fromEntries(fields) };
 };

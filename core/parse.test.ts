@@ -18,7 +18,7 @@ const refusal = (act: () => unknown): BatonError => {
   }
   throw new Error('nothing was refused');
 };
-type One = Record<string, unknown>;
+type Fields = Record<string, unknown>;
 
 test('the example is valid, with the defaults filled in', () => {
   const file = parseValidatorsFile(yaml(), registry);
@@ -28,7 +28,7 @@ test('the example is valid, with the defaults filled in', () => {
   });
 });
 
-test('what is valid is given back as the schema makes it', () => {
+test('a valid value is returned as the schema transforms it', () => {
   expect(
     parseWith(
       z.object({ a: z.number().prefault(1) }),
@@ -38,7 +38,7 @@ test('what is valid is given back as the schema makes it', () => {
   ).toStrictEqual({ a: 1 });
 });
 
-describe('what is wrong, what it holds, and what was expected', () => {
+describe('the error names the field, its value and what was expected', () => {
   const never = (path: (string | number)[]): z.ZodType =>
     z.unknown().superRefine((_, context) => {
       context.addIssue({ code: 'custom', path, message: 'no good' });
@@ -70,7 +70,7 @@ describe('what is wrong, what it holds, and what was expected', () => {
   ])('%j', (path, value, expected) => {
     expect(at(path, value)).toBe(expected);
   });
-  test('the first of several issues, with the code, the field and the fix', () => {
+  test('reports the first of several issues, with the code, the field and the fix', () => {
     const schema = z.strictObject({ a: z.number(), b: z.number() });
     const error = refusal(() =>
       parseWith(schema, { a: 'x', b: 'y' }, { what: 'input', code: 'LeaseInvalid' }),
@@ -83,7 +83,7 @@ describe('what is wrong, what it holds, and what was expected', () => {
     });
     expect(error.cause).toBe(undefined);
   });
-  test('the fix that the caller gives, and the whole as the field', () => {
+  test("uses the caller's fix, and the whole value as the field", () => {
     const error = refusal(() =>
       parseWith(term, 0.5, { what: 'term', code: 'InputInvalid', fix: 'Read the lease again.' }),
     );
@@ -92,9 +92,9 @@ describe('what is wrong, what it holds, and what was expected', () => {
 });
 
 describe('validators.yaml', () => {
-  const fileOf = (...of: unknown[]): unknown => ({ version: 1, validators: of });
-  const one = (of: One = {}): unknown => ({
-    ...(yaml() as { validators: One[] }).validators[0],
+  const fileWith = (...of: unknown[]): unknown => ({ version: 1, validators: of });
+  const one = (of: Fields = {}): unknown => ({
+    ...(yaml() as { validators: Fields[] }).validators[0],
     ...of,
   });
   const systemd = {
@@ -105,10 +105,10 @@ describe('validators.yaml', () => {
     headPointer: '/h',
   };
   const two = { cometbft, systemd: daemon };
-  test('an unknown chain is told before anything else', () => {
+  test('an unknown chain is reported before anything else', () => {
     const error = refusal(() =>
       parseValidatorsFile(
-        fileOf(one({ chain: systemd }), one({ id: 'Hub', chain: { kind: 'dogecoin' } })),
+        fileWith(one({ chain: systemd }), one({ id: 'Hub', chain: { kind: 'dogecoin' } })),
         two,
       ),
     );
@@ -119,7 +119,7 @@ describe('validators.yaml', () => {
       fix: 'Use systemd for any daemon that has a unit and shows its progress over HTTP.',
     });
     expect(
-      refusal(() => parseValidatorsFile(fileOf(one({ chain: { kind: 'x'.repeat(81) } })), two))
+      refusal(() => parseValidatorsFile(fileWith(one({ chain: { kind: 'x'.repeat(81) } })), two))
         .message,
     ).toBe(`validators.0.chain.kind is "${'x'.repeat(80)}": expected cometbft, systemd`);
   });
@@ -141,37 +141,37 @@ describe('validators.yaml', () => {
       'validators.yaml: version is 2: Invalid input: expected 1',
     ],
     [
-      fileOf(null),
+      fileWith(null),
       'validators.yaml: validators.0 is null: Invalid input: expected object, received null',
     ],
     [
-      fileOf(one({ chain: null })),
+      fileWith(one({ chain: null })),
       'validators.yaml: validators.0.chain is null: Invalid input: expected object, received null',
     ],
     [
-      fileOf(one({ chain: undefined })),
+      fileWith(one({ chain: undefined })),
       'validators.yaml: validators.0.chain is nothing: Invalid input: expected object, received undefined',
     ],
     [
-      fileOf(one({ primary: 'amber' })),
+      fileWith(one({ primary: 'amber' })),
       'validators.yaml: validators.0 is an object: Unrecognized key: "primary"',
     ],
     [
-      fileOf(one({ id: 'Hub' })),
+      fileWith(one({ id: 'Hub' })),
       'validators.yaml: validators.0.id is "Hub": expected 1–40 of a–z, 0–9 and -',
     ],
   ])('%j is refused', (value, expected) => {
     const error = refusal(() => parseValidatorsFile(value, registry));
     expect([error.code, error.message]).toEqual(['ConfigInvalid', expected]);
   });
-  test('a chain whose kind is no text is left to the schema', () => {
+  test('a chain whose kind is not a string is left to the schema', () => {
     expect(
-      refusal(() => parseValidatorsFile(fileOf(one({ chain: { kind: 3 } })), registry)).code,
+      refusal(() => parseValidatorsFile(fileWith(one({ chain: { kind: 3 } })), registry)).code,
     ).toBe('ConfigInvalid');
   });
-  test('one id twice is refused', () => {
+  test('a duplicate id is refused', () => {
     expect(
-      refusal(() => parseValidatorsFile(fileOf(one(), one()), registry)).toJSON(),
+      refusal(() => parseValidatorsFile(fileWith(one(), one()), registry)).toJSON(),
     ).toStrictEqual({
       code: 'ConfigInvalid',
       message: 'validator hub-1 is listed twice',
@@ -180,15 +180,15 @@ describe('validators.yaml', () => {
     });
   });
   test('one key in two validators is refused', () => {
-    const other = (of: One = {}): unknown =>
+    const other = (of: Fields = {}): unknown =>
       one({
         id: 'hub-2',
         chain: { kind: 'cometbft', chainId: 'hub', publicKey: `${'A'.repeat(43)}=`, ...of },
       });
-    expect(parseValidatorsFile(fileOf(one(), other()), registry).validators).toHaveLength(2);
-    const same = (one() as { chain: One }).chain;
+    expect(parseValidatorsFile(fileWith(one(), other()), registry).validators).toHaveLength(2);
+    const same = (one() as { chain: Fields }).chain;
     expect(
-      refusal(() => parseValidatorsFile(fileOf(one(), other(same)), registry)).toJSON(),
+      refusal(() => parseValidatorsFile(fileWith(one(), other(same)), registry)).toJSON(),
     ).toStrictEqual({
       code: 'ConfigInvalid',
       message:
@@ -197,24 +197,25 @@ describe('validators.yaml', () => {
       fix: 'Keep one of the two: each key is one validator, with all of its nodes.',
     });
     expect(
-      parseValidatorsFile(fileOf(one(), other({ ...same, chainId: 'zone' })), registry).validators,
+      parseValidatorsFile(fileWith(one(), other({ ...same, chainId: 'zone' })), registry)
+        .validators,
     ).toHaveLength(2);
     expect(
       parseValidatorsFile(
-        fileOf(one({ chain: systemd }), one({ id: 'hub-2', chain: systemd })),
+        fileWith(one({ chain: systemd }), one({ id: 'hub-2', chain: systemd })),
         registry,
       ).validators,
     ).toHaveLength(2);
   });
-  test('the rules between fields are checked for every validator', () => {
+  test('cross-field rules are checked for every validator', () => {
     const error = refusal(() =>
-      parseValidatorsFile(fileOf(one(), one({ id: 'hub-2', holder: 'zebra' })), registry),
+      parseValidatorsFile(fileWith(one(), one({ id: 'hub-2', holder: 'zebra' })), registry),
     );
     expect([error.code, error.field]).toEqual(['HolderUnknown', 'hub-2.holder']);
   });
 });
 
-test('an unknown key of any length makes a short message', () => {
+test('an unknown key of any length gives a short message', () => {
   const error = refusal(() =>
     parseValidatorsFile({ ...(yaml() as object), ['k'.repeat(50_000)]: 1 }, registry),
   );
@@ -225,24 +226,24 @@ test('an unknown key of any length makes a short message', () => {
   expect(refusal(() => parseValidatorsFile(deep, registry)).field?.length).toBeLessThan(400);
 });
 
-describe('what a message shows', () => {
+describe('values in error messages', () => {
   const refusing = (schema: z.ZodType, value: unknown) => () =>
     parseWith(schema, value, { what: 'f', code: 'InputInvalid' });
   const withField = (field: string, value: unknown) =>
     refusing(z.object({ [field]: z.never() }), { [field]: value });
-  test.each(['publicKey', 'publicKeys', 'kmsKey'])('%s is no secret', (field) => {
+  test.each(['publicKey', 'publicKeys', 'kmsKey'])('%s is not a secret', (field) => {
     for (const value of ['abc', `0x${'a'.repeat(96)}`]) {
       expect(withField(field, value)).toThrow(`is "${value.slice(0, 70)}`);
     }
   });
   test.each(['a'.repeat(64), `0x${'a'.repeat(64)}`, `${'Z'.repeat(86)}==`])(
-    'but a private key in its place is: %s',
+    'a private key pasted in its place is hidden: %s',
     (value) => {
       expect(withField('publicKey', value)).toThrow('is (not shown)');
       expect(withField('hash', value)).toThrow(value.slice(0, 60));
     },
   );
-  test('so is what only looks public', () => {
+  test('a field that only looks public is hidden', () => {
     for (const field of ['publicKeySeed', 'secretpublicKey']) {
       expect(withField(field, 'abc')).toThrow('is (not shown)');
     }
@@ -252,7 +253,7 @@ describe('what a message shows', () => {
       }),
     ).toThrow('is (not shown)');
   });
-  test('of several choices, the field that is wrong', () => {
+  test('a union reports the invalid field', () => {
     const schema = z.object({ power: z.union([z.boolean(), z.object({ uuid: z.string() })]) });
     expect(refusing(schema, { power: { uuid: 1 } })).toThrow('f: power.uuid is 1: ');
   });

@@ -5,20 +5,23 @@ const secretField = /(key|token|box|secret|seed|password)/i;
 const publicField = /^(publicKeys?|kmsKey|keyId|keyDir|babeKey)$/;
 /** A private key that was pasted in the wrong place: 32 bytes in hex, or 64 in base64 or base58. */
 const privateKey = /\b(0x)?[0-9a-f]{64}\b|(?<![a-z0-9+/])[a-z0-9+/]{86,88}(?![a-z0-9+/])/i;
-export const longestShown = 80;
-const longestField = 300;
-const longestReason = 1_000;
+export const maxShownLength = 80;
+const maxFieldLength = 300;
+const maxReasonLength = 1_000;
 
-// Unknown keys and names of records come from outside and may have any length.
-export const bounded = (text: string, longest: number): string =>
-  text.length > longest ? `${text.slice(0, longest)}…` : text;
+// Unknown keys and record names come from outside and may have any length.
+export const truncate = (text: string, maxLength: number): string =>
+  text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
 
-/** The first thing that is wrong, in the order of the schema. A failed parse has at least one. */
+/** The first issue, in schema order. A failed parse always has at least one. */
 export const firstIssue = (error: z.ZodError): z.ZodError['issues'][number] =>
   error.issues.reduce((first) => first);
 
-/** A union only says "Invalid input". The choice that got as far as a field says what is wrong. */
-const innermost = (issue: z.core.$ZodIssue): { path: PropertyKey[]; message: string } => {
+/**
+ * A union only reports "Invalid input". The branch that got as far as a field has the useful
+ * message.
+ */
+const findInnermostIssue = (issue: z.core.$ZodIssue): { path: PropertyKey[]; message: string } => {
   const inner =
     issue.code === 'invalid_union'
       ? issue.errors.flat().find(({ path }) => path.length > 0)
@@ -26,46 +29,48 @@ const innermost = (issue: z.core.$ZodIssue): { path: PropertyKey[]; message: str
   return inner ? { path: [...issue.path, ...inner.path], message: inner.message } : issue;
 };
 
-const shown = (value: unknown, path: readonly PropertyKey[]): string => {
-  let found = value;
-  for (const key of path) found = (found as Record<PropertyKey, unknown> | null | undefined)?.[key];
-  if (found === undefined) return 'nothing';
+const describeValue = (value: unknown, path: readonly PropertyKey[]): string => {
+  let current = value;
+  for (const key of path)
+    current = (current as Record<PropertyKey, unknown> | null | undefined)?.[key];
+  if (current === undefined) return 'nothing';
   const keyFields = path.map(String).filter((part) => secretField.test(part));
   if (keyFields.some((part) => !publicField.test(part))) return '(not shown)';
-  if (found !== null && typeof found === 'object') {
-    return Array.isArray(found) ? `a list of ${found.length}` : 'an object';
+  if (current !== null && typeof current === 'object') {
+    return Array.isArray(current) ? `a list of ${current.length}` : 'an object';
   }
-  if (typeof found === 'bigint') return String(found).slice(0, longestShown);
-  const text = JSON.stringify(found) ?? typeof found;
+  if (typeof current === 'bigint') return String(current).slice(0, maxShownLength);
+  const text = JSON.stringify(current) ?? typeof current;
   return keyFields.length > 0 && privateKey.test(text)
     ? '(not shown)'
-    : bounded(text, longestShown);
+    : truncate(text, maxShownLength);
 };
 
 /**
- * Parses with a schema, or says which field is wrong, what it holds and what was expected.
- * @throws BatonError with `of.code`.
+ * Parses with a schema. On failure, the error names the field, its value and what was expected.
+ * @throws BatonError with `options.code`.
  */
 export const parseWith = <S extends z.ZodType>(
   schema: S,
   value: unknown,
-  of: { what: string; code: ErrorCode; reason?: ErrorReason; fix?: string },
+  options: { what: string; code: ErrorCode; reason?: ErrorReason; fix?: string },
 ): z.output<S> => {
-  const found = schema.safeParse(value);
-  if (found.success) return found.data;
-  const { path, message: expected } = innermost(firstIssue(found.error));
-  const field = path.length === 0 ? of.what : bounded(path.map(String).join('.'), longestField);
-  const message = `${of.what}: ${field === of.what ? '' : `${field} `}is ${shown(value, path)}: ${bounded(expected, longestReason)}`;
-  throw new BatonError(of.code, message, {
-    reason: of.reason,
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  const { path, message: expected } = findInnermostIssue(firstIssue(result.error));
+  const field =
+    path.length === 0 ? options.what : truncate(path.map(String).join('.'), maxFieldLength);
+  const message = `${options.what}: ${field === options.what ? '' : `${field} `}is ${describeValue(value, path)}: ${truncate(expected, maxReasonLength)}`;
+  throw new BatonError(options.code, message, {
+    reason: options.reason,
     field,
-    fix: of.fix ?? `Mend ${field} and run it again.`,
+    fix: options.fix ?? `Mend ${field} and run it again.`,
   });
 };
 
 /**
- * What a text holds by this schema; undefined when it is no JSON, or of another shape. For what may
- * be anything, and is then nothing.
+ * Parses arbitrary text as JSON with a schema. Returns undefined if it is not JSON or has another
+ * shape.
  */
 export const jsonBy = <S extends z.ZodType>(
   schema: S,
@@ -74,7 +79,7 @@ export const jsonBy = <S extends z.ZodType>(
   try {
     return schema.safeParse(JSON.parse(String(text))).data;
   } catch {
-    // No JSON.
+    // Text that is not JSON is an expected input.
   }
   return undefined;
 };

@@ -20,11 +20,11 @@ import { fenceOutput } from './safety/proofs.ts';
 import { nodeReport } from './safety/report.ts';
 import { watermark } from './safety/watermark.ts';
 
-const messageOf = (found: {
+const firstMessage = (found: {
   error?: { issues: readonly { message: string }[] } | undefined;
 }): string | undefined => found.error?.issues[0]?.message;
 
-describe('names', () => {
+describe('identifiers', () => {
   test.each([
     ['a', true],
     ['7', true],
@@ -75,12 +75,12 @@ describe('names', () => {
   ])('attempt %j: %s', (name, valid) => {
     expect(attemptId.safeParse(name).success).toBe(valid);
   });
-  test('a wrong one says what was expected', () => {
-    expect(messageOf(validatorId.safeParse('Hub'))).toBe('expected 1–40 of a–z, 0–9 and -');
-    expect(messageOf(nodeId.safeParse('server-1'))).toBe(
+  test('the error for an invalid one says what was expected', () => {
+    expect(firstMessage(validatorId.safeParse('Hub'))).toBe('expected 1–40 of a–z, 0–9 and -');
+    expect(firstMessage(nodeId.safeParse('server-1'))).toBe(
       'expected an EC2 instance id (i-…) or an SSM managed node id (mi-…)',
     );
-    expect(messageOf(executionName.safeParse('a b'))).toBe(
+    expect(firstMessage(executionName.safeParse('a b'))).toBe(
       'expected 1–80 of A–Z, a–z, 0–9, _, . and -',
     );
   });
@@ -109,7 +109,7 @@ describe('watermark', () => {
   holdsRows(watermark, () => ({ kind: 'slot', slot: 5 }), [
     ['slot', [0, largest], [-1, largest + 1, 0.5, undefined]],
   ]);
-  test('no shape takes a field of the other', () => {
+  test('neither kind accepts a field of the other', () => {
     expect(watermark.safeParse({ kind: 'slot', slot: 5, height: 5 }).success).toBe(false);
     expect(
       watermark.safeParse({ kind: 'consensus', height: 5, round: 0, step: 1, slot: 5 }).success,
@@ -117,7 +117,7 @@ describe('watermark', () => {
   });
 });
 
-const mark = { kind: 'slot', slot: 1 };
+const slotWatermark = { kind: 'slot', slot: 1 };
 
 describe('evidence', () => {
   holdsRows(evidence, proof, [
@@ -127,11 +127,11 @@ describe('evidence', () => {
     ['by', ['x', long(2_048)], ['', long(2_049)]],
     ['atMs', [0, 1], [-1, 0.5]],
     ['how', ['x', long(1_000)], ['', long(1_001)]],
-    ['watermark', [mark, undefined], [null]],
+    ['watermark', [slotWatermark, undefined], [null]],
   ]);
 });
 
-describe('report of a node', () => {
+describe('node report', () => {
   holdsRows(nodeReport, reportOf, [
     ['validator', ['hub-2'], ['']],
     ['node', [birch], ['']],
@@ -148,11 +148,11 @@ describe('report of a node', () => {
     ['diskFreeBytes', [0, 1, null], [-1]],
     [
       'relinquished',
-      [{ term: 1, watermark: null }, { term: 1, watermark: mark }, undefined],
+      [{ term: 1, watermark: null }, { term: 1, watermark: slotWatermark }, undefined],
       [{ watermark: null }, { term: 0, watermark: null }],
     ],
   ]);
-  test('a field too many is refused', () => {
+  test('an unknown field is refused', () => {
     expect(nodeReport.safeParse({ ...reportOf(), holder: amber }).success).toBe(false);
   });
 });
@@ -175,11 +175,11 @@ describe('lease', () => {
     ['sealed.box', ['', long(200_000)], [long(200_001)]],
     ['sealed.dataKey', ['', long(8_000)], [long(8_001)]],
     ['sealed.grantToken', ['', long(3_000)], [long(3_001)]],
-    ['watermark', [mark, undefined], [null]],
+    ['watermark', [slotWatermark, undefined], [null]],
     ['version', [1, 2], [0, 1.5]],
     ['attempt', ['x'], ['']],
   ]);
-  test('a field too many is refused', () => {
+  test('an unknown field is refused', () => {
     expect(lease.safeParse({ ...leaseOf(), ttl: 1 }).success).toBe(false);
     expect(lease.safeParse({ ...leaseOf(), sealed: { ...seal, key: 'x' } }).success).toBe(false);
   });
@@ -187,7 +187,7 @@ describe('lease', () => {
 
 const decision = { by: 'x', answer: 'approve', atMs: 1 };
 
-describe('record of an approval', () => {
+describe('approval record', () => {
   holdsRows(approvalRecord, () => ({ ...recordOf(), decisions: [decision] }), [
     [
       'id',
@@ -217,13 +217,13 @@ describe('record of an approval', () => {
   ]);
 });
 
-describe('what people see of it', () => {
-  test('is all but the token, which has no place in it', () => {
+describe('its public forms', () => {
+  test('operators see everything but the token, which the schema rejects', () => {
     const { token: _token, ...shown } = recordOf();
     expect(waitingRecord.parse(shown)).toEqual(shown);
     expect(waitingRecord.safeParse(recordOf()).success).toBe(false);
   });
-  test('what the message in Slack is made of is all but the token; the evidence is for it alone', () => {
+  test('the Slack message gets everything but the token, and is the only reader of the evidence', () => {
     const { token: _token, ...shown } = recordOf({ accepts: ['relinquished'] });
     expect(displayRecord.parse(shown)).toEqual(shown);
     expect(displayRecord.safeParse(recordOf()).success).toBe(false);
@@ -278,7 +278,7 @@ describe('output of the document fence', () => {
     ['guardActive', ['inactive', 'failed'], ['', 'active', 'deactivating']],
     ['tasks', [0], [1, -1]],
     ['keyFiles', [0], [1]],
-    ['watermark', [null, mark], [undefined]],
+    ['watermark', [null, slotWatermark], [undefined]],
     [
       'writer',
       [null, 'a'.repeat(32)],

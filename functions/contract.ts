@@ -1,14 +1,19 @@
 import * as z from 'zod';
-import { instant, asked, windowIsWhole, wholeWindow } from '../core/failover/asked-move.ts';
+import {
+  instant,
+  moveRequest,
+  hasValidWindow,
+  invalidWindowIssue,
+} from '../core/failover/asked-move.ts';
 import { plan } from '../core/failover/plan.ts';
-import { precondition, mostPreconditions } from '../core/failover/precondition.ts';
-import { personRequest, requestReply } from '../core/failover/request.ts';
-import { answerReply, answerRequest } from '../core/approvals/answer.ts';
+import { precondition, maxPreconditions } from '../core/failover/precondition.ts';
+import { operatorRequest, requestResponse } from '../core/failover/request.ts';
+import { decisionResponse, decisionRequest } from '../core/approvals/answer.ts';
 import { evidenceKinds } from '../core/safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../core/safety/ids.ts';
 import { oneLine } from '../core/safety/text.ts';
 import { watermark } from '../core/safety/watermark.ts';
-import { isPart, part } from '../core/watch/shard.ts';
+import { isValidShard, shardFields } from '../core/watch/shard.ts';
 
 /**
  * The input and output of each task in statemachines/failover.asl.json. Both the state machine and
@@ -24,19 +29,19 @@ const pass = z.number().int().min(1).max(10_000);
 const waitedMs = z.number().min(0).max(86_400_000);
 
 /** Input of the execution. */
-export const executionInput = asked.refine(windowIsWhole, wholeWindow);
+export const executionInput = moveRequest.refine(hasValidWindow, invalidWindowIssue);
 
-const preconditions = z.array(precondition).max(mostPreconditions);
+const preconditions = z.array(precondition).max(maxPreconditions);
 
 export const assess = {
-  input: asked
+  input: moveRequest
     .extend({
       execution: executionName,
       onward: z
         .strictObject({ term, first: nodeId, tried: z.array(nodeId).min(1).max(20) })
         .optional(),
     })
-    .refine(windowIsWhole, wholeWindow),
+    .refine(hasValidWindow, invalidWindowIssue),
   output: z.discriminatedUnion('decision', [
     z.strictObject({
       decision: z.literal('proceed'),
@@ -208,7 +213,7 @@ export const conclude = {
   input: z.strictObject({
     validator: validatorId,
     execution: executionName,
-    cause: asked.shape.cause,
+    cause: moveRequest.shape.cause,
     /** The state in which the execution ends. */
     end: z.string().min(1).max(40),
     what: z.string().overwrite(oneLine),
@@ -231,14 +236,14 @@ export const answer = {
       .string()
       .regex(/^arn:[^\s]+$/)
       .max(2_048),
-    request: answerRequest,
+    request: decisionRequest,
   }),
-  output: answerReply.extend({ sentence }),
+  output: decisionResponse.extend({ sentence }),
 };
 
 export const takeRequest = {
-  input: answer.input.extend({ request: personRequest }),
-  output: requestReply.extend({ sentence }),
+  input: answer.input.extend({ request: operatorRequest }),
+  output: requestResponse.extend({ sentence }),
 };
 
 /** The raw bytes: the signature covers them, and is verified before they are parsed. */
@@ -304,14 +309,14 @@ export const watch = {
   input: z
     .looseObject({
       vantage: z.string().max(40).optional(),
-      ...part,
+      ...shardFields,
       /**
        * Comma-separated validators. This watcher probes only these, in addition to the regular
        * watchers.
        */
       canaries: z.string().max(1_000).optional(),
     })
-    .refine(isPart, 'expected shard below shards'),
+    .refine(isValidShard, 'expected shard below shards'),
   output: z.strictObject({
     rounds: z.number().int().min(0),
     started: z.array(executionName),

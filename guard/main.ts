@@ -13,7 +13,7 @@ import type { MemberDriver, MemberDriverOptions } from '../chains/member-driver.
 import { invalidateTermRecord } from '../chains/term-record.ts';
 import { getChain } from '../chains/registry.ts';
 import { StateFile } from '../chains/watermark-file.ts';
-import { timingArithmetic } from '../core/config/check-timing.ts';
+import { explainTiming } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
 import type { ClientSeen } from '../core/guard/client.ts';
 import type { NodeReport } from '../core/safety/report.ts';
@@ -366,9 +366,7 @@ const main = async (): Promise<void> => {
       controller.abort();
     });
   }
-  say(
-    `Guard of ${config.validator} on ${config.node}: ${timingArithmetic(config.timing).sentence}`,
-  );
+  say(`Guard of ${config.validator} on ${config.node}: ${explainTiming(config.timing).sentence}`);
   if (isDrill(config, process.env['BATON_ROOT']))
     say('This is a drill: the machine checks are skipped.');
   else await refuseUnsafe({ config, configFile, as: 'guard', machine: thisMachine });

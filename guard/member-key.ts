@@ -2,7 +2,7 @@ import { signingKms, type ClientPlace } from '../adapters/aws/clients.ts';
 import type { Keys } from '../adapters/aws/keys.ts';
 import { KmsKey } from '../adapters/aws/kms-key.ts';
 import type { MemberKey } from '../chains/member-driver.ts';
-import { regionOfKey } from '../core/config/kms-key.ts';
+import { getKeyRegion } from '../core/config/kms-key.ts';
 import { BatonError } from '../core/errors.ts';
 import type { Member } from '../core/guard/member.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
@@ -38,7 +38,7 @@ export const memberKeyOf =
       });
     }
     const key = new KmsKey({
-      client: clientFor({ region: regionOfKey(kmsKey), ...caller }),
+      client: clientFor({ region: getKeyRegion(kmsKey), ...caller }),
       arn: kmsKey,
       publicKey,
     });

@@ -1,11 +1,11 @@
 import {
   isAlert,
-  isSame,
+  isPeekUnchanged,
   mayPeek,
-  newPace,
-  onCall,
-  onRing,
-  readInMs,
+  initialPace,
+  onWakeSignal,
+  onLocalWake,
+  getReadDelayMs,
   reportEveryMs,
   type Pace,
 } from '../core/guard/pace.ts';
@@ -26,7 +26,7 @@ export interface PacerOptions {
  */
 export class Pacer {
   readonly #options: PacerOptions;
-  #pace: Pace = newPace;
+  #pace: Pace = initialPace;
   #lease: Lease | undefined;
   #peeks = 0;
   #wanted = new AbortController();
@@ -48,14 +48,14 @@ export class Pacer {
   /** Takes in a good read. */
   saw(lease: Lease | undefined): void {
     const before = this.#pace;
-    this.#pace = onCall(before, lease, this.#options.clock.steadyMs());
+    this.#pace = onWakeSignal(before, lease, this.#options.clock.steadyMs());
     if (this.#pace !== before) this.#wanted.abort();
     this.#lease = lease;
   }
 
   /** The guard expects a failover, and does not wait for its call. */
   wake(): void {
-    this.#pace = onRing(this.#pace, this.#options.clock.steadyMs());
+    this.#pace = onLocalWake(this.#pace, this.#options.clock.steadyMs());
     this.#woken.abort();
     this.#woken = new AbortController();
   }
@@ -84,7 +84,7 @@ export class Pacer {
       return false;
     }
     this.#peeks += 1;
-    return isSame(await peekLease(signal), this.#lease);
+    return isPeekUnchanged(await peekLease(signal), this.#lease);
   }
 
   /**
@@ -96,7 +96,7 @@ export class Pacer {
   }
 
   readInMs(failed: boolean): DurationMs {
-    return readInMs({ alert: this.#alert, failed }, this.#options.config.timing);
+    return getReadDelayMs({ alert: this.#alert, failed }, this.#options.config.timing);
   }
 
   reportEveryMs(holds: boolean, failed: boolean): DurationMs {

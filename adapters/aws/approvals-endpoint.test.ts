@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { AnswerReply, AnswerRequest } from '../../core/approvals/answer.ts';
+import type { DecisionResponse, DecisionRequest } from '../../core/approvals/answer.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { run, v } from '../../test/support/core.ts';
 import { authorizationOf } from '../../test/support/sigv4.ts';
@@ -11,14 +11,14 @@ const keys = {
   accessKeyId: 'AKIDEXAMPLE',
   secretAccessKey: 'wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY',
 };
-const request: AnswerRequest = {
+const request: DecisionRequest = {
   validator: v,
   purpose: 'approval',
   answer: 'approve',
   plan: 'f'.repeat(12),
   statement: 'é',
 };
-const reply: AnswerReply = {
+const reply: DecisionResponse = {
   state: 'approved',
   counted: 1,
   quorum: 1,
@@ -75,7 +75,7 @@ const give = (of: Partial<AnswersOptions> = {}) =>
     clock,
     credentials: async () => keys,
     ...of,
-  }).give(request);
+  }).submit(request);
 
 beforeEach(() => {
   [sent, slept, timeouts, nowMs] = [[], [], [], Date.UTC(2026, 10, 25, 7, 30, 5)];
@@ -123,7 +123,7 @@ describe('a request', () => {
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKFROMENV');
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
     answering(() => json(200, reply));
-    await new ApprovalsEndpoint({ url, region: undefined, clock }).give(request);
+    await new ApprovalsEndpoint({ url, region: undefined, clock }).submit(request);
     expect(sent[0]?.init.headers['authorization']).toContain(
       'Credential=AKFROMENV/20261125/eu-central-1/execute-api/aws4_request',
     );

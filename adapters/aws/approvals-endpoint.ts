@@ -5,18 +5,18 @@ import { SignatureV4 } from '@smithy/signature-v4';
 import * as z from 'zod';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import {
-  requestReply,
-  type PersonRequest,
-  type RequestReply,
-  type Requests,
+  requestResponse,
+  type OperatorRequest,
+  type RequestResponse,
+  type RequestClient,
 } from '../../core/failover/request.ts';
-import { parseWritten } from '../../core/other-builds.ts';
+import { parseCompatible } from '../../core/other-builds.ts';
 import {
-  answerFailure,
-  answerReply,
-  type AnswerReply,
-  type AnswerRequest,
-  type Answers,
+  decisionFailure,
+  decisionResponse,
+  type DecisionResponse,
+  type DecisionRequest,
+  type DecisionClient,
 } from '../../core/approvals/answer.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { jsonIn, textOf } from '../os/reply.ts';
@@ -51,9 +51,9 @@ interface Route<Reply> {
   readonly whileThrottled: readonly DurationMs[];
 }
 
-const answersRoute = ({ validator }: AnswerRequest): Route<AnswerReply> => ({
+const answersRoute = ({ validator }: DecisionRequest): Route<DecisionResponse> => ({
   path: '/answers',
-  reply: answerReply.refine((reply) => reply.validator === validator),
+  reply: decisionResponse.refine((reply) => reply.validator === validator),
   denied: 'ApproverNotAllowed',
   silent: 'LeaseUnreachable',
   whoMay: 'Answer in a role that may',
@@ -61,9 +61,9 @@ const answersRoute = ({ validator }: AnswerRequest): Route<AnswerReply> => ({
   whileThrottled: [],
 });
 
-const requestsRoute = ({ want }: PersonRequest): Route<RequestReply> => ({
+const requestsRoute = ({ want }: OperatorRequest): Route<RequestResponse> => ({
   path: '/requests',
-  reply: requestReply,
+  reply: requestResponse,
   denied: want === 'move' ? 'WorkflowFailed' : 'AlertFailed',
   silent: 'WorkflowFailed',
   whoMay: 'Ask in a role with the requester’s policy',
@@ -139,7 +139,7 @@ const strange = (route: Route<unknown>, status: number, body: unknown): BatonErr
 /** The stack may be of a newer build than this command line. Null when it is no reply. */
 const replyIn = <Reply>(route: Route<Reply>, body: unknown): Reply | null => {
   try {
-    return parseWritten(route.reply, body, { what: 'reply', code: 'WorkflowFailed' });
+    return parseCompatible(route.reply, body, { what: 'reply', code: 'WorkflowFailed' });
   } catch {
     return null;
   }
@@ -151,13 +151,13 @@ const heardOf = <Reply>(route: Route<Reply>, status: number, text: string): Hear
     const reply = replyIn(route, body);
     return reply === null ? { error: strange(route, status, body), status } : { reply };
   }
-  const failure = answerFailure.safeParse(body);
+  const failure = decisionFailure.safeParse(body);
   if (!failure.success) return { error: strange(route, status, body), status };
   const { code, message, ...parts } = failure.data;
   return { error: new BatonError(code, message, parts), status };
 };
 
-export class ApprovalsEndpoint implements Answers, Requests {
+export class ApprovalsEndpoint implements DecisionClient, RequestClient {
   readonly #url: URL;
   readonly #region: string;
   readonly #clock: Clock;
@@ -171,11 +171,11 @@ export class ApprovalsEndpoint implements Answers, Requests {
     this.#credentials = options.credentials ?? defaultProvider();
   }
 
-  give(request: AnswerRequest): Promise<AnswerReply> {
+  submit(request: DecisionRequest): Promise<DecisionResponse> {
     return this.#post(answersRoute(request), JSON.stringify(request));
   }
 
-  request(request: PersonRequest): Promise<RequestReply> {
+  request(request: OperatorRequest): Promise<RequestResponse> {
     return this.#post(requestsRoute(request), JSON.stringify(request));
   }
 

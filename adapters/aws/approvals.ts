@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { canonicalJson } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
-import { decide } from '../../core/approvals/count-answer.ts';
+import { countDecision } from '../../core/approvals/count-answer.ts';
 import {
   approvalRecord,
   displayRecord,
@@ -13,7 +13,7 @@ import {
   type WaitingRecord,
 } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { compared, type Compared } from '../../core/watch/still-signing.ts';
+import { baselines, type Baselines } from '../../core/watch/still-signing.ts';
 import {
   absent,
   fromItem,
@@ -133,17 +133,17 @@ export class Approvals {
    * record: readers of earlier versions know no field for it. Undefined when there is nothing that
    * could be used.
    */
-  async looks(id: string, signal?: AbortSignal): Promise<Compared | undefined> {
+  async looks(id: string, signal?: AbortSignal): Promise<Baselines | undefined> {
     const found = await readParsed(
       this.#table,
       looksOf(id),
-      z.object({ looks: compared }),
+      z.object({ looks: baselines }),
       signal,
     ).catch(() => undefined);
     return found?.looks;
   }
 
-  async keepLooks(id: string, looks: Compared, signal?: AbortSignal): Promise<void> {
+  async keepLooks(id: string, looks: Baselines, signal?: AbortSignal): Promise<void> {
     await putItem(this.#table, looksOf(id), { looks }, null, signal);
   }
 
@@ -169,7 +169,7 @@ export class Approvals {
         result = record;
         return null;
       }
-      const decided = decide(record, given);
+      const decided = countDecision(record, given);
       if (decided.outcome === 'refused') {
         throw new BatonError(decided.code, decided.reason, {
           fix: `baton status ${record.validator}`,

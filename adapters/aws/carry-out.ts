@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
-import { frozenBy, isStop, whileFrozen } from '../../core/failover/breaker.ts';
-import type { PersonRequest, RequestReply } from '../../core/failover/request.ts';
+import { findFreeze, isOperatorStop, frozenEffectMessage } from '../../core/failover/breaker.ts';
+import type { OperatorRequest, RequestResponse } from '../../core/failover/request.ts';
 import { personOf } from '../../core/safety/approval.ts';
 import type { Records } from './records.ts';
 import { sendTest, type SendTestNeeds } from './send-alert-test.ts';
@@ -16,15 +16,15 @@ const tellStop = async (
   { records, notify }: RequestNeeds,
   signal?: AbortSignal,
 ): Promise<void> => {
-  const stop = frozenBy(await records.readBreaker(signal))?.open.find(
-    (one) => isStop(one) && one.by === by,
+  const stop = findFreeze(await records.readBreaker(signal))?.open.find(
+    (one) => isOperatorStop(one) && one.by === by,
   );
   if (!stop) {
     throw new BatonError('BreakerChanged', `${by} has not stopped failovers`, {
       fix: 'baton breaker',
     });
   }
-  const message = `${personOf(by)} stopped all failovers. ${whileFrozen}\nReason: ${stop.what}\nNext: baton breaker`;
+  const message = `${personOf(by)} stopped all failovers. ${frozenEffectMessage}\nReason: ${stop.what}\nNext: baton breaker`;
   if (
     await notify.send(
       { kind: 'trouble', subject: 'Baton: a person stopped all failovers', message },
@@ -41,10 +41,10 @@ const tellStop = async (
 /** Does what a requester asks for. @param by the ARN that AWS found behind the signature. */
 export const carryOut = async (
   by: string,
-  request: PersonRequest,
+  request: OperatorRequest,
   deps: RequestNeeds,
   signal?: AbortSignal,
-): Promise<RequestReply> => {
+): Promise<RequestResponse> => {
   switch (request.want) {
     case 'move': {
       const { execution, move, reason } = request;

@@ -4,7 +4,7 @@ import { chain, validatorConfig, type ValidatorConfig } from '../../core/config/
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { asksOf } from '../../core/watch/shard.ts';
+import { getShardKey } from '../../core/watch/shard.ts';
 import {
   absent,
   fromItem,
@@ -101,7 +101,7 @@ export const configRecords = (table: Table) => {
       signal?: AbortSignal,
     ): Promise<{ asks: string; probeMs: DurationMs } | undefined> {
       const stored = await readParsed(table, keyOf.config(validator), shardFields, signal);
-      return stored && { asks: asksOf(stored.config), probeMs: stored.config.timing.probeMs };
+      return stored && { asks: getShardKey(stored.config), probeMs: stored.config.timing.probeMs };
     },
 
     /**

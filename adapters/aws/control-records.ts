@@ -1,10 +1,10 @@
 import {
   clearance,
   suspicions,
-  withClear,
-  withSuspicion,
+  addClearance,
+  addSuspicion,
   type BreakerRecord,
-  type Clear,
+  type ClearanceEntry,
   type NewSuspicion,
 } from '../../core/failover/breaker.ts';
 import { pauseRecord, type Pause } from '../../core/failover/pause.ts';
@@ -29,7 +29,7 @@ export const controlRecords = (table: Table) => ({
   suspect(suspicion: NewSuspicion, signal?: AbortSignal): Promise<boolean> {
     const prepare = async (): Promise<ConditionalPut | null> => {
       const record = await readBreaker(table, signal);
-      const next = withSuspicion(record, suspicion);
+      const next = addSuspicion(record, suspicion);
       if (next === null) return null;
       const before = record.suspicions?.last;
       const condition =
@@ -46,11 +46,11 @@ export const controlRecords = (table: Table) => ({
    * Returns false if someone else cleared it first. A suspicion raised after `record` was read has a
    * higher number, and stays.
    */
-  clearBreaker(record: BreakerRecord, clear: Clear): Promise<boolean> {
+  clearBreaker(record: BreakerRecord, clear: ClearanceEntry): Promise<boolean> {
     const before = record.clearance?.through;
     const condition =
       before === undefined ? absent : { text: '#through = :before', values: { ':before': before } };
-    const item = { ...record.clearance, ...withClear(record, clear) };
+    const item = { ...record.clearance, ...addClearance(record, clear) };
     return putIf(table, keyOf.breaker('clearance'), item, condition);
   },
 

@@ -1,14 +1,14 @@
 import {
   lifted,
   starts,
-  withStarts,
-  withTelling,
-  withoutStart,
-  withoutTelling,
+  countStarts,
+  markNotified,
+  uncountStart,
+  unmarkNotified,
   type Lifted,
   type StartSlot,
   type Starts,
-  type Telling,
+  type Notification,
 } from '../../core/failover/hourly-limit.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
@@ -111,8 +111,8 @@ export class Limits extends StartsSeen {
     await this.#change(
       chain,
       (record) => {
-        const found = withStarts(record, wanted, { most: this.#most, nowMs });
-        places = found.places;
+        const found = countStarts(record, wanted, { most: this.#most, nowMs });
+        places = found.slots;
         return found.next;
       },
       signal,
@@ -128,7 +128,7 @@ export class Limits extends StartsSeen {
   ): Promise<void> {
     await this.#change(
       chain,
-      (record) => withoutStart(record, of, { most: this.#most, nowMs: of.nowMs }),
+      (record) => uncountStart(record, of, { most: this.#most, nowMs: of.nowMs }),
       signal,
     );
   }
@@ -136,12 +136,12 @@ export class Limits extends StartsSeen {
   /** True for the one who is to tell people that something is held back. */
   beginTelling(
     chain: string,
-    of: { readonly telling: Telling; readonly nowMs: EpochMs },
+    of: { readonly telling: Notification; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<boolean> {
     return this.#change(
       chain,
-      (record) => withTelling(record, of.telling, { most: this.#most, nowMs: of.nowMs }),
+      (record) => markNotified(record, of.telling, { most: this.#most, nowMs: of.nowMs }),
       signal,
     );
   }
@@ -149,12 +149,12 @@ export class Limits extends StartsSeen {
   /** People could not be told. */
   async forgetTelling(
     chain: string,
-    of: { readonly telling: Telling; readonly nowMs: EpochMs },
+    of: { readonly telling: Notification; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<void> {
     await this.#change(
       chain,
-      (record) => withoutTelling(record, of.telling, { most: this.#most, nowMs: of.nowMs }),
+      (record) => unmarkNotified(record, of.telling, { most: this.#most, nowMs: of.nowMs }),
       signal,
     );
   }

@@ -12,7 +12,7 @@ import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import { isDeepStrictEqual } from 'node:util';
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { parseWritten, withUnread } from '../../core/other-builds.ts';
+import { parseCompatible, restoreUnknownFields } from '../../core/other-builds.ts';
 import type { BatchReads, Item } from './batch.ts';
 import { withSignal } from './signal.ts';
 
@@ -85,7 +85,7 @@ export const toItem = (value: Record<string, unknown>): Item =>
  * guards of earlier builds refuse it with a field that they do not know.
  */
 export const storedOf = (value: Record<string, unknown>, pk: string): Item =>
-  toItem({ ...(withUnread(value) as Record<string, unknown>), pk });
+  toItem({ ...(restoreUnknownFields(value) as Record<string, unknown>), pk });
 
 const byHand = [
   'A newer version of Baton wrote this item, or somebody did by hand. Upgrade this program, or pause the validator and mend the item.',
@@ -138,7 +138,7 @@ export const fromItem = <S extends z.ZodType>(
   const { pk: _pk, ...rest } = valuesOf(item, what);
   const known = Object.entries(own).find(([field, value]) => rest[field] !== value);
   if (known) throw invalid(what, `${known[0]} is not ${String(known[1])}, as its key says`);
-  return parseWritten(schema, rest, { what, code: 'LeaseInvalid', fix: byHand });
+  return parseCompatible(schema, rest, { what, code: 'LeaseInvalid', fix: byHand });
 };
 
 const onlyParts = (only: readonly string[]) => ({

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { attempt, type Attempt, withAttempt } from '../../core/failover/attempts.ts';
-import { sheetOf, surveyNote, type SurveyNote } from '../../core/fleet/survey-notes.ts';
+import { attempt, type Attempt, upsertAttempt } from '../../core/failover/attempts.ts';
+import { getNoteShard, surveyNote, type SurveyNote } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { nameOfReport, reportName, type ReportName } from '../../core/watch/holder-word.ts';
 import { outage, type Outage } from '../../core/watch/outage.ts';
@@ -42,7 +42,7 @@ export class Journal {
       const item = {
         ...stored,
         version: (stored?.version ?? 0) + 1,
-        attempts: withAttempt(stored?.attempts ?? [], one),
+        attempts: upsertAttempt(stored?.attempts ?? [], one),
       };
       return { item, condition: sameVersion(stored) };
     };
@@ -98,7 +98,7 @@ export class Journal {
     signal?: AbortSignal,
   ): Promise<Map<string, SurveyNote>> {
     const sheets = await Promise.all(
-      [...new Set(validators.map(sheetOf))].map((name) =>
+      [...new Set(validators.map(getNoteShard))].map((name) =>
         readParsed(this.#table, keyOf.survey(name), sheet, signal).catch(unlessBroken),
       ),
     );
@@ -110,7 +110,7 @@ export class Journal {
   /** @param all the notes of the whole fleet. */
   async writeSurvey(all: ReadonlyMap<string, SurveyNote>, signal?: AbortSignal): Promise<void> {
     const named = [...all].map(([validator, note]) => ({ validator, ...note }));
-    const sheets = Map.groupBy(named, ({ validator }) => sheetOf(validator));
+    const sheets = Map.groupBy(named, ({ validator }) => getNoteShard(validator));
     await Promise.all(
       [...sheets].map(([name, notes]) =>
         putItem(this.#table, keyOf.survey(name), { notes }, null, signal),

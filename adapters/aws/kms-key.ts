@@ -6,10 +6,10 @@ import {
 } from '@aws-sdk/client-kms';
 import { createPublicKey, verify, type KeyObject } from 'node:crypto';
 import {
-  regionOfKey,
-  wrongOfKey,
+  getKeyRegion,
+  checkKmsKey,
   type KmsKeyArn,
-  type KmsKeySeen,
+  type KmsKeyInfo,
 } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
 import { publicKeyOf, rawPublicKeyOf } from '../os/ed25519.ts';
@@ -54,7 +54,7 @@ export const readKmsKey = async (
   client: Pick<KMSClient, 'send'>,
   arn: KmsKeyArn,
   signal?: AbortSignal,
-): Promise<KmsKeySeen> => {
+): Promise<KmsKeyInfo> => {
   try {
     const {
       KeySpec = 'none',
@@ -78,14 +78,14 @@ export class KmsKeys {
   }
 
   /** @throws BatonError KeyServiceFailed. */
-  read(arn: KmsKeyArn, signal?: AbortSignal): Promise<KmsKeySeen> {
-    return readKmsKey(this.#clientFor({ region: regionOfKey(arn) }), arn, signal);
+  read(arn: KmsKeyArn, signal?: AbortSignal): Promise<KmsKeyInfo> {
+    return readKmsKey(this.#clientFor({ region: getKeyRegion(arn) }), arn, signal);
   }
 
   /** Its key policy, parsed. @throws BatonError KeyServiceFailed. */
   async policy(arn: KmsKeyArn, signal?: AbortSignal): Promise<unknown> {
     try {
-      const { Policy } = await this.#clientFor({ region: regionOfKey(arn) }).send(
+      const { Policy } = await this.#clientFor({ region: getKeyRegion(arn) }).send(
         new GetKeyPolicyCommand({ KeyId: arn }),
         withSignal(signal),
       );
@@ -100,7 +100,7 @@ export class KmsKeys {
    * @throws BatonError KeyInvalid when it is another one, KeyServiceFailed when KMS does not say.
    */
   async check(arn: KmsKeyArn, publicKey: string, signal?: AbortSignal): Promise<void> {
-    const wrong = wrongOfKey(await this.read(arn, signal), publicKey);
+    const wrong = checkKmsKey(await this.read(arn, signal), publicKey);
     if (wrong !== null) throw invalid(`${arn} cannot sign for this validator: ${wrong}`);
   }
 }

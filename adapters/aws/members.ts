@@ -1,4 +1,4 @@
-import { member, type Member, type MemberOver } from '../../core/guard/member.ts';
+import { member, type Member, type ExpectedMemberVersion } from '../../core/guard/member.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { memberAdmission, type MemberAdmission } from '../../core/safety/member-table.ts';
@@ -47,7 +47,7 @@ export class MemberStore {
    * @throws BatonError LeaseUnreachable when the table gives no answer, LeaseInvalid when what
    * stands there cannot be read.
    */
-  async write(of: Member, over: MemberOver, signal?: AbortSignal): Promise<boolean> {
+  async write(of: Member, over: ExpectedMemberVersion, signal?: AbortSignal): Promise<boolean> {
     parseWith(member, of, {
       what: 'member',
       code: 'LeaseInvalid',

@@ -4,7 +4,7 @@ import {
   type EC2Client,
 } from '@aws-sdk/client-ec2';
 import * as z from 'zod';
-import { type NamedSite, siteHint } from '../../core/config/site.ts';
+import { type NamedSite, formatSiteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -63,7 +63,7 @@ export class Power {
         `EC2 did not take the order to stop ${node}: ${(cause as Error).name}`,
         {
           cause,
-          fix: `aws ec2 stop-instances --force --instance-ids ${node}${siteHint(site)}`,
+          fix: `aws ec2 stop-instances --force --instance-ids ${node}${formatSiteHint(site)}`,
         },
       );
     }

@@ -3,7 +3,7 @@ import {
   isSameSite,
   type NamedSite,
   type Site,
-  siteFrom,
+  resolveSite,
   siteName,
 } from '../../core/config/site.ts';
 
@@ -77,7 +77,7 @@ export const elsewhere = <Client>(
 ): Elsewhere<Client> => {
   const clients = new Map<string, Client>();
   return (named) => {
-    const site = siteFrom(home, named);
+    const site = resolveSite(home, named);
     if (isSameSite(site, home)) return undefined;
     const RoleArn = `arn:${home.partition}:iam::${site.account}:role/${home.stack}-reach-${site.region}-${purpose}`;
     const credentials = (): Promise<AwsCredentials> =>

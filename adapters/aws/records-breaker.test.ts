@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import type { BreakerRecord, Clear, NewSuspicion } from '../../core/failover/breaker.ts';
+import type { BreakerRecord, ClearanceEntry, NewSuspicion } from '../../core/failover/breaker.ts';
 import type { Quarantine } from '../../core/failover/quarantine.ts';
 import { amber, t, v } from '../../test/support/core.ts';
 import { Refusal, wired, type Answer, type Sent } from '../../test/support/wire.ts';
@@ -30,7 +30,7 @@ const seen: NewSuspicion = {
   by: 'Watch',
   atMs: 5,
 };
-const one: Clear = { through: 1, by: 'alex', reason: 'A false alarm.', atMs: 6 };
+const one: ClearanceEntry = { through: 1, by: 'alex', reason: 'A false alarm.', atMs: 6 };
 const clearanceItem = { pk: 'breaker#clearance', through: 1, history: [{ ...one }] };
 const suspicionsItem = { pk: 'breaker#suspicions', last: 1, found: [{ ...seen, number: 1 }] };
 

@@ -5,7 +5,7 @@ import {
   type SSMClient,
 } from '@aws-sdk/client-ssm';
 import * as z from 'zod';
-import { type NamedSite, siteHint } from '../../core/config/site.ts';
+import { type NamedSite, formatSiteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
 import { oneLine } from '../../core/safety/text.ts';
@@ -157,7 +157,7 @@ export class Command {
         `${this.#options.document} could not be sent to ${of.node}: ${(cause as Error).name}`,
         {
           cause,
-          fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${of.node}${siteHint(of.site)}`,
+          fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${of.node}${formatSiteHint(of.site)}`,
         },
       );
     }

@@ -9,7 +9,11 @@ import {
   type SFNClient,
 } from '@aws-sdk/client-sfn';
 import { BatonError } from '../../core/errors.ts';
-import { sentenceIn, type Execution, type WorkflowEvent } from '../../core/failover/history.ts';
+import {
+  parseOutputMessage,
+  type Execution,
+  type WorkflowEvent,
+} from '../../core/failover/history.ts';
 import { executionName, type ExecutionName } from '../../core/safety/ids.ts';
 import { withSignal } from './signal.ts';
 
@@ -142,7 +146,7 @@ export class Workflow {
         new DescribeExecutionCommand({ executionArn: this.#arnOf(name) }),
         withSignal(signal),
       );
-      const sentence = sentenceIn(output);
+      const sentence = parseOutputMessage(output);
       return {
         status,
         ...(error === undefined ? {} : { error }),

@@ -5,7 +5,7 @@ export const rules: ChainRules = {
   kind: 'cometbft',
   config,
   pasted: { publicKey: normalizePastedKey },
-  keysOf: (chain) => {
+  listKeys: (chain) => {
     const { chainId, publicKey } = parseConfig(chain);
     return [`${chainId} ${publicKey}`];
   },

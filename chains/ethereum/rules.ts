@@ -5,7 +5,7 @@ export const rules: ChainRules = {
   kind: 'ethereum',
   config,
   pasted: { publicKeys: normalizePastedKeys },
-  keysOf: (chain) => {
+  listKeys: (chain) => {
     const { genesisValidatorsRoot, publicKeys } = parseConfig(chain);
     return publicKeys.map((key) => `${genesisValidatorsRoot} ${key}`);
   },

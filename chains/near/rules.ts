@@ -4,7 +4,7 @@ import { config, parseConfig } from './config.ts';
 export const rules: ChainRules = {
   kind: 'near',
   config,
-  keysOf: (chain) => {
+  listKeys: (chain) => {
     const { chainId, accountId } = parseConfig(chain);
     return [`${chainId} ${accountId}`];
   },

@@ -4,7 +4,7 @@ import { config, parseConfig } from './config.ts';
 export const rules: ChainRules = {
   kind: 'polkadot',
   config,
-  keysOf: (chain) => {
+  listKeys: (chain) => {
     const { genesisHash, stash } = parseConfig(chain);
     return [`${genesisHash} ${stash}`];
   },

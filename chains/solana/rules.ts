@@ -10,7 +10,7 @@ export const slotsWithoutTower = 200;
 export const rules: ChainRules = {
   kind: 'solana',
   config,
-  keysOf: (chain) => {
+  listKeys: (chain) => {
     const { genesisHash, identity, voteAccount } = configOf(chain);
     // Two identities with the same vote account's voter key would both vote.
     return [...new Set([identity, voteAccount])].map((key) => `${genesisHash} ${key}`);

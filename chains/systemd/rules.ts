@@ -4,7 +4,7 @@ import { config } from './config.ts';
 export const rules: ChainRules = {
   kind: 'systemd',
   config,
-  keysOf: () => [],
+  listKeys: () => [],
   duty: () => ({ kind: 'slot' }),
   guardSigns: () => false,
   risk: {

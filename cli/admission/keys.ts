@@ -31,7 +31,7 @@ export const listKeys = (config: ValidatorConfig, vault?: Vault): ChainKey[] => 
   const { chain } = config;
   if (isDaemon(config)) return listDaemonKeys(config, vault?.publicKey);
   return getChain(config)
-    .keysOf(chain)
+    .listKeys(chain)
     .map((key) => ({
       name: `${chain.kind} ${key}`,
       publicKey: key.slice(key.lastIndexOf(' ') + 1),

@@ -1,13 +1,13 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { hashOf } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { AnswerReply, AnswerRequest } from '../../core/approvals/answer.ts';
+import type { DecisionResponse, DecisionRequest } from '../../core/approvals/answer.ts';
 import { configOf, recordOf, run, v } from '../../test/support/core.ts';
 import { contextFromEnvironment, type Context } from '../context.ts';
 import { createOutput } from '../output.ts';
 import { answer, type DecisionOptions } from './approve.ts';
 
-const reply: AnswerReply = {
+const reply: DecisionResponse = {
   state: 'approved',
   counted: 1,
   quorum: 1,
@@ -20,13 +20,13 @@ const approval: DecisionOptions = { answer: 'approve', purpose: 'approval', plan
 /** Records what was sent, and how often the pending request was read from the table. */
 const setUp = (
   of: {
-    reply?: Partial<AnswerReply>;
+    reply?: Partial<DecisionResponse>;
     failure?: Error;
     typed?: string;
     waiting?: ReturnType<typeof recordOf> | null;
   } = {},
 ) => {
-  const sent: AnswerRequest[] = [];
+  const sent: DecisionRequest[] = [];
   const seen = { waiting: 0, shown: [] as string[] };
   const config = configOf();
   const context = {
@@ -40,7 +40,7 @@ const setUp = (
     ask: async () => of.typed ?? null,
     output: { progress: (line: string) => seen.shown.push(line) },
     answers: {
-      give: async (request: AnswerRequest) => {
+      give: async (request: DecisionRequest) => {
         sent.push(request);
         if (of.failure) throw of.failure;
         return { ...reply, ...of.reply };
@@ -51,7 +51,7 @@ const setUp = (
 };
 
 describe('a decision', () => {
-  test.each<[DecisionOptions, Partial<AnswerReply>, string[], Record<string, unknown>]>([
+  test.each<[DecisionOptions, Partial<DecisionResponse>, string[], Record<string, unknown>]>([
     [
       approval,
       {},
@@ -148,7 +148,7 @@ describe('the environment', () => {
     vi.stubEnv('BATON_APPROVALS_URL', url);
     return contextFromEnvironment(output);
   };
-  const request: AnswerRequest = { validator: v, purpose: 'approval', answer: 'approve', plan };
+  const request: DecisionRequest = { validator: v, purpose: 'approval', answer: 'approve', plan };
   afterEach(() => {
     vi.unstubAllEnvs();
     vi.unstubAllGlobals();
@@ -157,7 +157,7 @@ describe('the environment', () => {
   test.each([undefined, ''])(
     'without an endpoint (%j) works for other commands, and a decision names the missing variable',
     async (url) => {
-      await expect(withUrl(url).answers.give(request)).rejects.toMatchObject({
+      await expect(withUrl(url).answers.submit(request)).rejects.toMatchObject({
         code: 'InputInvalid',
         message: 'BATON_APPROVALS_URL is not set: approve, deny and attest need it',
         field: 'BATON_APPROVALS_URL',
@@ -166,7 +166,7 @@ describe('the environment', () => {
     },
   );
   test('with an invalid endpoint reports that', async () => {
-    await expect(withUrl('approvals').answers.give(request)).rejects.toMatchObject({
+    await expect(withUrl('approvals').answers.submit(request)).rejects.toMatchObject({
       message: 'BATON_APPROVALS_URL is not a URL',
     });
   });
@@ -179,7 +179,7 @@ describe('the environment', () => {
       return new Response(JSON.stringify(reply));
     });
     expect(
-      await withUrl('https://a.execute-api.eu-west-1.amazonaws.com').answers.give(request),
+      await withUrl('https://a.execute-api.eu-west-1.amazonaws.com').answers.submit(request),
     ).toEqual(reply);
     expect(sent).toEqual([
       [

@@ -1,13 +1,13 @@
 import { BatonError } from '../../core/errors.ts';
 import {
   isPending,
-  planDigits,
+  planPrefixPattern,
   shownDigits,
-  type AnswerReply,
-  type AnswerRequest,
+  type DecisionResponse,
+  type DecisionRequest,
 } from '../../core/approvals/answer.ts';
 import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
-import { unseenWords, withNode } from '../../core/approvals/statement.ts';
+import { chainNotSeenPhrase, prefixNodeName } from '../../core/approvals/statement.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -43,7 +43,7 @@ const resolvePlanHash = (
   record: WaitingRecord | undefined,
   { answer, purpose, plan }: DecisionOptions,
 ): string => {
-  if (plan !== undefined && planDigits.test(plan)) return plan;
+  if (plan !== undefined && planPrefixPattern.test(plan)) return plan;
   if (record?.purpose !== purpose) throw nothingPending(validator, purpose);
   if (plan === undefined) return record.planHash;
   const digits = record.planHash.slice(0, shownDigits);
@@ -75,7 +75,7 @@ const promptStatement = async (context: Context, record: WaitingRecord): Promise
     });
   }
   if (names.length === 0 || names.some((name) => name.toLowerCase() === typed.toLowerCase())) {
-    return parseFreeText(withNode(action, typed), 'What you did');
+    return parseFreeText(prefixNodeName(action, typed), 'What you did');
   }
   throw new BatonError(
     'InputInvalid',
@@ -92,11 +92,11 @@ const promptStatement = async (context: Context, record: WaitingRecord): Promise
  */
 const submitWithRetries = async (
   context: Context,
-  request: AnswerRequest,
+  request: DecisionRequest,
   tries = 1,
-): Promise<AnswerReply> => {
+): Promise<DecisionResponse> => {
   try {
-    return await context.answers.give(request);
+    return await context.answers.submit(request);
   } catch (error) {
     if (!(error instanceof BatonError)) throw error;
     if (error.code === 'HolderSigns' && tries < maxTries) {
@@ -117,7 +117,7 @@ const submitWithRetries = async (
       context,
       {
         ...request,
-        statement: parseFreeText(`${request.statement}; ${unseenWords}`, 'What you did'),
+        statement: parseFreeText(`${request.statement}; ${chainNotSeenPhrase}`, 'What you did'),
       },
       maxTries + 1,
     );
@@ -154,7 +154,7 @@ export const answer = async (
     options.purpose === 'attestation' &&
     options.answer === 'approve' &&
     givenStatement === undefined;
-  const hasDigits = options.plan !== undefined && planDigits.test(options.plan);
+  const hasDigits = options.plan !== undefined && planPrefixPattern.test(options.plan);
   const record = hasDigits && !needsPrompt ? undefined : await context.approvals.waiting(config.id);
   const plan = resolvePlanHash(config.id, record, options);
   if (needsPrompt && (record?.purpose !== 'attestation' || record.state !== 'pending')) {
@@ -173,7 +173,7 @@ export const answer = async (
       });
     }
   }
-  const request: AnswerRequest = {
+  const request: DecisionRequest = {
     validator: config.id,
     purpose: options.purpose,
     answer: options.answer,
@@ -182,7 +182,7 @@ export const answer = async (
   };
   const { validator, state, counted, quorum, execution } = await (needsPrompt
     ? submitWithRetries(context, request)
-    : context.answers.give(request));
+    : context.answers.submit(request));
   if (!record) {
     context.output.progress(`Plan ${plan.slice(0, shownDigits)}, execution ${execution}.`);
   }

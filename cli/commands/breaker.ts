@@ -1,10 +1,10 @@
 import { BatonError } from '../../core/errors.ts';
 import {
-  frozenBy,
-  isStop,
-  stopBy,
+  findFreeze,
+  isOperatorStop,
+  createOperatorStop,
   type Frozen,
-  whileFrozen,
+  frozenEffectMessage,
   suspicion,
 } from '../../core/failover/breaker.ts';
 import { parseWith } from '../../core/parse.ts';
@@ -28,11 +28,11 @@ export interface BreakerOptions {
 
 /** For `baton status`. Empty while the breaker is closed. */
 export const formatFrozen = (frozen: { readonly sentence: string } | null): string[] =>
-  frozen === null ? [] : [`${frozen.sentence} ${whileFrozen}`, '  next: baton breaker'];
+  frozen === null ? [] : [`${frozen.sentence} ${frozenEffectMessage}`, '  next: baton breaker'];
 
 const formatNextSteps = ({ open, last }: Frozen): string[] => {
   if (last === null) return [];
-  const onlyStops = open.length > 0 && open.every(isStop);
+  const onlyStops = open.length > 0 && open.every(isOperatorStop);
   return onlyStops
     ? [`  to let failovers start again: baton breaker --clear ${last}`]
     : [
@@ -95,9 +95,9 @@ const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
     json: {
       frozen: frozen !== null,
       sentence: frozen?.sentence ?? null,
-      open: open.filter((entry) => !isStop(entry)),
+      open: open.filter((entry) => !isOperatorStop(entry)),
       stops: open
-        .filter(isStop)
+        .filter(isOperatorStop)
         .map(({ number, by, what, atMs }) => ({ number, by, reason: what, atMs })),
       last: frozen?.last ?? null,
       cleared: clearance?.history ?? [],
@@ -120,7 +120,7 @@ const clear = async (
     question: 'What did you find, and why is it safe now?',
   });
   const record = await context.records.readBreaker();
-  const frozen = frozenBy(record);
+  const frozen = findFreeze(record);
   if (frozen?.last === undefined || frozen.last === null || String(frozen.last) !== number) {
     throw new BatonError(
       'BreakerChanged',
@@ -179,7 +179,7 @@ const trip = async (context: Context, givenReason: string): Promise<CommandResul
   });
   const by = await context.whoAmI();
   const isNew = await context.records
-    .suspect(stopBy({ by, reason, atMs: context.clock.epochMs() }))
+    .suspect(createOperatorStop({ by, reason, atMs: context.clock.epochMs() }))
     .catch((error: unknown) => {
       // An unreadable breaker record already stops everything.
       if (error instanceof BatonError && error.code === 'LeaseInvalid') return false;
@@ -196,7 +196,7 @@ const trip = async (context: Context, givenReason: string): Promise<CommandResul
   return {
     lines: [
       ...(isNew ? [] : ['All failovers were already stopped.']),
-      `${frozen.sentence} ${whileFrozen}`,
+      `${frozen.sentence} ${frozenEffectMessage}`,
       ...(notified || !isNew ? [] : ['No alert was sent. Tell the on-call engineer.']),
       ...formatInterrupted(halfway, true),
       ...formatNextSteps(frozen),

@@ -1,6 +1,6 @@
 import { registry } from '../../chains/registry.ts';
 import { holding } from '../../core/failover/pause.ts';
-import { silentIn, type ReportSnapshot } from '../../core/fleet/survey.ts';
+import { findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
@@ -106,7 +106,7 @@ const watchReports = async (context: Context, reading: FirstReading): Promise<Va
       readReports(context, reading.validator, nodes, context.clock.timeout(readMs)),
     );
     if (!('value' in after)) return { ...reading, reports: after };
-    if (poll >= maxPolls || silentIn(nodes, [before.value, after.value]).length === 0) {
+    if (poll >= maxPolls || findSilentNodes(nodes, [before.value, after.value]).length === 0) {
       return { ...reading, reports: { value: { before: before.value, after: after.value } } };
     }
   }

@@ -1,16 +1,16 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { dayWindow, openedAt } from '../../core/config/daily-window.ts';
+import { dayWindow, findOpenWindow } from '../../core/config/daily-window.ts';
 import { BatonError } from '../../core/errors.ts';
 import { drillName } from '../../core/failover/execution-names.ts';
 import { holding } from '../../core/failover/pause.ts';
 import { notReady } from '../../core/failover/standby.ts';
-import { silentIn } from '../../core/fleet/survey.ts';
+import { findSilentNodes } from '../../core/fleet/survey.ts';
 import { parseWith } from '../../core/parse.ts';
 import { isPending } from '../../core/approvals/answer.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { whoMaySign } from '../../core/view/standing.ts';
+import { formatWhoMaySign } from '../../core/view/standing.ts';
 import { readReports } from '../../functions/queries/reports.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { loadConfig, nodeLabel, parseValidator, type Context } from '../context.ts';
@@ -64,7 +64,7 @@ const requireInWindow = (context: Context, text: string | undefined): void => {
     code: 'InputInvalid',
     fix,
   });
-  if (openedAt(window, context.clock.epochMs()) === null) {
+  if (findOpenWindow(window, context.clock.epochMs()) === null) {
     throw refused(
       `it is not between ${window.from} and ${window.to} UTC`,
       'Run it again in the window, or without --window.',
@@ -173,7 +173,7 @@ class RealDrill {
   async move(way: Leg['way'], lease: Lease, to: NodeId | undefined): Promise<Leg> {
     const { workflow, output, requests } = this.#context;
     const { id: validator } = this.#config;
-    const execution = drillName({ validator, term: lease.term, way: 'real', mark: randomHex(4) });
+    const execution = drillName({ validator, term: lease.term, way: 'real', suffix: randomHex(4) });
     this.#open = execution;
     const move = { validator, kind: 'switchover', ...(to === undefined ? {} : { to }) } as const;
     await requests.request({ want: 'move', execution, reason: 'drill', move });
@@ -215,7 +215,7 @@ class RealDrill {
     for (let poll = 1; ; poll += 1) {
       await clock.sleep(pollMs, this.#signal);
       const after = await readReports(this.#context, config.id, nodes, this.#signal);
-      const silent = silentIn([node], [before, after]).length > 0;
+      const silent = findSilentNodes([node], [before, after]).length > 0;
       const reason = notReady({
         config,
         node,
@@ -246,7 +246,7 @@ class RealDrill {
         ...this.legs.map(formatLeg),
         ...(why === null ? [] : [why]),
         ...(open === null ? [] : [`${open} keeps running.`]),
-        whoMaySign({ config: this.#config, lease, claimRunning: open !== null }),
+        formatWhoMaySign({ config: this.#config, lease, claimRunning: open !== null }),
         ...(next === null ? [] : [`  next: ${next}`]),
       ],
       json: {

@@ -5,7 +5,7 @@ import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { holding, type Pause } from '../../core/failover/pause.ts';
-import { withinADay } from '../../core/failover/preconditions.ts';
+import { listCountedFailovers } from '../../core/failover/preconditions.ts';
 import { notReady } from '../../core/failover/standby.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { accepts } from '../../core/safety/proofs.ts';
@@ -211,7 +211,7 @@ export const explainPolicy = async (
   const risk = describeRisk(config);
   const nodes = describeNodes(state);
   const outcomes = scenarios.map((scenario) => describeOutcome(state, scenario));
-  const recent = withinADay(history, nowMs).length;
+  const recent = listCountedFailovers(history, nowMs).length;
   return {
     lines: [
       `${config.id}`,

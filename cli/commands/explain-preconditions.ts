@@ -1,22 +1,22 @@
 import { z } from 'zod';
-import { exitsOf, type WorkflowEvent } from '../../core/failover/history.ts';
+import { findStateExits, type WorkflowEvent } from '../../core/failover/history.ts';
 import {
   precondition,
-  mostPreconditions,
+  maxPreconditions,
   type Precondition,
 } from '../../core/failover/precondition.ts';
 import { jsonBy } from '../../core/parse.ts';
 
 /** Formats the preconditions that Assess checked. */
 
-const withPreconditions = z.looseObject({ gates: z.array(precondition).max(mostPreconditions) });
+const withPreconditions = z.looseObject({ gates: z.array(precondition).max(maxPreconditions) });
 
 /**
  * The preconditions of the last Assess in a history. Null if none has finished, or an older version
  * ran it.
  */
 export const findPreconditions = (events: readonly WorkflowEvent[]): Precondition[] | null =>
-  jsonBy(withPreconditions, exitsOf(events, 'Assess').at(-1)?.output)?.gates ?? null;
+  jsonBy(withPreconditions, findStateExits(events, 'Assess').at(-1)?.output)?.gates ?? null;
 
 /** Shows what was observed and what was required. */
 export const formatPrecondition = (

@@ -1,10 +1,10 @@
 import { stepsOf, forPeople } from '../../core/view/steps.ts';
 import type { ShownStep } from '../../core/view/failover.ts';
-import { validatorOf } from '../../core/failover/execution-names.ts';
+import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { endingIn, endingLines } from '../../core/view/standing.ts';
+import { endingIn, formatEnding } from '../../core/view/standing.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import { formatPreconditions, findPreconditions } from './explain-preconditions.ts';
@@ -40,8 +40,8 @@ export const explain = async (
       ...forPeople(steps).map(formatStep),
       ...(preconditions ? ['What Assess looked at:', ...formatPreconditions(preconditions)] : []),
       end,
-      ...(message ? [`It said${at}:`, ...endingLines(endingIn(message))] : []),
-      `How things stand now: baton status ${validatorOf(execution)}`,
+      ...(message ? [`It said${at}:`, ...formatEnding(endingIn(message))] : []),
+      `How things stand now: baton status ${parseValidatorFromExecution(execution)}`,
     ],
     json: {
       execution,

@@ -2,7 +2,7 @@ import type { Execution } from '../../adapters/aws/workflow.ts';
 import { forPeople } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
 import { basisOf } from '../../core/failover/attempts.ts';
-import { failoverName, validatorOf } from '../../core/failover/execution-names.ts';
+import { failoverName, parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { isPending } from '../../core/approvals/answer.ts';
 import {
   type ExecutionName,
@@ -12,8 +12,8 @@ import {
 } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, type EpochMs } from '../../core/safety/time.ts';
-import { questionOf, type OpenQuestion } from '../../core/view/question.ts';
-import { endingIn, endingLines } from '../../core/view/standing.ts';
+import { describePendingRequest, type PendingRequest } from '../../core/view/question.ts';
+import { endingIn, formatEnding } from '../../core/view/standing.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import {
   loadConfig,
@@ -59,13 +59,13 @@ const maxPolls = 7_200;
 const findOpenQuestion = async (
   { approvals, clock }: Context,
   execution: ExecutionName,
-): Promise<OpenQuestion | null> => {
+): Promise<PendingRequest | null> => {
   const open = await approvals
-    .waiting(validatorId.parse(validatorOf(execution)))
+    .waiting(validatorId.parse(parseValidatorFromExecution(execution)))
     .catch(() => undefined);
   const nowMs = clock.epochMs();
   return open?.execution === execution && isPending(open, nowMs)
-    ? questionOf({ config: undefined }, open, nowMs)
+    ? describePendingRequest({ config: undefined }, open, nowMs)
     : null;
 };
 
@@ -146,7 +146,7 @@ export const toMoveResult = (
 ): CommandResult<'failover'> => {
   const succeeded = ended.status === 'SUCCEEDED';
   return {
-    lines: endingLines(
+    lines: formatEnding(
       endingIn(
         succeeded
           ? `Done: ${ended.sentence ?? 'the new holder signs.'}`

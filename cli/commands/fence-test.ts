@@ -1,8 +1,8 @@
 import { BatonError } from '../../core/errors.ts';
 import {
-  failedOf,
-  sayFences,
-  wantedFences,
+  listFailedFences,
+  describeFences,
+  listRequiredFences,
   type FenceResult,
 } from '../../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
@@ -32,13 +32,13 @@ const summarize = async (context: Context, validator: ValidatorId): Promise<Fenc
     loadConfig(context, validator),
     context.fenceTests.read(validator),
   ]);
-  const { ok, sentence } = sayFences({ config, record }, context.clock.epochMs());
+  const { ok, sentence } = describeFences({ config, record }, context.clock.epochMs());
   const results = record?.results ?? [];
   const lines = results.map(({ node, kind, code, how, atMs }) => {
     const result = code === 'works' ? 'works' : `FAILED ${code}`;
     return `  ${nodeLabel(config, node)} ${kind}: ${result} at ${utcOf(atMs)}. ${how}`;
   });
-  const failed = failedOf(wantedFences(config), record).length > 0;
+  const failed = listFailedFences(listRequiredFences(config), record).length > 0;
   return {
     ok: ok && !failed,
     lines: [`${validator}: ${sentence}`, ...lines],

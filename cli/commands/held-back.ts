@@ -1,10 +1,10 @@
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import {
-  failovers,
+  formatFailoverCount,
   hourMs,
   liftedUntil,
-  startedNow,
-  toldNow,
+  listRecentStarts,
+  getNotifiedCause,
 } from '../../core/failover/hourly-limit.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
@@ -61,7 +61,7 @@ const readChainStarts = async (context: Context, limited: LimitedChain): Promise
     ]);
     const nowMs = clock.epochMs();
     const started = await mapConcurrently(
-      startedNow(record, nowMs),
+      listRecentStarts(record, nowMs),
       maxConcurrency,
       async ({ execution, atMs, refused = false }) => {
         const found = await workflow.find(execution).catch(() => undefined);
@@ -72,7 +72,7 @@ const readChainStarts = async (context: Context, limited: LimitedChain): Promise
     return {
       ...limited,
       most: record?.most ?? null,
-      heldBy: toldNow(record, nowMs),
+      heldBy: getNotifiedCause(record, nowMs),
       liftedUntil: until,
       started,
       trouble: null,
@@ -137,7 +137,7 @@ const formatChainStarts = (starts: ChainStarts): string[] => {
   const allowance = until === null ? `${most ?? 0} may` : `all may until ${until}`;
   const isHeld = isHeldBack(starts);
   return [
-    `${chain}: ${failovers(counted)} started without a person within an hour, and ${allowance}.${isHeld ? ' The rest is held back.' : ''}`,
+    `${chain}: ${formatFailoverCount(counted)} started without a person within an hour, and ${allowance}.${isHeld ? ' The rest is held back.' : ''}`,
     ...started.map(
       ({ execution, refused, status }) =>
         `  ${execution}: ${refused ? 'refused' : (status ?? 'not known')}`,

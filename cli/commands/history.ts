@@ -1,11 +1,11 @@
 import { z } from 'zod';
-import { mostAttempts, type Attempt } from '../../core/failover/attempts.ts';
+import { maxAttempts, type Attempt } from '../../core/failover/attempts.ts';
 import { evidenceOf } from '../../core/failover/history.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { attemptLines } from '../../core/view/attempt.ts';
+import { formatAttempt } from '../../core/view/attempt.ts';
 import { endingIn } from '../../core/view/standing.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { loadConfig, parseValidator, type Context } from '../context.ts';
@@ -33,7 +33,7 @@ interface Move {
 }
 
 const maxConcurrency = 4;
-const countSchema = z.coerce.number().int().min(1).max(mostAttempts);
+const countSchema = z.coerce.number().int().min(1).max(maxAttempts);
 const readMove = async (
   context: Context,
   entry: { execution: string; atMs: number },
@@ -93,7 +93,7 @@ export const history = async (
   const count = parseWith(countSchema, options.last, {
     what: '--last',
     code: 'InputInvalid',
-    fix: `Give a whole number from 1 to ${mostAttempts}.`,
+    fix: `Give a whole number from 1 to ${maxAttempts}.`,
   });
   const entries = (await context.records.readHistory(config.id))
     .toSorted((a, b) => b.atMs - a.atMs)
@@ -118,7 +118,7 @@ export const history = async (
       move ? formatMove(move) : [];
     return {
       atMs: move?.settledMs ?? attempt.startedMs,
-      lines: [head, ...attemptLines(attempt).map((line) => `    ${line}`)],
+      lines: [head, ...formatAttempt(attempt).map((line) => `    ${line}`)],
     };
   });
   const moveRows = moves

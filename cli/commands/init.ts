@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { registry } from '../../chains/registry.ts';
-import { timingArithmetic } from '../../core/config/check-timing.ts';
+import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -164,7 +164,7 @@ const runInit = async (
     const made =
       before === undefined ? createDraft(answers, out) : addToDraft(before, answers, out);
     const steps = buildNextSteps({ made, answers, out, stack: options.stack });
-    const timing = timingArithmetic(steps.config.timing).sentence;
+    const timing = explainTiming(steps.config.timing).sentence;
     return {
       ...steps,
       made,

@@ -1,4 +1,4 @@
-import { parseLength, type Pause } from '../../core/failover/pause.ts';
+import { parseDuration, type Pause } from '../../core/failover/pause.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { loadConfig, parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
@@ -23,7 +23,7 @@ export const pause = async (
 ): Promise<CommandResult<'pause'>> => {
   const { config } = await loadConfig(context, parseValidator(name));
   const reason = parseFreeText(options.reason, '--reason');
-  const lengthMs = options.for === undefined ? undefined : parseLength(options.for, '--for');
+  const lengthMs = options.for === undefined ? undefined : parseDuration(options.for, '--for');
   const by = await context.whoAmI();
   const atMs = context.clock.epochMs();
   const record: Pause = {

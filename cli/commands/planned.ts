@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { toCome, type PlannedMove } from '../../core/failover/planned-move.ts';
+import { getUpcomingMove, type PlannedMove } from '../../core/failover/planned-move.ts';
 import { parseWith } from '../../core/parse.ts';
 import {
   executionName,
@@ -76,7 +76,7 @@ export const planMove = async (
   move: PlannedMove & MoveWindow,
 ): Promise<CommandResult<'failover'>> => {
   const before = await context.records.readPlanned(config.id);
-  const upcoming = toCome(before, context.clock.epochMs());
+  const upcoming = getUpcomingMove(before, context.clock.epochMs());
   if (upcoming || !(await context.records.writePlanned(config.id, move, before?.execution))) {
     throw alreadyPlanned(config.id, upcoming);
   }

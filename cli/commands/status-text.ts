@@ -2,12 +2,12 @@ import { join } from 'node:path';
 import type { PlannedMove } from '../../core/failover/planned-move.ts';
 import {
   type Card,
-  cardsOf,
+  buildCards,
   fleetHeadline,
   needsAttention,
   worstFirst,
 } from '../../core/view/fleet.ts';
-import { runbookOf } from '../../core/view/remarks.ts';
+import { runbookByConcern } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { listOf } from '../../core/view/words.ts';
@@ -50,7 +50,7 @@ const formatSummary = ({
       ? []
       : [`    next: ${command}${command === waits?.command ? `   (or: ${waits.deny})` : ''}`]),
     ...(index === 0 && level !== 'note'
-      ? [`    runbook: ${join(root, 'docs', 'runbooks', `${runbookOf[concern]}.md`)}`]
+      ? [`    runbook: ${join(root, 'docs', 'runbooks', `${runbookByConcern[concern]}.md`)}`]
       : []),
   ]),
 ];
@@ -86,7 +86,7 @@ export const formatStatus = (entries: readonly StatusEntry[], all: boolean): str
     return [headline, ...sorted.flatMap((entry) => ['', ...formatDetails(entry)])];
   }
 
-  const cards = cardsOf(views);
+  const cards = buildCards(views);
   const selectViews = (predicate: (entry: StatusEntry) => unknown): ValidatorStatus[] =>
     entries.filter(predicate).map(({ view }) => view);
   const groups = {

@@ -5,13 +5,13 @@ import { FenceTests } from '../../adapters/aws/fence-tests.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { Records } from '../../adapters/aws/records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { toCome } from '../../core/failover/planned-move.ts';
-import { sayFences } from '../../core/fleet/fence-test.ts';
+import { getUpcomingMove } from '../../core/failover/planned-move.ts';
+import { describeFences } from '../../core/fleet/fence-test.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { runbookOf } from '../../core/view/remarks.ts';
+import { runbookByConcern } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
-import { downSince, missedIn } from '../../core/view/standing.ts';
-import { statusOf } from '../../core/view/status.ts';
+import { downSince, countMissed } from '../../core/view/standing.ts';
+import { buildValidatorStatus } from '../../core/view/status.ts';
 import { readSnapshots } from '../../functions/queries/snapshot.ts';
 import { loadConfig, type Context, parseValidator } from '../context.ts';
 import { toExitCode } from '../exit-codes.ts';
@@ -47,11 +47,16 @@ const readEntry = async (
   const [planned, fences] = await Promise.all([
     records.readPlanned(validator),
     fenceTests.read(validator).then(
-      (record) => (config ? sayFences({ config, record }, clock.epochMs()) : null),
+      (record) => (config ? describeFences({ config, record }, clock.epochMs()) : null),
       () => null,
     ),
   ]);
-  return { snapshot, view: statusOf(snapshot), planned: toCome(planned, clock.epochMs()), fences };
+  return {
+    snapshot,
+    view: buildValidatorStatus(snapshot),
+    planned: getUpcomingMove(planned, clock.epochMs()),
+    fences,
+  };
 };
 
 const toJson = (
@@ -67,8 +72,11 @@ const toJson = (
     signer,
     execution,
     downSinceMs: view.outage === null ? null : downSince(snapshot.outage),
-    missed: view.outage === null ? null : missedIn(snapshot.outage),
-    remarks: view.remarks.map(({ concern, ...rest }) => ({ ...rest, runbook: runbookOf[concern] })),
+    missed: view.outage === null ? null : countMissed(snapshot.outage),
+    remarks: view.remarks.map(({ concern, ...rest }) => ({
+      ...rest,
+      runbook: runbookByConcern[concern],
+    })),
     lease: lease
       ? {
           term: lease.term,

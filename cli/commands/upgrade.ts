@@ -1,6 +1,6 @@
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { parseLength } from '../../core/failover/pause.ts';
+import { parseDuration } from '../../core/failover/pause.ts';
 import { canaryWatcher, homeVantage } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { loadConfig, type Context, parseValidator, requireYes } from '../context.ts';
@@ -97,7 +97,7 @@ export const upgrade = async (
 ): Promise<CommandResult<'upgrade'>> => {
   const { canary = false, skipStack = false, yes = false } = options;
   const client = parseClientTarget(options);
-  const waitMs = parseLength(options.wait, '--wait');
+  const waitMs = parseDuration(options.wait, '--wait');
   const configs = await loadConfigs(context, names);
   if (
     client &&

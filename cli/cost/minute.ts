@@ -15,8 +15,8 @@ import type { Chains } from '../../chains/index.ts';
 import { defaultFilter } from '../../functions/console/fleet.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
-import { sheetOf, type SurveyNote } from '../../core/fleet/survey-notes.ts';
-import { mostPeeks, readInMs, reportEveryMs } from '../../core/guard/pace.ts';
+import { getNoteShard, type SurveyNote } from '../../core/fleet/survey-notes.ts';
+import { maxPeeks, getReadDelayMs, reportEveryMs } from '../../core/guard/pace.ts';
 import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { LastHeads } from '../../functions/cache/last-heads.ts';
@@ -160,7 +160,7 @@ const sheetUnits = (configs: readonly ValidatorConfig[], unitBytes: number): num
     heads: [23_456_789, 23_456_789],
     problems: {},
   });
-  const sheets = [...Map.groupBy(configs, ({ id }) => sheetOf(id)).values()];
+  const sheets = [...Map.groupBy(configs, ({ id }) => getNoteShard(id)).values()];
   return sheets.reduce(
     (sum, some) => sum + Math.ceil(JSON.stringify(some.map(noteOf)).length / unitBytes),
     0,
@@ -280,12 +280,12 @@ export const guardMinute = ({
   timing,
 }: ValidatorConfig): { reads: number; writes: number } => {
   const per = (lengthMs: number): number => 60_000 / lengthMs;
-  const looks = per(readInMs(quiet, timing));
+  const looks = per(getReadDelayMs(quiet, timing));
   const holderMs = reportEveryMs({ ...quiet, holds: true }, timing);
   const standbyMs = reportEveryMs({ ...quiet, holds: false }, timing);
   if (custody === 'gate') return { reads: length * looks, writes: length * per(standbyMs) };
   return {
-    reads: looks * (1 + ((length - 1) * (mostPeeks / 2 + 1)) / (mostPeeks + 1)),
+    reads: looks * (1 + ((length - 1) * (maxPeeks / 2 + 1)) / (maxPeeks + 1)),
     writes: per(holderMs) + (length - 1) * per(standbyMs),
   };
 };

@@ -1,4 +1,4 @@
-import { rulesOf, type ChainTable } from '../../core/config/chain-rules.ts';
+import { getChainRules, type ChainTable } from '../../core/config/chain-rules.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Resolved } from '../../local/template/index.ts';
 import type { Minute, ValidatorMinute } from './minute.ts';
@@ -83,7 +83,7 @@ const arbiterLines = (
 ): Line[] => {
   const perHour =
     config.custody === 'gate'
-      ? rulesOf(config, of.chains).signaturesPerHour?.(config.chain, of.blockMs)
+      ? getChainRules(config, of.chains).signaturesPerHour?.(config.chain, of.blockMs)
       : undefined;
   if (perHour === undefined) return [];
   const millions = (perHour * hoursPerMonth) / 1e6;

@@ -2,7 +2,7 @@ import { testedClients } from '../../chains/tested-clients.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
   noProofPrefix,
-  testedAs,
+  findTestedRelease,
   type ClientSeen,
   type TestedClient,
 } from '../../core/guard/client.ts';
@@ -44,7 +44,7 @@ const checkRelease = (
     );
   }
   const runs = `It runs ${formatClient(client.release)}.`;
-  const same = testedAs(tested, client.release);
+  const same = findTestedRelease(tested, client.release);
   if (same) {
     return ok(
       `${runs} Baton was tested with ${same.standIn ? 'a stand-in for ' : ''}${formatClient(same)}.`,

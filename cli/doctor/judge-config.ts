@@ -1,10 +1,10 @@
 import type { ChainTable } from '../../core/config/chain-rules.ts';
 import { checkValidator } from '../../core/config/check.ts';
-import { timingArithmetic } from '../../core/config/check-timing.ts';
+import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { BatonError } from '../../core/errors.ts';
 import { personOf } from '../../core/safety/approval.ts';
-import { counted } from '../../core/view/words.ts';
+import { pluralize } from '../../core/view/words.ts';
 import { fail, diagnose, ok, checkObserved, type Observed, type Diagnosis } from './finding.ts';
 import { isGroup } from './proof-outlook.ts';
 
@@ -81,7 +81,7 @@ export const checkApprovers = (
   const next = 'Add approvers to validators.yaml, then: baton apply validators.yaml';
   const individuals = new Set(approvers.filter((approver) => !isGroup(approver)).map(personOf));
   const groups = approvers.filter(isGroup).length;
-  const summary = `${counted(quorum, 'approval')} needed, from ${counted(individuals.size, 'person', 'people')} or ${counted(groups, 'role')}`;
+  const summary = `${pluralize(quorum, 'approval')} needed, from ${pluralize(individuals.size, 'person', 'people')} or ${pluralize(groups, 'role')}`;
   const state = mode === 'auto' ? 'warn' : 'fail';
   if (groups === 0 && individuals.size < quorum) return diagnose(state, `${summary}.`, next);
   return checkObserved(caller, 'Log in (for example: aws sso login) and run it again.', (arn) => {
@@ -106,7 +106,7 @@ export const checkConfig = (config: ValidatorConfig, chains: ChainTable): Diagno
 };
 
 export const checkTiming = ({ timing }: ValidatorConfig): Diagnosis => {
-  const { safe, sentence } = timingArithmetic(timing);
+  const { safe, sentence } = explainTiming(timing);
   return safe
     ? ok(`${sentence}.`)
     : fail(

@@ -1,6 +1,6 @@
 import { isRecord } from '../../core/config/chain-rules.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { wrongOfKey, type KmsKeySeen } from '../../core/config/kms-key.ts';
+import { checkKmsKey, type KmsKeyInfo } from '../../core/config/kms-key.ts';
 import { fail, diagnose, ok, checkObserved, type Observed, type Diagnosis } from './finding.ts';
 import { toRoleKey } from './judge-config.ts';
 
@@ -56,7 +56,7 @@ export const onlyNodesSign = (policy: unknown, nodes: ValidatorConfig['nodes']):
 };
 
 export interface KmsKeyFacts {
-  readonly key: Observed<KmsKeySeen>;
+  readonly key: Observed<KmsKeyInfo>;
   /** The parsed key policy. */
   readonly policy: Observed<unknown>;
   /** The validator's public key, in base64. */
@@ -68,7 +68,7 @@ const permissionHint =
 
 export const checkKmsKeyUsable = ({ key, publicKey }: KmsKeyFacts): Diagnosis =>
   checkObserved(key, permissionHint, (found) => {
-    const problem = wrongOfKey(found, publicKey);
+    const problem = checkKmsKey(found, publicKey);
     return problem === null
       ? ok('The key in KMS is usable and belongs to this validator.')
       : fail(

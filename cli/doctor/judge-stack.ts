@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { siteHint } from '../../core/config/site.ts';
-import { slackUserOf } from '../../core/config/slack-names.ts';
+import { formatSiteHint } from '../../core/config/site.ts';
+import { parseSlackUser } from '../../core/config/slack-names.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
 import {
   fail,
@@ -274,7 +274,7 @@ const checkMachine = (
 ): Diagnosis =>
   checkObserved(machines, permissionHint, (found) => {
     const machine = found[id];
-    const where = siteHint({ account, region });
+    const where = formatSiteHint({ account, region });
     if (!machine) {
       return fail(
         'EC2 cannot find it.',
@@ -309,7 +309,9 @@ const checkMachine = (
 
 /** Checks the machines of one validator, and whether its chain can be observed. */
 export const checkMachines = (facts: ValidatorFacts, config: ValidatorConfig): Finding[] => {
-  const inSlack = config.policy.approvers.some((approver) => slackUserOf(approver) !== undefined);
+  const inSlack = config.policy.approvers.some(
+    (approver) => parseSlackUser(approver) !== undefined,
+  );
   const diagnoses: [string, string | null, Diagnosis][] = [
     ['chain', null, checkChain(facts, config)],
     ...(facts.kmsKey

@@ -2,17 +2,17 @@ import type { ChainTable } from '../../core/config/chain-rules.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { notReady } from '../../core/failover/standby.ts';
 import {
-  failedOf,
-  sayFences,
-  wantedFences,
+  listFailedFences,
+  describeFences,
+  listRequiredFences,
   type FenceTestRecord,
 } from '../../core/fleet/fence-test.ts';
-import { daysSince, silentIn, type ReportSnapshot } from '../../core/fleet/survey.ts';
+import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import { workTogether } from '../../core/guard/builds.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
-import { whoMaySign } from '../../core/view/standing.ts';
+import { formatWhoMaySign } from '../../core/view/standing.ts';
 import {
   fail,
   diagnose,
@@ -141,7 +141,7 @@ const checkLease = (
   config: ValidatorConfig,
 ): Diagnosis =>
   checkObserved(lease, `baton status ${validator}`, (found) => {
-    const signer = whoMaySign({ config, lease: found });
+    const signer = formatWhoMaySign({ config, lease: found });
     if (config.custody === 'gate') return ok(signer);
     if (!found) return fail(signer, 'baton apply validators.yaml');
     const holder = config.nodes.find(({ id }) => id === found.holder);
@@ -200,11 +200,11 @@ const checkFences = (
   }
   const next = `baton fence-test ${validator}`;
   return checkObserved(fenceTest, next, (record) => {
-    const { ok: passed, sentence } = sayFences({ config, record }, nowMs);
+    const { ok: passed, sentence } = describeFences({ config, record }, nowMs);
     return passed
       ? ok(sentence)
       : diagnose(
-          failedOf(wantedFences(config), record).length > 0 ? 'fail' : 'warn',
+          listFailedFences(listRequiredFences(config), record).length > 0 ? 'fail' : 'warn',
           sentence,
           next,
         );
@@ -325,7 +325,7 @@ const checkGuards = (
   { before, after }: { before: ReportSnapshot; after: ReportSnapshot },
 ): NamedDiagnosis[] => {
   const ids = config.nodes.map(({ id }) => id);
-  const silent = silentIn(ids, [before, after]);
+  const silent = findSilentNodes(ids, [before, after]);
   const fresh: FreshReports = Object.fromEntries(
     ids.filter((id) => !silent.includes(id)).map((id) => [id, after[id]]),
   );

@@ -1,5 +1,5 @@
 import type { NodeConfig, Policy, ValidatorConfig } from '../../core/config/config.ts';
-import { powerOf } from '../../core/config/power.ts';
+import { getPowerConfig } from '../../core/config/power.ts';
 import { personOf } from '../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -143,7 +143,7 @@ const predictEc2PowerOff = ({ lost, stack, node }: OutlookInput): ExplainedOutlo
 };
 
 const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
-  const power = powerOf(input.node);
+  const power = getPowerConfig(input.node);
   if (power === null) {
     return [
       'never',

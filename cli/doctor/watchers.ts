@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { asksOf, loadOf } from '../../core/watch/shard.ts';
+import { getShardKey, computeLoad } from '../../core/watch/shard.ts';
 import { diagnose, ok, checkObserved, type Finding, type Diagnosis } from './finding.ts';
 import type { StackFacts } from './stack-reader.ts';
 
@@ -22,8 +22,8 @@ export const diagnoseWatchers = (
   { stack, schedules }: Pick<StackFacts, 'stack' | 'schedules'>,
   configs: readonly ValidatorConfig[],
 ): Diagnosis => {
-  const probes = configs.map((config) => ({ validator: config.id, asks: asksOf(config) }));
-  const load = loadOf(probes);
+  const probes = configs.map((config) => ({ validator: config.id, asks: getShardKey(config) }));
+  const load = computeLoad(probes);
   const needed = shardCounts.find((count) => load <= count * watcherCapacity) ?? 10;
   return checkObserved(schedules, 'baton doctor', (found) => {
     const watchers = found.filter(({ name }) =>

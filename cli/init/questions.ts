@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { registry } from '../../chains/registry.ts';
 import { checkValidator } from '../../core/config/check.ts';
-import { timingArithmetic } from '../../core/config/check-timing.ts';
+import { explainTiming } from '../../core/config/check-timing.ts';
 import { node, policy, validatorConfig, vantage } from '../../core/config/config.ts';
-import { withStandIns } from '../../core/config/draft.ts';
+import { fillPlaceholders } from '../../core/config/draft.ts';
 import { accountId, type NamedSite, regionName } from '../../core/config/site.ts';
 import { evidenceKinds } from '../../core/safety/evidence.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
@@ -40,7 +40,7 @@ const validatePart = (part: Partial<ValidatorDraft>): void => {
     ],
     policy: { mode: 'watch' },
   };
-  checkValidator(validatorConfig.parse(withStandIns({ ...filler, ...part })), registry);
+  checkValidator(validatorConfig.parse(fillPlaceholders({ ...filler, ...part })), registry);
 };
 
 const parsers: Readonly<Record<string, (text: string) => unknown>> = {
@@ -268,7 +268,7 @@ const promptTiming = async (
   offered: ValidatorDraft['timing'],
 ): Promise<ValidatorDraft['timing']> => {
   const defaults = timing.parse(offered ?? {});
-  terminal.print(`Timing: ${timingArithmetic(defaults).sentence}.`);
+  terminal.print(`Timing: ${explainTiming(defaults).sentence}.`);
   if (!(await promptYesNo(terminal, 'Change it?', false))) return offered;
   const given: Record<string, number> = {};
   for (const field of ['pollMs', 'readTimeoutMs', 'stopMs', 'marginMs', 'leaseMs'] as const) {

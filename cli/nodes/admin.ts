@@ -8,7 +8,7 @@ import { MachineSetup } from '../../adapters/aws/machine-setup.ts';
 import { type Home, homeBy } from '../../adapters/aws/reach.ts';
 import { Command } from '../../adapters/aws/ssm-command.ts';
 import { type DeployedStack, Stacks } from '../../adapters/aws/stacks.ts';
-import { type NamedSite, type Site, siteFrom, siteName } from '../../core/config/site.ts';
+import { type NamedSite, type Site, resolveSite, siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Context } from '../context.ts';
 import { profileCredentials } from '../settings.ts';
@@ -149,7 +149,7 @@ export const connectAdmin = async (context: Context, options: AdminOptions): Pro
   };
   const sites = new Map<string, AdminSite>();
   const at = (named?: NamedSite): AdminSite => {
-    const site = siteFrom(home, named);
+    const site = resolveSite(home, named);
     const opened = sites.get(siteName(site)) ?? open(site);
     sites.set(siteName(site), opened);
     return opened;

@@ -1,6 +1,6 @@
 import type { NodeConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { nonceOf } from '../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { Admin } from './admin.ts';
@@ -14,7 +14,7 @@ const runFence = async (admin: Admin, node: NodeConfig, lease: Lease): Promise<P
   const { validator, term, holder } = lease;
   // A repeated `node remove` must send a new command, not find the one that failed.
   const attempt = admin.clock.epochMs();
-  const nonce = nonceOf(lease, attempt);
+  const nonce = deriveFenceNonce(lease, attempt);
   const commandId = await fence.sendOnce({ node: holder, validator, term, nonce });
   const result = await pollUntil(
     admin,
@@ -34,7 +34,7 @@ const runFence = async (admin: Admin, node: NodeConfig, lease: Lease): Promise<P
   return proveStopped(
     lease,
     { instance: holder, nonce, attempt, commandId, output, report, atMs },
-    nonceOf,
+    deriveFenceNonce,
   );
 };
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { siteHint } from '../../core/config/site.ts';
+import { formatSiteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import type { Admin } from './admin.ts';
@@ -60,7 +60,7 @@ export const requireAgent = async (admin: Admin, entry: NodeEntry, waitMs = 0): 
   if (isOlder(version, minAgentVersion)) {
     throw setupFailed(
       `${entryLabel(entry)}: its SSM agent is ${version}: expected ${minAgentVersion} or later`,
-      `aws ssm send-command --document-name AWS-UpdateSSMAgent --instance-ids ${node.id}${siteHint(node)}  `,
+      `aws ssm send-command --document-name AWS-UpdateSSMAgent --instance-ids ${node.id}${formatSiteHint(node)}  `,
     );
   }
 };

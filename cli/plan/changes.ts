@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import type { Vault } from '../../adapters/aws/vault.ts';
 import { registry } from '../../chains/registry.ts';
 import { hashOf } from '../../core/canonical.ts';
-import { timingArithmetic } from '../../core/config/check-timing.ts';
+import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
-import { unreadIn } from '../../core/other-builds.ts';
+import { listUnknownFields } from '../../core/other-builds.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { readLastLane } from '../arbiter-lanes.ts';
 import type { Context } from '../context.ts';
@@ -78,7 +78,7 @@ const requireCustody = (
  * drop them silently.
  */
 const requireNoUnknownFields = (config: ValidatorConfig): void => {
-  const names = [...new Set(unreadIn(config))];
+  const names = [...new Set(listUnknownFields(config))];
   if (names.length === 0) return;
   throw new BatonError(
     'LeaseInvalid',
@@ -132,7 +132,7 @@ export const diffValidator = async (
       kind === 'unchanged'
         ? []
         : fields.map((field) => ({ ...field, consequence: findConsequence(field, config) })),
-    timing: timingArithmetic(config.timing).sentence,
+    timing: explainTiming(config.timing).sentence,
   };
   const fingerprint = {
     validator: config.id,

@@ -2,7 +2,7 @@ import type { Vault } from '../../adapters/aws/vault.ts';
 import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
+import { maxLeadOverHead, getBlockedUntilHeight } from '../../core/failover/far-mark.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
 import { readLastLane } from '../arbiter-lanes.ts';
@@ -63,14 +63,14 @@ export const checkFarWatermark = (
   watermark: Watermark,
   head: number | null,
 ): Pick<FarWatermark, 'height' | 'sentence'> | null => {
-  const height = reachOf(watermark, getDutyNumbering(config));
+  const height = getBlockedUntilHeight(watermark, getDutyNumbering(config));
   if (head === null) {
     return {
       height,
       sentence: `${config.id} signs nothing below ${formatHeight(height)}, and too few vantages show where the chain is: it may be far below.`,
     };
   }
-  if (height <= head + farAhead) return null;
+  if (height <= head + maxLeadOverHead) return null;
   const seconds = blockSeconds[config.chain.kind];
   const time =
     seconds === undefined ? '' : `, for about ${formatDuration((height - head) * seconds)}`;
@@ -94,7 +94,7 @@ export const checkLowWatermark = (
   if (watermark.kind !== duty.kind) {
     return `${config.id}: the sealed sign state is for another kind of chain, and is ignored. ${fallback}`;
   }
-  const height = reachOf(watermark, duty);
+  const height = getBlockedUntilHeight(watermark, duty);
   if (head === null || height >= head - farBelow) return null;
   return `${config.id}: the sealed sign state ends at ${formatHeight(height)}, and the chain is at ${formatHeight(head)}: is it from the last signer? ${fallback}`;
 };

@@ -6,7 +6,7 @@ import { attemptId, type Term } from '../../core/safety/ids.ts';
 import { enrol } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf, computeStartingWatermark, type Watermark } from '../../core/safety/watermark.ts';
-import { whoMaySign } from '../../core/view/standing.ts';
+import { formatWhoMaySign } from '../../core/view/standing.ts';
 import { withClaims, type Admission } from '../admission/admit.ts';
 import { highestWatermark, raiseStartingWatermark } from '../admission/floor.ts';
 import { forEachLane } from '../arbiter-lanes.ts';
@@ -132,7 +132,7 @@ const prepareLease = async (
       });
     }
     if (outcome.outcome === 'unknown') throw noResponse(config, outcome.cause);
-    return `${config.id}: enrolled in term 1. ${whoMaySign({ config, lease: outcome.lease })}`;
+    return `${config.id}: enrolled in term 1. ${formatWhoMaySign({ config, lease: outcome.lease })}`;
   };
 };
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { exitsOf, type WorkflowEvent } from '../../core/failover/history.ts';
+import { findStateExits, type WorkflowEvent } from '../../core/failover/history.ts';
 import { jsonBy } from '../../core/parse.ts';
 
 /** When an execution completed each step, by the clock of Step Functions alone. */
@@ -53,7 +53,11 @@ export const computeTimings = (events: readonly WorkflowEvent[]): Timings => {
     state: string,
     matches: (output: z.infer<typeof stateOutput>) => boolean = () => true,
   ): number | null =>
-    since(exitsOf(events, state).find(({ output }) => matches(jsonBy(stateOutput, output) ?? {})));
+    since(
+      findStateExits(events, state).find(({ output }) =>
+        matches(jsonBy(stateOutput, output) ?? {}),
+      ),
+    );
   return {
     approvedMs: exitTime('RequestApproval', ({ answer }) => answer === 'approved'),
     termTakenMs: exitTime('TakeTerm', (output) => 'term' in output),

@@ -2,7 +2,7 @@ import type { Vault } from '../../adapters/aws/vault.ts';
 import { findKeyFormat } from '../../chains/key-formats.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { bounded, longestShown } from '../../core/parse.ts';
+import { truncate, maxShownLength } from '../../core/parse.ts';
 import { oneLine } from '../../core/safety/text.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
@@ -23,7 +23,7 @@ export const requireNetwork = async (
   const mismatch = await chains.findNetworkMismatch?.(config, clock.timeout(requestMs));
   if (!mismatch) return;
   const { vantage, field } = mismatch;
-  const found = bounded(oneLine(mismatch.found), longestShown);
+  const found = truncate(oneLine(mismatch.found), maxShownLength);
   throw new BatonError(
     'ConfigInvalid',
     `${config.id}: vantage ${vantage} is on network ${found}, but chain.${field} is ${String(config.chain[field])}`,

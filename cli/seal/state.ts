@@ -5,7 +5,7 @@ import { getDutyNumbering } from '../../chains/registry.ts';
 import { importState } from '../../chains/sign-states.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { farAhead } from '../../core/failover/far-mark.ts';
+import { maxLeadOverHead } from '../../core/failover/far-mark.ts';
 import { dutyOf, heightOf, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { streamTextFile } from '../../adapters/os/text-file.ts';
 
@@ -100,7 +100,7 @@ const contradicts = (earlier: SealedState, next: SealedState, head: number | nul
   return (
     earlier.watermark.kind !== next.watermark.kind ||
     networks.size > 1 ||
-    heightOf(earlier.watermark) > reached + farAhead
+    heightOf(earlier.watermark) > reached + maxLeadOverHead
   );
 };
 

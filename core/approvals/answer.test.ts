@@ -1,20 +1,26 @@
 import { describe, expect, test } from 'vitest';
 import { run, v } from '../../test/support/core.ts';
-import { answerFailure, answerReply, answerRequest, commandsFor, planDigits } from './answer.ts';
+import {
+  decisionFailure,
+  decisionResponse,
+  decisionRequest,
+  commandsFor,
+  planPrefixPattern,
+} from './answer.ts';
 
 const request = { validator: v, purpose: 'approval', answer: 'approve', plan: 'f'.repeat(12) };
-const reply = { state: 'pending', counted: 1, quorum: 2, execution: run('one'), validator: v };
+const response = { state: 'pending', counted: 1, quorum: 2, execution: run('one'), validator: v };
 const failure = { code: 'PlanChanged', message: 'not that one', fix: 'Read the plan.' };
 
-describe('what a person sends', () => {
+describe('a decision request', () => {
   test.each([
     {},
     { purpose: 'attestation', statement: 'x'.repeat(1_000) },
     { answer: 'deny' },
     { plan: '0123456789abcdef'.repeat(4) },
     { plan: 'a'.repeat(8) },
-  ])('%j is taken as it is', (of) => {
-    expect(answerRequest.parse({ ...request, ...of })).toEqual({ ...request, ...of });
+  ])('%j is accepted unchanged', (of) => {
+    expect(decisionRequest.parse({ ...request, ...of })).toEqual({ ...request, ...of });
   });
   test.each([
     { by: 'arn:aws:iam::123456789012:user/eve' },
@@ -24,7 +30,7 @@ describe('what a person sends', () => {
     { statement: '' },
     { statement: 'x'.repeat(1_001) },
   ])('%j is refused', (of) => {
-    expect(answerRequest.safeParse({ ...request, ...of }).success).toBe(false);
+    expect(decisionRequest.safeParse({ ...request, ...of }).success).toBe(false);
   });
   test.each([
     '',
@@ -35,8 +41,8 @@ describe('what a person sends', () => {
     `${'f'.repeat(8)}\n`,
     ` ${'f'.repeat(8)}`,
   ])('the plan %j is refused', (plan) => {
-    expect(planDigits.test(plan)).toBe(false);
-    const found = answerRequest.safeParse({ ...request, plan });
+    expect(planPrefixPattern.test(plan)).toBe(false);
+    const found = decisionRequest.safeParse({ ...request, plan });
     expect(found.error?.issues.map(({ message }) => message)).toEqual([
       'expected the first 8 to 64 digits of the plan hash',
     ]);
@@ -46,18 +52,18 @@ describe('what a person sends', () => {
 test.each([
   ['approval', `baton approve hub-1 --plan ${'f'.repeat(12)}`, 'baton deny hub-1'],
   ['attestation', 'baton attest hub-1', 'baton deny hub-1 --attestation'],
-] as const)('whoever answers an %s types: %s, or: %s', (purpose, yes, no) => {
+] as const)('the commands for an %s are %s and %s', (purpose, yes, no) => {
   expect(commandsFor({ purpose, validator: v, planHash: 'f'.repeat(64) })).toEqual({ yes, no });
 });
 
-describe('what is told', () => {
+describe('a decision response', () => {
   test.each([
     {},
     { state: 'approved', counted: 0 },
     { state: 'denied', counted: 50 },
     { state: 'expired', quorum: 10 },
-  ])('%j is taken', (of) => {
-    expect(answerReply.parse({ ...reply, ...of })).toEqual({ ...reply, ...of });
+  ])('%j is accepted', (of) => {
+    expect(decisionResponse.parse({ ...response, ...of })).toEqual({ ...response, ...of });
   });
   test.each([
     { token: 'x' },
@@ -70,7 +76,7 @@ describe('what is told', () => {
     { execution: 'a b' },
     { validator: '' },
   ])('%j is refused', (of) => {
-    expect(answerReply.safeParse({ ...reply, ...of }).success).toBe(false);
+    expect(decisionResponse.safeParse({ ...response, ...of }).success).toBe(false);
   });
 });
 
@@ -79,21 +85,21 @@ describe('a failure', () => {
     {},
     { field: 'x'.repeat(400) },
     { message: 'x'.repeat(3_000), fix: 'y'.repeat(3_000) },
-  ])('%j is taken', (of) => {
-    expect(answerFailure.parse({ ...failure, ...of })).toEqual({ ...failure, ...of });
+  ])('%j is accepted', (of) => {
+    expect(decisionFailure.parse({ ...failure, ...of })).toEqual({ ...failure, ...of });
   });
   test.each(['Unexpected', '', 7, undefined])(
-    'of the code %j is one of the workflow, with its own words',
+    'with the unknown code %j becomes WorkflowFailed and keeps its message',
     (code) => {
-      expect(answerFailure.parse({ ...failure, code })).toEqual({
+      expect(decisionFailure.parse({ ...failure, code })).toEqual({
         ...failure,
         code: 'WorkflowFailed',
       });
     },
   );
-  test('without end is cut', () => {
+  test('with an overlong message is truncated', () => {
     const of = { message: 'm'.repeat(3_001), fix: 'x'.repeat(3_001), field: 'y'.repeat(401) };
-    expect(answerFailure.parse({ ...failure, ...of })).toEqual({
+    expect(decisionFailure.parse({ ...failure, ...of })).toEqual({
       code: 'PlanChanged',
       message: 'm'.repeat(3_000),
       fix: 'x'.repeat(3_000),
@@ -103,7 +109,7 @@ describe('a failure', () => {
   test.each([{ message: '' }, { fix: '' }, { field: '' }, { message: 7 }, { stack: 'at' }])(
     '%j is refused',
     (of) => {
-      expect(answerFailure.safeParse({ ...failure, ...of }).success).toBe(false);
+      expect(decisionFailure.safeParse({ ...failure, ...of }).success).toBe(false);
     },
   );
 });

@@ -8,18 +8,15 @@ import {
 } from '../safety/approval.ts';
 import { executionName, validatorId } from '../safety/ids.ts';
 
-/**
- * What a person sends to the approvals endpoint and what it tells: the function and the command
- * line are both held to it.
- */
+/** The contract of the approvals endpoint, shared by the function and the CLI. */
 
-/** Digits of a plan hash; fewer than eight could be guessed right by chance. */
-export const planDigits = /^[a-f0-9]{8,64}$/;
+/** A prefix of a plan hash. Fewer than eight digits could match by chance. */
+export const planPrefixPattern = /^[a-f0-9]{8,64}$/;
 export const shownDigits = 12;
 
 /**
- * What a person types to answer. An attestation has no words in it: whoever pastes the line is
- * asked what they did.
+ * The commands that approve or deny a request. The attest command includes no statement, so that an
+ * operator who pastes it is prompted for one.
  */
 export const commandsFor = (
   record: Pick<ApprovalRecord, 'purpose' | 'validator' | 'planHash'>,
@@ -34,53 +31,53 @@ export const commandsFor = (
         no: `baton deny ${record.validator} --attestation`,
       };
 
-/** Who answers is not part of it: that is told by whoever checked the signature. */
-export const answerRequest = z.strictObject({
+/** Does not name the approver: that comes from the request's verified signature. */
+export const decisionRequest = z.strictObject({
   validator: validatorId,
   purpose: approvalRecord.shape.purpose,
   answer: decision.shape.answer,
-  /** First digits of the plan hash: proves that the person saw this plan and no other. */
-  plan: z.string().regex(planDigits, 'expected the first 8 to 64 digits of the plan hash'),
-  /** For an attestation: what the person did, in their words. */
+  /** A prefix of the plan hash, which proves that the approver saw this plan. */
+  plan: z.string().regex(planPrefixPattern, 'expected the first 8 to 64 digits of the plan hash'),
+  /** For an attestation: the operator's own description of what they did. */
   statement: decision.shape.statement,
 });
-export type AnswerRequest = z.infer<typeof answerRequest>;
+export type DecisionRequest = z.infer<typeof decisionRequest>;
 
-/** How things stand after the answer was counted. */
-export const answerReply = z.strictObject({
+/** The state of the request after the decision was counted. */
+export const decisionResponse = z.strictObject({
   state: approvalRecord.shape.state,
   counted: z.number().int().min(0).max(50),
   quorum: approvalRecord.shape.quorum,
   execution: executionName,
   validator: validatorId,
 });
-export type AnswerReply = z.infer<typeof answerReply>;
+export type DecisionResponse = z.infer<typeof decisionResponse>;
 
-/** Words of somebody else, told as far as they are of use. */
-const words = (longest: number) =>
+/** Text from the other side is truncated instead of rejected. */
+const truncatedText = (maxLength: number) =>
   z
     .string()
     .min(1)
-    .transform((text) => text.slice(0, longest));
+    .transform((text) => text.slice(0, maxLength));
 
 /**
- * Why it was not counted, as a BatonError tells it. A code of another version is not lost: its
- * words are still told.
+ * A serialized BatonError that explains why a decision was not counted. An unknown code from
+ * another version falls back to WorkflowFailed, so that its message is still shown.
  */
-export const answerFailure = z.strictObject({
+export const decisionFailure = z.strictObject({
   code: z.enum(errorCodes).catch('WorkflowFailed'),
-  message: words(3_000),
-  fix: words(3_000),
-  field: words(400).optional(),
+  message: truncatedText(3_000),
+  fix: truncatedText(3_000),
+  field: truncatedText(400).optional(),
 });
 
-/** Whoever gives answers to what waits: over the network, or in a test. */
-export interface Answers {
+/** Submits decisions on pending requests. */
+export interface DecisionClient {
   /**
-   * @throws BatonError as the endpoint tells it; LeaseUnreachable when nobody can say whether it
-   * was counted.
+   * @throws BatonError with the endpoint's error, or LeaseUnreachable if it is unknown whether the
+   * decision was counted.
    */
-  give(request: AnswerRequest): Promise<AnswerReply>;
+  submit(request: DecisionRequest): Promise<DecisionResponse>;
 }
 
 export const isPending = (

@@ -1,8 +1,8 @@
 import { type Decision, type ApprovalRecord, personOf, isApprover } from '../safety/approval.ts';
-import { sameWords, wrongStatement } from './statement.ts';
+import { isSameStatement, checkStatement } from './statement.ts';
 
 /**
- * Counts one person's answer. TakeTerm and Fence judge the stored record again, by core/safety/.
+ * Counts approvers' decisions. TakeTerm and Fence check the stored record again, with core/safety/.
  */
 
 export type DecideOutcome =
@@ -14,8 +14,8 @@ export type DecideOutcome =
     };
 
 /**
- * What the node of an attestation is called: its name, then its id. The question names it as
- * `nodeLabel` does, in records of every version. Empty for an approval.
+ * The name and the id of the node that an attestation is about, or nothing for an approval. Records
+ * of every version contain the name only in their `sentence`, in the format of `nodeLabel`.
  */
 export const nodeNamesOf = ({
   node,
@@ -28,66 +28,72 @@ export const nodeNamesOf = ({
   return name === undefined ? [node] : [name, node];
 };
 
-type AnswerRefusal = Extract<DecideOutcome, { outcome: 'refused' }>;
-const refused = (code: AnswerRefusal['code'], reason: string): AnswerRefusal => ({
+type DecisionRefusal = Extract<DecideOutcome, { outcome: 'refused' }>;
+const refuse = (code: DecisionRefusal['code'], reason: string): DecisionRefusal => ({
   outcome: 'refused',
   code,
   reason,
 });
 
-/** Why this person's answer cannot count now, whatever they say; null when it can. */
-export const refusalOf = (
+/**
+ * Returns why this operator's decision cannot count now, regardless of their statement, or null.
+ */
+export const findDecisionRefusal = (
   record: ApprovalRecord,
-  given: Omit<Decision, 'statement'>,
-): AnswerRefusal | null => {
+  decision: Omit<Decision, 'statement'>,
+): DecisionRefusal | null => {
   if (record.state !== 'pending') {
-    return refused('ApprovalInvalid', `it is ${record.state} already`);
+    return refuse('ApprovalInvalid', `it is ${record.state} already`);
   }
-  if (given.atMs >= record.expiresAtMs) {
-    return refused('ApprovalExpired', 'the time to answer has passed');
+  if (decision.atMs >= record.expiresAtMs) {
+    return refuse('ApprovalExpired', 'the time to answer has passed');
   }
-  if (!isApprover(record.approvers, given.by)) {
-    return refused('ApproverNotAllowed', `${given.by} is not among the approvers`);
+  if (!isApprover(record.approvers, decision.by)) {
+    return refuse('ApproverNotAllowed', `${decision.by} is not among the approvers`);
   }
-  if (given.answer === 'approve' && personOf(given.by) === personOf(record.requester)) {
-    return refused('ApproverNotAllowed', 'the requester may not approve their own request');
+  if (decision.answer === 'approve' && personOf(decision.by) === personOf(record.requester)) {
+    return refuse('ApproverNotAllowed', 'the requester may not approve their own request');
   }
-  if (record.decisions.some(({ by }) => personOf(by) === personOf(given.by))) {
-    return refused('ApprovalInvalid', `${personOf(given.by)} has answered already`);
+  if (record.decisions.some(({ by }) => personOf(by) === personOf(decision.by))) {
+    return refuse('ApprovalInvalid', `${personOf(decision.by)} has answered already`);
   }
   return null;
 };
 
-/** What is wrong with the words of somebody who attests, or null. */
-const wrongWords = (record: ApprovalRecord, { statement }: Decision): string | null => {
+/** Returns what is wrong with an attester's statement, or null. */
+const checkAttestationStatement = (
+  record: ApprovalRecord,
+  { statement }: Decision,
+): string | null => {
   if (statement === undefined) return 'an attestation needs a statement of what was done';
-  const wrong = wrongStatement(statement, nodeNamesOf(record));
-  if (wrong !== null) return wrong;
-  const other = record.decisions.find(
-    (one) => one.statement !== undefined && sameWords(one.statement, statement),
+  const problem = checkStatement(statement, nodeNamesOf(record));
+  if (problem !== null) return problem;
+  const duplicate = record.decisions.find(
+    (earlier) => earlier.statement !== undefined && isSameStatement(earlier.statement, statement),
   );
-  return other === undefined
+  return duplicate === undefined
     ? null
-    : `${personOf(other.by)} has stated the same words: say what you did or saw yourself`;
+    : `${personOf(duplicate.by)} has stated the same words: say what you did or saw yourself`;
 };
 
 /**
- * Counts one person's answer. One denial denies; `quorum` different people, none of them the
- * requester, approve. An attestation needs each person's own words about the node; a denial needs
- * none. The caller makes it one conditional write on the record's version.
+ * Adds one decision to the record. One denial denies the request. Approval takes `quorum` different
+ * operators, not counting the requester. To attest, each operator must give their own statement
+ * about the node; a denial needs none. The caller stores the result with a write that is
+ * conditional on the record's version.
  */
-export const decide = (record: ApprovalRecord, given: Decision): DecideOutcome => {
-  const refusal = refusalOf(record, given);
+export const countDecision = (record: ApprovalRecord, decision: Decision): DecideOutcome => {
+  const refusal = findDecisionRefusal(record, decision);
   if (refusal) return refusal;
-  const wrong =
-    record.purpose === 'attestation' && given.answer === 'approve'
-      ? wrongWords(record, given)
+  const problem =
+    record.purpose === 'attestation' && decision.answer === 'approve'
+      ? checkAttestationStatement(record, decision)
       : null;
-  if (wrong !== null) return refused('ApprovalInvalid', wrong);
-  const decisions = [...record.decisions, given];
-  const yes = decisions.filter(({ answer }) => answer === 'approve').length;
-  const byQuorum = yes >= record.quorum ? 'approved' : 'pending';
-  const state = given.answer === 'deny' ? 'denied' : byQuorum;
+  if (problem !== null) return refuse('ApprovalInvalid', problem);
+  const decisions = [...record.decisions, decision];
+  const approvals = decisions.filter(({ answer }) => answer === 'approve').length;
+  const byQuorum = approvals >= record.quorum ? 'approved' : 'pending';
+  const state = decision.answer === 'deny' ? 'denied' : byQuorum;
   return {
     outcome: 'counted',
     record: { ...record, decisions, state, version: record.version + 1 },

@@ -1,9 +1,12 @@
-/** What people are told outside Baton, whichever way it takes to them. */
+/** Notifications for operators, independent of the channel that delivers them. */
 
 /**
- * `waiting`: an answer is needed. `answered`: somebody gave one. `trouble`: the watch sees
- * something. `ended`: a failover ended, and a person is called. `test`: nothing is wrong. An alarm
- * of CloudWatch comes by the same topic and has no kind.
+ * CloudWatch alarms arrive on the same topic and have no kind.
+ * - `waiting`: a request needs a decision.
+ * - `answered`: an approver made a decision.
+ * - `trouble`: Watch found a problem.
+ * - `ended`: a failover ended and needs an operator's attention.
+ * - `test`: an alert test; nothing is wrong.
  */
 export const noticeKinds = ['waiting', 'answered', 'trouble', 'ended', 'test'] as const;
 export type NoticeKind = (typeof noticeKinds)[number];
@@ -14,10 +17,13 @@ export interface Notice {
   readonly message: string;
   readonly validator?: string;
   readonly execution?: string;
-  /** Names the question or problem, in 32 hex digits. A pager keeps one incident for each name. */
+  /**
+   * The deduplication key of the request or problem, in 32 hex digits. A pager keeps one incident
+   * per key.
+   */
   readonly page?: string;
-  /** That question or problem is over. */
+  /** True if that request or problem is resolved. */
   readonly over?: boolean;
-  /** Names the alert test of a notice of kind `test`; it is not the code that people type. */
+  /** The id of the alert test, for kind `test`. It is not the code that operators type. */
   readonly test?: string;
 }

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
 import {
   isPlaceholder,
-  names,
-  sameWords,
-  saysUnseen,
-  unseenWords,
-  withNode,
-  wrongStatement,
+  mentionsName,
+  isSameStatement,
+  acknowledgesChainNotSeen,
+  chainNotSeenPhrase,
+  prefixNodeName,
+  checkStatement,
 } from './statement.ts';
 
-const node = ['amber', 'i-0a11ce0000000001'];
+const nodeNames = ['amber', 'i-0a11ce0000000001'];
 
 describe('a statement about a node', () => {
   test.each([
@@ -19,11 +19,11 @@ describe('a statement about a node', () => {
     'AMBER’S disk is out',
     'I pulled the plug of amber … and saw it dark',
     '我已经拔掉 amber 的电源',
-    `Cut amber’s power; ${unseenWords}`,
+    `Cut amber’s power; ${chainNotSeenPhrase}`,
     'amber is off',
     'amber: amber off',
-  ])('counts: %s', (words) => {
-    expect(wrongStatement(words, node)).toBe(null);
+  ])('counts: %s', (statement) => {
+    expect(checkStatement(statement, nodeNames)).toBe(null);
   });
   const example =
     'the statement is only the example that Baton shows: say in your own words what you did';
@@ -48,11 +48,11 @@ describe('a statement about a node', () => {
     'What did you do?',
     'amber',
     'amber amber amber',
-    `amber; ${unseenWords}`,
+    `amber; ${chainNotSeenPhrase}`,
     'your statement that no other copy of the key can sign',
     'I removed the key from ... and no other copy of it can sign',
-  ])('is an example of ours, however it was typed: %s', (words) => {
-    expect(wrongStatement(words, node)).toBe(example);
+  ])("is recognized as one of Baton's examples, however it was typed: %s", (statement) => {
+    expect(checkStatement(statement, nodeNames)).toBe(example);
   });
   test.each([
     ['amber off', 'the statement has 8 letters, at least 10 are needed: say what you did'],
@@ -82,39 +82,41 @@ describe('a statement about a node', () => {
       'I cut the power of i-0a11ce00000000012.',
       'the statement does not name the node that it is about, amber or i-0a11ce0000000001',
     ],
-  ])('says nothing of it: %s', (words, why) => {
-    expect(wrongStatement(words, node)).toBe(why);
+  ])('does not describe what was done: %s', (statement, reason) => {
+    expect(checkStatement(statement, nodeNames)).toBe(reason);
   });
 });
 
-test('a name stands as a word of its own', () => {
+test('a name matches only as a whole word', () => {
   expect(
-    ['hub-1', '(hub-1)', 'the hub-1, dark', 'x - hub-1'].map((text) => names(text, 'hub-1')),
+    ['hub-1', '(hub-1)', 'the hub-1, dark', 'x - hub-1'].map((text) => mentionsName(text, 'hub-1')),
   ).toEqual([true, true, true, true]);
   expect(
-    ['hub-10', 'hub-1-a', 'my-hub-1', 'ahub-1', 'hub'].map((text) => names(text, 'hub-1')),
+    ['hub-10', 'hub-1-a', 'my-hub-1', 'ahub-1', 'hub'].map((text) => mentionsName(text, 'hub-1')),
   ).toEqual([false, false, false, false, false]);
 });
-test('a sign in a name stands for itself', () => {
+test('special characters in a name match literally', () => {
   expect(
-    ['hub.1 is dark', 'hub+1 is dark', 'hub1 is dark'].map((text) => names(text, 'hub.1')),
+    ['hub.1 is dark', 'hub+1 is dark', 'hub1 is dark'].map((text) => mentionsName(text, 'hub.1')),
   ).toEqual([true, false, false]);
 });
-test('the name that was typed is put before words that lack it', () => {
-  expect(withNode('I pulled the plug.', 'amber')).toBe('amber: I pulled the plug.');
-  expect(withNode('I pulled the plug of Amber.', 'amber')).toBe('I pulled the plug of Amber.');
+test('the typed name is prefixed to a statement that lacks it', () => {
+  expect(prefixNodeName('I pulled the plug.', 'amber')).toBe('amber: I pulled the plug.');
+  expect(prefixNodeName('I pulled the plug of Amber.', 'amber')).toBe(
+    'I pulled the plug of Amber.',
+  );
 });
-test('two people typed the same, whatever their quotes', () => {
-  expect(sameWords('I cut amber’s power.', '"I cut ambers power"')).toBe(true);
-  expect(sameWords('I cut amber’s power.', 'I saw amber dark.')).toBe(false);
+test('two statements are the same regardless of quotes', () => {
+  expect(isSameStatement('I cut amber’s power.', '"I cut ambers power"')).toBe(true);
+  expect(isSameStatement('I cut amber’s power.', 'I saw amber dark.')).toBe(false);
 });
-test('who knows that the chain shows nothing says so', () => {
+test('an operator can acknowledge that the chain cannot confirm the statement', () => {
   expect([
-    saysUnseen('Power of amber cut. Chain not seen!'),
-    saysUnseen('Power of amber cut, seen dark.'),
+    acknowledgesChainNotSeen('Power of amber cut. Chain not seen!'),
+    acknowledgesChainNotSeen('Power of amber cut, seen dark.'),
   ]).toEqual([true, false]);
 });
-test('examples for the key and for the breaker are known too', () => {
+test('the examples for the key and the breaker are recognized too', () => {
   const ours = [
     'I removed the key from … and no other copy of it can sign',
     'what you found, and why it is safe now',

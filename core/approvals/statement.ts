@@ -1,20 +1,20 @@
 /**
- * What a person states, in their own words: when it says something, and when it says only what we
- * printed ourselves.
+ * Validates an operator's statement: it must describe what they did, not just repeat an example
+ * that Baton printed.
  */
 
-/** Fewer letters say nothing that could be looked into afterwards. */
+/** A shorter statement would be useless in a later review. */
 export const shortestStatement = 10;
 export const longestStatement = 1_000;
-/** Beside the name of the node. */
-const shortestDeed = 3;
+/** Not counting the node's name. */
+const minActionLength = 3;
 
-/** What a person adds who has been told that no vantage can confirm the statement. */
-export const unseenWords = 'chain not seen';
+/** What an operator must add after being warned that no vantage can confirm the statement. */
+export const chainNotSeenPhrase = 'chain not seen';
 
 /**
- * All that Baton has ever printed where a person's own words belong. Compared by letters and digits
- * alone.
+ * Every example that any version of Baton has printed in place of a statement. Compared by letters
+ * and digits only.
  */
 const placeholders = [
   '',
@@ -41,63 +41,72 @@ const placeholders = [
   'what you found, for the record',
 ];
 
-/** Letters and digits, whatever quotes, dots, spaces, case or width they were typed with. */
-const lettersOf = (text: string): string =>
+/** Keeps only letters and digits, ignoring punctuation, spaces, case and character width. */
+const normalizeLetters = (text: string): string =>
   text
     .normalize('NFKC')
     .toLowerCase()
     .replaceAll(/[^\p{L}\p{N}]/gu, '');
 
-const known: readonly string[] = placeholders.map(lettersOf);
+const normalizedPlaceholders: readonly string[] = placeholders.map(normalizeLetters);
 
-const escaped = (text: string): string => text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
-
-/** The name as a word of its own: `hub-1` does not stand in `hub-10`, nor `amber` in `amber-2`. */
-const asWord = (name: string): RegExp =>
-  new RegExp(`(?<![\\p{L}\\p{N}]-?)${escaped(name)}(?!-?[\\p{L}\\p{N}])`, 'giu');
-
-export const names = (text: string, name: string): boolean =>
-  asWord(name).test(text.normalize('NFKC'));
-
-const without = (text: string, those: readonly string[]): string =>
-  those.reduce((left, name) => left.replaceAll(asWord(name), ''), text.normalize('NFKC'));
-
-/** True when it is nothing but an example of ours, also with the names of `those` put into it. */
-export const isPlaceholder = (text: string, those: readonly string[]): boolean =>
-  [text, without(text, [...those, unseenWords])].some((one) => known.includes(lettersOf(one)));
-
-/** Whether two people typed the same. */
-export const sameWords = (one: string, other: string): boolean =>
-  lettersOf(one) === lettersOf(other);
+const escapeRegExp = (text: string): string => text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
 /**
- * Why this says nothing of what was done to the node, or null.
- * @param node its name and its id: one of them must stand in the statement. Empty when nobody knows
- * them.
+ * Matches the name as a whole word: `hub-1` does not match in `hub-10`, nor `amber` in `amber-2`.
  */
-export const wrongStatement = (statement: string, node: readonly string[]): string | null => {
-  if (isPlaceholder(statement, node)) {
+const wholeWordPattern = (name: string): RegExp =>
+  new RegExp(`(?<![\\p{L}\\p{N}]-?)${escapeRegExp(name)}(?!-?[\\p{L}\\p{N}])`, 'giu');
+
+export const mentionsName = (text: string, name: string): boolean =>
+  wholeWordPattern(name).test(text.normalize('NFKC'));
+
+const removeWords = (text: string, words: readonly string[]): string =>
+  words.reduce(
+    (remaining, name) => remaining.replaceAll(wholeWordPattern(name), ''),
+    text.normalize('NFKC'),
+  );
+
+/** True if the text is only one of Baton's examples, even with these `words` inserted. */
+export const isPlaceholder = (text: string, words: readonly string[]): boolean =>
+  [text, removeWords(text, [...words, chainNotSeenPhrase])].some((variant) =>
+    normalizedPlaceholders.includes(normalizeLetters(variant)),
+  );
+
+export const isSameStatement = (first: string, second: string): boolean =>
+  normalizeLetters(first) === normalizeLetters(second);
+
+/**
+ * Returns why the statement does not describe what was done to the node, or null.
+ * @param nodeNames the node's name and id, one of which the statement must contain. Empty if they
+ * are unknown.
+ */
+export const checkStatement = (statement: string, nodeNames: readonly string[]): string | null => {
+  if (isPlaceholder(statement, nodeNames)) {
     return 'the statement is only the example that Baton shows: say in your own words what you did';
   }
-  const [count, said] = [statement, without(statement, [...node, unseenWords])].map(
-    (text) => [...lettersOf(text)].length,
-  ) as [number, number];
+  const [count, actionLength] = [
+    statement,
+    removeWords(statement, [...nodeNames, chainNotSeenPhrase]),
+  ].map((text) => [...normalizeLetters(text)].length) as [number, number];
   if (count < shortestStatement) {
     return `the statement has ${count} letters, at least ${shortestStatement} are needed: say what you did`;
   }
-  if (said < shortestDeed) {
+  if (actionLength < minActionLength) {
     return 'the statement names the node and does not say what you did to it';
   }
-  if (node.length > 0 && !node.some((name) => names(statement, name))) {
-    return `the statement does not name the node that it is about, ${node.join(' or ')}`;
+  if (nodeNames.length > 0 && !nodeNames.some((name) => mentionsName(statement, name))) {
+    return `the statement does not name the node that it is about, ${nodeNames.join(' or ')}`;
   }
   return null;
 };
 
-/** The statement with the name that was typed beside it, where it does not stand in it already. */
-export const withNode = (statement: string, typed: string): string =>
-  names(statement, typed) ? statement : `${typed}: ${statement}`;
+/**
+ * Prefixes the statement with the separately typed node name, unless it already mentions that name.
+ */
+export const prefixNodeName = (statement: string, typedName: string): string =>
+  mentionsName(statement, typedName) ? statement : `${typedName}: ${statement}`;
 
-/** True when the person says to know that nobody could confirm it. */
-export const saysUnseen = (statement: string): boolean =>
-  lettersOf(statement).includes(lettersOf(unseenWords));
+/** True if the operator acknowledges that no vantage could confirm the statement. */
+export const acknowledgesChainNotSeen = (statement: string): boolean =>
+  normalizeLetters(statement).includes(normalizeLetters(chainNotSeenPhrase));

@@ -16,12 +16,12 @@ import { assessRequest } from '../failover/assess.ts';
 import { epochMs } from '../safety/time.ts';
 import { checkValidator } from './check.ts';
 
-/** What the rules make of a validator of custody gate. */
+/** The rules for an active-active validator (`custody: gate`). */
 
-type One = Record<string, unknown>;
-const activeActive = (of: One = {}) =>
+type Fields = Record<string, unknown>;
+const activeActive = (of: Fields = {}) =>
   configOf((one) => void Object.assign(one, { custody: 'gate', ...of }));
-const policy = (of: One) => ({ policy: { approvers: ['role/approver'], ...of } });
+const policy = (of: Fields) => ({ policy: { approvers: ['role/approver'], ...of } });
 const systemd = {
   kind: 'systemd',
   progressPath: '/',
@@ -36,7 +36,7 @@ const alone = {
   ],
 };
 
-const answer = (of: One): unknown => {
+const validate = (of: Fields): unknown => {
   try {
     return checkValidator(activeActive(of), registry).custody;
   } catch (error) {
@@ -51,12 +51,12 @@ const refusal = (field: string, message: string, fix: string) => ({
 });
 
 describe('the configuration', () => {
-  test('of two nodes is valid, and of custody release too', () => {
-    expect(answer({})).toBe('gate');
-    expect(answer({ custody: 'release', ...alone })).toBe('release');
-    expect(answer({ kmsKey })).toBe('gate');
+  test('is valid with two nodes, and with custody release', () => {
+    expect(validate({})).toBe('gate');
+    expect(validate({ custody: 'release', ...alone })).toBe('release');
+    expect(validate({ kmsKey })).toBe('gate');
   });
-  test.each<[string, One, unknown]>([
+  test.each<[string, Fields, unknown]>([
     [
       'a key in KMS and custody release',
       { custody: 'release', kmsKey },
@@ -111,12 +111,12 @@ describe('the configuration', () => {
         'Take policy.drill out.',
       ),
     ],
-  ])('with %s is refused', (_, of, told) => {
-    expect(answer(of)).toEqual(told);
+  ])('with %s is refused', (_, of, expected) => {
+    expect(validate(of)).toEqual(expected);
   });
 });
 
-test('there is nothing to move, whatever stands in the table', () => {
+test('there is nothing to move, whatever is in the table', () => {
   for (const lease of [undefined, leaseOf()]) {
     expect(
       assessRequest({
@@ -154,8 +154,8 @@ test('there is nothing to move, whatever stands in the table', () => {
   }
 });
 
-test('doctor misses no lease, no drill and no fence, and sees each guard', () => {
-  const look = (sequence: number) => ({
+test('doctor expects no lease, drill or fence, and checks each guard', () => {
+  const snapshotAt = (sequence: number) => ({
     [amber]: reportOf({ sequence }),
     [birch]: reportOf({ node: birch, sequence }),
   });
@@ -171,17 +171,19 @@ test('doctor misses no lease, no drill and no fence, and sees each guard', () =>
       fenceTest: { value: undefined },
       vault: { value: true },
       quarantined: { value: [] },
-      reports: { value: { before: look(1), after: look(2) } },
+      reports: { value: { before: snapshotAt(1), after: snapshotAt(2) } },
     },
     { nowMs: epochMs(1), chains: registry },
   );
-  const told = (check: string) =>
-    findings.filter((one) => one.check === check).map(({ state, sentence }) => [state, sentence]);
-  expect(told('lease')).toEqual([
+  const findingsFor = (check: string) =>
+    findings
+      .filter((one) => one.check === check)
+      .map(({ state, sentence: message }) => [state, message]);
+  expect(findingsFor('lease')).toEqual([
     ['ok', 'Who may sign now: every member; the arbiter decides each signature.'],
   ]);
-  expect(told('drill')).toEqual([['ok', 'Custody gate: there is nothing to move.']]);
-  expect(told('fences')).toEqual([
+  expect(findingsFor('drill')).toEqual([['ok', 'Custody gate: there is nothing to move.']]);
+  expect(findingsFor('fences')).toEqual([
     ['ok', 'Custody gate: nobody is fenced; closing the arbiter ends all signing.'],
   ]);
   expect(findings.filter(({ state }) => state === 'fail')).toEqual([]);

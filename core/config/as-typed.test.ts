@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { hubKey, yaml } from '../../test/support/core.ts';
-import { asTyped, requireVisible } from './as-typed.ts';
+import { normalizeValidator, requireVisible } from './as-typed.ts';
 import { parseValidatorsFile } from './validators-file.ts';
 
 const parsed = (fields: object) =>
@@ -20,40 +20,44 @@ test.each([
   ['h\u200Bub', 'an invisible character (U+200B) at position 2'],
   [' hub', 'an invisible character (U+0020) at position 1'],
   ['hub ', 'an invisible character (U+0020) at position 4'],
-])('%j is refused, and its character is named', (chainId, told) => {
+])('%j is refused, and the error names the character', (chainId, expected) => {
   const field = 'validators.0.chain.chainId';
   expect(() => parsed(chain({ chainId }))).toThrow(
-    refusal(field, `${field} holds ${told}`, 'Delete the value and type it again.'),
+    refusal(field, `${field} holds ${expected}`, 'Delete the value and type it again.'),
   );
 });
-test('spaces between words, and prose, are left alone', () => {
+test('spaces between words and free text are allowed', () => {
   expect(() => requireVisible('my chain', 'chainId')).not.toThrow();
   const prose = { policy: { assumptions: { lapsed: '5\u00A0%\n' } } };
-  expect(asTyped(prose, 0, registry)).toEqual(prose);
+  expect(normalizeValidator(prose, 0, registry)).toEqual(prose);
 });
-test('every depth that a field can have is looked at, and no other', () => {
-  expect(() => asTyped({ nodes: [{ power: { url: '\t' } }] }, 2, registry)).toThrow(
+test('values are checked down to the maximum depth of a field, and no further', () => {
+  expect(() => normalizeValidator({ nodes: [{ power: { url: '\t' } }] }, 2, registry)).toThrow(
     'validators.2.nodes.0.power.url holds',
   );
-  expect(() => asTyped({ nodes: [{ power: { url: ['\t'] } }] }, 2, registry)).not.toThrow();
+  expect(() =>
+    normalizeValidator({ nodes: [{ power: { url: ['\t'] } }] }, 2, registry),
+  ).not.toThrow();
 });
 test.each(['policy', 'timing', 'verdict', 'assumptions', 'drill', 'power', 'approvers'])(
-  'an empty %s is absent, an empty quorum is not',
+  'an empty %s counts as absent, but an empty quorum does not',
   (name) => {
-    expect(asTyped({ [name]: null, quorum: null }, 0, registry)).toStrictEqual({ quorum: null });
+    expect(normalizeValidator({ [name]: null, quorum: null }, 0, registry)).toStrictEqual({
+      quorum: null,
+    });
   },
 );
 test.each([null, { chain: 'x' }, { chain: { kind: 'other' } }, { chain: { kind: 'near' } }])(
   '%j is left to the schema',
   (value) => {
-    expect(asTyped(value, 0, registry)).toStrictEqual(value);
+    expect(normalizeValidator(value, 0, registry)).toStrictEqual(value);
   },
 );
 test.each([
   { '@type': '/cosmos.crypto.ed25519.PubKey', key: hubKey.publicKey },
   { type: 'tendermint/PubKeyEd25519', value: hubKey.publicKey },
-])('what show-validator prints is a public key: %j', (shown) => {
-  for (const publicKey of [shown, JSON.stringify(shown)]) {
+])('the output of show-validator is accepted as a public key: %j', (printed) => {
+  for (const publicKey of [printed, JSON.stringify(printed)]) {
     expect(parsed(chain({ publicKey }))?.chain['publicKey']).toBe(hubKey.publicKey);
   }
 });
@@ -75,7 +79,7 @@ test.each([
     ),
   );
 });
-test('every form of an approver is taken', () => {
+test('every form of approver is accepted', () => {
   const approvers = ['user/doe,jo', 'ops-group/kim', 'arn:aws:iam::123456789012:root'];
   expect(parsed({ policy: { approvers } })?.policy.approvers).toEqual(approvers);
 });

@@ -1,54 +1,57 @@
 import { BatonError } from '../errors.ts';
-import { bounded, longestShown } from '../parse.ts';
+import { truncate, maxShownLength } from '../parse.ts';
 import { isRecord, type ChainTable } from './chain-rules.ts';
 
-/** A validator as people type and paste it, before the schema judges it. */
+/** Normalizes a hand-written validator entry before the schema validates it. */
 
-/** Control and format characters, and every space but the plain one. */
+/** Control and format characters, and every space except U+0020. */
 const invisible = /(?! )[\p{C}\p{Z}]/u;
-/** No field lies deeper; the schema refuses what does. */
-const deepest = 6;
+/** No valid field is nested deeper. The schema rejects anything that is. */
+const maxDepth = 6;
 
 /**
- * A pasted name can hold characters that nobody sees. It would then match nothing.
+ * A pasted name can contain invisible characters, and would then silently match nothing.
  * @throws BatonError ConfigInvalid.
  */
 export const requireVisible = (text: string, field: string): void => {
-  const found = invisible.exec(text) ?? /^ | $/.exec(text);
-  if (!found) return;
-  const code = Number(found[0].codePointAt(0)).toString(16).toUpperCase().padStart(4, '0');
+  const match = invisible.exec(text) ?? /^ | $/.exec(text);
+  if (!match) return;
+  const code = Number(match[0].codePointAt(0)).toString(16).toUpperCase().padStart(4, '0');
   const name = code === '00A0' ? 'a no-break space' : 'an invisible character';
-  const shown = bounded(field, longestShown);
+  const fieldName = truncate(field, maxShownLength);
   throw new BatonError(
     'ConfigInvalid',
-    `${shown} holds ${name} (U+${code}) at position ${found.index + 1}`,
-    { field: shown, fix: 'Delete the value and type it again.' },
+    `${fieldName} holds ${name} (U+${code}) at position ${match.index + 1}`,
+    { field: fieldName, fix: 'Delete the value and type it again.' },
   );
 };
 
 /**
- * The value without its empty fields: `timing:` with every line commented out counts as absent.
+ * Treats an empty section as absent, such as `timing:` with every line commented out.
  * @throws BatonError ConfigInvalid for an invisible character.
  */
-const cleaned = (value: unknown, path: readonly (string | number)[]): unknown => {
-  if (path.length > deepest) return value;
-  // Assumptions are prose, which nothing is compared with.
+const removeEmptySections = (value: unknown, path: readonly (string | number)[]): unknown => {
+  if (path.length > maxDepth) return value;
+  // Assumptions are free text and are never compared with anything.
   if (typeof value === 'string' && !path.includes('assumptions')) {
     requireVisible(value, path.join('.'));
   }
-  if (Array.isArray(value)) return value.map((item, index) => cleaned(item, [...path, index]));
+  if (Array.isArray(value))
+    return value.map((item, index) => removeEmptySections(item, [...path, index]));
   if (!isRecord(value)) return value;
   const fields = Object.entries(value).filter(
-    ([name, item]) => item !== null || !mayBeEmpty.includes(name),
+    ([name, item]) => item !== null || !optionalSections.includes(name),
   );
-  return Object.fromEntries(fields.map(([name, item]) => [name, cleaned(item, [...path, name])]));
+  return Object.fromEntries(
+    fields.map(([name, item]) => [name, removeEmptySections(item, [...path, name])]),
+  );
 };
 
 /**
- * Sections only. An empty `quorum:` or `evidence:` is refused, because its default may allow more
- * than was meant.
+ * Only whole sections may be empty. An empty `quorum:` or `evidence:` is rejected, because its
+ * default may allow more than was intended.
  */
-const mayBeEmpty: readonly string[] = [
+const optionalSections: readonly string[] = [
   'policy',
   'timing',
   'verdict',
@@ -58,14 +61,21 @@ const mayBeEmpty: readonly string[] = [
   'approvers',
 ];
 
-/** @throws BatonError ConfigInvalid. What has another shape is left for the schema to refuse. */
-export const asTyped = (one: unknown, index: number, chains: ChainTable): unknown => {
-  const value = cleaned(one, ['validators', index]);
+/**
+ * A value with an unexpected shape is left for the schema to reject.
+ * @throws BatonError ConfigInvalid.
+ */
+export const normalizeValidator = (
+  validator: unknown,
+  index: number,
+  chains: ChainTable,
+): unknown => {
+  const value = removeEmptySections(validator, ['validators', index]);
   if (!isRecord(value) || !isRecord(value['chain'])) return value;
   const { chain } = value;
   const rules = Object.values(chains).find(({ kind }) => kind === chain['kind']);
   const pasted = Object.entries(rules?.pasted ?? {}).map(
-    ([field, read]) => [field, read(chain[field])] as const,
+    ([field, normalize]) => [field, normalize(chain[field])] as const,
   );
   return { ...value, chain: { ...chain, ...Object.fromEntries(pasted) } };
 };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { cometbft } from '../../chains/cometbft/index.ts';
-import { rulesOf, withRisk, type ChainRules } from './chain-rules.ts';
+import { getChainRules, applyChainDefaults, type ChainRules } from './chain-rules.ts';
 
 const risky: ChainRules = {
   ...cometbft,
@@ -8,10 +8,10 @@ const risky: ChainRules = {
   risk: { ...cometbft.risk, policy: { mode: 'auto', maxLag: 9 }, timing: { coolDownMs: 7_000 } },
 };
 const chains = { risky };
-const of = (more: Record<string, unknown>): unknown =>
-  withRisk({ id: 'a', chain: { kind: 'risky' }, ...more }, chains);
+const of = (overrides: Record<string, unknown>): unknown =>
+  applyChainDefaults({ id: 'a', chain: { kind: 'risky' }, ...overrides }, chains);
 
-test('a chain says what holds where the file is silent', () => {
+test("the chain's defaults apply where the file sets no value", () => {
   expect(of({})).toStrictEqual({
     id: 'a',
     chain: { kind: 'risky' },
@@ -20,7 +20,7 @@ test('a chain says what holds where the file is silent', () => {
   });
 });
 
-test('what the file says is kept', () => {
+test('values in the file are kept', () => {
   expect(
     of({ policy: { mode: 'watch', quorum: 2 }, timing: { coolDownMs: 1, probeMs: 2 } }),
   ).toStrictEqual({
@@ -43,7 +43,7 @@ test.each<[string, unknown]>([
   ['a kind that is not known', { chain: { kind: 'calm' } }],
   ['a name that every object has', { chain: { kind: 'toString' } }],
 ])('%s is left for the schema to refuse', (_, value) => {
-  expect(withRisk(value, chains)).toBe(value);
+  expect(applyChainDefaults(value, chains)).toBe(value);
 });
 
 test('a policy of another shape is left for the schema to refuse', () => {
@@ -55,9 +55,11 @@ test('a policy of another shape is left for the schema to refuse', () => {
   });
 });
 
-test('the rules of a chain, or what is known instead', () => {
-  expect(rulesOf({ id: 'a', chain: { kind: 'risky' } }, chains)).toBe(risky);
-  expect(() => rulesOf({ id: 'a', chain: { kind: 'toString' } }, { risky, cometbft })).toThrow(
+test('getChainRules returns the rules, or an error that lists the known chains', () => {
+  expect(getChainRules({ id: 'a', chain: { kind: 'risky' } }, chains)).toBe(risky);
+  expect(() =>
+    getChainRules({ id: 'a', chain: { kind: 'toString' } }, { risky, cometbft }),
+  ).toThrow(
     expect.objectContaining({
       code: 'ChainUnknown',
       field: 'chain.kind',

@@ -4,19 +4,17 @@ import type { DutyNumbering } from '../safety/watermark.ts';
 import type { ChainConfig, Policy } from './config.ts';
 
 /**
- * What the rules must know of a chain. Each chain's folder states it; core knows no chain by name.
+ * What the core rules need to know about a chain. Each folder under chains/ provides it, so core/
+ * refers to no chain by name.
  */
 
-/**
- * What is at stake on a chain, for people, and what follows from it where validators.yaml is
- * silent.
- */
+/** What is at stake on a chain, and the defaults for validators.yaml that follow from it. */
 export interface Risk {
-  /** What it costs not to sign. */
+  /** The cost of not signing. */
   readonly downtime: string;
-  /** What it costs to sign twice. */
+  /** The cost of signing twice. */
   readonly equivocation: string;
-  /** Where that is written. */
+  /** Where those costs are documented. */
   readonly sources: readonly string[];
   /** Defaults of `policy` on this chain. */
   readonly policy: Partial<
@@ -27,37 +25,43 @@ export interface Risk {
 }
 
 export interface ChainRules {
-  /** `chain.kind` in validators.yaml. */
+  /** The value of `chain.kind` in validators.yaml. */
   readonly kind: string;
-  /** `chain` in validators.yaml. */
+  /** The schema of `chain` in validators.yaml. */
   readonly config: z.ZodObject<{ readonly kind: z.ZodLiteral<string> }>;
-  /** Fields of `chain` that people paste from the chain's own tools, and how to read each. */
+  /** Normalizers for the fields of `chain` that operators paste from the chain's own tools. */
   readonly pasted?: Readonly<Record<string, (value: unknown) => unknown>>;
-  /** What signs, by its names on its chain: no two validators of a file may have one of them. */
-  readonly keysOf: (chain: ChainConfig) => readonly string[];
+  /**
+   * The validator's signing keys, as the chain identifies them. No two validators in a file may
+   * share one.
+   */
+  readonly listKeys: (chain: ChainConfig) => readonly string[];
   /** How this chain numbers its duties. */
   readonly duty: (chain: ChainConfig) => DutyNumbering;
   /**
-   * The guard is the signer and can close at once; a daemon that signs by itself may wake from a
-   * freeze and sign before it is stopped.
+   * True if the guard is the signer, and can therefore stop immediately. A daemon that signs on its
+   * own may wake from a freeze and sign before it is stopped.
    */
   readonly guardSigns: (chain: ChainConfig) => boolean;
   /**
-   * There is a signer that asks the arbiter before each signature leaves: custody `gate` can be
-   * had.
+   * True if the chain has a signer that consults the arbiter before each signature leaves, which
+   * `custody: gate` requires.
    */
   readonly arbiter?: (chain: ChainConfig) => boolean;
   /**
-   * How often the arbiter decides while nothing fails, for what that costs. `blockMs`: the time of
-   * a block or slot, as on the main chain when absent.
+   * How many signatures the arbiter decides in normal operation, for cost estimates. `blockMs` is
+   * the time of a block or slot, and defaults to mainnet's.
    */
   readonly signaturesPerHour?: (chain: ChainConfig, blockMs?: number) => number;
-  /** Its keys are Ed25519, which KMS has: with custody `gate` the key may lie there. */
+  /**
+   * Set if the chain's keys are Ed25519. KMS supports those, so with `custody: gate` the key may
+   * stay in KMS.
+   */
   readonly keyInKms?: true;
   readonly risk: Risk;
   /**
-   * What is between the fields of `chain`, and between them and the policy: the field and a
-   * sentence, or null.
+   * Validates the fields of `chain` against each other and against the policy. Returns the first
+   * problem, or null.
    */
   readonly check?: (config: {
     readonly chain: ChainConfig;
@@ -69,7 +73,7 @@ export interface ChainRules {
 export type ChainTable = Readonly<Record<string, ChainRules>>;
 
 /** @throws BatonError ChainUnknown. */
-export const rulesOf = <Rules extends ChainRules>(
+export const getChainRules = <Rules extends ChainRules>(
   { id, chain: { kind } }: { readonly id: string; readonly chain: ChainConfig },
   chains: Readonly<Record<string, Rules>>,
 ): Rules => {
@@ -90,18 +94,18 @@ export const isRecord = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /**
- * A validator as it was written, with the defaults of its chain where it says nothing. What has
- * another shape is left for the schema to refuse.
+ * Fills in the chain's defaults where the validator entry sets no value. A value with an unexpected
+ * shape is left for the schema to reject.
  */
-export const withRisk = (one: unknown, chains: ChainTable): unknown => {
-  if (!isRecord(one) || !isRecord(one['chain'])) return one;
-  const { kind } = one['chain'];
-  const known = Object.values(chains).find((rules) => rules.kind === kind);
-  if (known === undefined) return one;
-  const { risk } = known;
-  const { policy = {}, timing = {} } = one;
+export const applyChainDefaults = (validator: unknown, chains: ChainTable): unknown => {
+  if (!isRecord(validator) || !isRecord(validator['chain'])) return validator;
+  const { kind } = validator['chain'];
+  const matching = Object.values(chains).find((rules) => rules.kind === kind);
+  if (matching === undefined) return validator;
+  const { risk } = matching;
+  const { policy = {}, timing = {} } = validator;
   return {
-    ...one,
+    ...validator,
     ...(isRecord(policy) ? { policy: { ...risk.policy, ...policy } } : {}),
     ...(isRecord(timing) ? { timing: { ...risk.timing, ...timing } } : {}),
   };

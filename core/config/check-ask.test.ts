@@ -3,7 +3,7 @@ import { registry } from '../../chains/registry.ts';
 import { configOf } from '../../test/support/core.ts';
 import { checkValidator } from './check.ts';
 
-test('a validator whose guards ask needs promises that last until the next round', () => {
+test('policy ask needs promises that last until the next round', () => {
   const config = configOf((one) => {
     one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'ask' };
     one['timing'] = { promiseMs: 8_000 };

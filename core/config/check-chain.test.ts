@@ -4,11 +4,11 @@ import { configOf } from '../../test/support/core.ts';
 import type { ChainRules } from './chain-rules.ts';
 import { checkValidator } from './check.ts';
 
-describe('what a chain itself refuses', () => {
+describe("a chain's own check", () => {
   const strict = (found: ReturnType<NonNullable<ChainRules['check']>>) => ({
     cometbft: { ...cometbft, check: () => found },
   });
-  test('is told with its field', () => {
+  test('reports a problem with its field', () => {
     const chains = strict({
       field: 'chain.mode',
       message: 'mode is not for this policy',
@@ -23,7 +23,7 @@ describe('what a chain itself refuses', () => {
       }),
     );
   });
-  test('or it refuses nothing', () => {
+  test('can accept the configuration', () => {
     const config = configOf();
     expect(checkValidator(config, strict(null))).toBe(config);
   });

@@ -2,21 +2,19 @@ import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { amber, birch, configOf } from '../../test/support/core.ts';
 import { BatonError } from '../errors.ts';
-import { checkValidator, twice } from './check.ts';
+import { checkValidator, findDuplicate } from './check.ts';
 
-/**
- * Every rule between the fields of one validator, with what the operator reads when it is broken.
- */
+/** Every cross-field rule of a validator, with the error that the operator sees. */
 
-type One = Record<string, unknown>;
-const verdictOf = (of: One): One => ({ approvers: ['role/approver'], verdict: of });
-const evidenceOf = (kind: string, of: One = {}): One => ({
+type Fields = Record<string, unknown>;
+const policyWithVerdict = (of: Fields): Fields => ({ approvers: ['role/approver'], verdict: of });
+const policyWithEvidence = (kind: string, of: Fields = {}): Fields => ({
   approvers: ['role/approver'],
   evidence: [kind],
   assumptions: { [kind]: 'Twenty characters of it.' },
   ...of,
 });
-const node = (name: string, id: string, of: One = {}): One => ({
+const node = (name: string, id: string, of: Fields = {}): Fields => ({
   name,
   id,
   principal: `arn:aws:sts::123456789012:assumed-role/node/${id}`,
@@ -29,11 +27,11 @@ const systemd = {
   headPath: '/',
   headPointer: '/h',
 };
-const place = (name: string, port: number): One => ({ name, url: `http://127.0.0.1:${port}` });
+const vantage = (name: string, port: number): Fields => ({ name, url: `http://127.0.0.1:${port}` });
 
-const drillIn = (from: string, to: string): One => ({ everyDays: 30, window: { from, to } });
+const drillIn = (from: string, to: string): Fields => ({ everyDays: 30, window: { from, to } });
 
-const answer = (of: One): unknown => {
+const validate = (of: Fields): unknown => {
   const config = configOf((one) => void Object.assign(one, of));
   try {
     return checkValidator(config, registry) === config ? 'valid' : 'another value';
@@ -43,7 +41,7 @@ const answer = (of: One): unknown => {
 };
 
 describe('is refused', () => {
-  test.each<[string, One, { code?: string; field: string; message: string; fix: string }]>([
+  test.each<[string, Fields, { code?: string; field: string; message: string; fix: string }]>([
     [
       'a holder who is no node',
       { holder: 'zebra' },
@@ -74,7 +72,11 @@ describe('is refused', () => {
         'arn:aws:iam::123456789012:role/x',
       ] as const,
     ].map(
-      ([what, nodes, shared]): [string, One, { field: string; message: string; fix: string }] => [
+      ([what, nodes, shared]): [
+        string,
+        Fields,
+        { field: string; message: string; fix: string },
+      ] => [
         `two nodes of one ${what}`,
         { nodes },
         {
@@ -100,7 +102,7 @@ describe('is refused', () => {
     ],
     [
       'two vantages of one name',
-      { vantages: [place('east', 1), place('east', 2)] },
+      { vantages: [vantage('east', 1), vantage('east', 2)] },
       {
         field: 'hub-1.vantages',
         message: 'hub-1: two vantages share "east"',
@@ -109,7 +111,7 @@ describe('is refused', () => {
     ],
     [
       'two vantages of one url',
-      { vantages: [place('east', 1), place('west', 1)] },
+      { vantages: [vantage('east', 1), vantage('west', 1)] },
       {
         field: 'hub-1.vantages',
         message: 'hub-1: two vantages share "http://127.0.0.1:1"',
@@ -118,7 +120,7 @@ describe('is refused', () => {
     ],
     [
       'a verdict of one vantage',
-      { policy: verdictOf({ vantages: 1 }) },
+      { policy: policyWithVerdict({ vantages: 1 }) },
       {
         field: 'hub-1.policy.verdict.vantages',
         message: 'hub-1: policy.verdict.vantages is 1: expected at least 2',
@@ -127,7 +129,7 @@ describe('is refused', () => {
     ],
     [
       'fewer vantages than must agree',
-      { policy: verdictOf({ vantages: 3 }) },
+      { policy: policyWithVerdict({ vantages: 3 }) },
       {
         field: 'hub-1.vantages',
         message: 'hub-1: 2 vantages, but 3 must agree',
@@ -136,7 +138,7 @@ describe('is refused', () => {
     ],
     [
       'a verdict that can never be reached',
-      { policy: verdictOf({ failing: 5 }) },
+      { policy: policyWithVerdict({ failing: 5 }) },
       {
         field: 'hub-1.policy.verdict',
         message: 'hub-1: failing 5 of window 4 can never be reached',
@@ -144,9 +146,9 @@ describe('is refused', () => {
       },
     ],
     ...['lapsed', 'attested'].map(
-      (kind): [string, One, { field: string; message: string; fix: string }] => [
+      (kind): [string, Fields, { field: string; message: string; fix: string }] => [
         `${kind} without its assumption`,
-        { policy: evidenceOf(kind, { assumptions: {} }) },
+        { policy: policyWithEvidence(kind, { assumptions: {} }) },
         {
           field: `hub-1.policy.assumptions.${kind}`,
           message: `hub-1: evidence ${kind} is accepted, but its assumption is not stated`,
@@ -165,7 +167,7 @@ describe('is refused', () => {
     ],
     [
       'attested with nobody to attest',
-      { policy: evidenceOf('attested', { mode: 'auto', approvers: [] }) },
+      { policy: policyWithEvidence('attested', { mode: 'auto', approvers: [] }) },
       {
         field: 'hub-1.policy.approvers',
         message: 'hub-1: attested is accepted, but nobody may attest',
@@ -174,7 +176,7 @@ describe('is refused', () => {
     ],
     [
       'lapsed for a daemon that signs by itself',
-      { chain: systemd, policy: evidenceOf('lapsed') },
+      { chain: systemd, policy: policyWithEvidence('lapsed') },
       {
         field: 'hub-1.policy.evidence',
         message:
@@ -206,7 +208,7 @@ describe('is refused', () => {
     ],
     [
       'lapsed of a guard that holds on',
-      { policy: evidenceOf('lapsed', { onControlPlaneLoss: 'hold' }) },
+      { policy: policyWithEvidence('lapsed', { onControlPlaneLoss: 'hold' }) },
       {
         field: 'hub-1.policy.onControlPlaneLoss',
         message: 'hub-1: hold rules out lapsed as evidence',
@@ -214,7 +216,7 @@ describe('is refused', () => {
       },
     ],
     ...['slack/T0A/U0A', 'slack/U0A/T0A/robin', 'slack/robin', 'Slack/T0A/U0A/robin'].map(
-      (entry): [string, One, { field: string; message: string; fix: string }] => [
+      (entry): [string, Fields, { field: string; message: string; fix: string }] => [
         `the approver ${entry}`,
         { policy: { approvers: ['role/approver', entry] } },
         {
@@ -227,7 +229,7 @@ describe('is refused', () => {
     [
       'a quorum for attestations that Slack can make up by itself',
       {
-        policy: evidenceOf('attested', {
+        policy: policyWithEvidence('attested', {
           quorum: 2,
           approvers: ['role/approver', 'slack/T0A/U0A/robin', 'slack/T0A/U0B/sam'],
         }),
@@ -296,24 +298,24 @@ describe('is refused', () => {
       },
     ],
   ])('%s', (_, of, expected) => {
-    expect(answer(of)).toStrictEqual({ code: 'ConfigInvalid', ...expected });
+    expect(validate(of)).toStrictEqual({ code: 'ConfigInvalid', ...expected });
   });
 });
 
 describe('is valid', () => {
-  test.each<[string, One]>([
+  test.each<[string, Fields]>([
     ['the example', {}],
     [
       'a machine that is not of EC2, without power over it',
       { nodes: [node('amber', amber), node('birch', 'mi-0123456789abcdef0')] },
     ],
-    ['as many vantages as must agree', { policy: verdictOf({ vantages: 2 }) }],
-    ['a verdict of every probe in the window', { policy: verdictOf({ failing: 4 }) }],
-    ['lapsed with its assumption', { policy: evidenceOf('lapsed') }],
+    ['as many vantages as must agree', { policy: policyWithVerdict({ vantages: 2 }) }],
+    ['a verdict of every probe in the window', { policy: policyWithVerdict({ failing: 4 }) }],
+    ['lapsed with its assumption', { policy: policyWithEvidence('lapsed') }],
     [
       'attested with fewer approvers in Slack than the quorum',
       {
-        policy: evidenceOf('attested', {
+        policy: policyWithEvidence('attested', {
           quorum: 2,
           approvers: ['role/approver', 'slack/T0A/U0A/robin'],
         }),
@@ -323,7 +325,7 @@ describe('is valid', () => {
     [
       'attested by Slack alone, where it is said why',
       {
-        policy: evidenceOf('attested', {
+        policy: policyWithEvidence('attested', {
           approvers: ['slack/T0A/U0A/robin'],
           assumptions: {
             attested: 'Whoever attests has seen it dark.',
@@ -332,10 +334,10 @@ describe('is valid', () => {
         }),
       },
     ],
-    ['attested with its assumption', { policy: evidenceOf('attested') }],
+    ['attested with its assumption', { policy: policyWithEvidence('attested') }],
     [
       'attested by itself, for a daemon that signs by itself',
-      { chain: systemd, policy: evidenceOf('attested') },
+      { chain: systemd, policy: policyWithEvidence('attested') },
     ],
     ['to ask', { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } }],
     [
@@ -369,11 +371,11 @@ describe('is valid', () => {
     ['no approvers for a policy that acts alone', { policy: { mode: 'auto' } }],
     ['no approvers for a policy that only tells', { policy: { mode: 'watch' } }],
   ])('%s', (_, of) => {
-    expect(answer(of)).toBe('valid');
+    expect(validate(of)).toBe('valid');
   });
 });
 
-test('twice finds the first name that stands twice', () => {
-  expect(twice(['a', 'b', 'c', 'c', 'b'])).toBe('c');
-  expect(twice(['a', 'b'])).toBe(undefined);
+test('findDuplicate finds the first name that occurs twice', () => {
+  expect(findDuplicate(['a', 'b', 'c', 'c', 'b'])).toBe('c');
+  expect(findDuplicate(['a', 'b'])).toBe(undefined);
 });

@@ -1,14 +1,14 @@
 import { BatonError, type ErrorCode } from '../errors.ts';
-import { rulesOf, type ChainRules, type ChainTable } from './chain-rules.ts';
-import { checkAsk, checkTiming } from './check-timing.ts';
+import { getChainRules, type ChainRules, type ChainTable } from './chain-rules.ts';
+import { checkAskTiming, checkTiming } from './check-timing.ts';
 import type { ValidatorConfig } from './config.ts';
 import { windowMs } from './daily-window.ts';
-import { machineNames } from './power.ts';
-import { slackUserOf } from './slack-names.ts';
+import { listMachineIds } from './power.ts';
+import { parseSlackUser } from './slack-names.ts';
 
-/** Checks that no schema sees: between the fields of one validator. */
+/** Cross-field checks of one validator, which its schema cannot express. */
 
-export const twice = (names: readonly string[]): string | undefined =>
+export const findDuplicate = (names: readonly string[]): string | undefined =>
   names.find((name, index) => names.indexOf(name) !== index);
 
 const refuse = (
@@ -32,15 +32,15 @@ const checkNodes = (config: ValidatorConfig): void => {
       'HolderUnknown',
     );
   }
-  const doubled =
-    twice(names) ??
-    twice(config.nodes.map(({ id }) => id)) ??
-    twice(config.nodes.map(({ principal }) => principal));
-  if (doubled !== undefined) {
+  const duplicate =
+    findDuplicate(names) ??
+    findDuplicate(config.nodes.map(({ id }) => id)) ??
+    findDuplicate(config.nodes.map(({ principal }) => principal));
+  if (duplicate !== undefined) {
     refuse(
       config,
       'nodes',
-      `two nodes share "${doubled}"`,
+      `two nodes share "${duplicate}"`,
       'Give each node its own name, id and principal: a shared principal makes the key grant worthless.',
     );
   }
@@ -55,14 +55,17 @@ const checkNodes = (config: ValidatorConfig): void => {
   checkMachines(config);
 };
 
-/** To cut one machine's power and be told of another's would be no fence. */
+/**
+ * If two nodes named the same machine, a fence could power off one and take that as proof about the
+ * other.
+ */
 const checkMachines = (config: ValidatorConfig): void => {
-  const doubled = twice(config.nodes.flatMap(machineNames));
-  if (doubled !== undefined) {
+  const duplicate = findDuplicate(config.nodes.flatMap(listMachineIds));
+  if (duplicate !== undefined) {
     refuse(
       config,
       'nodes',
-      `two nodes have the same machine behind power: ${doubled}`,
+      `two nodes have the same machine behind power: ${duplicate}`,
       'Give each node the url, system and uuid of its own machine.',
     );
   }
@@ -70,13 +73,14 @@ const checkMachines = (config: ValidatorConfig): void => {
 
 const checkVantages = (config: ValidatorConfig): void => {
   const { policy } = config;
-  const place =
-    twice(config.vantages.map(({ name }) => name)) ?? twice(config.vantages.map(({ url }) => url));
-  if (place !== undefined) {
+  const duplicate =
+    findDuplicate(config.vantages.map(({ name }) => name)) ??
+    findDuplicate(config.vantages.map(({ url }) => url));
+  if (duplicate !== undefined) {
     refuse(
       config,
       'vantages',
-      `two vantages share "${place}"`,
+      `two vantages share "${duplicate}"`,
       'Give each vantage its own name and url.',
     );
   }
@@ -106,11 +110,11 @@ const checkVantages = (config: ValidatorConfig): void => {
   }
 };
 
-/** A name in IAM has no space, and each way to name an approver has a slash. */
+/** An IAM name contains no spaces, and every form of approver contains a slash. */
 const checkApprovers = (config: ValidatorConfig): void => {
   for (const [index, approver] of config.policy.approvers.entries()) {
-    const isOne = !/[\s;*]|,(role\/|user\/|slack\/|arn:)|(^|:)group\//.test(approver);
-    if (isOne && /\/.|:root$/.test(approver)) continue;
+    const isSingleEntry = !/[\s;*]|,(role\/|user\/|slack\/|arn:)|(^|:)group\//.test(approver);
+    if (isSingleEntry && /\/.|:root$/.test(approver)) continue;
     const field = `policy.approvers.${index}`;
     refuse(
       config,
@@ -123,35 +127,39 @@ const checkApprovers = (config: ValidatorConfig): void => {
 
 const checkSlack = (config: ValidatorConfig): void => {
   const { approvers } = config.policy;
-  const inSlack = approvers.filter((approver) => /^slack\//i.test(approver));
-  const wrong = inSlack.find((approver) => slackUserOf(approver) === undefined);
-  if (wrong !== undefined) {
-    const field = `policy.approvers.${approvers.indexOf(wrong)}`;
+  const slackApprovers = approvers.filter((approver) => /^slack\//i.test(approver));
+  const malformed = slackApprovers.find((approver) => parseSlackUser(approver) === undefined);
+  if (malformed !== undefined) {
+    const field = `policy.approvers.${approvers.indexOf(malformed)}`;
     refuse(
       config,
       field,
-      `${field} is "${wrong}": expected slack/TEAM/USER/NAME`,
+      `${field} is "${malformed}": expected slack/TEAM/USER/NAME`,
       'Write it like slack/T0123ABCD/U0456EFGH/robin: the ids from Slack, then the session name that this person has in IAM.',
     );
   }
-  const again = twice(inSlack.map((approver) => String(slackUserOf(approver))));
-  if (again !== undefined) {
+  const duplicate = findDuplicate(
+    slackApprovers.map((approver) => String(parseSlackUser(approver))),
+  );
+  if (duplicate !== undefined) {
     refuse(
       config,
       'policy.approvers',
-      `two approvers are the Slack user ${again}`,
+      `two approvers are the Slack user ${duplicate}`,
       'Keep one entry for each Slack user.',
     );
   }
 };
 
 /**
- * Whoever can reset a login in Slack is every person under `slack/`: enough of these are a proof by
- * one company's word.
+ * A Slack administrator who can reset logins can act as every approver under `slack/`. If those
+ * make up a quorum, that administrator could attest alone.
  */
 const checkAttesters = (config: ValidatorConfig): void => {
   const { approvers, quorum, assumptions } = config.policy;
-  const inSlack = approvers.filter((approver) => slackUserOf(approver) !== undefined).length;
+  const slackApproverCount = approvers.filter(
+    (approver) => parseSlackUser(approver) !== undefined,
+  ).length;
   if (approvers.length === 0) {
     refuse(
       config,
@@ -160,17 +168,17 @@ const checkAttesters = (config: ValidatorConfig): void => {
       'Add approvers.',
     );
   }
-  if (inSlack >= quorum && assumptions.slack === undefined) {
+  if (slackApproverCount >= quorum && assumptions.slack === undefined) {
     refuse(
       config,
       'policy.assumptions.slack',
-      `attested is accepted, and ${inSlack} approvers in Slack make up a quorum of ${quorum}: a workspace administrator could attest alone`,
+      `attested is accepted, and ${slackApproverCount} approvers in Slack make up a quorum of ${quorum}: a workspace administrator could attest alone`,
       'Name fewer approvers under slack/ than the quorum, or write in policy.assumptions.slack why the workspace is trusted (20 characters or more).',
     );
   }
 };
 
-const checkAsking = (config: ValidatorConfig, guardSigns: boolean): void => {
+const checkAskPolicy = (config: ValidatorConfig, guardSigns: boolean): void => {
   const field = 'policy.onControlPlaneLoss';
   if (!guardSigns) {
     refuse(
@@ -188,7 +196,7 @@ const checkAsking = (config: ValidatorConfig, guardSigns: boolean): void => {
       'Add a node, or set it to stop.',
     );
   }
-  checkAsk(config.timing);
+  checkAskTiming(config.timing);
 };
 
 const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
@@ -220,7 +228,7 @@ const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
       'Take lapsed out of policy.evidence; use powered-off or attested instead.',
     );
   }
-  if (policy.onControlPlaneLoss === 'ask') checkAsking(config, guardSigns);
+  if (policy.onControlPlaneLoss === 'ask') checkAskPolicy(config, guardSigns);
   if (policy.evidence.includes('lapsed') && policy.onControlPlaneLoss === 'hold') {
     refuse(
       config,
@@ -231,8 +239,8 @@ const checkEvidence = (config: ValidatorConfig, guardSigns: boolean): void => {
   }
 };
 
-/** Longest time that both ways of a drill take, beside the time in which people answer. */
-const drillMs = 1_800_000;
+/** The maximum time for both legs of a drill, not counting the wait for approval. */
+const maxDrillMs = 1_800_000;
 
 const checkDrill = (config: ValidatorConfig): void => {
   const { drill, mode, approvalMs } = config.policy;
@@ -254,28 +262,31 @@ const checkDrill = (config: ValidatorConfig): void => {
     );
   }
   const openMs = windowMs(drill.window);
-  if (openMs < approvalMs + drillMs) {
+  if (openMs < approvalMs + maxDrillMs) {
     refuse(
       config,
       'policy.drill.window',
-      `the window is open for ${openMs / 60_000} min; ${(approvalMs + drillMs) / 60_000} are needed: policy.approvalMs and half an hour`,
+      `the window is open for ${openMs / 60_000} min; ${(approvalMs + maxDrillMs) / 60_000} are needed: policy.approvalMs and half an hour`,
       'Widen the window, or lower policy.approvalMs.',
     );
   }
 };
 
 const checkChain = (config: ValidatorConfig, { check }: ChainRules): void => {
-  const found = check?.(config);
-  if (found) refuse(config, found.field, found.message, found.fix);
+  const problem = check?.(config);
+  if (problem) refuse(config, problem.field, problem.message, problem.fix);
 };
 
-const fewestMembers = 2;
+const minMembers = 2;
 
-/** Custody gate: there is nothing to move, and no signature without the arbiter. */
+/**
+ * With active-active signing (`custody: gate`) there is nothing to move, and nothing is signed
+ * without the arbiter.
+ */
 const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: ChainRules): void => {
   const { custody, nodes, policy, kmsKey } = config;
-  // A key in KMS has no fence of its own: whoever holds the lease could not be kept from signing
-  // later than the lease says.
+  // A key in KMS has no fence of its own: nothing would stop a holder from signing with it after
+  // its lease has ended.
   if (kmsKey !== undefined && custody !== 'gate') {
     refuse(
       config,
@@ -301,11 +312,11 @@ const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: Chai
       'Set custody to release.',
     );
   }
-  if (nodes.length < fewestMembers) {
+  if (nodes.length < minMembers) {
     refuse(
       config,
       'nodes',
-      `custody gate with ${nodes.length} node: expected at least ${fewestMembers}, better 3`,
+      `custody gate with ${nodes.length} node: expected at least ${minMembers}, better 3`,
       'Add nodes, or set custody to release.',
     );
   }
@@ -329,7 +340,7 @@ const checkCustody = (config: ValidatorConfig, { arbiter, kind, keyInKms }: Chai
 
 /** @throws BatonError with the field, its value, what was expected and the fix. */
 export const checkValidator = (config: ValidatorConfig, chains: ChainTable): ValidatorConfig => {
-  const rules = rulesOf(config, chains);
+  const rules = getChainRules(config, chains);
   checkNodes(config);
   checkVantages(config);
   checkEvidence(config, rules.guardSigns(config.chain));

@@ -73,7 +73,7 @@ describe('one validator', () => {
       expect(valid(principal), principal).toBe(false);
     }
   });
-  test('a wrong name or principal says what was expected', () => {
+  test('the error for an invalid name or principal says what was expected', () => {
     expect(messageAt({ holder: 'A' })).toBe('expected 1–40 of a–z, 0–9 and -');
     expect(messageAt({ nodes: [{ name: 'amber', id: amber, principal: 'x' }] })).toBe(
       'expected the ARN of a role or of an assumed-role session',
@@ -82,13 +82,13 @@ describe('one validator', () => {
   test.each([
     ['nodes', 1, 20],
     ['vantages', 1, 10],
-  ] as const)('%s: %d to %d', (field, least, most) => {
+  ] as const)('%s: %d to %d', (field, min, max) => {
     const [item] = base()[field] as unknown[];
     const valid = (length: number): boolean =>
       validatorConfig.safeParse({ ...base(), [field]: many(length, item) }).success;
-    expect([least - 1, least, most, most + 1].map(valid)).toEqual([false, true, true, false]);
+    expect([min - 1, min, max, max + 1].map(valid)).toEqual([false, true, true, false]);
   });
-  test('a node has no power unless it says so', () => {
+  test('power defaults to false', () => {
     const found = validatorConfig.parse({
       ...base(),
       nodes: [{ name: 'amber', id: amber, principal: 'arn:aws:iam::123456789012:role/node' }],
@@ -96,7 +96,7 @@ describe('one validator', () => {
     expect(found.nodes[0]?.power).toBe(false);
     expect(found.custody).toBe('release');
   });
-  test('fields too many are refused at every level', () => {
+  test('unknown fields are refused at every level', () => {
     const [node, vantage] = [base()['nodes'] as object[], base()['vantages'] as object[]].map(
       (list) => ({ ...list[0], extra: 1 }),
     );
@@ -146,7 +146,7 @@ describe('policy', () => {
     ['verdict.vantages', [1, 10], [0, 11, 1.5]],
     ['verdict', [{}, undefined], [{ rounds: 1 }]],
   ]);
-  test('the defaults', () => {
+  test('has the documented defaults', () => {
     expect(policy.parse({})).toStrictEqual({
       mode: 'approve',
       approvers: [],
@@ -170,7 +170,7 @@ describe('policy', () => {
       timing: { leaseMs: 15_000 },
     });
   });
-  test('a field too many is refused', () => {
+  test('an unknown field is refused', () => {
     expect(policy.safeParse({ approver: [] }).success).toBe(false);
   });
 });
@@ -185,7 +185,7 @@ test('a file has version 1 and 1 to 1,000 validators', () => {
   expect(valid({ version: 1, validators: [base()], extra: 1 })).toBe(false);
 });
 
-test('a node is named for people with its identity', () => {
+test("a node's label has its name and id", () => {
   expect([nodeLabel(configOf(), amber), nodeLabel(configOf(), 'i-0f')]).toEqual([
     `amber (${amber})`,
     'i-0f',

@@ -8,7 +8,7 @@ import { power } from './power.ts';
 import { accountId, regionName } from './site.ts';
 
 /**
- * `validators.yaml`, as the functions, the guard and the command line all read it. Times in
+ * The schema of `validators.yaml`, shared by the functions, the guard and the CLI. Times are in
  * milliseconds.
  */
 
@@ -41,14 +41,14 @@ export const node = z.strictObject({
 });
 export type NodeConfig = z.infer<typeof node>;
 
-/** A place from which the chain is seen, independent of the validator's own nodes. */
+/** An RPC endpoint that is independent of the validator's own nodes. */
 export const vantage = z.strictObject({ name, url });
 
-/** What a chain asks beside its kind is known to its folder under chains/ alone. */
+/** The other fields depend on the kind, and are defined in that chain's folder under chains/. */
 export const chain = z.looseObject({ kind: name });
 export type ChainConfig = z.infer<typeof chain>;
 
-/** Which of several on its chain, for people. */
+/** The chain's kind and id, for display. */
 export const chainLabel = ({ kind, chainId }: ChainConfig): string =>
   typeof chainId === 'string' ? `${kind} ${chainId}` : kind;
 
@@ -137,27 +137,26 @@ export const validatorConfig = z.strictObject({
 });
 export type ValidatorConfig = z.infer<typeof validatorConfig>;
 
-/** The schema of the whole file, given that of `chain`. */
-export const validatorsFileOf = (itsChain: z.ZodType<ChainConfig>) =>
+export const buildValidatorsFileSchema = (chainSchema: z.ZodType<ChainConfig>) =>
   z.strictObject({
     version: z.literal(1),
     /** Lists of approvers by name. `group/NAME` in `policy.approvers` stands for one. */
     groups: z.record(name, policy.shape.approvers.unwrap().min(1)).optional(),
     validators: z
-      .array(validatorConfig.extend({ chain: itsChain }))
+      .array(validatorConfig.extend({ chain: chainSchema }))
       .min(1)
       .max(1_000),
   });
-export type ValidatorsFile = z.infer<ReturnType<typeof validatorsFileOf>>;
+export type ValidatorsFile = z.infer<ReturnType<typeof buildValidatorsFileSchema>>;
 
-/** The id stands for a node that the configuration lacks. */
+/** Falls back to the id for a node that is not in the configuration. */
 export const nodeName = (
   { nodes }: { readonly nodes: readonly Pick<NodeConfig, 'id' | 'name'>[] },
   node: string,
 ): string => nodes.find(({ id }) => id === node)?.name ?? node;
 
-/** Name of a node for people, with its identity. */
+/** Formats a node as `name (id)`. */
 export const nodeLabel = (config: ValidatorConfig, id: string): string => {
-  const found = config.nodes.find((node) => node.id === id);
-  return found ? `${found.name} (${id})` : id;
+  const match = config.nodes.find((node) => node.id === id);
+  return match ? `${match.name} (${id})` : id;
 };

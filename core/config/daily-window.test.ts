@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../safety/time.ts';
-import { dayWindow, openedAt, windowMs } from './daily-window.ts';
+import { dayWindow, findOpenWindow, windowMs } from './daily-window.ts';
 
 const at = (text: string) => epochMs(Date.parse(`2026-03-04T${text}Z`));
 const night = { from: '22:30', to: '02:00' };
@@ -38,14 +38,14 @@ describe('a window', () => {
       0,
     ],
   ])('%s', (_, window, now, since, leftMs) => {
-    expect(openedAt(window, at(now))).toEqual(
+    expect(findOpenWindow(window, at(now))).toEqual(
       since === null ? null : { sinceMs: Date.parse(since), leftMs },
     );
   });
 });
 
 test.each(['', '3:00', '24:00', '03:60', '03:00:00', ' 03:00', '03:000', '0300', 'x03:00'])(
-  '%j is no time',
+  '%j is not a time',
   (text) => {
     const found = dayWindow.safeParse({ from: text, to: '05:00' });
     expect(found.error?.issues[0]).toMatchObject({
@@ -57,6 +57,6 @@ test.each(['', '3:00', '24:00', '03:60', '03:00:00', ' 03:00', '03:000', '0300',
 test.each(['00:00', '09:59', '10:00', '19:30', '20:00', '23:59'])('%j is a time', (text) => {
   expect(dayWindow.parse({ from: text, to: '05:00' })).toEqual({ from: text, to: '05:00' });
 });
-test('it knows no other field', () => {
+test('an unknown field is refused', () => {
   expect(dayWindow.safeParse({ from: '03:00', to: '05:00', zone: 'UTC' }).success).toBe(false);
 });

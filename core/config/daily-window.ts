@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { dayMs, durationMs, type DurationMs, type EpochMs } from '../safety/time.ts';
 
-/** A time of each day in which something may be done, in UTC. It may go over midnight. */
+/** A daily time window in UTC. It may span midnight. */
 
 export const clockTime = z
   .string()
@@ -11,23 +11,23 @@ export const dayWindow = z.strictObject({ from: clockTime, to: clockTime });
 export type DayWindow = z.infer<typeof dayWindow>;
 
 const minuteMs = 60_000;
-const msOf = (text: string): number =>
+const parseClockTimeMs = (text: string): number =>
   (Number(text.slice(0, 2)) * 60 + Number(text.slice(3))) * minuteMs;
 
-/** How long it is open each day; 0 when it ends as it begins. */
+/** How long the window is open each day. It is 0 if `from` equals `to`. */
 export const windowMs = ({ from, to }: DayWindow): DurationMs =>
-  durationMs((msOf(to) - msOf(from) + dayMs) % dayMs);
+  durationMs((parseClockTimeMs(to) - parseClockTimeMs(from) + dayMs) % dayMs);
 
 /**
- * The opening that holds `nowMs`: when it began, and how long it is still open. Null when it is
- * closed.
+ * If the window is open at `nowMs`, returns when it opened and how long it stays open. Otherwise
+ * null.
  */
-export const openedAt = (
+export const findOpenWindow = (
   window: DayWindow,
   nowMs: EpochMs,
 ): { readonly sinceMs: number; readonly leftMs: DurationMs } | null => {
-  const today = nowMs - (nowMs % dayMs) + msOf(window.from);
-  const sinceMs = nowMs < today ? today - dayMs : today;
+  const todayStartMs = nowMs - (nowMs % dayMs) + parseClockTimeMs(window.from);
+  const sinceMs = nowMs < todayStartMs ? todayStartMs - dayMs : todayStartMs;
   const leftMs = sinceMs + windowMs(window) - nowMs;
   return leftMs > 0 ? { sinceMs, leftMs: durationMs(leftMs) } : null;
 };

@@ -3,16 +3,16 @@ import { requireVisible } from './as-typed.ts';
 import { policy, type ValidatorConfig, type ValidatorsFile } from './config.ts';
 
 /**
- * The validator with each `group/NAME` replaced by its members. Plans and approvals name people, so
- * a later change of a group never changes who may answer an open question.
+ * Replaces each `group/NAME` with its members. Plans and approvals list the members, so a later
+ * change to a group never changes who may decide a pending request.
  * @throws BatonError ConfigInvalid.
  */
-export const withMembers = (
+export const expandGroups = (
   config: ValidatorConfig,
   groups: ValidatorsFile['groups'] = {},
 ): ValidatorConfig => {
   const field = `${config.id}.policy.approvers`;
-  const membersOf = (approver: string): string[] => {
+  const expand = (approver: string): string[] => {
     if (!approver.startsWith('group/')) return [approver];
     const name = approver.slice('group/'.length);
     const members = Object.hasOwn(groups, name) ? groups[name] : undefined;
@@ -29,8 +29,8 @@ export const withMembers = (
     for (const member of members) requireVisible(member, `groups.${name}`);
     return members;
   };
-  if (!config.policy.approvers.some((one) => one.startsWith('group/'))) return config;
-  const approvers = [...new Set(config.policy.approvers.flatMap(membersOf))];
+  if (!config.policy.approvers.some((approver) => approver.startsWith('group/'))) return config;
+  const approvers = [...new Set(config.policy.approvers.flatMap(expand))];
   if (!policy.shape.approvers.safeParse(approvers).success) {
     throw new BatonError(
       'ConfigInvalid',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { kmsKeyArn, regionOfKey, wrongOfKey, type KmsKeySeen } from './kms-key.ts';
+import { kmsKeyArn, getKeyRegion, checkKmsKey, type KmsKeyInfo } from './kms-key.ts';
 
 const arn = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
 
@@ -25,21 +25,21 @@ test.each([
 ])('%s names one key of one Region: %s', (text, valid) => {
   expect(kmsKeyArn.safeParse(text).success).toBe(valid);
 });
-test('what else stands there is told by what was expected', () => {
+test('the error for anything else says what was expected', () => {
   expect(kmsKeyArn.safeParse('alias/hub-1').error?.issues[0]?.message).toBe(
     'expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
   );
 });
-test('its Region is in its name', () => {
-  expect(regionOfKey(kmsKeyArn.parse(arn))).toBe('eu-central-1');
+test('the Region is read from the ARN', () => {
+  expect(getKeyRegion(kmsKeyArn.parse(arn))).toBe('eu-central-1');
 });
 
-const right: KmsKeySeen = {
+const validKey: KmsKeyInfo = {
   spec: 'ECC_NIST_EDWARDS25519',
   usage: 'SIGN_VERIFY',
   publicKey: 'AAAA',
 };
-test.each<[string, Partial<KmsKeySeen>, string | null]>([
+test.each<[string, Partial<KmsKeyInfo>, string | null]>([
   ['the right one', {}, null],
   [
     'of another curve',
@@ -57,6 +57,6 @@ test.each<[string, Partial<KmsKeySeen>, string | null]>([
     { publicKey: null },
     'its public key is null, the validator’s is AAAA',
   ],
-])('a key: %s', (_, of, told) => {
-  expect(wrongOfKey({ ...right, ...of }, 'AAAA')).toBe(told);
+])('a key: %s', (_, of, expected) => {
+  expect(checkKmsKey({ ...validKey, ...of }, 'AAAA')).toBe(expected);
 });

@@ -1,9 +1,11 @@
 import * as z from 'zod';
 
 /**
- * Custody `gate`: a validator's own key that lies in AWS KMS, signs there and never leaves it.
- * Named by its ARN alone: an alias may be turned to another key, and a multi-Region key (mrk-…) has
- * replicas with key policies of their own, so that nobody could see from one of them who may sign.
+ * For active-active signing: a validator key that signs inside AWS KMS and never leaves it.
+ *
+ * Only a single-Region key ARN is accepted. An alias can be pointed at another key. A multi-Region
+ * key (mrk-…) has replicas with their own key policies, so no single policy would show who may
+ * sign.
  */
 export const kmsKeyArn = z
   .string()
@@ -14,14 +16,14 @@ export const kmsKeyArn = z
   .brand<'KmsKeyArn'>();
 export type KmsKeyArn = z.infer<typeof kmsKeyArn>;
 
-/** Where the key lies: only there it signs. */
-export const regionOfKey = (arn: KmsKeyArn): string => String(arn.split(':')[3]);
+/** The key signs only in its own Region. */
+export const getKeyRegion = (arn: KmsKeyArn): string => String(arn.split(':')[3]);
 
-/** What KMS says of a key that can be used. */
-export interface KmsKeySeen {
+/** What KMS reports about an enabled key. */
+export interface KmsKeyInfo {
   readonly spec: string;
   readonly usage: string;
-  /** Raw, 32 bytes, base64; null when it is no Ed25519 key. */
+  /** The raw 32 bytes in base64, or null if it is not an Ed25519 key. */
   readonly publicKey: string | null;
 }
 
@@ -29,17 +31,17 @@ export const kmsKeySpec = 'ECC_NIST_EDWARDS25519';
 export const kmsKeyUsage = 'SIGN_VERIFY';
 
 /**
- * Why this key cannot sign for the validator, in words; null when it can.
- * @param publicKey of the validator, base64.
+ * Returns why this key cannot sign for the validator, or null if it can.
+ * @param publicKey the validator's public key, in base64.
  */
-export const wrongOfKey = (
-  { spec, usage, publicKey: found }: KmsKeySeen,
+export const checkKmsKey = (
+  { spec, usage, publicKey: actual }: KmsKeyInfo,
   publicKey: string,
 ): string | null => {
   if (spec !== kmsKeySpec) return `its KeySpec is ${spec}, expected ${kmsKeySpec}`;
   if (usage !== kmsKeyUsage) return `its KeyUsage is ${usage}, expected ${kmsKeyUsage}`;
-  if (found !== publicKey) {
-    return `its public key is ${String(found)}, the validator’s is ${publicKey}`;
+  if (actual !== publicKey) {
+    return `its public key is ${String(actual)}, the validator’s is ${publicKey}`;
   }
   return null;
 };

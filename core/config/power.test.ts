@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { configOf } from '../../test/support/core.ts';
 import { checkValidator } from './check.ts';
-import { machineNames, power, powerOf } from './power.ts';
+import { listMachineIds, power, getPowerConfig } from './power.ts';
 
 const redfish = {
   kind: 'redfish',
@@ -20,7 +20,7 @@ describe('power', () => {
     redfish,
     webhook,
     { ...redfish, fingerprint: 'a'.repeat(64), allowPrivate: true },
-  ])('%j is taken', (value) => {
+  ])('%j is accepted', (value) => {
     expect(power.parse(value)).toEqual(value);
   });
   test.each([
@@ -43,15 +43,15 @@ describe('power', () => {
   ])('%s is refused', (_, value) => {
     expect(power.safeParse(value).success).toBe(false);
   });
-  test('says who cuts it', () => {
-    expect(powerOf({ power: true })).toEqual({ kind: 'ec2' });
-    expect(powerOf({ power: false })).toBeNull();
-    expect(powerOf({ power: power.parse(webhook) })).toEqual(webhook);
-    expect(machineNames({ power: redfish as never })).toEqual([
+  test('selects the power controller', () => {
+    expect(getPowerConfig({ power: true })).toEqual({ kind: 'ec2' });
+    expect(getPowerConfig({ power: false })).toBeNull();
+    expect(getPowerConfig({ power: power.parse(webhook) })).toEqual(webhook);
+    expect(listMachineIds({ power: redfish as never })).toEqual([
       '10.0.0.9/437XR1138R2',
       redfish.uuid,
     ]);
-    expect([machineNames({ power: true }), machineNames({ power: false })]).toEqual([[], []]);
+    expect([listMachineIds({ power: true }), listMachineIds({ power: false })]).toEqual([[], []]);
   });
 });
 
@@ -78,7 +78,7 @@ describe('two nodes', () => {
       }),
     );
   });
-  test('with systems of their own, or a webhook that serves both, are taken', () => {
+  test('with separate systems, or one webhook for both, are accepted', () => {
     checkValidator(both(redfish, { ...other, system: '2' }), registry);
     checkValidator(both(webhook, webhook), registry);
   });

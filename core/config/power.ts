@@ -1,6 +1,6 @@
 import * as z from 'zod';
 
-/** What can cut a node's power, as `validators.yaml` says it. */
+/** A node's `power` setting in `validators.yaml`: what can cut its power. */
 
 const https = z.url({ protocol: /^https$/, error: 'expected an https URL' }).max(500);
 
@@ -15,30 +15,33 @@ const parameter = z
     'expected 1–40 of a–z, 0–9 and -: the NAME of /STACK/power/NAME',
   );
 
-/**
- * Private addresses may be called: the operator says so, and sees that the functions can reach
- * them.
- */
+/** Allows private addresses. The operator must make sure that the functions can reach them. */
 const allowPrivate = z.boolean().optional();
-/** SHA-256 of the server's certificate, in hex; then that certificate counts and no authority. */
+/**
+ * The SHA-256 of the server's certificate, in hex. If set, only that certificate is trusted, and no
+ * certificate authority.
+ */
 const fingerprint = z
   .string()
   .regex(/^[0-9a-f]{64}$/, 'expected the SHA-256 of the certificate: 64 of 0–9 and a–f')
   .optional();
 
-/** The management controller of the machine itself, spoken to by Redfish. */
+/** The machine's own management controller, over Redfish. */
 export const redfishPower = z.strictObject({
   kind: z.literal('redfish'),
   /** Without a path: the service is at /redfish/v1. */
   url: https.regex(/^https:\/\/[^/?#@]+\/?$/, 'expected a URL without path, user or query'),
-  /** Id of the system: the last part of /redfish/v1/Systems/ID. */
+  /** The system's id: the last part of /redfish/v1/Systems/ID. */
   system: z
     .string()
     .regex(
       /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$/,
       'expected the Id of a system under /redfish/v1/Systems',
     ),
-  /** UUID of that system. Another machine behind the same address proves nothing. */
+  /**
+   * The system's UUID. It detects another machine behind the same address, whose state would prove
+   * nothing.
+   */
   uuid: z
     .string()
     .regex(/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, 'expected a UUID in lower case'),
@@ -48,8 +51,8 @@ export const redfishPower = z.strictObject({
 });
 
 /**
- * Anything that can cut the power and say so: a request and an answer, each signed with the same
- * secret.
+ * Any service that can cut the power and confirm it. The request and the response are signed with a
+ * shared secret.
  */
 export const webhookPower = z.strictObject({
   kind: z.literal('webhook'),
@@ -62,7 +65,7 @@ export const webhookPower = z.strictObject({
   allowPrivate,
 });
 
-/** `true`: EC2. `false`: nobody. */
+/** `true` means EC2. `false` means that nothing can cut the power. */
 export const power = z.union([
   z.boolean(),
   z.discriminatedUnion('kind', [redfishPower, webhookPower]),
@@ -72,16 +75,18 @@ export type WebhookPower = z.infer<typeof webhookPower>;
 type Powered = { readonly power: z.infer<typeof power> };
 export type PowerConfig = { readonly kind: 'ec2' } | RedfishPower | WebhookPower;
 
-export const powerOf = ({ power: of }: Powered): PowerConfig | null => {
-  if (of === false) return null;
-  return of === true ? { kind: 'ec2' } : of;
+export const getPowerConfig = ({ power: setting }: Powered): PowerConfig | null => {
+  if (setting === false) return null;
+  return setting === true ? { kind: 'ec2' } : setting;
 };
 
 /**
- * By what the machine behind a node's power is known: two nodes that share one of these are one
- * machine, or one of them is wrong.
+ * The identifiers of the machine behind a node's `power` setting. Two nodes that share one are the
+ * same machine, or one of them is misconfigured.
  */
-export const machineNames = (node: Powered): readonly string[] => {
-  const of = powerOf(node);
-  return of?.kind === 'redfish' ? [`${new URL(of.url).host}/${of.system}`, of.uuid] : [];
+export const listMachineIds = (node: Powered): readonly string[] => {
+  const setting = getPowerConfig(node);
+  return setting?.kind === 'redfish'
+    ? [`${new URL(setting.url).host}/${setting.system}`, setting.uuid]
+    : [];
 };

@@ -12,28 +12,26 @@ export interface Site {
   readonly region: string;
 }
 
-/**
- * What a node says of its site. The stack's own account and Region stand for what it leaves out.
- */
+/** A node's site as configured. Missing parts default to the stack's own account and Region. */
 export interface NamedSite {
   readonly account?: string | undefined;
   readonly region?: string | undefined;
 }
 
-export const siteFrom = (home: Site, named: NamedSite = {}): Site => ({
+export const resolveSite = (home: Site, named: NamedSite = {}): Site => ({
   account: named.account ?? home.account,
   region: named.region ?? home.region,
 });
 
 export const siteName = ({ account, region }: Site): string => `${account}/${region}`;
 
-export const isSameSite = (one: Site, other: Site): boolean => siteName(one) === siteName(other);
+export const isSameSite = (a: Site, b: Site): boolean => siteName(a) === siteName(b);
 
 /**
- * Undefined for a node that names none. A wrong site proves nothing: AWS does not know the node's
- * id there.
+ * Returns undefined for a node that names no site. A wrong site cannot lead to a false proof,
+ * because AWS does not know the node's id there.
  */
-export const siteOf = (
+export const findNodeSite = (
   { nodes }: { readonly nodes: readonly (NamedSite & { readonly id: string })[] },
   id: string,
 ): NamedSite | undefined => {
@@ -41,6 +39,6 @@ export const siteOf = (
   return (account ?? region) === undefined ? undefined : { account, region };
 };
 
-/** What follows an `aws` command that a person is to type. */
-export const siteHint = ({ account, region }: NamedSite = {}): string =>
+/** The suffix for an `aws` command that an operator should run. */
+export const formatSiteHint = ({ account, region }: NamedSite = {}): string =>
   `${region === undefined ? '' : ` --region ${region}`}${account === undefined ? '' : `   (in account ${account})`}`;

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import {
   slackChannel,
-  slackEntryOf,
+  findSlackApprover,
   slackMessageAt,
   slackTeam,
   slackTrigger,
   slackTs,
   slackUser,
-  slackUserOf,
+  parseSlackUser,
 } from './slack-names.ts';
 
-describe('names of Slack', () => {
+describe('Slack identifiers', () => {
   test.each([
     [
       slackTeam,
@@ -37,21 +37,21 @@ describe('names of Slack', () => {
       ['1', '.1', '1.', '1x1', `${'1'.repeat(13)}.1`, `1.${'1'.repeat(10)}`, 'x1.1', '1.1x', '1.x'],
     ],
     [slackTrigger, '1', `a.B-_${'9'.repeat(195)}`, ['', `1${'0'.repeat(200)}`, 'x y', ' x', 'x/']],
-  ])('%#', (schema, shortest, longest, wrong) => {
+  ])('%#', (schema, shortest, longest, invalid) => {
     expect([schema.safeParse(shortest).success, schema.safeParse(longest).success]).toEqual([
       true,
       true,
     ]);
-    for (const one of wrong) expect(schema.safeParse(one).success, one).toBe(false);
+    for (const one of invalid) expect(schema.safeParse(one).success, one).toBe(false);
   });
-  test('a message is a channel and a moment, and nothing else', () => {
+  test('a message reference is exactly a channel and a timestamp', () => {
     expect(slackMessageAt.safeParse({ channel: 'C0A', ts: '1.1' }).success).toBe(true);
-    for (const wrong of [
+    for (const invalid of [
       { channel: 'C0A' },
       { ts: '1.1' },
       { channel: 'C0A', ts: '1.1', token: 'x' },
     ]) {
-      expect(slackMessageAt.safeParse(wrong).success).toBe(false);
+      expect(slackMessageAt.safeParse(invalid).success).toBe(false);
     }
   });
 });
@@ -77,7 +77,7 @@ describe('an approver in Slack', () => {
     ['xslack/T0A/U0A/robin', undefined],
     ['role/approver', undefined],
   ])('%s is %s', (entry, user) => {
-    expect(slackUserOf(entry)).toBe(user);
+    expect(parseSlackUser(entry)).toBe(user);
   });
   const approvers = [
     'role/approver',
@@ -86,15 +86,15 @@ describe('an approver in Slack', () => {
     'slack/T0B/U0A/sam',
   ];
   test('is found by workspace and user together', () => {
-    expect(slackEntryOf(approvers, { team: 'T0A', user: 'U0B' })).toBe('slack/T0A/U0B/alex');
-    expect(slackEntryOf(approvers, { team: 'T0B', user: 'U0A' })).toBe('slack/T0B/U0A/sam');
+    expect(findSlackApprover(approvers, { team: 'T0A', user: 'U0B' })).toBe('slack/T0A/U0B/alex');
+    expect(findSlackApprover(approvers, { team: 'T0B', user: 'U0A' })).toBe('slack/T0B/U0A/sam');
   });
   test.each([
     ['T0B', 'U0B'],
     ['T0C', 'U0A'],
     ['', ''],
     ['role', 'approver'],
-  ])('%s/%s is none of them', (team, user) => {
-    expect(slackEntryOf(approvers, { team, user })).toBeUndefined();
+  ])('%s/%s is not an approver', (team, user) => {
+    expect(findSlackApprover(approvers, { team, user })).toBeUndefined();
   });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { birch, cedar, robin, run, t } from '../../test/support/core.ts';
-import { askingOf, givesWay } from './asking.ts';
+import { askingOf, yieldsToPending } from './asking.ts';
 import { type Attempt, basisOf } from './attempts.ts';
 import type { Plan } from './plan.ts';
 
@@ -28,13 +28,17 @@ test.each<[string, object, object, boolean]>([
     { purpose: 'attestation', term: 2 },
     false,
   ],
-])('a plan joins the open question or replaces it: %s', (_, change, open, joins) => {
+])('a plan joins the pending request or replaces it: %s', (_, change, pending, joins) => {
   expect(
-    givesWay({ ...plan, ...change }, { purpose: 'approval', state: 'pending', ...open }, move),
+    yieldsToPending(
+      { ...plan, ...change },
+      { purpose: 'approval', state: 'pending', ...pending },
+      move,
+    ),
   ).toBe(joins);
 });
 
-const asked: Attempt = {
+const pendingAttempt: Attempt = {
   execution: run('hub-1.t1.e'),
   startedMs: 0,
   askedBy: robin,
@@ -42,7 +46,7 @@ const asked: Attempt = {
   move,
 };
 const ended = (name: string, answeredBy: string[] = [], atMs = 1_000): Attempt => ({
-  ...asked,
+  ...pendingAttempt,
   end: { name, atMs, answeredBy, what: '', next: '', downMs: null },
 });
 
@@ -50,12 +54,12 @@ test.each<[string, Attempt[], object]>([
   ['nothing was tried', [], { state: 'first' }],
   [
     'a question is open',
-    [ended('Joined'), { ...asked, move: { ...move, answerByMs: 99_000 } }],
+    [ended('Joined'), { ...pendingAttempt, move: { ...move, answerByMs: 99_000 } }],
     { state: 'open' },
   ],
   [
     'its execution was stopped, and its time is over',
-    [{ ...asked, move: { ...move, answerByMs: 1 } }],
+    [{ ...pendingAttempt, move: { ...move, answerByMs: 1 } }],
     { state: 'first' },
   ],
   ['somebody denied', [ended('Denied', ['alex']), ended('Expired')], { state: 'denied' }],
@@ -76,6 +80,6 @@ test.each<[string, Attempt[], object]>([
     Array.from({ length: 50 }, () => ended('Expired')),
     { atMs: 1_801_000 },
   ],
-])('what the watch does when %s', (_, attempts, asking) => {
-  expect(askingOf(attempts, { beganMs: 500, nowMs: 50_000 })).toMatchObject(asking);
+])('what Watch does when %s', (_, attempts, expected) => {
+  expect(askingOf(attempts, { beganMs: 500, nowMs: 50_000 })).toMatchObject(expected);
 });

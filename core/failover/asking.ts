@@ -4,37 +4,41 @@ import type { ExecutionName } from '../safety/ids.ts';
 import { type Attempt, basisOf } from './attempts.ts';
 import type { Plan } from './plan.ts';
 
-/** A validator has one open question at a time. The watch repeats one that nobody answered. */
+/**
+ * A validator has at most one pending request for operators. Watch repeats a request that expired
+ * without a decision.
+ */
 
 /**
- * Whether a plan gives way to the question of another running execution. Otherwise it replaces that
- * question: the old plan can no longer be carried out, or a person asks for another move.
+ * True if a new plan yields to the pending request of another running execution. Otherwise it
+ * replaces that request, because the old plan can no longer be carried out or an operator has
+ * requested a different move.
  */
-export const givesWay = (
+export const yieldsToPending = (
   plan: Plan,
-  open: Pick<WaitingRecord, 'purpose' | 'state' | 'term'>,
+  pending: Pick<WaitingRecord, 'purpose' | 'state' | 'term'>,
   move: Attempt['move'],
 ): boolean => {
-  if (open.purpose === 'attestation') {
-    return open.state === 'pending' && (open.term ?? 0) >= plan.term;
+  if (pending.purpose === 'attestation') {
+    return pending.state === 'pending' && (pending.term ?? 0) >= plan.term;
   }
   if (move?.basis !== basisOf(plan)) return false;
   if (plan.cause.kind !== 'operator') return true;
   return move.to === plan.candidate && move.lowersFloor === (plan.lower !== undefined);
 };
 
-/** Every watcher gives the repeat of one execution the same name, so it starts once. */
+/** Every watcher derives the same name for the repeat of an execution, so it starts only once. */
 export const episodeAfter = (execution: ExecutionName): string =>
   `again-${hashOf(execution).slice(0, 8)}`;
 
 export const isRepeat = (execution: string): boolean => /\.t\d+\.again-/.test(execution);
 
-const firstPauseMs = 60_000;
-const longestPauseMs = 1_800_000;
-/** From a question's deadline until its execution has noted the end. */
-const endingMs = 30_000;
+const initialBackoffMs = 60_000;
+const maxBackoffMs = 1_800_000;
+/** The time from a request's deadline until its execution has recorded its end. */
+const concludeGraceMs = 30_000;
 
-/** A repeat that fails before it reaches anybody leaves the question unanswered. */
+/** A repeat that fails before it reaches an approver leaves the request undecided. */
 const isUnanswered = ({ execution, end }: Attempt): boolean =>
   [
     'Expired',
@@ -42,39 +46,43 @@ const isUnanswered = ({ execution, end }: Attempt): boolean =>
     ...(isRepeat(execution) ? ['Refused', 'AssessFailed', 'ApprovalFailed'] : []),
   ].includes(end?.name ?? '');
 
-/** These gave way to another execution, which speaks for them. */
-export const gaveWay = ({ end }: Attempt): boolean =>
+/** True if the attempt yielded to another execution, whose outcome counts instead. */
+export const hasYielded = ({ end }: Attempt): boolean =>
   end?.name === 'Joined' || end?.name === 'Replaced';
 
-export type Asking =
-  /** `first`: the watch asks once for this outage, unless it has done so. */
+export type RepeatDecision =
+  /** `first`: Watch starts one request for this outage, unless it already has. */
   | { readonly state: 'first' | 'open' | 'denied' }
   | { readonly state: 'again'; readonly atMs: number; readonly after: ExecutionName };
 
-/** What the watch does about a validator that has been unwell since `beganMs`. */
+/**
+ * Decides whether Watch requests a failover again for a validator that has been unhealthy since
+ * `beganMs`.
+ */
 export const askingOf = (
   attempts: readonly Attempt[],
   { beganMs, nowMs }: { readonly beganMs: number; readonly nowMs: number },
-): Asking => {
-  const tried = attempts.filter(
-    (one) =>
-      (one.move !== undefined || isRepeat(one.execution)) &&
-      !gaveWay(one) &&
-      (one.end?.atMs ?? Infinity) >= beganMs,
+): RepeatDecision => {
+  const relevant = attempts.filter(
+    (attempt) =>
+      (attempt.move !== undefined || isRepeat(attempt.execution)) &&
+      !hasYielded(attempt) &&
+      (attempt.end?.atMs ?? Infinity) >= beganMs,
   );
-  const [last] = tried;
+  const [last] = relevant;
   if (!last) return { state: 'first' };
   const { end, move } = last;
-  if (!end) return { state: nowMs < (move?.answerByMs ?? -Infinity) + endingMs ? 'open' : 'first' };
-  // Whoever denies their own request only withdraws it.
+  if (!end)
+    return { state: nowMs < (move?.answerByMs ?? -Infinity) + concludeGraceMs ? 'open' : 'first' };
+  // An operator who denies their own request only withdraws it.
   if (end.name === 'Denied' && end.answeredBy.at(-1) !== personOf(last.askedBy)) {
     return { state: 'denied' };
   }
   if (!isUnanswered(last)) return { state: 'first' };
-  const pauseMs = firstPauseMs * 2 ** (tried.filter(isUnanswered).length - 1);
+  const backoffMs = initialBackoffMs * 2 ** (relevant.filter(isUnanswered).length - 1);
   return {
     state: 'again',
-    atMs: end.atMs + Math.min(pauseMs, longestPauseMs),
+    atMs: end.atMs + Math.min(backoffMs, maxBackoffMs),
     after: last.execution,
   };
 };

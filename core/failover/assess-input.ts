@@ -11,33 +11,33 @@ import type { VerdictState } from '../watch/verdict.ts';
 import type { Frozen } from './breaker.ts';
 import type { Cause, Plan } from './plan.ts';
 
-export interface Onward {
+export interface OnwardMove {
   /** The holder when the execution began. It is the last choice. */
   readonly first: NodeId;
-  /** The nodes that got the key from this execution. None gets it twice. */
+  /** The nodes that have received the key in this execution. None receives it twice. */
   readonly tried: readonly NodeId[];
 }
 
-/** All that Assess looks at. */
+/** Everything that Assess bases its decision on. */
 export interface AssessInput {
   readonly config: ValidatorConfig;
   readonly configHash: string;
   readonly lease: Lease | undefined;
   readonly reports: Readonly<Record<string, NodeReport | undefined>>;
   /**
-   * Nodes whose reports stood still while they were watched: a stored report alone does not show
-   * that its guard still runs.
+   * Nodes whose reports did not change while they were polled. A stored report alone does not show
+   * that its guard is still running.
    */
   readonly silent: readonly NodeId[];
-  /** Nodes that were fenced, and that nobody has brought back. */
+  /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
-  /** Fresh verdict of this assessment's own probes. */
+  /** The verdict of this assessment's own, fresh probes. */
   readonly verdict: VerdictState;
   readonly head: number | null;
-  /** Whose duty a chain that has halted waits for; absent or null where nothing shows it. */
+  /** Whose duty a halted chain waits for. Absent or null if unknown. */
   readonly waitsFor?: WaitsFor;
   readonly paused: { readonly by: string; readonly reason: string } | null;
-  /** What freezes the fleet, or null. */
+  /** Set while the circuit breaker freezes the fleet. */
   readonly frozen: Frozen | null;
   readonly history: readonly { readonly execution: string; readonly atMs: number }[];
   readonly nowMs: EpochMs;
@@ -46,34 +46,34 @@ export interface AssessInput {
     readonly kind: Plan['kind'];
     readonly to?: NodeId | undefined;
     /**
-     * Nothing is to be moved: the floor of the holder's term is to fall below what the chain waits
+     * Instead of a move, lower the holder's starting watermark below the duty that the chain waits
      * for.
      */
     readonly lowerFloor?: boolean | undefined;
     readonly cause: Cause;
-    /** This execution released the key to the holder, which did not sign in time. */
-    readonly onward?: Onward | undefined;
+    /** Set if this execution released the key to the holder, which then did not sign in time. */
+    readonly onward?: OnwardMove | undefined;
   };
   /**
-   * The duty of this validator that a standing chain waits for, as the vantages agree; looked for
-   * where the floor is to fall.
+   * The duty of this validator that a halted chain waits for, if the vantages agree. Probed only
+   * for `lowerFloor`.
    */
   readonly awaited?: Watermark | null;
-  /** Votes that earlier terms recorded; read only where the floor is to fall. */
+  /** Votes that earlier terms recorded. Read only for `lowerFloor`. */
   readonly earlierVotes?: readonly RecordedVote[];
   /**
-   * When a planned move must begin, and whether it still stands; null for what is to begin at once.
-   * One machine's clock is compared with another's here, as for a pause: what begins a little early
-   * or late is judged as ever.
+   * A planned move's deadline and whether it was cancelled, or null for an immediate move. This
+   * compares the clocks of two machines, as a pause does. That is safe, because a move that starts
+   * a little early or late still passes every other check.
    */
   readonly window: { readonly notAfterMs: EpochMs; readonly cancelled: boolean } | null;
-  /** The execution named by the lease's claim is still running. */
+  /** True if the execution in the lease's `claim` is still running. */
   readonly claimRunning: boolean;
-  /** Whether the nodes rest on this table; null where that does not matter. */
+  /** Whether all nodes use this table, or null if that does not matter. */
   readonly here?: TableCheck | null;
-  /** Nothing may be moved: the answer is what would be done. */
+  /** Only report what would be done. */
   readonly dryRun: boolean;
-  /** Policy `auto` needs approval too. */
+  /** Requires approval even under policy `auto`. */
   readonly approvalAlways: boolean;
 }
 

@@ -16,19 +16,16 @@ import type { NodeReport } from '../safety/report.ts';
 import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
-import { riskOfLowering } from './lower-floor.ts';
+import { describeLoweringRisk } from './lower-floor.ts';
 import { notReady } from './standby.ts';
 
-/**
- * What an operator reads when there is no plan: the code, the sentence and the next command. And
- * the plan, whole.
- */
+/** The complete plan, or the code, message and next command when there is none. */
 
 const verdictCause = { kind: 'verdict' as const, by: 'watch', reason: 'Failing.' };
-const asked = { execution: run('one'), kind: 'failover' as const, cause: verdictCause };
-const byHand = { ...asked, cause: { kind: 'operator' as const, by: robin, reason: 'Asked.' } };
+const byWatch = { execution: run('one'), kind: 'failover' as const, cause: verdictCause };
+const byHand = { ...byWatch, cause: { kind: 'operator' as const, by: robin, reason: 'Asked.' } };
 const byDrill = {
-  ...asked,
+  ...byWatch,
   kind: 'switchover' as const,
   cause: { kind: 'drill' as const, by: 'schedule', reason: 'Drill.' },
 };
@@ -48,7 +45,7 @@ const base = (of: Partial<AssessInput> = {}): AssessInput => ({
   reports: { [amber]: reportOf(), [birch]: reportOf({ node: birch, signing: false }) },
   ...{ silent: [], quarantined: [] },
   window: null,
-  request: asked,
+  request: byWatch,
   ...of,
 });
 type Change = (one: Record<string, unknown>) => void;
@@ -67,26 +64,26 @@ const ago = (...seconds: number[]): AssessInput['history'] =>
   seconds.map((s) => ({ execution: `x${s}`, atMs: 100_000_000 - s * 1_000 }));
 const drilled = (...seconds: number[]): AssessInput['history'] =>
   seconds.map((s) => ({ execution: `hub-1.t1.drill-there-${s}`, atMs: 100_000_000 - s * 1_000 }));
-const birchIs = (of: Partial<NodeReport>): AssessInput['reports'] => ({
+const withBirchReport = (of: Partial<NodeReport>): AssessInput['reports'] => ({
   [amber]: reportOf(),
   [birch]: reportOf({ node: birch, ...of }),
 });
-const refused = (code: string, sentence: string, next: string): Without => ({
+const refused = (code: string, sentence: string, next: string): AssessmentFields => ({
   decision: 'refused',
   code,
   sentence,
   next,
 });
-type Without = Record<string, unknown>;
-/** Without the gates, which have tests of their own. */
-const assessed = (of: AssessInput): Without => {
+type AssessmentFields = Record<string, unknown>;
+/** Omits the preconditions, which have their own tests. */
+const assess = (of: AssessInput): AssessmentFields => {
   const { gates, ...rest } = assessRequest(of);
   expect(gates.length).toBeGreaterThan(0);
   return rest;
 };
 
-describe('why there is no plan', () => {
-  const cases: [string, () => Partial<AssessInput>, Without][] = [
+describe('refusals', () => {
+  const cases: [string, () => Partial<AssessInput>, AssessmentFields][] = [
     [
       'not enrolled',
       () => ({ lease: undefined }),
@@ -179,7 +176,7 @@ describe('why there is no plan', () => {
       'a holder that was released and never seen signing',
       () => ({
         lease: fencing({ phase: 'RELEASED' }),
-        request: { ...asked, cause: { kind: 'alarm', by: 'x', reason: 'Rings.' } },
+        request: { ...byWatch, cause: { kind: 'alarm', by: 'x', reason: 'Rings.' } },
       }),
       refused(
         'CircuitBreaker',
@@ -208,7 +205,7 @@ describe('why there is no plan', () => {
       ),
     ],
     ...(['suspect', 'failing', 'unobservable'] as const).map(
-      (verdict): [string, () => Partial<AssessInput>, Without] => [
+      (verdict): [string, () => Partial<AssessInput>, AssessmentFields] => [
         `a drill of a validator that is ${verdict}`,
         () => ({ verdict, request: byDrill }),
         refused(
@@ -252,7 +249,7 @@ describe('why there is no plan', () => {
     ],
     [
       'to a standby that is not ready',
-      () => ({ request: { ...byHand, to: birch }, reports: birchIs({ synced: false }) }),
+      () => ({ request: { ...byHand, to: birch }, reports: withBirchReport({ synced: false }) }),
       refused('CandidateNotReady', 'birch is not ready: it is not synced.', 'baton status hub-1'),
     ],
     [
@@ -277,7 +274,7 @@ describe('why there is no plan', () => {
     ],
     [
       'no standby that is ready',
-      () => ({ config: configOf(three), reports: birchIs({ synced: false }) }),
+      () => ({ config: configOf(three), reports: withBirchReport({ synced: false }) }),
       refused(
         'CandidateNotReady',
         'No standby is ready: birch: it is not synced; cedar: its guard has never reported.',
@@ -286,11 +283,11 @@ describe('why there is no plan', () => {
     ],
   ];
   test.each(cases)('%s', (_, of, expected) => {
-    expect(assessed(base(of()))).toStrictEqual(expected);
+    expect(assess(base(of()))).toStrictEqual(expected);
   });
 });
 
-describe('what does not stand in the way', () => {
+describe('conditions that do not prevent a plan', () => {
   test.each<[string, () => Partial<AssessInput>]>([
     [
       'a window that is open for another millisecond',
@@ -308,7 +305,7 @@ describe('what does not stand in the way', () => {
     ['suspect, by hand', () => ({ verdict: 'suspect', request: byHand })],
     [
       'a switchover of a healthy one',
-      () => ({ verdict: 'healthy', request: { ...asked, kind: 'switchover' } }),
+      () => ({ verdict: 'healthy', request: { ...byWatch, kind: 'switchover' } }),
     ],
     ['exactly the cool-down', () => ({ history: ago(600) })],
     ['fewer failovers than allowed', () => ({ history: ago(1_200, 5_000) })],
@@ -335,7 +332,7 @@ describe('what does not stand in the way', () => {
   });
 });
 
-describe('which standby', () => {
+describe('the choice of standby', () => {
   const heights = (b: number, c: number): AssessInput => {
     const of = {
       [amber]: reportOf(),
@@ -344,30 +341,30 @@ describe('which standby', () => {
     };
     return base({ config: configOf(three), reports: of });
   };
-  const candidateOf = (of: AssessInput): string => {
+  const getCandidate = (of: AssessInput): string => {
     const found = assessRequest(of);
     return found.decision === 'proceed' ? found.plan.candidate : found.code;
   };
-  test('the highest of the ready ones; the first in the file of equals', () => {
-    expect(candidateOf(heights(99, 100))).toBe(cedar);
-    expect(candidateOf(heights(100, 99))).toBe(birch);
-    expect(candidateOf(heights(100, 100))).toBe(birch);
-    expect(candidateOf(heights(90, 97))).toBe(cedar);
+  test('is the highest ready one, and the first in the file on a tie', () => {
+    expect(getCandidate(heights(99, 100))).toBe(cedar);
+    expect(getCandidate(heights(100, 99))).toBe(birch);
+    expect(getCandidate(heights(100, 100))).toBe(birch);
+    expect(getCandidate(heights(90, 97))).toBe(cedar);
   });
-  test('the one asked for, even if another is higher', () => {
-    expect(candidateOf({ ...heights(99, 100), request: { ...byHand, to: birch } })).toBe(birch);
+  test('is the requested one, even if another is higher', () => {
+    expect(getCandidate({ ...heights(99, 100), request: { ...byHand, to: birch } })).toBe(birch);
   });
 });
 
-test('the plan, whole', () => {
+test('the complete plan', () => {
   const config = configOf(
     configured({
       policy: { approvers: ['role/approver'], approvalMs: 1_001 },
       timing: { quarantineMs: 2_500 },
     }),
   );
-  const found = assessed(
-    base({ config, lease: leaseOf({ term: t(4), holder: birch }), reports: birchIs({}) }),
+  const found = assess(
+    base({ config, lease: leaseOf({ term: t(4), holder: birch }), reports: withBirchReport({}) }),
   );
   expect(found).toStrictEqual({
     decision: 'proceed',
@@ -392,15 +389,15 @@ test('the plan, whole', () => {
   });
 });
 
-test('another candidate is another plan', () => {
+test('another candidate gives another plan', () => {
   const found = assessRequest(base());
   if (found.decision !== 'proceed') throw new Error(found.code);
   expect(hashOf({ ...found.plan, candidate: cedar })).not.toBe(found.planHash);
 });
 
-test('a dry run tells what would be done, and plans nothing', () => {
+test('a dry run reports what would be done, and plans nothing', () => {
   const config = configOf(configured({ policy: { mode: 'auto' } }));
-  expect(assessed(base({ dryRun: true, config, request: byHand }))).toStrictEqual(
+  expect(assess(base({ dryRun: true, config, request: byHand }))).toStrictEqual(
     refused(
       'DryRun',
       'Dry run: Baton would fence amber and let birch sign for hub-1; nothing was done.',
@@ -409,7 +406,7 @@ test('a dry run tells what would be done, and plans nothing', () => {
   );
 });
 
-test('mode auto needs approval when the stack asks people for everything', () => {
+test('mode auto needs approval if the stack requires it for everything', () => {
   const config = configOf(configured({ policy: { mode: 'auto' } }));
   expect(assessRequest(base({ config, approvalAlways: true }))).toMatchObject({
     approvalRequired: true,
@@ -425,7 +422,7 @@ test('mode auto needs no approval', () => {
   });
 });
 
-test('a recorded active that is no longer in the file is named by its id', () => {
+test('a holder that is no longer in the file is named by its id', () => {
   const found = assessRequest(
     base({ lease: leaseOf({ holder: cedar }), reports: { [birch]: reportOf({ node: birch }) } }),
   );
@@ -444,21 +441,21 @@ test('a recorded active that is no longer in the file is named by its id', () =>
   );
 });
 
-test('a recorded active that has given up its term is given a new one, above all that the nodes have seen', () => {
+test('a holder that has relinquished its term gets a new one, above all that the nodes have seen', () => {
   const gaveUp = {
     ...reportOf({ relinquished: { term: t(1), watermark: null } }),
     rest: { table: 'table-a', term: 6 },
   };
   const of = base({ reports: { [amber]: gaveUp }, request: { ...byHand, to: amber } });
-  const told = (term: number): string =>
+  const planMessage = (term: number): string =>
     `Plan: give amber (${amber}), which has given up its term, a new one for hub-1 in term ${term}. Reason: Asked.`;
-  expect(assessRequest(of).sentence).toBe(told(7));
+  expect(assessRequest(of).sentence).toBe(planMessage(7));
   expect(
     assessRequest({ ...of, here: { problem: null, reports: [reportOf({ floor: 8 })] } }).sentence,
-  ).toBe(told(9));
+  ).toBe(planMessage(9));
 });
 
-describe('a floor that is to fall', () => {
+describe('lowering the starting watermark', () => {
   const [from, awaited] = [
     { kind: 'consensus' as const, height: 102, round: 0, step: 3 },
     { kind: 'consensus' as const, height: 101, round: 0, step: 2 },
@@ -471,15 +468,15 @@ describe('a floor that is to fall', () => {
     awaited,
     request: { ...byHand, lowerFloor: true },
   });
-  test('is approved by people whatever the policy is, who read what is at stake', () => {
+  test('needs approval under every policy, and the plan states the risk', () => {
     const found = assessRequest(falls);
     expect(found).toMatchObject({ approvalRequired: true, plan: { approval: { required: true } } });
-    const risk = riskOfLowering({ from, to: { ...awaited, step: 1 }, head: 101 });
+    const risk = describeLoweringRisk({ from, to: { ...awaited, step: 1 }, head: 101 });
     expect(found.sentence).toBe(
       `Plan: let amber (${amber}) sign for hub-1 from a lower floor in a new term. ${risk} Reason: Asked.`,
     );
   });
-  test('stays in a dry run', () => {
+  test('does not happen in a dry run', () => {
     expect(assessRequest({ ...falls, dryRun: true })).toMatchObject({
       code: 'DryRun',
       sentence: 'Dry run: Baton would lower the floor of amber for hub-1; nothing was done.',
@@ -487,7 +484,7 @@ describe('a floor that is to fall', () => {
   });
 });
 
-describe('a standby is not ready', () => {
+describe("a standby's readiness", () => {
   const reason = (
     of: Partial<NodeReport>,
     head: number | null = 105,
@@ -500,7 +497,7 @@ describe('a standby is not ready', () => {
       head,
       build,
     });
-  test('for a reason', () => {
+  test('has a reason if it is not ready', () => {
     expect(
       notReady({ config: configOf(), node: birch, report: undefined, head: 105, build: 'b1' }),
     ).toBe('its guard has never reported');
@@ -517,7 +514,7 @@ describe('a standby is not ready', () => {
       "its guard is build b2 (protocols 2-3), the active's is b1",
     );
   });
-  test('or for none', () => {
+  test('has no reason if it is ready', () => {
     expect(reason({})).toBe(null);
     expect(reason({ height: 100 })).toBe(null);
     expect(reason({ height: 0 }, null)).toBe(null);
@@ -541,7 +538,7 @@ test.each([
   [60_001, 61],
   [1, 1],
   [86_400_000, 900],
-])('with %i ms left of its window people are asked for %i s', (leftMs, seconds) => {
+])('with %i ms of the window left, approvers have %i s', (leftMs, seconds) => {
   const window = { notAfterMs: epochMs(100_000_000 + leftMs), cancelled: false };
   expect(assessRequest(base({ window }))).toMatchObject({ approvalSeconds: seconds });
 });

@@ -3,20 +3,18 @@ import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { computeNextTerm } from '../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
-import { chooseCandidate, judgeLowering } from './candidate.ts';
-import { riskOfLowering } from './lower-floor.ts';
+import { chooseCandidate, checkLowering } from './candidate.ts';
+import { describeLoweringRisk } from './lower-floor.ts';
 import type { Plan } from './plan.ts';
-import type { Precondition, JudgedPrecondition, Refusal } from './precondition.ts';
+import type { Precondition, PreconditionResult, Refusal } from './precondition.ts';
 import {
-  nothingToMove,
-  notEnrolled,
-  judgeDryRunAndApproval,
-  judgeRequest,
+  refuseNothingToMove,
+  refuseNotEnrolled,
+  checkDryRunAndApproval,
+  checkRequest,
 } from './preconditions.ts';
 
-/**
- * Whether a failover may be planned at all, and which. Pure: everything it looks at is given to it.
- */
+/** Decides whether a failover may proceed, and plans it. A pure function of `AssessInput`. */
 export type Assessment = (
   | {
       readonly decision: 'proceed';
@@ -34,55 +32,57 @@ export type Assessment = (
       readonly next: string;
     }
 ) & {
-  /**
-   * Everything that was looked at, in this order; the first that is closed and refuses is the
-   * reason.
-   */
+  /** Every precondition that was checked, in order. The first one that refuses is the reason. */
   readonly gates: Precondition[];
 };
 
-/** People are asked no longer than the window of a planned move is open. */
+/** An approval request expires when the window of a planned move closes, at the latest. */
 const approvalSeconds = ({ config, window, nowMs }: AssessInput): number =>
   Math.ceil(Math.min(config.policy.approvalMs, (window?.notAfterMs ?? Infinity) - nowMs) / 1_000);
 
-const refusedBy = (judged: readonly JudgedPrecondition[]): Refusal | null =>
-  judged.find(({ refusal }) => refusal !== null)?.refusal ?? null;
+const findFirstRefusal = (results: readonly PreconditionResult[]): Refusal | null =>
+  results.find(({ refusal }) => refusal !== null)?.refusal ?? null;
 
-/** What people are asked to approve, in a sentence. */
-const planned = (
+/** The description that approvers read. */
+const describePlan = (
   { validator, holder, candidate, cause, lower }: Plan,
   { config, lease, reports, here }: AssessInput,
 ): string => {
-  const labelOf = (id: NodeId): string =>
+  const label = (id: NodeId): string =>
     `${config.nodes.find((node) => node.id === id)?.name ?? id} (${id})`;
-  const why = `Reason: ${cause.reason}`;
+  const reason = `Reason: ${cause.reason}`;
   if (lower) {
-    return `Plan: let ${labelOf(holder)} sign for ${validator} from a lower floor in a new term. ${riskOfLowering(lower)} ${why}`;
+    return `Plan: let ${label(holder)} sign for ${validator} from a lower floor in a new term. ${describeLoweringRisk(lower)} ${reason}`;
   }
-  const what =
+  const action =
     candidate === holder
-      ? `give ${labelOf(holder)}, which has given up its term, a new one`
-      : `fence ${labelOf(holder)}, then let ${labelOf(candidate)} sign`;
-  return `Plan: ${what} for ${validator} in term ${computeNextTerm(lease as Lease, here?.reports ?? Object.values(reports))}. ${why}`;
+      ? `give ${label(holder)}, which has given up its term, a new one`
+      : `fence ${label(holder)}, then let ${label(candidate)} sign`;
+  return `Plan: ${action} for ${validator} in term ${computeNextTerm(lease as Lease, here?.reports ?? Object.values(reports))}. ${reason}`;
 };
 
-/** The plan that people approve and TakeTerm takes, or why there is none. */
-export const assessRequest = (of: AssessInput): Assessment => {
-  const { config, lease, request } = of;
-  const told = (judged: readonly JudgedPrecondition[]): Precondition[] =>
-    judged.map(({ precondition }) => precondition);
+/** Returns the plan for approvers and TakeTerm, or the reason why there is none. */
+export const assessRequest = (input: AssessInput): Assessment => {
+  const { config, lease, request } = input;
+  const toPreconditions = (results: readonly PreconditionResult[]): Precondition[] =>
+    results.map(({ precondition }) => precondition);
   if (config.custody === 'gate' || !lease) {
-    const only = config.custody === 'gate' ? nothingToMove(of) : notEnrolled(of);
-    return { decision: 'refused', ...(only.refusal as Refusal), gates: told([only]) };
+    const result =
+      config.custody === 'gate' ? refuseNothingToMove(input) : refuseNotEnrolled(input);
+    return {
+      decision: 'refused',
+      ...(result.refusal as Refusal),
+      gates: toPreconditions([result]),
+    };
   }
   const {
-    judged: chosen,
+    results: chosen,
     candidate,
     lower,
-  } = request.lowerFloor === true ? judgeLowering(of, lease) : chooseCandidate(of, lease);
+  } = request.lowerFloor === true ? checkLowering(input, lease) : chooseCandidate(input, lease);
   const name = (id: NodeId): string => config.nodes.find((node) => node.id === id)?.name ?? id;
   const dryRun: Refusal | null =
-    of.dryRun && candidate !== null
+    input.dryRun && candidate !== null
       ? {
           code: 'DryRun',
           sentence: lower
@@ -91,16 +91,16 @@ export const assessRequest = (of: AssessInput): Assessment => {
           next: 'Deploy the stack with DryRun=false when this is what you want.',
         }
       : null;
-  // Whatever the policy is: a floor falls by the word of two people.
+  // Lowering the starting watermark takes two operators under every policy.
   const approvalRequired =
-    of.approvalAlways || config.policy.mode !== 'auto' || request.lowerFloor === true;
-  const judged = [
-    ...judgeRequest(of, lease),
+    input.approvalAlways || config.policy.mode !== 'auto' || request.lowerFloor === true;
+  const results = [
+    ...checkRequest(input, lease),
     ...chosen,
-    ...judgeDryRunAndApproval(of, dryRun, approvalRequired),
+    ...checkDryRunAndApproval(input, dryRun, approvalRequired),
   ];
-  const refusal = refusedBy(judged);
-  if (refusal) return { decision: 'refused', ...refusal, gates: told(judged) };
+  const refusal = findFirstRefusal(results);
+  if (refusal) return { decision: 'refused', ...refusal, gates: toPreconditions(results) };
   const plan: Plan = {
     validator: config.id,
     kind: request.kind,
@@ -109,7 +109,7 @@ export const assessRequest = (of: AssessInput): Assessment => {
     term: lease.term,
     phase: lease.phase,
     holder: lease.holder,
-    // Without one, the precondition `candidate` refuses.
+    // Without a candidate, the precondition `candidate` has already refused.
     candidate: candidate as NodeId,
     accepts: config.policy.evidence,
     approval: {
@@ -118,16 +118,16 @@ export const assessRequest = (of: AssessInput): Assessment => {
       approvers: config.policy.approvers,
     },
     ...(lower ? { lower } : {}),
-    config: of.configHash,
+    config: input.configHash,
   };
   return {
     decision: 'proceed',
     plan,
     planHash: hashOf(plan),
     approvalRequired,
-    approvalSeconds: approvalSeconds(of),
+    approvalSeconds: approvalSeconds(input),
     quarantineSeconds: Math.ceil(config.timing.quarantineMs / 1_000),
-    sentence: planned(plan, of),
-    gates: told(judged),
+    sentence: describePlan(plan, input),
+    gates: toPreconditions(results),
   };
 };

@@ -5,28 +5,28 @@ import { oneLine } from '../safety/text.ts';
 import type { Plan } from './plan.ts';
 
 /**
- * Every execution of a validator, however it ended. Assess notes its start and Conclude its end.
- * No release rests on these notes.
+ * A log of a validator's executions, however they ended. Assess records the start and Conclude the
+ * end. No release depends on it.
  */
 
-export const mostAttempts = 50;
+export const maxAttempts = 50;
 
 export const attempt = z.object({
   execution: executionName,
   startedMs: z.number(),
   askedBy: z.string().overwrite(oneLine),
   reason: z.string().overwrite(oneLine),
-  /** Absent where Assess made no plan. */
+  /** Absent if Assess made no plan. */
   move: z
     .object({
       basis: z.string(),
       to: nodeId,
       lowersFloor: z.boolean(),
-      /** Absent where nobody has to approve. */
+      /** Absent if no approval is required. */
       answerByMs: z.number().optional(),
     })
     .optional(),
-  /** Absent while it runs, and when somebody stopped it. */
+  /** Absent while the execution runs, or if it was stopped. */
   end: z
     .object({
       /** The workflow's last state. */
@@ -35,16 +35,16 @@ export const attempt = z.object({
       what: z.string().overwrite(oneLine),
       next: z.string(),
       answeredBy: z.array(z.string()),
-      /** For how long no signature was seen, up to this end. */
+      /** How long no signature had been seen when the execution ended. */
       downMs: z.number().nullable(),
     })
     .optional(),
 });
 export type Attempt = z.infer<typeof attempt>;
 
-/** Text in an attempt is cut, so that all of them fit one item. */
-export const brief = (text: string, longest: number): string =>
-  text.length > longest ? `${text.slice(0, longest).toWellFormed()}…` : text;
+/** Text in an attempt is truncated, so that all attempts fit in one item. */
+export const truncateText = (text: string, maxLength: number): string =>
+  text.length > maxLength ? `${text.slice(0, maxLength).toWellFormed()}…` : text;
 
 export const begun = (
   { execution, cause }: Pick<Plan, 'execution' | 'cause'>,
@@ -52,22 +52,22 @@ export const begun = (
 ): Attempt => ({
   execution,
   startedMs,
-  askedBy: brief(cause.by, 300),
-  reason: brief(cause.reason, 200),
+  askedBy: truncateText(cause.by, 300),
+  reason: truncateText(cause.reason, 200),
 });
 
-/** What a plan rests on. TakeTerm refuses a plan whose basis has changed. */
+/** Hashes the state that a plan assumes. TakeTerm refuses a plan whose basis has changed. */
 export const basisOf = ({ term, phase, config }: Pick<Plan, 'term' | 'phase' | 'config'>): string =>
   hashOf([term, phase, config]).slice(0, 16);
 
-/** Newest first. An execution keeps its place, its start and who asked for it. */
-export const withAttempt = (known: readonly Attempt[], one: Attempt): Attempt[] => {
-  if (!known.some(({ execution }) => execution === one.execution)) {
-    return [one, ...known].slice(0, mostAttempts);
+/** The list is newest first. An update keeps an attempt's position, start time and requester. */
+export const upsertAttempt = (attempts: readonly Attempt[], update: Attempt): Attempt[] => {
+  if (!attempts.some(({ execution }) => execution === update.execution)) {
+    return [update, ...attempts].slice(0, maxAttempts);
   }
-  const { move, end } = one;
-  return known.map((other) =>
-    other.execution === one.execution
+  const { move, end } = update;
+  return attempts.map((other) =>
+    other.execution === update.execution
       ? { ...other, ...(move && { move }), ...(end && { end }) }
       : other,
   );

@@ -2,19 +2,19 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { robin, v } from '../../test/support/core.ts';
 import {
-  fenceOnly,
-  frozenBy,
-  stopBy,
-  withClear,
-  withSuspicion,
+  mayFenceWhileFrozen,
+  findFreeze,
+  createOperatorStop,
+  addClearance,
+  addSuspicion,
   type BreakerRecord,
   type NewSuspicion,
 } from './breaker.ts';
 
-/** A person's stop of all failovers. */
+/** An operator's stop of all failovers. */
 
 const none: BreakerRecord = { suspicions: undefined, clearance: undefined };
-const stop = stopBy({ by: robin, reason: 'A wrong view.', atMs: 0 });
+const stop = createOperatorStop({ by: robin, reason: 'A wrong view.', atMs: 0 });
 const slashed: NewSuspicion = {
   kind: 'slashed',
   validator: stop.validator,
@@ -22,30 +22,29 @@ const slashed: NewSuspicion = {
   by: 'watch home',
   atMs: 0,
 };
-const after = (record: BreakerRecord, seen: NewSuspicion): BreakerRecord => ({
+const after = (record: BreakerRecord, added: NewSuspicion): BreakerRecord => ({
   ...record,
-  suspicions: withSuspicion(record, seen) ?? record.suspicions,
+  suspicions: addSuspicion(record, added) ?? record.suspicions,
 });
-const told = 'robin stopped all failovers (1970-01-01 00:00:00 UTC): A wrong view.';
+const message = 'robin stopped all failovers (1970-01-01 00:00:00 UTC): A wrong view.';
 
-test('freezes the fleet in words of its own, and lets nobody through', () => {
-  const frozen = frozenBy(after(none, stop));
-  expect(frozen).toMatchObject({ last: 1, sentence: told });
-  expect(frozen && fenceOnly(frozen, { validator: v, byHand: true })).toBe(false);
+test('freezes the fleet with its own message, and allows no exception', () => {
+  const frozen = findFreeze(after(none, stop));
+  expect(frozen).toMatchObject({ last: 1, sentence: message });
+  expect(frozen && mayFenceWhileFrozen(frozen, { validator: v, byHand: true })).toBe(false);
 });
 
-test('stands beside what is suspected, and hides none of it', () => {
+test('is listed next to suspicions, and hides none of them', () => {
   const both = after(after(none, stop), slashed);
-  expect(frozenBy(both)).toMatchObject({
+  expect(findFreeze(both)).toMatchObject({
     last: 2,
-    sentence: `The fleet is frozen: 2. stopped-by-hand: Block 9. (watch home, 1970-01-01 00:00:00 UTC) ${told}`,
+    sentence: `The fleet is frozen: 2. stopped-by-hand: Block 9. (watch home, 1970-01-01 00:00:00 UTC) ${message}`,
   });
-  expect(withSuspicion(both, stop)).toBe(null);
+  expect(addSuspicion(both, stop)).toBe(null);
 });
 
-describe('the release before', () => {
-  // As its readers hold the item to it: a field or a word more, and they take the record for
-  // broken.
+describe('the previous release', () => {
+  // Its schema is strict: it treats a record with an extra field or kind as broken.
   const suspicion = z.strictObject({
     number: z.number().int().min(1),
     kind: z.enum(['two-signers', 'slashed']),
@@ -58,7 +57,7 @@ describe('the release before', () => {
     const stopped = after(none, stop);
     const item = z.strictObject({ last: z.number(), found: z.array(suspicion).max(20) });
     expect(item.safeParse(stopped.suspicions)).toEqual({ success: true, data: stopped.suspicions });
-    const clearance = withClear(stopped, { through: 1, by: robin, reason: 'Looked.', atMs: 1 });
-    expect(frozenBy({ ...stopped, clearance })).toBe(null);
+    const clearance = addClearance(stopped, { through: 1, by: robin, reason: 'Looked.', atMs: 1 });
+    expect(findFreeze({ ...stopped, clearance })).toBe(null);
   });
 });

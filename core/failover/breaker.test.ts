@@ -4,11 +4,11 @@ import { robin, v } from '../../test/support/core.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import {
   clearance,
-  fenceOnly,
-  frozenBy,
+  mayFenceWhileFrozen,
+  findFreeze,
   suspicions,
-  withClear,
-  withSuspicion,
+  addClearance,
+  addSuspicion,
   type BreakerRecord,
   type NewSuspicion,
 } from './breaker.ts';
@@ -23,30 +23,30 @@ const two: NewSuspicion = {
 };
 const slashed: NewSuspicion = { ...two, kind: 'slashed', what: 'Block 9.', by: 'watch home' };
 const hub2 = 'hub-2' as ValidatorId;
-const suspecting = (record: BreakerRecord, seen: NewSuspicion): BreakerRecord => ({
+const afterSuspicion = (record: BreakerRecord, added: NewSuspicion): BreakerRecord => ({
   ...record,
-  suspicions: withSuspicion(record, seen) ?? record.suspicions,
+  suspicions: addSuspicion(record, added) ?? record.suspicions,
 });
-const cleared = (record: BreakerRecord, through: number): BreakerRecord => ({
+const afterClearance = (record: BreakerRecord, through: number): BreakerRecord => ({
   ...record,
-  clearance: withClear(record, { through, by: robin, reason: 'Looked.', atMs: 5 }),
+  clearance: addClearance(record, { through, by: robin, reason: 'Looked.', atMs: 5 }),
 });
 
 describe('the breaker', () => {
   test('is closed before anything was suspected', () => {
-    expect(frozenBy(none)).toBe(null);
+    expect(findFreeze(none)).toBe(null);
   });
-  test('a suspicion freezes, and says what, where and who', () => {
-    expect(frozenBy(suspecting(none, two))).toEqual({
+  test('a suspicion freezes the fleet, and the message says what, where and who', () => {
+    expect(findFreeze(afterSuspicion(none, two))).toEqual({
       open: [{ ...two, number: 1 }],
       last: 1,
       sentence: 'The fleet is frozen: 1. hub-1: Both say so. (survey, 1970-01-01 00:00:00 UTC)',
     });
   });
-  test('the same is told once, until it is cleared; another is added', () => {
-    const one = suspecting(none, two);
-    expect(withSuspicion(one, { ...two, what: 'Still.', atMs: 9 })).toBe(null);
-    const both = frozenBy(suspecting(one, slashed));
+  test('a repeated suspicion is recorded once until it is cleared, and a different one is added', () => {
+    const one = afterSuspicion(none, two);
+    expect(addSuspicion(one, { ...two, what: 'Still.', atMs: 9 })).toBe(null);
+    const both = findFreeze(afterSuspicion(one, slashed));
     expect(both?.open.map(({ number }) => number)).toEqual([1, 2]);
     expect(both?.sentence).toBe(
       [
@@ -54,44 +54,44 @@ describe('the breaker', () => {
         '2. hub-1: Block 9. (watch home, 1970-01-01 00:00:00 UTC)',
       ].join(' '),
     );
-    expect(frozenBy(suspecting(one, { ...two, validator: hub2 }))?.last).toBe(2);
-    expect(frozenBy(suspecting(cleared(one, 1), two))).toMatchObject({
+    expect(findFreeze(afterSuspicion(one, { ...two, validator: hub2 }))?.last).toBe(2);
+    expect(findFreeze(afterSuspicion(afterClearance(one, 1), two))).toMatchObject({
       last: 2,
       open: [{ number: 2 }],
     });
   });
-  test('a clearance ends what it names, and nothing that came after', () => {
-    const one = suspecting(none, two);
-    expect(frozenBy(cleared(one, 1))).toBe(null);
-    expect(frozenBy(cleared(suspecting(one, slashed), 1))).toMatchObject({
+  test('a clearance clears the suspicions that it names, and no later ones', () => {
+    const one = afterSuspicion(none, two);
+    expect(findFreeze(afterClearance(one, 1))).toBe(null);
+    expect(findFreeze(afterClearance(afterSuspicion(one, slashed), 1))).toMatchObject({
       last: 2,
       open: [{ kind: 'slashed', number: 2 }],
     });
   });
   test.each([
-    ['a clearance of what is not there', { ...cleared(none, 3) }],
-    ['a clearance above the newest', cleared(suspecting(none, two), 2)],
-  ])('%s is frozen, and nothing that a clearance could name', (_, record) => {
-    expect(frozenBy(record)).toMatchObject({ open: [], last: null });
+    ['a clearance of what is not there', { ...afterClearance(none, 3) }],
+    ['a clearance above the newest', afterClearance(afterSuspicion(none, two), 2)],
+  ])('%s is frozen and cannot be cleared', (_, record) => {
+    expect(findFreeze(record)).toMatchObject({ open: [], last: null });
     const [through, last] = [record.clearance?.through ?? 0, record.suspicions?.last ?? 0];
-    expect(frozenBy(record)?.sentence).toBe(
+    expect(findFreeze(record)?.sentence).toBe(
       `The record of the breaker cannot be used: suspicion ${through} was cleared and ${last} is the newest. ` +
         'Baton releases no key until the record can be read.',
     );
   });
-  test('a record whose newest is not the last of those found is none', () => {
+  test('a record whose `last` is not its newest suspicion is invalid', () => {
     const one = { ...two, number: 1 };
     expect(suspicions.safeParse({ last: 1, found: [one] }).success).toBe(true);
     expect(suspicions.safeParse({ last: 2, found: [one] }).success).toBe(false);
     expect(suspicions.safeParse({ last: 1, found: [] }).success).toBe(false);
   });
   test('after a record was lost, a new suspicion is above what was cleared', () => {
-    expect(frozenBy(suspecting(cleared(none, 3), two))).toMatchObject({
+    expect(findFreeze(afterSuspicion(afterClearance(none, 3), two))).toMatchObject({
       last: 4,
       open: [{ number: 4 }],
     });
   });
-  test('no sequence of suspicions and clearances of older ones ends in closed while something is open', () => {
+  test('no sequence of suspicions and clearances closes the breaker while a suspicion is open', () => {
     const step = fc.oneof(
       fc.record({
         validator: fc.constantFrom(v, hub2),
@@ -105,23 +105,24 @@ describe('the breaker', () => {
         const open = new Set<string>();
         for (const one of steps) {
           if (one === 'clear') {
-            const last = frozenBy(record)?.last ?? null;
-            if (last !== null) record = cleared(record, last);
+            const last = findFreeze(record)?.last ?? null;
+            if (last !== null) record = afterClearance(record, last);
             open.clear();
           } else {
-            record = suspecting(record, { ...two, ...one });
+            record = afterSuspicion(record, { ...two, ...one });
             open.add(`${one.kind} ${one.validator}`);
           }
-          expect(frozenBy(record)?.open.length ?? 0).toBe(open.size);
+          expect(findFreeze(record)?.open.length ?? 0).toBe(open.size);
           if (record.suspicions) suspicions.parse(record.suspicions);
           if (record.clearance) clearance.parse(record.clearance);
         }
       }),
     );
   });
-  test('the kept records are bounded', () => {
+  test('the stored lists are bounded', () => {
     let record = none;
-    for (let index = 1; index <= 30; index += 1) record = cleared(suspecting(record, two), index);
+    for (let index = 1; index <= 30; index += 1)
+      record = afterClearance(afterSuspicion(record, two), index);
     expect([
       record.suspicions?.found.length,
       record.clearance?.history.length,
@@ -130,21 +131,21 @@ describe('the breaker', () => {
   });
 });
 
-describe('a term that is taken although the fleet is frozen', () => {
-  const frozen = frozenBy(suspecting(none, two)) ?? expect.fail();
+describe('taking a term while the fleet is frozen', () => {
+  const frozen = findFreeze(afterSuspicion(none, two)) ?? expect.fail();
   test.each([
     ['by a person, where two sign', frozen, v, true, true],
     ['by the watch', frozen, v, false, false],
     ['of another validator', frozen, hub2, true, false],
     [
       'of one that was slashed',
-      frozenBy(suspecting(none, slashed)) ?? expect.fail(),
+      findFreeze(afterSuspicion(none, slashed)) ?? expect.fail(),
       v,
       true,
       false,
     ],
     ['while nobody can read why', { open: [], last: null, sentence: '' }, v, true, false],
   ])('%s', (_, by, validator, byHand, expected) => {
-    expect(fenceOnly(by, { validator, byHand })).toBe(expected);
+    expect(mayFenceWhileFrozen(by, { validator, byHand })).toBe(expected);
   });
 });

@@ -5,73 +5,75 @@ import { oneLine } from '../safety/text.ts';
 import { utcOf } from '../safety/time.ts';
 
 /**
- * The circuit breaker of the fleet. A sign that somebody signs twice may be of a cause that all
- * validators share (this program, a clock, a person), so it freezes every one: no term is taken and
- * no key released until a person has looked. Fencing goes on, and holders go on signing. A person
- * freezes the fleet in the same way, to stop every failover at once.
+ * The fleet's circuit breaker.
  *
- *     suspicions (functions, and people who stop)   1 ── 2 ── 3        frozen: a number above `through`
- *     clearance  (people)                           through ──▲
+ * A sign of double signing may have a cause that all validators share: Baton itself, a clock or an
+ * operator. So it freezes the whole fleet: no term is taken and no key is released until an
+ * operator clears the breaker. Fencing continues, and holders keep signing. An operator can freeze
+ * the fleet in the same way, to stop all failovers.
  *
- * Two items, so that IAM lets functions freeze and never clear. Nothing but a clearance ends a
- * freeze: no time, no later look.
+ *     suspicions (functions, operators)   1 ── 2 ── 3      frozen while a number is above `through`
+ *     clearance  (operators only)    through ──▲
+ *
+ * These are two items, so that IAM can let functions freeze the fleet but never clear it. Only a
+ * clearance ends a freeze. It never expires.
  */
 
 export const suspicionKinds = ['two-signers', 'slashed'] as const;
-const mostKept = 20;
+const maxKept = 20;
 export const longestWhat = 500;
 const number = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER);
-const who = z.string().overwrite(oneLine).min(1).max(2_048);
+const actor = z.string().overwrite(oneLine).min(1).max(2_048);
 
 export const suspicion = z.strictObject({
   number,
   kind: z.enum(suspicionKinds),
   validator: validatorId,
-  /** One sentence. */
+  /** A one-line description. */
   what: z.string().overwrite(oneLine).min(1).max(longestWhat),
-  /** Which function saw it, or the ARN of the person who stopped all failovers. */
-  by: who,
-  /** Wall clock of the recorder, for people only. */
+  /** The function that detected it, or the ARN of the operator who stopped all failovers. */
+  by: actor,
+  /** The recorder's wall clock, for display only. */
   atMs: z.number().int().min(0),
 });
 export type Suspicion = z.infer<typeof suspicion>;
 
 /**
- * A person's stop stands among the suspicions, in the form that every release reads: whichever
- * functions are deployed obey it, also when a stack is rolled back, and every command line can
- * clear it. Its kind and validator are there for those readers; who wrote it tells it apart.
+ * An operator's stop is stored as a suspicion, in a form that every version can read. So the
+ * functions obey it even after a rollback, and every CLI can clear it. `kind` and `validator` exist
+ * only for those readers; `by` identifies it as a stop.
  */
-export const stopBy = (of: {
+export const createOperatorStop = (options: {
   readonly by: string;
   readonly reason: string;
   readonly atMs: number;
 }): NewSuspicion => ({
   kind: 'slashed',
   validator: validatorId.parse('stopped-by-hand'),
-  what: of.reason,
-  by: of.by,
-  atMs: of.atMs,
+  what: options.reason,
+  by: options.by,
+  atMs: options.atMs,
 });
 
-/** Functions go by their names. */
-export const isStop = ({ by }: Pick<Suspicion, 'by'>): boolean => by.startsWith('arn:');
+/** Operators are recorded by ARN, and functions by name. */
+export const isOperatorStop = ({ by }: Pick<Suspicion, 'by'>): boolean => by.startsWith('arn:');
 
-/** `last` is the number of the newest; oldest first, the oldest are left out. */
+/** `last` is the newest number. `found` is oldest first, and old entries are dropped. */
 export const suspicions = z
-  .strictObject({ last: number, found: z.array(suspicion).min(1).max(mostKept) })
+  .strictObject({ last: number, found: z.array(suspicion).min(1).max(maxKept) })
   .refine(({ last, found }) => found.at(-1)?.number === last, 'expected the newest last');
 export type Suspicions = z.infer<typeof suspicions>;
 
-const clear = z.strictObject({
+const clearanceEntry = z.strictObject({
   through: number,
-  by: who,
+  by: actor,
   reason: z.string().overwrite(oneLine).min(1).max(1_000),
   atMs: z.number().int().min(0),
 });
-export type Clear = z.infer<typeof clear>;
+export type ClearanceEntry = z.infer<typeof clearanceEntry>;
 export const clearance = z.strictObject({
   through: number,
-  history: z.array(clear).min(1).max(mostKept),
+  history: z.array(clearanceEntry).min(1).max(maxKept),
 });
 export type Clearance = z.infer<typeof clearance>;
 
@@ -81,75 +83,83 @@ export interface BreakerRecord {
 }
 
 export interface Frozen {
-  /** Those that nobody has cleared; none when the record contradicts itself or cannot be read. */
+  /**
+   * The suspicions that have not been cleared. Empty if the record is inconsistent or unreadable.
+   */
   readonly open: readonly Suspicion[];
-  /** What a clearance must name; null when there is nothing that it could. */
+  /** The number that a clearance must name, or null if the record cannot be cleared. */
   readonly last: number | null;
   readonly sentence: string;
 }
 
-export const whileFrozen = 'No failover starts and no key is released. Holders keep signing.';
+export const frozenEffectMessage =
+  'No failover starts and no key is released. Holders keep signing.';
 
-const restore = 'Baton releases no key until the record can be read.';
-export const unreadable = (why: string): Frozen => ({
+const unreadableEffect = 'Baton releases no key until the record can be read.';
+export const freezeAsUnreadable = (reason: string): Frozen => ({
   open: [],
   last: null,
-  sentence: `The record of the breaker cannot be used: ${why}. ${restore}`,
+  sentence: `The record of the breaker cannot be used: ${reason}. ${unreadableEffect}`,
 });
 
-/** Whether the fleet is frozen, and by what; null when it is not. */
-export const frozenBy = ({
-  suspicions: found,
+/** Returns what freezes the fleet, or null if it is not frozen. */
+export const findFreeze = ({
+  suspicions: recorded,
   clearance: cleared,
 }: BreakerRecord): Frozen | null => {
   const through = cleared?.through ?? 0;
-  const last = found?.last ?? 0;
+  const last = recorded?.last ?? 0;
   if (last < through) {
-    return unreadable(`suspicion ${through} was cleared and ${last} is the newest`);
+    return freezeAsUnreadable(`suspicion ${through} was cleared and ${last} is the newest`);
   }
-  if (!found || last === through) return null;
-  const open = found.found.filter((one) => one.number > through);
-  const suspected = open.filter((one) => !isStop(one));
-  const told = suspected.map(
-    ({ number: n, validator, what, by, atMs }) =>
-      `${n}. ${validator}: ${what} (${by}, ${utcOf(atMs)})`,
+  if (!recorded || last === through) return null;
+  const open = recorded.found.filter((entry) => entry.number > through);
+  const suspected = open.filter((entry) => !isOperatorStop(entry));
+  const descriptions = suspected.map(
+    ({ number: position, validator, what, by, atMs }) =>
+      `${position}. ${validator}: ${what} (${by}, ${utcOf(atMs)})`,
   );
   const stops = open
-    .filter(isStop)
+    .filter(isOperatorStop)
     .map(({ what, by, atMs }) => `${personOf(by)} stopped all failovers (${utcOf(atMs)}): ${what}`);
-  const frozen = suspected.length > 0 ? [`The fleet is frozen: ${told.join(' ')}`] : [];
+  const frozen = suspected.length > 0 ? [`The fleet is frozen: ${descriptions.join(' ')}`] : [];
   return { open, last, sentence: [...frozen, ...stops].join(' ') };
 };
 
-/** What a function saw. */
 export type NewSuspicion = Omit<Suspicion, 'number'>;
 
-/** The record with it added; null when the same is open already: one cause is told once. */
-export const withSuspicion = (record: BreakerRecord, seen: NewSuspicion): Suspicions | null => {
-  const isSame = (one: Suspicion): boolean =>
-    one.kind === seen.kind && one.validator === seen.validator && isStop(one) === isStop(seen);
-  if (frozenBy(record)?.open.some(isSame)) return null;
-  // Above what was ever cleared, whatever became of the record before.
+/**
+ * Returns the suspicions with this one added, or null if an equivalent one is already open, so that
+ * each cause is reported once.
+ */
+export const addSuspicion = (record: BreakerRecord, added: NewSuspicion): Suspicions | null => {
+  const isSame = (existing: Suspicion): boolean =>
+    existing.kind === added.kind &&
+    existing.validator === added.validator &&
+    isOperatorStop(existing) === isOperatorStop(added);
+  if (findFreeze(record)?.open.some(isSame)) return null;
+  // Stay above every cleared number, even if the suspicions item was lost.
   const next = Math.max(record.suspicions?.last ?? 0, record.clearance?.through ?? 0) + 1;
   return {
     last: next,
-    found: [...(record.suspicions?.found ?? []), { ...seen, number: next }].slice(-mostKept),
+    found: [...(record.suspicions?.found ?? []), { ...added, number: next }].slice(-maxKept),
   };
 };
 
-export const withClear = (record: BreakerRecord, one: Clear): Clearance => ({
-  through: one.through,
-  history: [...(record.clearance?.history ?? []), one].slice(-mostKept),
+export const addClearance = (record: BreakerRecord, entry: ClearanceEntry): Clearance => ({
+  through: entry.through,
+  history: [...(record.clearance?.history ?? []), entry].slice(-maxKept),
 });
 
 /**
- * Whether a person may take a term of this validator although the fleet is frozen: where two sign,
- * what must happen is that one is fenced. ReleaseKey knows no such exception, so nobody signs
- * afterwards.
+ * True if an operator may take a term of this validator although the fleet is frozen: if two nodes
+ * sign, one must be fenced. ReleaseKey makes no such exception, so no node signs afterwards.
  */
-export const fenceOnly = (
+export const mayFenceWhileFrozen = (
   frozen: Frozen,
-  of: { readonly validator: ValidatorId; readonly byHand: boolean },
+  options: { readonly validator: ValidatorId; readonly byHand: boolean },
 ): boolean =>
-  of.byHand &&
-  frozen.open.some(({ kind, validator }) => kind === 'two-signers' && validator === of.validator);
+  options.byHand &&
+  frozen.open.some(
+    ({ kind, validator }) => kind === 'two-signers' && validator === options.validator,
+  );

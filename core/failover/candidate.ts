@@ -5,150 +5,170 @@ import { dutyOf } from '../safety/watermark.ts';
 import type { AssessInput } from './assess-input.ts';
 import {
   adviseFailBack,
-  loweringOf,
+  planLowering,
   type FailBackAdvice,
-  type LoweredFloor,
+  type LoweredWatermark,
 } from './lower-floor.ts';
-import { bounded, judge, refuse, type JudgedPrecondition, type Refusal } from './precondition.ts';
+import {
+  truncateField,
+  toResult,
+  refuse,
+  type PreconditionResult,
+  type Refusal,
+} from './precondition.ts';
 import { firstWhy, judgeStandby } from './standby.ts';
 
-/** Who signs in the next term: the best standby, or the holder from a lower floor. */
+/** Who signs in the next term: the best standby, or the holder with a lower starting watermark. */
 
 export interface Choice {
-  readonly judged: readonly JudgedPrecondition[];
-  /** Who would take over; null when nobody can. */
+  readonly results: readonly PreconditionResult[];
+  /** The node that would take over, or null if none can. */
   readonly candidate: NodeId | null;
-  /** The floor that falls, where nothing moves. */
-  readonly lower?: LoweredFloor;
+  /** Set if the starting watermark is lowered instead of moving the key. */
+  readonly lower?: LoweredWatermark;
 }
 
-const nobody = (name: string, seen: string, required: string, refusal: Refusal): Choice => ({
-  judged: [judge(name, seen, required, refusal)],
+const noCandidate = (name: string, seen: string, required: string, refusal: Refusal): Choice => ({
+  results: [toResult(name, seen, required, refusal)],
   candidate: null,
 });
 
-/** Who takes over, and the preconditions of each who could. */
-export const chooseCandidate = (of: AssessInput, lease: Lease): Choice => {
-  const { config, request } = of;
+/**
+ * Chooses the node that takes over, and lists the preconditions of every node that was considered.
+ */
+export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
+  const { config, request } = input;
   const { to, onward } = request;
-  const status = `baton status ${config.id}`;
-  // An upgrade across several releases goes through a switchover, which a person asks for.
+  const statusCommand = `baton status ${config.id}`;
+  // An upgrade across several releases uses an operator's switchover, so builds need not be
+  // compatible then.
   const isUpgrade = request.kind === 'switchover' && request.cause.kind === 'operator';
-  const build = isUpgrade || onward ? undefined : of.reports[lease.holder]?.build;
-  // It signs nothing in this term any more: only a new one brings it back, and nobody else gets the
-  // key by that.
-  const anew = (of.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
-  if (to === lease.holder && !anew) {
-    return nobody(
+  const build = isUpgrade || onward ? undefined : input.reports[lease.holder]?.build;
+  // A holder that has relinquished this term can sign again only in a new one. That gives the key
+  // to no other node.
+  const holderNeedsNewTerm = (input.reports[lease.holder]?.relinquished?.term ?? 0) >= lease.term;
+  if (to === lease.holder && !holderNeedsNewTerm) {
+    return noCandidate(
       'candidate',
       to,
       'not the recorded active',
       refuse(
         'CandidateIsHolder',
         `${nodeName(config, to)} is the recorded active already.`,
-        status,
+        statusCommand,
       ),
     );
   }
   const standbyIds = config.nodes.map(({ id }) => id).filter((id) => id !== lease.holder);
-  const alone = standbyIds.length === 0 && anew ? [lease.holder] : standbyIds;
-  const untried = alone.filter((id) => !onward?.tried.includes(id));
+  const eligible = standbyIds.length === 0 && holderNeedsNewTerm ? [lease.holder] : standbyIds;
+  const untried = eligible.filter((id) => !onward?.tried.includes(id));
   if (onward && untried.length === 0) {
-    return nobody(
+    return noCandidate(
       'candidate',
       'all were tried',
       'one that was not tried',
-      refuse('NoCandidate', 'Every node has had the key once.', status),
+      refuse('NoCandidate', 'Every node has had the key once.', statusCommand),
     );
   }
-  const wanted =
+  const considered =
     to === undefined ? untried : config.nodes.map(({ id }) => id).filter((id) => id === to);
-  if (wanted.length === 0 && to !== undefined) {
-    return nobody(
+  if (considered.length === 0 && to !== undefined) {
+    return noCandidate(
       'candidate',
       to,
       'a node of the validator',
-      refuse('NoCandidate', `${to} is not a node of ${config.id}.`, status),
+      refuse('NoCandidate', `${to} is not a node of ${config.id}.`, statusCommand),
     );
   }
-  if (wanted.length === 0) {
-    const none = refuse(
+  if (considered.length === 0) {
+    const refusal = refuse(
       'NoCandidate',
       `${config.id} has no standby.`,
       'Add a node to validators.yaml and apply it.',
     );
-    return nobody('candidate', 'no standby', 'a standby', none);
+    return noCandidate('candidate', 'no standby', 'a standby', refusal);
   }
-  const standbys = wanted.map((node) => {
+  const standbys = considered.map((node) => {
     const preconditions = judgeStandby({
       config,
       node,
-      report: of.reports[node],
-      head: of.head,
+      report: input.reports[node],
+      head: input.head,
       build,
-      silent: of.silent.includes(node),
-      quarantined: of.quarantined.includes(node),
+      silent: input.silent.includes(node),
+      quarantined: input.quarantined.includes(node),
       anew: node === lease.holder,
     });
     return {
       node,
       preconditions,
       reason: firstWhy(preconditions),
-      rank: node === onward?.first ? -Infinity : (of.reports[node]?.height ?? 0),
+      rank: node === onward?.first ? -Infinity : (input.reports[node]?.height ?? 0),
     };
   });
   const [best] = standbys.filter(({ reason }) => reason === null).sort((a, b) => b.rank - a.rank);
   const reasons = standbys
     .map(({ node, reason }) => `${nodeName(config, node)}: ${reason}`)
     .join('; ');
-  const unready =
+  const notReadyMessage =
     to === undefined
       ? `No standby is ready: ${reasons}.`
       : `${nodeName(config, to)} is not ready: ${standbys.map(({ reason }) => reason).join()}.`;
-  const shown = standbys.flatMap(({ node, preconditions }) =>
-    preconditions.map(({ gate, seen, required, why }): JudgedPrecondition => {
+  const standbyResults = standbys.flatMap(({ node, preconditions }) =>
+    preconditions.map(({ gate, seen, required, why }): PreconditionResult => {
       const verdict = why === null ? 'open' : 'closed';
       return {
-        precondition: { gate, node, seen: bounded(seen), required, verdict },
+        precondition: { gate, node, seen: truncateField(seen), required, verdict },
         refusal: null,
       };
     }),
   );
-  const chosen = judge(
+  const chosen = toResult(
     'candidate',
     best?.node ?? 'none is ready',
     'one that is ready',
-    best ? null : refuse('CandidateNotReady', unready, status),
+    best ? null : refuse('CandidateNotReady', notReadyMessage, statusCommand),
   );
-  return { judged: [...shown, chosen], candidate: best?.node ?? null };
+  return { results: [...standbyResults, chosen], candidate: best?.node ?? null };
 };
 
 /**
- * The holder itself goes on, from a lower floor: asked for by a person, and only where that floor
- * is what keeps it silent.
+ * Lets the holder continue with a lower starting watermark. Only an operator may request this, and
+ * only if that watermark is what keeps the holder from signing.
  */
-export const judgeLowering = (of: AssessInput, lease: Lease): Choice => {
-  const { config, awaited = null, head, waitsFor = null, request } = of;
-  const status = `baton status ${config.id}`;
+export const checkLowering = (input: AssessInput, lease: Lease): Choice => {
+  const { config, awaited = null, head, waitsFor = null, request } = input;
+  const statusCommand = `baton status ${config.id}`;
   const required = 'below the duty that the chain waits for';
-  const input = { lease, awaited, head, reports: of.reports, earlierVotes: of.earlierVotes };
-  const found = loweringOf(input);
-  const stays = (why: string, advice: FailBackAdvice | null = null): Choice => {
-    const message = `The floor of ${config.id} stays: ${why}.${advice ? ` ${advice.message}` : ''}`;
-    return nobody('floor', why, required, refuse('FloorStays', message, advice?.command ?? status));
+  const loweringInput = {
+    lease,
+    awaited,
+    head,
+    reports: input.reports,
+    earlierVotes: input.earlierVotes,
   };
-  if (request.cause.kind !== 'operator') return stays('only a person may ask for this');
-  // What is known of the vote before is told by the release alone.
+  const lowering = planLowering(loweringInput);
+  const refuseLowering = (reason: string, advice: FailBackAdvice | null = null): Choice => {
+    const message = `The floor of ${config.id} stays: ${reason}.${advice ? ` ${advice.message}` : ''}`;
+    return noCandidate(
+      'floor',
+      reason,
+      required,
+      refuse('FloorStays', message, advice?.command ?? statusCommand),
+    );
+  };
+  if (request.cause.kind !== 'operator') return refuseLowering('only a person may ask for this');
+  // The previous holder's last vote is known only after a release.
   if (lease.phase !== 'HELD' && lease.phase !== 'RELEASED') {
-    return stays(`term ${lease.term} is ${lease.phase}; fail over first`);
+    return refuseLowering(`term ${lease.term} is ${lease.phase}; fail over first`);
   }
   if (waitsFor !== 'validator') {
-    return stays('the vantages do not show a halted chain that waits for this validator');
+    return refuseLowering('the vantages do not show a halted chain that waits for this validator');
   }
-  if ('why' in found) return stays(found.why, adviseFailBack(config, input));
+  if ('why' in lowering) return refuseLowering(lowering.why, adviseFailBack(config, loweringInput));
   return {
-    judged: [judge('floor', dutyOf(found.lower.from), required, null)],
+    results: [toResult('floor', dutyOf(lowering.lower.from), required, null)],
     candidate: lease.holder,
-    lower: found.lower,
+    lower: lowering.lower,
   };
 };

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { coolDownAfter } from './preconditions.ts';
 
-test('the time to cool down doubles with each failover of a day, up to a day', () => {
+test('the cool-down doubles with each failover within a day, up to a day', () => {
   expect([0, 1, 2, 3, 4, 20, 100].map((count) => coolDownAfter(600_000, count))).toEqual([
     600_000, 600_000, 1_200_000, 2_400_000, 4_800_000, 86_400_000, 86_400_000,
   ]);

@@ -2,18 +2,18 @@ import { BatonError } from '../errors.ts';
 import { executionName, type ExecutionName, type Term, type ValidatorId } from '../safety/ids.ts';
 
 /**
- * Name of an execution: the same for the same validator, term and episode, so that a second start
- * of it is refused by the workflow service.
- * @throws BatonError InputInvalid when the episode does not fit.
+ * The execution name is derived from the validator, term and episode, so that Step Functions
+ * refuses a duplicate start.
+ * @throws BatonError InputInvalid if the episode does not fit.
  */
-export const failoverName = (of: {
+export const failoverName = (options: {
   validator: ValidatorId;
   term: Term;
   episode: string;
 }): ExecutionName => {
-  const name = `${of.validator}.t${of.term}.${of.episode}`;
-  const found = executionName.safeParse(name);
-  if (!found.success) {
+  const name = `${options.validator}.t${options.term}.${options.episode}`;
+  const parsed = executionName.safeParse(name);
+  if (!parsed.success) {
     throw new BatonError(
       'InputInvalid',
       `execution name ${name} is not valid: expected 1–80 of A–Z, a–z, 0–9, _, . and -`,
@@ -23,28 +23,35 @@ export const failoverName = (of: {
       },
     );
   }
-  return found.data;
+  return parsed.data;
 };
-
-/** `there` and `back` are started by the schedule, `real` by a person who does both at once. */
-export type DrillWay = 'there' | 'back' | 'real';
 
 /**
- * Name of a drill: what is done to practise, so that history, report and the circuit breaker can
- * tell it from what had to be done.
+ * The schedule starts `there` and `back`. An operator starts `real`, which does both legs in a row.
  */
-export const drillName = (of: {
+export type DrillLeg = 'there' | 'back' | 'real';
+
+/**
+ * Drills have recognizable names, so that the history, reports and the circuit breaker can
+ * distinguish them from real failovers.
+ */
+export const drillName = (options: {
   validator: ValidatorId;
   term: Term;
-  way: DrillWay;
-  mark: string;
+  way: DrillLeg;
+  suffix: string;
 }): ExecutionName =>
-  failoverName({ validator: of.validator, term: of.term, episode: `drill-${of.way}-${of.mark}` });
+  failoverName({
+    validator: options.validator,
+    term: options.term,
+    episode: `drill-${options.way}-${options.suffix}`,
+  });
 
-/** True for the name of a drill, of this way or of any. */
-export const isDrill = (execution: string, way?: DrillWay): boolean => {
-  const found = /^[a-z0-9-]+\.t\d+\.drill-(there|back|real)-/.exec(execution)?.[1];
-  return found !== undefined && (way === undefined || way === found);
+/** True if the execution is a drill, optionally of the given leg. */
+export const isDrill = (execution: string, way?: DrillLeg): boolean => {
+  const actualWay = /^[a-z0-9-]+\.t\d+\.drill-(there|back|real)-/.exec(execution)?.[1];
+  return actualWay !== undefined && (way === undefined || way === actualWay);
 };
 
-export const validatorOf = (execution: string): string => execution.replace(/\.t\d+\..*$/, '');
+export const parseValidatorFromExecution = (execution: string): string =>
+  execution.replace(/\.t\d+\..*$/, '');

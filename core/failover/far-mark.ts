@@ -1,12 +1,18 @@
 import { heightOf, type DutyNumbering, type Watermark } from '../safety/watermark.ts';
 
-/** A floor never falls, so one that lies far above the head would keep the validator silent. */
+/**
+ * A starting watermark never falls, so one that is far above the head would keep the validator from
+ * signing.
+ */
 
-/** What a signer has signed may be ahead of what vantages show; not by so much. */
-export const farAhead = 500;
+/** A signer may be ahead of what the vantages show, but not by this much. */
+export const maxLeadOverHead = 500;
 
-/** The height or slot that the chain must have passed before anything is signed. */
-export const reachOf = (mark: Watermark, duty: DutyNumbering): number =>
-  mark.kind === 'eip3076' && duty.kind === 'eip3076'
-    ? Math.max(mark.slot, (Math.max(mark.source, mark.target) - 1) * duty.slotsPerEpoch)
-    : heightOf(mark);
+/** The height or slot that the chain must pass before anything can be signed. */
+export const getBlockedUntilHeight = (watermark: Watermark, numbering: DutyNumbering): number =>
+  watermark.kind === 'eip3076' && numbering.kind === 'eip3076'
+    ? Math.max(
+        watermark.slot,
+        (Math.max(watermark.source, watermark.target) - 1) * numbering.slotsPerEpoch,
+      )
+    : heightOf(watermark);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { evidenceOf, sentenceIn, signingAfterMs, type WorkflowEvent } from './history.ts';
+import { evidenceOf, parseOutputMessage, signingAfterMs, type WorkflowEvent } from './history.ts';
 
 const exit = (
   state: string,
@@ -13,10 +13,10 @@ const exit = (
   atMs,
   output: typeof output === 'string' ? output : JSON.stringify(output),
 });
-const begun: WorkflowEvent = { id: 1, type: 'ExecutionStarted', atMs: 1_000 };
+const startEvent: WorkflowEvent = { id: 1, type: 'ExecutionStarted', atMs: 1_000 };
 
-describe('what proved the fence', () => {
-  test('is what the last pass of Fence gave that ended it', () => {
+describe('the kind of evidence', () => {
+  test('comes from the last successful run of Fence', () => {
     expect(
       evidenceOf([
         exit('Fence', 1, { state: 'pending' }),
@@ -38,17 +38,17 @@ describe('what proved the fence', () => {
     ['an evidence that is none', [exit('Fence', 1, { state: 'fenced', kind: 'guessed' })]],
     ['half an output', [exit('Fence', 1, '{"state":"fenced"')]],
     ['no output', [{ id: 1, type: 'TaskStateExited', state: 'Fence', atMs: 1 }]],
-  ])('%s tells none', (_, events) => {
+  ])('is null for %s', (_, events) => {
     expect(evidenceOf(events)).toBe(null);
   });
 });
 
-describe('from start to signature', () => {
+describe('the time from start to signature', () => {
   const seen = exit('Verify', 6_500, { state: 'signing' });
-  test('is until Verify first saw it', () => {
+  test('ends when Verify first saw the signature', () => {
     expect(
       signingAfterMs([
-        begun,
+        startEvent,
         exit('Verify', 3_000, { state: 'pending' }),
         seen,
         exit('Verify', 9_000, { state: 'signing' }),
@@ -57,11 +57,14 @@ describe('from start to signature', () => {
   });
   test.each<[string, WorkflowEvent[]]>([
     ['nothing', []],
-    ['a pass that did not see it', [begun, exit('Verify', 3_000, { state: 'pending' })]],
-    ['another state', [begun, exit('Verified', 3_000, { state: 'signing' })]],
-    ['another event', [begun, exit('Verify', 3_000, { state: 'signing' }, 'TaskStateEntered')]],
-    ['no output', [begun, { id: 2, type: 'TaskStateExited', state: 'Verify', atMs: 2 }]],
-  ])('%s tells none', (_, events) => {
+    ['a pass that did not see it', [startEvent, exit('Verify', 3_000, { state: 'pending' })]],
+    ['another state', [startEvent, exit('Verified', 3_000, { state: 'signing' })]],
+    [
+      'another event',
+      [startEvent, exit('Verify', 3_000, { state: 'signing' }, 'TaskStateEntered')],
+    ],
+    ['no output', [startEvent, { id: 2, type: 'TaskStateExited', state: 'Verify', atMs: 2 }]],
+  ])('is null for %s', (_, events) => {
     expect(signingAfterMs(events)).toBe(null);
   });
 });
@@ -71,6 +74,6 @@ test.each<[string, string | undefined, string | undefined]>([
   ['no sentence', '{"state":"signing"}', undefined],
   ['half an output', '{"sentence":"It', undefined],
   ['no output', undefined, undefined],
-])('%s', (_, output, sentence) => {
-  expect(sentenceIn(output)).toBe(sentence);
+])('%s', (_, output, message) => {
+  expect(parseOutputMessage(output)).toBe(message);
 });

@@ -3,20 +3,20 @@ import { jsonBy } from '../parse.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { oneLine } from '../safety/text.ts';
 
-/** What the history of an execution says. Times are of the workflow service alone. */
+/** Reads an execution's history. All times come from Step Functions. */
 
 export interface Execution {
   readonly status: string;
   readonly error?: string;
   readonly cause?: string;
   readonly sentence?: string;
-  /** By the clock of the workflow service, like `stoppedMs`. */
+  /** On the clock of Step Functions, like `stoppedMs`. */
   readonly startedMs?: number;
   readonly stoppedMs?: number;
 }
 
-/** One event, with only the parts that people are told. */
-export interface ToldEvent {
+/** A history event, reduced to the parts that operators are shown. */
+export interface HistoryEvent {
   readonly type: string;
   readonly atMs: number;
   readonly state?: string;
@@ -25,45 +25,47 @@ export interface ToldEvent {
   readonly cause?: string;
 }
 
-export interface WorkflowEvent extends ToldEvent {
+export interface WorkflowEvent extends HistoryEvent {
   readonly id: number;
 }
 
-const withSentence = z.object({ sentence: z.string().overwrite(oneLine) });
+const outputWithMessage = z.object({ sentence: z.string().overwrite(oneLine) });
 const fenced = z.looseObject({ state: z.literal('fenced'), kind: z.enum(evidenceKinds) });
 const signing = z.looseObject({ state: z.literal('signing') });
 
-/** What an output says in words; undefined when it says nothing. */
-export const sentenceIn = (output: string | undefined): string | undefined =>
-  jsonBy(withSentence, output)?.sentence;
+/** The `sentence` in a state's output, if it has one. */
+export const parseOutputMessage = (output: string | undefined): string | undefined =>
+  jsonBy(outputWithMessage, output)?.sentence;
 
-/** Each time that this state was left. */
-export const exitsOf = <E extends ToldEvent>(events: readonly E[], state: string): readonly E[] =>
+export const findStateExits = <E extends HistoryEvent>(
+  events: readonly E[],
+  state: string,
+): readonly E[] =>
   events.filter((event) => event.state === state && event.type.endsWith('StateExited'));
 
-/** Each pass of Fence that ended it, with what proved it. */
-export const fencedIn = (
-  events: readonly ToldEvent[],
+/** Each run of Fence that ended with a proof, and the kind of evidence. */
+export const findFenceProofs = (
+  events: readonly HistoryEvent[],
 ): readonly { readonly kind: EvidenceKind; readonly atMs: number }[] =>
-  exitsOf(events, 'Fence').flatMap(({ output, atMs }) => {
-    const found = jsonBy(fenced, output);
-    return found ? [{ kind: found.kind, atMs }] : [];
+  findStateExits(events, 'Fence').flatMap(({ output, atMs }) => {
+    const parsed = jsonBy(fenced, output);
+    return parsed ? [{ kind: parsed.kind, atMs }] : [];
   });
 
-/** The pass of Verify that first saw the new holder's signature. */
-export const signedIn = (events: readonly ToldEvent[]): ToldEvent | undefined =>
-  exitsOf(events, 'Verify').find(({ output }) => jsonBy(signing, output) !== undefined);
+/** The run of Verify that first saw the new holder's signature. */
+export const findFirstSignature = (events: readonly HistoryEvent[]): HistoryEvent | undefined =>
+  findStateExits(events, 'Verify').find(({ output }) => jsonBy(signing, output) !== undefined);
 
-/** What proved the fence: what the last pass of Fence gave that ended it. */
-export const evidenceOf = (events: readonly ToldEvent[]): EvidenceKind | null =>
-  fencedIn(events).at(-1)?.kind ?? null;
+/** The kind of evidence in the last successful Fence. */
+export const evidenceOf = (events: readonly HistoryEvent[]): EvidenceKind | null =>
+  findFenceProofs(events).at(-1)?.kind ?? null;
 
 /**
- * From the start of the execution until Verify saw the new holder's signature; null when it never
- * did.
+ * The time from the start of the execution until Verify saw the new holder's signature, or null if
+ * it never did.
  */
-export const signingAfterMs = (events: readonly ToldEvent[]): number | null => {
+export const signingAfterMs = (events: readonly HistoryEvent[]): number | null => {
   const [first] = events;
-  const seen = signedIn(events);
-  return first === undefined || seen === undefined ? null : seen.atMs - first.atMs;
+  const signed = findFirstSignature(events);
+  return first === undefined || signed === undefined ? null : signed.atMs - first.atMs;
 };

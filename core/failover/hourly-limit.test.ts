@@ -4,28 +4,28 @@ import { run } from '../../test/support/core.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
 import {
-  failovers,
+  formatFailoverCount,
   hourMs,
   liftedUntil,
-  mostRefused,
-  startedNow,
-  withStarts,
-  withTelling,
-  withoutStart,
-  withoutTelling,
+  maxRefused,
+  listRecentStarts,
+  countStarts,
+  markNotified,
+  uncountStart,
+  unmarkNotified,
   type Starts,
 } from './hourly-limit.ts';
 
-const at = (nowMs: number, most = 2) => ({ most, nowMs: epochMs(nowMs) });
+const at = (nowMs: number, limit = 2) => ({ most: limit, nowMs: epochMs(nowMs) });
 const begin = 10 * hourMs;
 const names = (count: number): ExecutionName[] =>
   Array.from({ length: count }, (_, index) => run(`run-${index}`));
 const started = (record: Starts | undefined): string[] =>
   (record?.started ?? []).map(({ execution }) => execution);
 
-describe('the places of an hour', () => {
-  test('go to the first who ask, each once', () => {
-    const { places, next } = withStarts(
+describe('the slots of an hour', () => {
+  test('go to the first requests, and each execution counts once', () => {
+    const { slots: places, next } = countStarts(
       undefined,
       [run('a'), run('a'), run('b'), run('c')],
       at(begin),
@@ -39,68 +39,68 @@ describe('the places of an hour', () => {
         { execution: 'b', atMs: begin },
       ],
     });
-    const again = withStarts(next ?? undefined, [run('b'), run('c')], at(begin + 5));
-    expect([...again.places.values()]).toEqual([{ execution: 'b', atMs: begin, isNew: false }]);
+    const again = countStarts(next ?? undefined, [run('b'), run('c')], at(begin + 5));
+    expect([...again.slots.values()]).toEqual([{ execution: 'b', atMs: begin, isNew: false }]);
     expect(again.next).toBe(null);
-    const roomier = withStarts(next ?? undefined, [run('b'), run('c')], at(begin + 5, 3));
-    expect([...roomier.places.values()]).toEqual([
+    const roomier = countStarts(next ?? undefined, [run('b'), run('c')], at(begin + 5, 3));
+    expect([...roomier.slots.values()]).toEqual([
       { execution: 'b', atMs: begin, isNew: false },
       { execution: 'c', atMs: begin + 5, isNew: true },
     ]);
     expect(started(roomier.next ?? undefined)).toEqual(['a', 'b', 'c']);
   });
-  test('are free again after an hour, to the millisecond, and for a clock that was wrong by more than that', () => {
-    const record = withStarts(undefined, names(2), at(begin)).next ?? undefined;
-    expect(withStarts(record, [run('late')], at(begin + hourMs - 1)).next).toBe(null);
+  test('are free again after exactly an hour, or if the clock was wrong by more than that', () => {
+    const record = countStarts(undefined, names(2), at(begin)).next ?? undefined;
+    expect(countStarts(record, [run('late')], at(begin + hourMs - 1)).next).toBe(null);
     expect(
-      started(withStarts(record, [run('late')], at(begin + hourMs)).next ?? undefined),
+      started(countStarts(record, [run('late')], at(begin + hourMs)).next ?? undefined),
     ).toEqual(['late']);
     expect(
-      started(withStarts(record, [run('late')], at(begin - hourMs)).next ?? undefined),
+      started(countStarts(record, [run('late')], at(begin - hourMs)).next ?? undefined),
     ).toEqual(['late']);
   });
-  test('are given back by what was refused; what called a person stays known, and no more than twenty do', () => {
-    const record = withStarts(undefined, names(2), at(begin)).next ?? undefined;
-    const quiet = withoutStart(record, { execution: run('run-0'), calls: false }, at(begin));
+  test('are freed by a refusal, and up to twenty refusals that alerted an operator stay recorded', () => {
+    const record = countStarts(undefined, names(2), at(begin)).next ?? undefined;
+    const quiet = uncountStart(record, { execution: run('run-0'), alerted: false }, at(begin));
     expect(quiet).toMatchObject({ version: 2, started: [{ execution: 'run-1' }] });
-    expect(withoutStart(record, { execution: run('other'), calls: false }, at(begin))).toBe(null);
+    expect(uncountStart(record, { execution: run('other'), alerted: false }, at(begin))).toBe(null);
     let loud = record;
-    for (const [index, execution] of names(mostRefused).entries()) {
+    for (const [index, execution] of names(maxRefused).entries()) {
       expect(
-        withStarts(loud, [run('new')], at(begin)).places.has(run('new')),
+        countStarts(loud, [run('new')], at(begin)).slots.has(run('new')),
         `${index} were refused`,
       ).toBe(index > 0);
-      loud = withStarts(loud, [execution], at(begin)).next ?? loud;
-      loud = withoutStart(loud, { execution, calls: true }, at(begin)) ?? loud;
+      loud = countStarts(loud, [execution], at(begin)).next ?? loud;
+      loud = uncountStart(loud, { execution, alerted: true }, at(begin)) ?? loud;
     }
-    expect(startedNow(loud, epochMs(begin)).filter(({ refused }) => refused)).toHaveLength(
-      mostRefused,
+    expect(listRecentStarts(loud, epochMs(begin)).filter(({ refused }) => refused)).toHaveLength(
+      maxRefused,
     );
-    expect(withStarts(loud, [run('new')], at(begin)).next).toBe(null);
+    expect(countStarts(loud, [run('new')], at(begin)).next).toBe(null);
   });
-  test('are never more than allowed within any hour, whatever is asked and when', () => {
-    const ask = fc.record({
+  test('never exceed the limit within any hour, for any sequence of requests', () => {
+    const request = fc.record({
       afterMs: fc.integer({ min: 0, max: hourMs }),
       count: fc.integer({ min: 1, max: 4 }),
     });
     fc.assert(
       fc.property(
-        fc.array(ask, { maxLength: 20 }),
+        fc.array(request, { maxLength: 20 }),
         fc.integer({ min: 1, max: 5 }),
-        (asks, most) => {
+        (requests, limit) => {
           let [nowMs, record, number] = [begin, undefined as Starts | undefined, 0];
           const all: number[] = [];
-          for (const { afterMs, count } of asks) {
+          for (const { afterMs, count } of requests) {
             nowMs += afterMs;
             const wanted = Array.from({ length: count }, () => run(`run-${(number += 1)}`));
-            const found = withStarts(record, wanted, at(nowMs, most));
+            const found = countStarts(record, wanted, at(nowMs, limit));
             record = found.next ?? record;
-            all.push(...[...found.places.values()].map(({ atMs }) => atMs));
+            all.push(...[...found.slots.values()].map(({ atMs }) => atMs));
           }
           for (const fromMs of all) {
             expect(
               all.filter((atMs) => atMs >= fromMs && atMs - fromMs < hourMs).length,
-            ).toBeLessThanOrEqual(most);
+            ).toBeLessThanOrEqual(limit);
           }
         },
       ),
@@ -115,38 +115,38 @@ test('a limit is lifted for an hour', () => {
   expect(liftedUntil(undefined, epochMs(begin))).toBe(null);
 });
 
-test('people are told once an hour of each thing that holds something back', () => {
-  const first = withTelling(undefined, { id: 'one', by: 'freeze' }, at(begin)) ?? undefined;
+test('operators are notified once an hour for each cause', () => {
+  const first = markNotified(undefined, { id: 'one', by: 'freeze' }, at(begin)) ?? undefined;
   expect(first).toMatchObject({ told: { id: 'one', by: 'freeze', atMs: begin } });
-  expect(withTelling(first, { id: 'two', by: 'freeze' }, at(begin + hourMs - 1))).toBe(null);
-  expect(withTelling(first, { id: 'two', by: 'limit' }, at(begin + 1))).toMatchObject({
+  expect(markNotified(first, { id: 'two', by: 'freeze' }, at(begin + hourMs - 1))).toBe(null);
+  expect(markNotified(first, { id: 'two', by: 'limit' }, at(begin + 1))).toMatchObject({
     told: { id: 'two', by: 'limit' },
   });
-  expect(withTelling(first, { id: 'two', by: 'freeze' }, at(begin + hourMs))).toMatchObject({
+  expect(markNotified(first, { id: 'two', by: 'freeze' }, at(begin + hourMs))).toMatchObject({
     told: { id: 'two' },
   });
-  expect(withoutTelling(first, { id: 'two', by: 'freeze' }, at(begin))).toBe(null);
-  expect(withoutTelling(first, { id: 'one', by: 'freeze' }, at(begin))).toEqual({
+  expect(unmarkNotified(first, { id: 'two', by: 'freeze' }, at(begin))).toBe(null);
+  expect(unmarkNotified(first, { id: 'one', by: 'freeze' }, at(begin))).toEqual({
     version: 2,
     most: 2,
     started: [],
   });
 });
 
-test('what people were told and what has started are kept beside each other', () => {
+test('notifications and starts do not overwrite each other', () => {
   const one = { id: 'one', by: 'limit' } as const;
-  const counted = withStarts(undefined, [run('a')], at(begin)).next ?? undefined;
+  const counted = countStarts(undefined, [run('a')], at(begin)).next ?? undefined;
   for (const record of [undefined, counted]) {
-    expect(withoutTelling(record, one, at(begin))).toBe(null);
+    expect(unmarkNotified(record, one, at(begin))).toBe(null);
   }
-  const told = withTelling(counted, one, at(begin)) ?? undefined;
-  expect(started(told)).toEqual(['a']);
-  expect(withStarts(told, [run('b')], at(begin)).next).toMatchObject({
+  const notified = markNotified(counted, one, at(begin)) ?? undefined;
+  expect(started(notified)).toEqual(['a']);
+  expect(countStarts(notified, [run('b')], at(begin)).next).toMatchObject({
     told: { ...one, atMs: begin },
     started: [{}, {}],
   });
 });
 
-test('failovers are counted in words', () => {
-  expect([0, 1, 2].map(failovers)).toEqual(['0 failovers', '1 failover', '2 failovers']);
+test('the count of failovers is pluralized', () => {
+  expect([0, 1, 2].map(formatFailoverCount)).toEqual(['0 failovers', '1 failover', '2 failovers']);
 });

@@ -4,54 +4,55 @@ import { oneLine } from '../safety/text.ts';
 import { utcOf, type EpochMs } from '../safety/time.ts';
 
 /**
- * How many failovers of one chain start by themselves within an hour. Vantages that share a mistake
- * see every validator of a chain fail at once: then a few are moved, and a person looks before the
- * rest is.
+ * Limits how many failovers of one chain start automatically within an hour. Vantages that share a
+ * fault see every validator of the chain fail together. A few are then moved, and an operator must
+ * check before the rest are.
  *
- *     a failover is to start ──▶ there is room ──▶ counted ──▶ Assess refuses it: it gives its place back
- *                            └─▶ there is none ──▶ held back: nothing starts, people are told once for the chain, the next round asks again
+ * - If there is room, the failover is counted. It gives its slot back if Assess refuses it.
+ * - Otherwise it is held back: nothing starts, operators are notified once per chain, and the next
+ * round tries again.
  *
- * Clocks of several machines are compared here, as for a pause: with a wrong one a failover starts
- * early or late, and is judged as ever.
+ * This compares the clocks of several machines, as a pause does. With a wrong clock a failover
+ * starts early or late, and still passes every other check.
  */
 
 export const hourMs = 3_600_000;
 /**
- * After so many refusals that called a person the rest of an hour is held back: more would only be
- * more messages of one kind.
+ * After this many refusals that alerted an operator, failovers are held back for the rest of the
+ * hour. More would only repeat the same alert.
  */
-export const mostRefused = 20;
+export const maxRefused = 20;
 
 const atMs = z.number().int().min(0);
 const start = z.object({
   execution: executionName,
   atMs,
-  /** Assess refused it and called a person: nothing was moved, so it takes no place. */
+  /** Assess refused it and alerted an operator. Nothing was moved, so it does not use a slot. */
   refused: z.literal(true).optional(),
 });
 export type Start = z.infer<typeof start>;
 
-/** What is counted of one chain. */
+/** The stored count for one chain. */
 export const starts = z.object({
-  /** Rises with each write. */
+  /** Each write increments it. */
   version: z.number().int().min(1),
-  /** What the stack allowed in an hour at the last write, for people. */
+  /** The stack's hourly limit at the last write, for display. */
   most: z.number().int().min(1),
   /** Oldest first. */
   started: z.array(start).max(1_000),
   /**
-   * When people were told last that something is held back, and by what; `id` is of whoever told
-   * them, for two may at the same moment.
+   * When operators were last notified that failovers are held back, and why. `id` identifies the
+   * sender, because two may try at the same moment.
    */
   told: z
     .object({ atMs, id: z.string().min(1).max(40), by: z.enum(['limit', 'freeze']) })
     .optional(),
 });
 export type Starts = z.infer<typeof starts>;
-/** The message that people get of it. */
-export type Telling = Omit<NonNullable<Starts['told']>, 'atMs'>;
+/** A notification that failovers are held back. */
+export type Notification = Omit<NonNullable<Starts['told']>, 'atMs'>;
 
-/** A person lets everything of one chain start, for an hour. */
+/** Records that an operator lifted the limit for one chain, for an hour. */
 export const lifted = z.object({
   by: z.string().overwrite(oneLine).min(1).max(2_048),
   reason: z.string().overwrite(oneLine).min(1).max(1_000),
@@ -59,116 +60,126 @@ export const lifted = z.object({
 });
 export type Lifted = z.infer<typeof lifted>;
 
-const within = (thenMs: number, nowMs: EpochMs): boolean => Math.abs(nowMs - thenMs) < hourMs;
+const isWithinHour = (thenMs: number, nowMs: EpochMs): boolean => Math.abs(nowMs - thenMs) < hourMs;
 
-/** Until when the limit is lifted; null while it holds. */
+/** Until when the limit is lifted, or null if it applies. */
 export const liftedUntil = (record: Lifted | undefined, nowMs: EpochMs): string | null =>
-  record !== undefined && within(record.atMs, nowMs) ? utcOf(record.atMs + hourMs) : null;
+  record !== undefined && isWithinHour(record.atMs, nowMs) ? utcOf(record.atMs + hourMs) : null;
 
-/** What counts now. */
-export const startedNow = (record: Starts | undefined, nowMs: EpochMs): readonly Start[] =>
-  record?.started.filter((one) => within(one.atMs, nowMs)) ?? [];
+export const listRecentStarts = (record: Starts | undefined, nowMs: EpochMs): readonly Start[] =>
+  record?.started.filter((entry) => isWithinHour(entry.atMs, nowMs)) ?? [];
 
-/** What held something back within the hour, as people were told; null when nothing did. */
-export const toldNow = (record: Starts | undefined, nowMs: EpochMs): Telling['by'] | null =>
-  record?.told !== undefined && within(record.told.atMs, nowMs) ? record.told.by : null;
+/** The cause that operators were notified of within the last hour, or null. */
+export const getNotifiedCause = (
+  record: Starts | undefined,
+  nowMs: EpochMs,
+): Notification['by'] | null =>
+  record?.told !== undefined && isWithinHour(record.told.atMs, nowMs) ? record.told.by : null;
 
-/** For people. */
-export const failovers = (count: number): string =>
+export const formatFailoverCount = (count: number): string =>
   `${count} ${count === 1 ? 'failover' : 'failovers'}`;
 
-interface LimitNow {
+interface LimitContext {
   readonly most: number;
   readonly nowMs: EpochMs;
 }
 
-const changed = (
+const applyChange = (
   record: Starts | undefined,
-  { most, nowMs }: LimitNow,
+  { most: limit, nowMs }: LimitContext,
   change: Partial<Pick<Starts, 'started' | 'told'>>,
 ): Starts => ({
   version: (record?.version ?? 0) + 1,
-  most,
-  started: [...startedNow(record, nowMs)],
+  most: limit,
+  started: [...listRecentStarts(record, nowMs)],
   ...(record?.told === undefined ? {} : { told: record.told }),
   ...change,
 });
 
-/** How an execution stands in the count. */
+/** An execution's entry in the count. */
 export interface StartSlot extends Start {
-  /** It was counted just now, by whoever asks. */
+  /** True if this call added it. */
   readonly isNew: boolean;
 }
 
 export interface CountedStarts {
-  /** Those that stand in the count, or found room in it. */
-  readonly places: ReadonlyMap<ExecutionName, StartSlot>;
-  /** The record with them; null when it stays as it is. */
+  /** The requested executions that were already counted, or for which there was room. */
+  readonly slots: ReadonlyMap<ExecutionName, StartSlot>;
+  /** The updated record, or null if it is unchanged. */
   readonly next: Starts | null;
 }
 
 /**
- * Counts as many of these as there is room for. The same execution is counted once, whoever asks
- * for it.
+ * Counts as many of the executions as there is room for. Each is counted once, even if several
+ * callers request it.
  */
-export const withStarts = (
+export const countStarts = (
   record: Starts | undefined,
-  wanted: readonly ExecutionName[],
-  now: LimitNow,
+  requested: readonly ExecutionName[],
+  context: LimitContext,
 ): CountedStarts => {
-  const before = startedNow(record, now.nowMs);
-  const known = before.filter(({ execution }) => wanted.includes(execution));
-  const refused = before.filter((one) => one.refused).length;
-  const room = refused >= mostRefused ? 0 : Math.max(0, now.most - (before.length - refused));
-  const unknown = [...new Set(wanted)].filter(
+  const before = listRecentStarts(record, context.nowMs);
+  const known = before.filter(({ execution }) => requested.includes(execution));
+  const refused = before.filter((entry) => entry.refused).length;
+  const room = refused >= maxRefused ? 0 : Math.max(0, context.most - (before.length - refused));
+  const unknown = [...new Set(requested)].filter(
     (name) => !known.some(({ execution }) => execution === name),
   );
-  const added = unknown.slice(0, room).map((execution) => ({ execution, atMs: now.nowMs }));
-  const places = [
-    ...known.map((one) => ({ ...one, isNew: false })),
-    ...added.map((one) => ({ ...one, isNew: true })),
+  const added = unknown.slice(0, room).map((execution) => ({ execution, atMs: context.nowMs }));
+  const slots = [
+    ...known.map((entry) => ({ ...entry, isNew: false })),
+    ...added.map((entry) => ({ ...entry, isNew: true })),
   ];
   return {
-    places: new Map(places.map((one) => [one.execution, one])),
-    next: added.length === 0 ? null : changed(record, now, { started: [...before, ...added] }),
+    slots: new Map(slots.map((slot) => [slot.execution, slot])),
+    next:
+      added.length === 0 ? null : applyChange(record, context, { started: [...before, ...added] }),
   };
 };
 
 /**
- * Without one that moved nothing; null when it was not counted.
- * @param calls its refusal called a person.
+ * Frees the slot of an execution that moved nothing. Returns null if it was not counted.
+ * @param options `alerted` is true if its refusal alerted an operator.
  */
-export const withoutStart = (
+export const uncountStart = (
   record: Starts | undefined,
-  of: { readonly execution: ExecutionName; readonly calls: boolean },
-  now: LimitNow,
+  options: { readonly execution: ExecutionName; readonly alerted: boolean },
+  context: LimitContext,
 ): Starts | null => {
-  const before = startedNow(record, now.nowMs);
-  if (!before.some(({ execution }) => execution === of.execution)) return null;
-  const others = before.filter(({ execution }) => execution !== of.execution);
+  const before = listRecentStarts(record, context.nowMs);
+  if (!before.some(({ execution }) => execution === options.execution)) return null;
+  const others = before.filter(({ execution }) => execution !== options.execution);
   const refused = before
-    .filter(({ execution }) => execution === of.execution)
-    .map((one) => ({ ...one, refused: true as const }));
-  return changed(record, now, { started: of.calls ? [...others, ...refused] : others });
+    .filter(({ execution }) => execution === options.execution)
+    .map((entry) => ({ ...entry, refused: true as const }));
+  return applyChange(record, context, {
+    started: options.alerted ? [...others, ...refused] : others,
+  });
 };
 
-/** Whoever writes this tells people; null when they were told the same within the hour. */
-export const withTelling = (
+/**
+ * The caller whose write succeeds sends the notification. Returns null if operators were already
+ * notified of this cause within the hour.
+ */
+export const markNotified = (
   record: Starts | undefined,
-  one: Telling,
-  now: LimitNow,
+  notification: Notification,
+  context: LimitContext,
 ): Starts | null =>
-  toldNow(record, now.nowMs) === one.by
+  getNotifiedCause(record, context.nowMs) === notification.by
     ? null
-    : changed(record, now, { told: { ...one, atMs: now.nowMs } });
+    : applyChange(record, context, { told: { ...notification, atMs: context.nowMs } });
 
-/** The message did not leave: somebody else may try. Null when another one tells by now. */
-export const withoutTelling = (
+/**
+ * Undoes `markNotified` after a failed send, so that another caller can try. Returns null if
+ * another caller has taken over.
+ */
+export const unmarkNotified = (
   record: Starts | undefined,
-  one: Telling,
-  now: LimitNow,
+  notification: Notification,
+  context: LimitContext,
 ): Starts | null => {
-  if (record?.told?.id !== one.id) return null;
-  const { told: _, ...rest } = changed(record, now, {});
+  if (record?.told?.id !== notification.id) return null;
+  const { told: _, ...rest } = applyChange(record, context, {});
   return rest;
 };

@@ -13,7 +13,12 @@ import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Watermark } from '../safety/watermark.ts';
-import { adviseFailBack, loweringOf, riskOfLowering, type LoweringInput } from './lower-floor.ts';
+import {
+  adviseFailBack,
+  planLowering,
+  describeLoweringRisk,
+  type LoweringInput,
+} from './lower-floor.ts';
 
 const at = (height: number, round: number, step: number): Watermark => ({
   kind: 'consensus',
@@ -24,8 +29,8 @@ const at = (height: number, round: number, step: number): Watermark => ({
 const high = at(102, 2_147_483_647, 3);
 const awaited = at(101, 0, 2);
 const held = leaseOf({ watermark: high });
-/** Released with what the node before has handed over. */
-const handed = (known: Watermark, handover: boolean): Lease => ({
+/** A lease that was released with the previous holder's handover. */
+const releasedLease = (known: Watermark, handover: boolean): Lease => ({
   ...held,
   evidence: proof({ node: birch, watermark: known }),
   sealed: {
@@ -38,9 +43,9 @@ const handed = (known: Watermark, handover: boolean): Lease => ({
   },
 });
 
-describe('a floor above what the chain waits for', () => {
-  test('may fall to just below that', () => {
-    expect(loweringOf({ lease: held, awaited, head: 100, reports: {} })).toEqual({
+describe('a starting watermark above the duty that the chain waits for', () => {
+  test('may be lowered to just below that duty', () => {
+    expect(planLowering({ lease: held, awaited, head: 100, reports: {} })).toEqual({
       lower: { from: high, to: at(101, 0, 1), head: 100 },
     });
   });
@@ -74,54 +79,54 @@ describe('a floor above what the chain waits for', () => {
     ],
     [
       'that is a vote which was handed over',
-      { lease: handed(awaited, true), awaited, head: 100 },
+      { lease: releasedLease(awaited, true), awaited, head: 100 },
       'fail over to it again',
     ],
-  ])('stays %s', (_, of, why) => {
-    expect(loweringOf({ reports: {}, ...of })).toEqual({
-      why: expect.stringContaining(why) as string,
+  ])('is not lowered %s', (_, of, reason) => {
+    expect(planLowering({ reports: {}, ...of })).toEqual({
+      why: expect.stringContaining(reason) as string,
     });
   });
-  test('may fall where a record tells a floor and no vote, and where the vote before is an earlier one', () => {
-    for (const lease of [handed(high, false), handed(at(100, 0, 3), true)]) {
-      expect(loweringOf({ lease, awaited, head: 100, reports: {} })).toHaveProperty('lower');
+  test('may be lowered if a record shows an estimate instead of a vote, or an earlier vote', () => {
+    for (const lease of [releasedLease(high, false), releasedLease(at(100, 0, 3), true)]) {
+      expect(planLowering({ lease, awaited, head: 100, reports: {} })).toHaveProperty('lower');
     }
   });
 });
 
 describe('a term that was given without a proof', () => {
-  const { evidence: _, ...lease } = handed(high, true);
+  const { evidence: _, ...lease } = releasedLease(high, true);
   const after = (
-    word: { watermark: Watermark | null; handover?: { term: number; bytes: string } },
+    relinquished: { watermark: Watermark | null; handover?: { term: number; bytes: string } },
     node = birch,
   ) =>
-    loweringOf({
+    planLowering({
       lease,
       awaited,
       head: 100,
       reports: {
         [node]: reportOf({
           node,
-          relinquished: { term: t(1), ...word } as NodeReport['relinquished'],
+          relinquished: { term: t(1), ...relinquished } as NodeReport['relinquished'],
         }),
       },
     });
   const handover = { term: 1, bytes: 'eA==' };
 
-  test('does not forget the vote that another node has handed over', () => {
+  test('still honours the vote that another node handed over', () => {
     expect(after({ watermark: awaited, handover })).toEqual({
       why: 'the record of an earlier holder shows that it signed up to height 101, round 0, step 2: fail over to it again',
     });
   });
-  test('may have a lower floor where no such vote is known', () => {
+  test('may have its watermark lowered if no such vote is known', () => {
     expect(
-      loweringOf({ lease, awaited, head: 100, reports: { [birch]: undefined } }),
+      planLowering({ lease, awaited, head: 100, reports: { [birch]: undefined } }),
     ).toHaveProperty('lower');
     expect(after({ watermark: high })).toHaveProperty('lower');
     expect(after({ watermark: at(100, 0, 3), handover })).toHaveProperty('lower');
     expect(after({ watermark: null, handover })).toHaveProperty('lower');
   });
-  test('falls only to the vote that the holder itself has handed over, which it can then repeat', () => {
+  test('is lowered only to the vote that the holder itself handed over, which it can then repeat', () => {
     expect(after({ watermark: awaited, handover }, amber)).toEqual({
       lower: { from: high, to: awaited, head: 100 },
     });
@@ -130,8 +135,8 @@ describe('a term that was given without a proof', () => {
 
 describe('votes of earlier terms', () => {
   type Vote = [NodeId | null, Watermark];
-  const input = (votes: Vote[], floor = high): LoweringInput => ({
-    lease: leaseOf({ watermark: floor }),
+  const input = (votes: Vote[], startingWatermark = high): LoweringInput => ({
+    lease: leaseOf({ watermark: startingWatermark }),
     awaited,
     head: 100,
     reports: {},
@@ -163,15 +168,15 @@ describe('votes of earlier terms', () => {
     ],
     ['a vote just short of far', input([[birch, at(601, 0, 2)]]), 'earlier holder'],
     ['a far vote that the floor covers', input([[birch, far]], far), 'earlier holder'],
-  ])('the floor stays for %s', (_, found, why) => {
-    expect(loweringOf(found)).toEqual({ why: expect.stringContaining(why) as string });
+  ])('the watermark is not lowered for %s', (_, loweringInput, reason) => {
+    expect(planLowering(loweringInput)).toEqual({ why: expect.stringContaining(reason) as string });
   });
   test.each<[string, LoweringInput]>([
     ['a far vote that was set aside', input([[birch, far]])],
     ['a duty of another kind', input([[birch, { kind: 'slot', slot: 101 }]])],
     ['a floor at a height that nobody can have voted for', input([], at(102, 0, 3))],
-  ])('the floor may fall despite %s', (_, found) => {
-    expect(loweringOf(found)).toMatchObject({ lower: { to: at(101, 0, 1) } });
+  ])('the watermark may be lowered despite %s', (_, loweringInput) => {
+    expect(planLowering(loweringInput)).toMatchObject({ lower: { to: at(101, 0, 1) } });
   });
   test('the advice names the node that signed', () => {
     expect(adviseFailBack(configOf(), input([[birch, awaited]]))).toEqual({
@@ -188,13 +193,13 @@ describe('votes of earlier terms', () => {
       'a lease without a floor',
       { ...input([[birch, awaited]]), lease: leaseOf({ watermark: undefined }) },
     ],
-  ])('there is nobody to fail back to with %s', (_, found) => {
-    expect(adviseFailBack(configOf(), found)).toBe(null);
+  ])('there is no node to fail back to with %s', (_, loweringInput) => {
+    expect(adviseFailBack(configOf(), loweringInput)).toBe(null);
   });
 });
 
-test('the risk is told in sentences, with both marks', () => {
-  expect(riskOfLowering({ from: high, to: at(101, 0, 1), head: 100 })).toBe(
+test('the warning states the risk and both watermarks', () => {
+  expect(describeLoweringRisk({ from: high, to: at(101, 0, 1), head: 100 })).toBe(
     [
       'The previous holder may have signed one more vote that nobody has seen.',
       'If it did, this can cause a double signature and put the stake at risk.',

@@ -17,31 +17,32 @@ import {
   watermark,
   type Watermark,
 } from '../safety/watermark.ts';
-import { farAhead } from './far-mark.ts';
+import { maxLeadOverHead } from './far-mark.ts';
 
 /**
- * The way out for a chain that waits for a duty which the floor of the term forbids. Nobody knows
- * the last duty of a node that was fenced without its own record, so the floor lies above what it
- * can have signed, and above what the chain waits for.
+ * `baton lower-floor`: the way out when a halted chain waits for a duty that the term's starting
+ * watermark forbids. If a node was fenced without its own record, its last duty is unknown. The
+ * starting watermark is then an estimate above anything it can have signed, and may be above the
+ * duty that the chain waits for.
  */
 
 /**
- * The floor of the holder's term falls from one mark to another, for the chain waits for a duty
- * between them while its head stands there. The one case in which a floor falls: two people answer
- * for it.
+ * Lowers the holder's starting watermark, because the chain has halted at `head` and waits for a
+ * duty between `to` and `from`. This is the only case in which it falls, and two operators are
+ * accountable for it.
  */
-export const loweredFloor = z.strictObject({
+export const loweredWatermark = z.strictObject({
   from: watermark,
   to: watermark,
   head: z.number().int().min(0),
 });
-export type LoweredFloor = z.infer<typeof loweredFloor>;
+export type LoweredWatermark = z.infer<typeof loweredWatermark>;
 
-export type Lowering = { readonly lower: LoweredFloor } | { readonly why: string };
+export type Lowering = { readonly lower: LoweredWatermark } | { readonly why: string };
 
 export interface LoweringInput {
   readonly lease: Lease;
-  /** The duty of the validator that the vantages agree on; null where they show none. */
+  /** The validator's duty that the vantages agree on, or null if they show none. */
   readonly awaited: Watermark | null;
   readonly head: number | null;
   readonly reports: Readonly<Record<string, NodeReport | undefined>>;
@@ -52,27 +53,28 @@ export interface LoweringInput {
 /** The highest recorded vote at or above the awaited duty, or null. */
 const findBlockingVote = (input: LoweringInput): RecordedVote | null => {
   const { lease, awaited, reports, earlierVotes = [] } = input;
-  const floor = lease.watermark;
-  if (awaited === null || floor?.kind !== awaited.kind) return null;
+  const startingWatermark = lease.watermark;
+  if (awaited === null || startingWatermark?.kind !== awaited.kind) return null;
   const votes = [
     ...earlierVotes,
     ...findVotes(lease, Object.values(reports)),
-    ...(heightOf(floor) === heightOf(awaited) ? findVotesInLeaseWatermark(lease) : []),
+    ...(heightOf(startingWatermark) === heightOf(awaited) ? findVotesInLeaseWatermark(lease) : []),
   ];
-  // An operator has set aside a far record that the floor omits: see docs/far-record.md.
-  const maxHeight = Math.max(heightOf(floor), heightOf(awaited) + farAhead);
+  // A record far above the head does not count if the watermark omits it: an operator has set it
+  // aside (docs/far-record.md).
+  const maxHeight = Math.max(heightOf(startingWatermark), heightOf(awaited) + maxLeadOverHead);
   let highest: RecordedVote | null = null;
   for (const vote of votes) {
-    const mark = vote.watermark;
-    if (mark.kind !== awaited.kind || !covers(mark, awaited) || heightOf(mark) > maxHeight)
+    const duty = vote.watermark;
+    if (duty.kind !== awaited.kind || !covers(duty, awaited) || heightOf(duty) > maxHeight)
       continue;
-    if (highest === null || !covers(highest.watermark, mark)) highest = vote;
+    if (highest === null || !covers(highest.watermark, duty)) highest = vote;
   }
   return highest;
 };
 
-export const loweringOf = (of: LoweringInput): Lowering => {
-  const { lease, awaited, head } = of;
+export const planLowering = (input: LoweringInput): Lowering => {
+  const { lease, awaited, head } = input;
   const from = lease.watermark;
   if (awaited === null || head === null) {
     return { why: 'the vantages do not agree on a duty that the chain waits for' };
@@ -89,7 +91,7 @@ export const loweringOf = (of: LoweringInput): Lowering => {
       why: `the floor of its term does not forbid ${dutyOf(awaited)}, for which the chain waits`,
     };
   }
-  const vote = findBlockingVote(of);
+  const vote = findBlockingVote(input);
   if (vote === null) return { lower: { from, to, head } };
   const signed = dutyOf(vote.watermark);
   if (vote.node === null) {
@@ -100,8 +102,8 @@ export const loweringOf = (of: LoweringInput): Lowering => {
       why: `the record of an earlier holder shows that it signed up to ${signed}: fail over to it again`,
     };
   }
-  // At this floor the holder can repeat its stored signature, but sign nothing new for that duty,
-  // even after it lost its disk.
+  // At this watermark the holder can repeat its stored signature, but sign nothing new for that
+  // duty, even after it lost its disk.
   if (isSameMark(vote.watermark, awaited) && !isSameMark(from, awaited)) {
     return { lower: { from, to: awaited, head } };
   }
@@ -113,7 +115,10 @@ export interface FailBackAdvice {
   readonly command: string;
 }
 
-/** How to return to the node that signed the awaited vote; null if no other node is known to. */
+/**
+ * How to fail back to the node that signed the awaited vote. Returns null if no other node is known
+ * to have signed it.
+ */
 export const adviseFailBack = (
   config: ValidatorConfig,
   input: LoweringInput,
@@ -127,8 +132,8 @@ export const adviseFailBack = (
   };
 };
 
-/** What is at stake, for whoever asks and whoever approves. */
-export const riskOfLowering = ({ from, to }: LoweredFloor): string =>
+/** The warning for the requester and the approvers. */
+export const describeLoweringRisk = ({ from, to }: LoweredWatermark): string =>
   [
     'The previous holder may have signed one more vote that nobody has seen.',
     'If it did, this can cause a double signature and put the stake at risk.',
@@ -136,8 +141,8 @@ export const riskOfLowering = ({ from, to }: LoweredFloor): string =>
   ].join(' ');
 
 /**
- * What tells the holder's guard that its floor falls, handed over with the key of the term. A lower
- * floor in a lease alone means nothing to a guard: a table that was put back has one too.
+ * Orders the holder's guard to lower its watermark, and is handed over with the term's key. A lower
+ * watermark in the lease alone means nothing to a guard, because a restored table has one too.
  */
 export const loweringOrder = z.strictObject({
   lowerFloor: z.strictObject({ term, from: watermark, to: watermark }),

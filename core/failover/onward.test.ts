@@ -20,10 +20,7 @@ const config = { ...two, nodes: [...two.nodes, { ...two.nodes[1]!, id: cedar, na
 const cause = (kind: 'operator' | 'drill' | 'verdict') => ({ kind, by: 'robin', reason: 'x' });
 
 /** birch has the key and does not sign; amber is further ahead than cedar. */
-const assessed = (
-  change: Partial<AssessInput> = {},
-  request: Partial<AssessInput['request']> = {},
-) =>
+const assess = (change: Partial<AssessInput> = {}, request: Partial<AssessInput['request']> = {}) =>
   assessRequest({
     ...seenOf(),
     config,
@@ -55,9 +52,9 @@ const assessed = (
 
 describe('after a new holder did not sign', () => {
   test.each(['operator', 'drill', 'verdict'] as const)(
-    'a move that %s began goes on to an untried node',
+    'a move that %s began continues to an untried node',
     (kind) => {
-      const found = assessed({}, { cause: cause(kind) });
+      const found = assess({}, { cause: cause(kind) });
       expect(found).toMatchObject({ plan: { holder: birch, candidate: cedar } });
       expect(found.gates.find(({ gate }) => gate === 'cool-down')?.required).toContain(
         'the same failover goes on',
@@ -65,12 +62,12 @@ describe('after a new holder did not sign', () => {
     },
   );
   test('the first holder is the last choice', () => {
-    expect(assessed({}, { onward: { first: amber, tried: [cedar, birch] } })).toMatchObject({
+    expect(assess({}, { onward: { first: amber, tried: [cedar, birch] } })).toMatchObject({
       plan: { candidate: amber },
     });
   });
   test('no node gets the key twice', () => {
-    const found = assessed({}, { onward: { first: amber, tried: [cedar, amber, birch] } });
+    const found = assess({}, { onward: { first: amber, tried: [cedar, amber, birch] } });
     expect(found).toMatchObject({
       code: 'NoCandidate',
       sentence: 'Every node has had the key once.',
@@ -87,19 +84,19 @@ describe('after a new holder did not sign', () => {
     ['healthy', 'Recovered'],
     ['unobservable', 'Unobservable'],
     ['halted', 'ChainHalted'],
-  ] as const)('a holder that is %s is not fenced, whoever asked', (verdict, code) => {
-    expect(assessed({ verdict })).toMatchObject({ code });
+  ] as const)('a holder that is %s is not fenced, whatever the requester', (verdict, code) => {
+    expect(assess({ verdict })).toMatchObject({ code });
   });
-  test('the watch repeats an unanswered question about it, and starts nothing else', () => {
+  test('Watch repeats an expired request, and starts nothing else', () => {
     const breaker = (name: string) =>
-      assessed({}, { onward: undefined, cause: cause('verdict'), execution: run(name) }).gates.find(
+      assess({}, { onward: undefined, cause: cause('verdict'), execution: run(name) }).gates.find(
         ({ gate }) => gate === 'circuit-breaker',
       )?.verdict;
     expect([breaker('hub-1.t2.again-1'), breaker('hub-1.t2.e')]).toEqual(['open', 'closed']);
   });
 });
 
-test('a silent standby is not called behind', () => {
+test('a silent standby is not reported as behind', () => {
   const standby = {
     config,
     node: birch,

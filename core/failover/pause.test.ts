@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../safety/time.ts';
-import { holding, longestPauseMs, parseLength, pauseRecord, type Pause } from './pause.ts';
+import { holding, maxPauseMs, parseDuration, pauseRecord, type Pause } from './pause.ts';
 
 const pause: Pause = { by: 'robin', reason: 'Upgrade.', atMs: 1 };
 
 describe('a pause', () => {
-  test('without an end holds, and so it was written before there were ends', () => {
+  test('without an end stays in effect, as older versions wrote it', () => {
     expect(holding(pause, epochMs(1e15))).toBe(pause);
     expect(pauseRecord.parse(pause)).toStrictEqual(pause);
   });
@@ -13,34 +13,34 @@ describe('a pause', () => {
     [999, true],
     [1_000, false],
     [1_001, false],
-  ])('until 1000 holds at %i: %s', (now, holds) => {
+  ])('until 1000 is in effect at %i: %s', (now, holds) => {
     const ending = { ...pause, untilMs: 1_000 };
     expect(holding(ending, epochMs(now))).toBe(holds ? ending : undefined);
   });
-  test('that is none holds nothing', () => {
+  test('that is absent has no effect', () => {
     expect(holding(undefined, epochMs(1))).toBe(undefined);
   });
   test.each([{ untilMs: -1 }, { untilMs: 1.5 }, { untilMs: '1' }, { forMs: 1 }])(
-    'with %j is none',
+    'with %j is invalid',
     (of) => {
       expect(pauseRecord.safeParse({ ...pause, ...of }).success).toBe(false);
     },
   );
-  test('may end at the beginning of time', () => {
+  test('may end at time 0', () => {
     expect(pauseRecord.safeParse({ ...pause, untilMs: 0 }).success).toBe(true);
   });
 });
 
-describe('a length of time', () => {
+describe('parseDuration', () => {
   test.each([
     ['30s', 30_000],
     ['15m', 900_000],
     ['2h', 7_200_000],
     ['3d', 259_200_000],
-    ['30d', longestPauseMs],
-    ['2592000s', longestPauseMs],
+    ['30d', maxPauseMs],
+    ['2592000s', maxPauseMs],
   ])('%s', (text, ms) => {
-    expect(parseLength(text, '--for')).toBe(ms);
+    expect(parseDuration(text, '--for')).toBe(ms);
   });
   test.each([
     '',
@@ -58,8 +58,8 @@ describe('a length of time', () => {
     '2h30m',
     '12345678s',
     '2h\n',
-  ])('%j is none', (text) => {
-    expect(() => parseLength(text, '--for')).toThrow(
+  ])('%j is invalid', (text) => {
+    expect(() => parseDuration(text, '--for')).toThrow(
       expect.objectContaining({
         code: 'InputInvalid',
         field: '--for',
@@ -71,7 +71,7 @@ describe('a length of time', () => {
     );
   });
   test.each(['31d', '2592001s', '9999999d'])('%s is too long', (text) => {
-    expect(() => parseLength(text, '--for')).toThrow(
+    expect(() => parseDuration(text, '--for')).toThrow(
       '--for: is "' + text + '": expected at most 30d',
     );
   });

@@ -4,8 +4,8 @@ import { oneLine } from '../safety/text.ts';
 import { durationMs, type DurationMs, type EpochMs } from '../safety/time.ts';
 
 /**
- * A pause only keeps failovers from starting; no right to sign ever follows from it, nor from its
- * end.
+ * A pause only keeps failovers from starting. Neither a pause nor its end ever grants a right to
+ * sign.
  */
 
 export const pauseRecord = z.strictObject({
@@ -13,19 +13,19 @@ export const pauseRecord = z.strictObject({
   reason: z.string().overwrite(oneLine),
   atMs: z.number(),
   /**
-   * When it ends by itself, by the clock of who paused. Absent: at `resume`, and in records of
-   * older versions.
+   * When the pause expires, on the clock of the caller that paused. Absent if it lasts until
+   * `resume`, and in records of older versions.
    */
   untilMs: z.number().int().min(0).optional(),
 });
 export type Pause = z.infer<typeof pauseRecord>;
 
 /**
- * The pause if it still holds, by the clock of whoever asks.
+ * Returns the pause if it is still in effect on the caller's clock.
  *
- * Here alone one machine's clock is compared with another's, and it may be: a pause that seems over
- * too early lets a failover start that is assessed, approved and fenced as ever; one that seems
- * over too late costs downtime.
+ * This compares the clocks of two machines, which is safe here. A pause that ends too early lets a
+ * failover start, which is still assessed, approved and fenced. One that ends too late only costs
+ * downtime.
  */
 export const holding = <P extends Pick<Pause, 'untilMs'>>(
   pause: P | undefined,
@@ -33,9 +33,9 @@ export const holding = <P extends Pick<Pause, 'untilMs'>>(
 ): P | undefined => (pause?.untilMs !== undefined && nowMs >= pause.untilMs ? undefined : pause);
 
 const unitMs = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
-export const longestPauseMs = durationMs(30 * unitMs.d);
+export const maxPauseMs = durationMs(30 * unitMs.d);
 
-const length = z
+const durationText = z
   .string()
   .regex(
     /^[1-9]\d{0,6}[smhd]$/,
@@ -44,11 +44,11 @@ const length = z
   .transform((text) =>
     durationMs(Number(text.slice(0, -1)) * unitMs[text.slice(-1) as keyof typeof unitMs]),
   )
-  .refine((ms) => ms <= longestPauseMs, 'expected at most 30d');
+  .refine((ms) => ms <= maxPauseMs, 'expected at most 30d');
 
 /** @throws BatonError InputInvalid. */
-export const parseLength = (text: string, option: string): DurationMs =>
-  parseWith(length, text, {
+export const parseDuration = (text: string, option: string): DurationMs =>
+  parseWith(durationText, text, {
     what: option,
     code: 'InputInvalid',
     fix: `Give a length of time to ${option}, for example 2h.`,

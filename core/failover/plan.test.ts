@@ -16,7 +16,7 @@ describe('canonical JSON', () => {
   ])('of %j', (value, expected) => {
     expect(canonicalJson(value)).toBe(expected);
   });
-  test('is JSON of the same meaning, whatever the order of the fields', () => {
+  test('is equivalent JSON, independent of the order of the fields', () => {
     fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (value) => {
         const text = canonicalJson(value);

@@ -2,23 +2,23 @@ import * as z from 'zod';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { executionName, nodeId, term, validatorId } from '../safety/ids.ts';
 import { phases } from '../safety/lease.ts';
-import { loweredFloor } from './lower-floor.ts';
+import { loweredWatermark } from './lower-floor.ts';
 
 export const cause = z.strictObject({
   kind: z.enum(['verdict', 'distress', 'operator', 'alarm', 'drill']),
-  /** Who asked: `watch`, an alarm's name, `schedule` for a drill, or the ARN of a person. */
+  /** The requester: `watch`, an alarm's name, `schedule` for a drill, or an operator's ARN. */
   by: z.string().min(1).max(2_048),
   reason: z.string().min(1).max(1_000),
 });
 export type Cause = z.infer<typeof cause>;
 
-/** What an execution is about to do, decided once by Assess; people approve exactly this. */
+/** What an execution is going to do. Assess decides it once, and approvers approve exactly this. */
 export const plan = z.strictObject({
   validator: validatorId,
   kind: z.enum(['failover', 'switchover']),
   execution: executionName,
   cause,
-  /** Lease as assessed: TakeTerm takes exactly this term and phase. */
+  /** The lease as it was assessed. TakeTerm requires exactly this term and phase. */
   term,
   phase: z.enum(phases),
   holder: nodeId,
@@ -29,9 +29,11 @@ export const plan = z.strictObject({
     quorum: z.number().int().min(1),
     approvers: z.array(z.string()),
   }),
-  /** Nothing moves then: the holder gets a new term with this floor. */
-  lower: loweredFloor.optional(),
-  /** Hash of the validator's configuration when this was planned. */
+  /**
+   * If set, the key does not move: the holder gets a new term with this lower starting watermark.
+   */
+  lower: loweredWatermark.optional(),
+  /** The hash of the validator's configuration at planning time. */
   config: z.string().length(64),
 });
 export type Plan = z.infer<typeof plan>;

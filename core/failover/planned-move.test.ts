@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { birch, robin, run } from '../../test/support/core.ts';
 import { epochMs } from '../safety/time.ts';
-import { plannedMove, stillStands, toCome, type PlannedMove } from './planned-move.ts';
+import { plannedMove, stillStands, getUpcomingMove, type PlannedMove } from './planned-move.ts';
 
 const move: PlannedMove = {
   execution: run('one'),
@@ -12,19 +12,19 @@ const move: PlannedMove = {
   reason: 'Upgrade.',
 };
 
-test('the execution that was asked for may go on, and no other', () => {
+test('only the planned execution may continue', () => {
   expect(stillStands(move, run('one'))).toBe(true);
   expect(stillStands(move, run('two'))).toBe(false);
   expect(stillStands({ ...move, cancelledBy: robin }, run('one'))).toBe(false);
   expect(stillStands(undefined, run('one'))).toBe(false);
 });
 
-test('a move is to come until its window ends', () => {
-  expect(toCome(move, epochMs(0))).toBe(move);
-  expect(toCome(move, epochMs(1_999))).toBe(move);
-  expect(toCome(move, epochMs(2_000))).toBe(undefined);
-  expect(toCome({ ...move, cancelledBy: robin }, epochMs(0))).toBe(undefined);
-  expect(toCome(undefined, epochMs(0))).toBe(undefined);
+test('a move is upcoming until its window ends', () => {
+  expect(getUpcomingMove(move, epochMs(0))).toBe(move);
+  expect(getUpcomingMove(move, epochMs(1_999))).toBe(move);
+  expect(getUpcomingMove(move, epochMs(2_000))).toBe(undefined);
+  expect(getUpcomingMove({ ...move, cancelledBy: robin }, epochMs(0))).toBe(undefined);
+  expect(getUpcomingMove(undefined, epochMs(0))).toBe(undefined);
 });
 
 test.each<[string, Record<string, unknown>, boolean]>([

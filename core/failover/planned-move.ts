@@ -4,31 +4,29 @@ import { oneLine } from '../safety/text.ts';
 import type { EpochMs } from '../safety/time.ts';
 
 /**
- * A move that somebody asked for ahead of time. It only lets an execution that waits go on; no
- * right to sign ever follows from it.
+ * A move that an operator scheduled in advance. The record only lets a waiting execution continue,
+ * and never grants a right to sign.
  */
 
 export const plannedMove = z.strictObject({
-  /** Which execution waits: it alone may go on. */
+  /** The waiting execution. No other may continue on this record. */
   execution: executionName,
   to: nodeId,
   notBeforeMs: z.number().int().min(0),
   notAfterMs: z.number().int().min(0),
   by: z.string().overwrite(oneLine).min(1).max(2_048),
   reason: z.string().overwrite(oneLine).min(1).max(1_000),
-  /** Who called it off; absent while it stands. */
+  /** Absent unless the move was cancelled. */
   cancelledBy: z.string().overwrite(oneLine).min(1).max(2_048).optional(),
 });
 export type PlannedMove = z.infer<typeof plannedMove>;
 
-/**
- * Whether this very execution may still go on. Without its record it may not: silence is no leave.
- */
+/** True if this execution may still continue. A missing record does not count as permission. */
 export const stillStands = (planned: PlannedMove | undefined, execution: ExecutionName): boolean =>
   planned?.execution === execution && planned.cancelledBy === undefined;
 
-/** The move if it is still to come, by the clock of whoever asks. */
-export const toCome = (
+/** Returns the move if it is not cancelled and its window has not ended on the caller's clock. */
+export const getUpcomingMove = (
   planned: PlannedMove | undefined,
   nowMs: EpochMs,
 ): PlannedMove | undefined =>

@@ -3,61 +3,67 @@ import { nodeId } from '../safety/ids.ts';
 import { oneLine } from '../safety/text.ts';
 import type { RefusalCode } from './assess-input.ts';
 
-/** One precondition: what was seen, what was required, and whether it let the request through. */
+/** A precondition records what was observed, what was required, and whether the request passed. */
 
 export const preconditionVerdicts = ['open', 'closed', 'waived', 'asks'] as const;
 
-const longest = 300;
-const words = z.string().overwrite(oneLine).max(longest);
+const maxTextLength = 300;
+const shortText = z.string().overwrite(oneLine).max(maxTextLength);
 export const precondition = z.strictObject({
-  /** Its name. Outputs that programs read call a precondition a gate. */
+  /**
+   * The precondition's name. The JSON output calls a precondition a `gate`; it is unrelated to the
+   * guard's gate.
+   */
   gate: z.string().max(40),
-  /** Which standby it is about; null when it is about the request. */
+  /** The standby that it is about, or null if it is about the request. */
   node: nodeId.nullable(),
-  seen: words,
-  required: words,
-  /** `waived`: not asked of this request. `asks`: open, and people are asked. */
+  seen: shortText,
+  required: shortText,
+  /**
+   * `open`: passed. `closed`: failed. `waived`: does not apply to this request. `asks`: passed, but
+   * needs approval.
+   */
   verdict: z.enum(preconditionVerdicts),
 });
 export type Precondition = z.infer<typeof precondition>;
-/** Of 19 standbys with nine preconditions each, and the request itself. */
-export const mostPreconditions = 200;
+/** Enough for 19 standbys with nine preconditions each, and for the request itself. */
+export const maxPreconditions = 200;
 
 export interface Refusal {
   readonly code: RefusalCode;
   readonly sentence: string;
   readonly next: string;
 }
-export interface JudgedPrecondition {
+export interface PreconditionResult {
   readonly precondition: Precondition;
   readonly refusal: Refusal | null;
 }
 
-export const bounded = (text: string): string => text.slice(0, longest);
+export const truncateField = (text: string): string => text.slice(0, maxTextLength);
 export const refuse = (code: RefusalCode, sentence: string, next: string): Refusal => ({
   code,
   sentence,
   next,
 });
-export const judge = (
+export const toResult = (
   name: string,
   seen: string,
   required: string,
   refusal: Refusal | null,
-): JudgedPrecondition => ({
+): PreconditionResult => ({
   precondition: {
     gate: name,
     node: null,
-    seen: bounded(seen),
-    required: bounded(required),
+    seen: truncateField(seen),
+    required: truncateField(required),
     verdict: refusal ? 'closed' : 'open',
   },
   refusal,
 });
-export const waivedFor = (
+export const waiveIf = (
   reason: string | null,
-  { precondition, refusal }: JudgedPrecondition,
-): JudgedPrecondition =>
+  { precondition, refusal }: PreconditionResult,
+): PreconditionResult =>
   reason === null
     ? { precondition, refusal }
     : {

@@ -17,7 +17,7 @@ import type { AssessInput } from './assess-input.ts';
 import { precondition, type Precondition } from './precondition.ts';
 import { notReady } from './standby.ts';
 
-/** Every gate, in words, as `baton explain` shows it. */
+/** Every precondition, as `baton explain` shows it. */
 
 const request = {
   execution: run('one'),
@@ -63,10 +63,10 @@ const rows = (of: Partial<AssessInput> = {}): string[] =>
   assessRequest(base(of)).gates.map(({ gate, node, seen, required, verdict }) =>
     [gate, node ?? '-', seen, required, verdict].join(' | '),
   );
-const rowOf = (gate: string, of: Partial<AssessInput> = {}): string | undefined =>
+const findRow = (gate: string, of: Partial<AssessInput> = {}): string | undefined =>
   rows(of).find((row) => row.startsWith(`${gate} |`));
 
-test('a request that the watch makes, and all that it is held to', () => {
+test('lists every precondition of a request from Watch', () => {
   expect(rows()).toEqual([
     'window | - | 1970-01-02 03:46:40 UTC | any time (waived: no window was asked for) | waived',
     'pause | - | not paused | not paused | open',
@@ -94,7 +94,7 @@ test('a request that the watch makes, and all that it is held to', () => {
   ]);
 });
 
-test('of a validator that is not enrolled nothing else is judged', () => {
+test('nothing else is checked for a validator that is not enrolled', () => {
   expect(rows({ lease: undefined })).toEqual(['enrolled | - | no lease | a lease | closed']);
 });
 
@@ -235,7 +235,7 @@ describe('the request', () => {
       'mode approve | 2 of role/a, user/b | asks',
     ],
   ])('%s of %o', (gate, of, expected) => {
-    expect(rowOf(gate, of)).toBe(`${gate} | - | ${expected}`);
+    expect(findRow(gate, of)).toBe(`${gate} | - | ${expected}`);
   });
 });
 
@@ -281,7 +281,7 @@ describe('a standby', () => {
     ],
     ['alive', { silent: [birch] }, 'no new reports | new reports | closed'],
   ])('%s of %o', (gate, of, expected) => {
-    expect(rowOf(gate, of)).toBe(`${gate} | ${birch} | ${expected}`);
+    expect(findRow(gate, of)).toBe(`${gate} | ${birch} | ${expected}`);
   });
   test.each<[string, Partial<AssessInput>, string]>([
     ['not ready', { silent: [birch] }, 'none is ready | one that is ready | closed'],
@@ -301,9 +301,9 @@ describe('a standby', () => {
       'no standby | a standby | closed',
     ],
   ])('that is %s', (_, of, expected) => {
-    expect(rowOf('candidate', of)).toBe(`candidate | - | ${expected}`);
+    expect(findRow('candidate', of)).toBe(`candidate | - | ${expected}`);
   });
-  test('that is not asked for is not judged', () => {
+  test('that was not requested is not checked', () => {
     const three = configOf((one) => {
       one['nodes'] = [
         ...(one['nodes'] as unknown[]),
@@ -318,8 +318,8 @@ describe('a standby', () => {
   });
 });
 
-describe('the recorded active that has given up its term', () => {
-  const told = 'RecordLost: its last duty is not known.';
+describe('a holder that has relinquished its term', () => {
+  const distress = 'RecordLost: its last duty is not known.';
   const gaveUp = (distress: string | null, term = 1): Partial<AssessInput> => ({
     reports: {
       [amber]: reportOf({ relinquished: { term: t(term), watermark: null }, distress }),
@@ -327,53 +327,55 @@ describe('the recorded active that has given up its term', () => {
     },
   });
   const alone = configOf((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)));
-  test.each([told, null])(
-    'can be given a new one, whether it asks for that (%j) or not',
+  test.each([distress, null])(
+    'can get a new term, whether or not it reports a lost record (%j)',
     (distress) => {
       const of = { ...gaveUp(distress), request: { ...byHand, to: amber } };
-      expect(rowOf('distress', of)).toBe(`distress | ${amber} | none | none | open`);
-      expect(rowOf('candidate', of)).toBe(`candidate | - | ${amber} | one that is ready | open`);
+      expect(findRow('distress', of)).toBe(`distress | ${amber} | none | none | open`);
+      expect(findRow('candidate', of)).toBe(`candidate | - | ${amber} | one that is ready | open`);
     },
   );
-  test('is not while anything else is wrong with it', () => {
+  test('is not ready while anything else is wrong with it', () => {
     const of = { ...gaveUp('DiskFull: RecordLost:'), request: { ...byHand, to: amber } };
-    expect(rowOf('distress', of)).toBe(
+    expect(findRow('distress', of)).toBe(
       `distress | ${amber} | DiskFull: RecordLost: | none | closed`,
     );
   });
-  test('comes back by itself only where there is no standby', () => {
-    expect(rowOf('candidate', { ...gaveUp(null), config: alone })).toBe(
+  test('is chosen automatically only if there is no standby', () => {
+    expect(findRow('candidate', { ...gaveUp(null), config: alone })).toBe(
       `candidate | - | ${amber} | one that is ready | open`,
     );
-    expect(rowOf('candidate', gaveUp(null))).toBe(
+    expect(findRow('candidate', gaveUp(null))).toBe(
       `candidate | - | ${birch} | one that is ready | open`,
     );
   });
-  test('is not another node: a lost record keeps that one from taking over', () => {
-    expect(rowOf('distress', gaveUp(told))).toBe(`distress | ${birch} | ${told} | none | closed`);
+  test('is the only exception: a lost record keeps a standby from taking over', () => {
+    expect(findRow('distress', gaveUp(distress))).toBe(
+      `distress | ${birch} | ${distress} | none | closed`,
+    );
     expect(
       notReady({
         config: configOf(),
         node: birch,
-        report: reportOf({ distress: told }),
+        report: reportOf({ distress }),
         head: null,
         build: undefined,
       }),
-    ).toBe(`its guard reports: ${told}`);
+    ).toBe(`its guard reports: ${distress}`);
   });
-  test('is one of this very term', () => {
+  test('must have relinquished the current term', () => {
     const of = {
       ...gaveUp(null),
       lease: leaseOf({ term: t(2) }),
       request: { ...byHand, to: amber },
     };
-    expect(rowOf('candidate', of)).toBe(
+    expect(findRow('candidate', of)).toBe(
       `candidate | - | ${amber} | not the recorded active | closed`,
     );
   });
 });
 
-describe('a floor that is to fall', () => {
+describe('lowering the starting watermark', () => {
   const at = (height: number, step: number) => ({
     kind: 'consensus' as const,
     height,
@@ -391,7 +393,7 @@ describe('a floor that is to fall', () => {
     });
   const required = 'below the duty that the chain waits for';
   test.each(['HELD', 'RELEASED'] as const)(
-    'is that of the holder itself, in a term that is %s',
+    'keeps the same holder, in a term that is %s',
     (phase) => {
       const found = assessRequest(falls({ lease: leaseOf({ phase, watermark: at(102, 3) }) }));
       expect(found).toMatchObject({
@@ -433,23 +435,23 @@ describe('a floor that is to fall', () => {
       { awaited: null },
       'the vantages do not agree on a duty that the chain waits for',
     ],
-  ])('stays when %s', (_, of, why) => {
+  ])('is refused when %s', (_, of, reason) => {
     const found = assessRequest(falls(of));
     expect(found).toMatchObject({
       decision: 'refused',
       code: 'FloorStays',
-      sentence: `The floor of hub-1 stays: ${why}.`,
+      sentence: `The floor of hub-1 stays: ${reason}.`,
       next: 'baton status hub-1',
     });
     expect(found.gates).toContainEqual({
       gate: 'floor',
       node: null,
-      seen: why,
+      seen: reason,
       required,
       verdict: 'closed',
     });
   });
-  test('stays for the vote of an earlier holder, and names the way back to it', () => {
+  test("is refused for an earlier holder's vote, and the message says how to fail back", () => {
     const earlierVotes = [{ node: birch, watermark: at(101, 3) }];
     expect(assessRequest(falls({ earlierVotes }))).toMatchObject({
       code: 'FloorStays',
@@ -459,7 +461,7 @@ describe('a floor that is to fall', () => {
   });
 });
 
-test('every gate fits into what the state machine carries, however long the words', () => {
+test("the preconditions fit the state machine's payload, however long their text", () => {
   const long: AssessInput = base({
     paused: { by: robin, reason: 'x'.repeat(1_000) },
     reports: { [birch]: reportOf({ node: birch, distress: 'y'.repeat(500) }) },

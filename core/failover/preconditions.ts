@@ -4,42 +4,43 @@ import type { Lease } from '../safety/lease.ts';
 import { dayMs, utcOf, type EpochMs } from '../safety/time.ts';
 import { isRepeat } from './asking.ts';
 import type { AssessInput } from './assess-input.ts';
-import { fenceOnly } from './breaker.ts';
+import { mayFenceWhileFrozen } from './breaker.ts';
 import { isDrill } from './execution-names.ts';
 import {
-  judge,
+  toResult,
   refuse,
-  waivedFor,
-  type JudgedPrecondition,
+  waiveIf,
+  type PreconditionResult,
   type Precondition,
   type Refusal,
 } from './precondition.ts';
 
-/** What Assess holds a request to, one precondition at a time. */
+/** The preconditions that Assess checks for a request. */
 
-/** What was moved within a day. */
-const recently = <T extends { readonly atMs: number }>(
+const listLastDay = <T extends { readonly atMs: number }>(
   history: readonly T[],
   nowMs: EpochMs,
 ): readonly T[] => history.filter(({ atMs }) => nowMs - atMs < dayMs);
 
 /**
- * Failovers that the circuit breaker counts. A drill shows that the validator can be moved, not
- * that it flaps: it must not keep a real one away.
+ * The failovers that count towards `maxPerDay`. A drill shows that the validator can be moved, not
+ * that it flaps, so it must not block a real failover.
  */
-export const withinADay = <T extends { readonly execution: string; readonly atMs: number }>(
+export const listCountedFailovers = <
+  T extends { readonly execution: string; readonly atMs: number },
+>(
   history: readonly T[],
   nowMs: EpochMs,
-): readonly T[] => recently(history, nowMs).filter(({ execution }) => !isDrill(execution));
+): readonly T[] => listLastDay(history, nowMs).filter(({ execution }) => !isDrill(execution));
 
-const tellClaim = ({ term, phase, claim }: Lease, running: boolean): string =>
+const describeClaim = ({ term, phase, claim }: Lease, running: boolean): string =>
   phase === 'HELD'
     ? `term ${term} is HELD`
     : `term ${term} is ${phase}; ${claim} ${running ? 'runs' : 'has ended'}`;
 
-const judgeWindow = ({ window, nowMs, config }: AssessInput): JudgedPrecondition => {
+const checkWindow = ({ window, nowMs, config }: AssessInput): PreconditionResult => {
   if (!window) {
-    return waivedFor('no window was asked for', judge('window', utcOf(nowMs), 'any time', null));
+    return waiveIf('no window was asked for', toResult('window', utcOf(nowMs), 'any time', null));
   }
   const { cancelled, notAfterMs } = window;
   const seen = cancelled ? 'cancelled' : utcOf(nowMs);
@@ -55,49 +56,49 @@ const judgeWindow = ({ window, nowMs, config }: AssessInput): JudgedPrecondition
         `baton status ${config.id}`,
       )
     : late;
-  return judge('window', seen, `before ${end}`, refusal);
+  return toResult('window', seen, `before ${end}`, refusal);
 };
 
-const judgeQuiet = (
+const checkDrillQuiet = (
   { config, request, verdict }: AssessInput,
   { term, phase }: Lease,
-): JudgedPrecondition => {
+): PreconditionResult => {
   const seen = `${verdict}, term ${term} is ${phase}`;
   const busy = refuse(
     'NotQuiet',
     `${config.id} is ${seen}, so no drill starts.`,
     `baton status ${config.id}`,
   );
-  const quiet = judge(
+  const quiet = toResult(
     'quiet',
     seen,
     'healthy and HELD',
     verdict !== 'healthy' || phase !== 'HELD' ? busy : null,
   );
-  return waivedFor(request.cause.kind === 'drill' && !request.onward ? null : 'no drill', quiet);
+  return waiveIf(request.cause.kind === 'drill' && !request.onward ? null : 'no drill', quiet);
 };
 
 /**
- * Twice as long after each failover of the same day: what keeps failing is not mended by moving it
- * faster.
+ * The cool-down doubles with each failover within a day: moving faster does not fix a validator
+ * that keeps failing.
  */
 export const coolDownAfter = (coolDownMs: number, failovers: number): number =>
   Math.min(dayMs, coolDownMs * 2 ** Math.max(0, failovers - 1));
 
-const judgeWatchVerdict = (
-  of: AssessInput,
+const checkAutomaticTrigger = (
+  input: AssessInput,
   { term, phase, holder }: Lease,
-): JudgedPrecondition[] => {
-  const { config, verdict, nowMs } = of;
-  const recent = withinADay(of.history, nowMs);
-  // The time to cool down counts drills too: a verdict right after any move may still be of the
-  // hand-over.
-  const moved = recently(of.history, nowMs);
+): PreconditionResult[] => {
+  const { config, verdict, nowMs } = input;
+  const recent = listCountedFailovers(input.history, nowMs);
+  // The cool-down counts drills too, because a verdict right after any move may still reflect the
+  // handover.
+  const moved = listLastDay(input.history, nowMs);
   const agoMs = nowMs - Math.max(-Infinity, ...moved.map(({ atMs }) => atMs));
   const coolDownMs = coolDownAfter(config.timing.coolDownMs, recent.length);
   const { maxPerDay } = config.policy;
   const ago = `${Math.round(agoMs / 1_000)} s ago`;
-  const blind = refuse(
+  const unobservable = refuse(
     'Unobservable',
     'Too few vantages can tell whether it signs, so Baton treats it as alive.',
     `baton status ${config.id}`,
@@ -107,68 +108,68 @@ const judgeWatchVerdict = (
     'A fresh probe saw it sign: nothing to do.',
     `baton status ${config.id}`,
   );
-  const soon = refuse(
+  const coolingDown = refuse(
     'CoolDown',
     `The last failover was ${ago}; the cool-down lasts ${coolDownMs / 1_000} s.`,
     `baton failover ${config.id}`,
   );
   const unsettled =
-    phase === 'RELEASED' && !isRepeat(of.request.execution)
+    phase === 'RELEASED' && !isRepeat(input.request.execution)
       ? `${nodeName(config, holder)} has never been seen signing in term ${term}`
       : null;
   const seen = [`${recent.length} within a day`, ...(unsettled === null ? [] : [unsettled])].join(
     '; ',
   );
-  const told = unsettled ?? `${recent.length} failovers within a day`;
-  const often = refuse(
+  const breakerReason = unsettled ?? `${recent.length} failovers within a day`;
+  const tooOften = refuse(
     'CircuitBreaker',
-    `${told}: a person must look first.`,
+    `${breakerReason}: a person must look first.`,
     `baton failover ${config.id}`,
   );
   const recovered = verdict === 'healthy' || verdict === 'suspect' ? alive : null;
   return [
-    judge('verdict', verdict, 'failing', verdict === 'unobservable' ? blind : recovered),
-    judge(
+    toResult('verdict', verdict, 'failing', verdict === 'unobservable' ? unobservable : recovered),
+    toResult(
       'circuit-breaker',
       seen,
       `fewer than ${maxPerDay}, each settled`,
-      unsettled !== null || recent.length >= maxPerDay ? often : null,
+      unsettled !== null || recent.length >= maxPerDay ? tooOften : null,
     ),
-    judge(
+    toResult(
       'cool-down',
       moved.length === 0 ? 'none within a day' : ago,
       `${coolDownMs / 1_000} s between two`,
-      agoMs < coolDownMs ? soon : null,
+      agoMs < coolDownMs ? coolingDown : null,
     ),
   ];
 };
 
-const waiver = ({ request }: AssessInput, { phase }: Lease): string | null => {
+const findWaiver = ({ request }: AssessInput, { phase }: Lease): string | null => {
   if (request.kind === 'switchover') return 'a planned move';
-  // A holder that was released and never seen signing is moved away from by people alone: no such
-  // move is in the history, so none would be counted.
+  // RELEASED is not waived. Only an operator may move away from a holder that was never seen
+  // signing: such moves are not in the history, so the daily limit would not count them.
   if (phase === 'FENCING' || phase === 'FENCED') return 'a failover has already begun';
   return request.cause.kind === 'operator' ? 'a person asks' : null;
 };
 
-const waitsInWords = {
+const waitsForLabels = {
   validator: 'waits for this validator',
   others: 'waits for others',
   null: 'cause unknown',
 } as const;
 
 /**
- * A chain that stands still is a reason to refuse only where moving cannot help. What nobody can
- * tell, a person who asks may know.
+ * A halted chain is a reason to refuse only if a failover cannot help. If the cause is unknown, an
+ * operator who requests the failover may know better.
  */
-const judgeChain = ({
+const checkChain = ({
   config,
   verdict,
   waitsFor = null,
   request,
-}: AssessInput): JudgedPrecondition => {
+}: AssessInput): PreconditionResult => {
   if (verdict !== 'halted') {
-    return judge('chain', verdict, 'not halted, or it waits for this validator', null);
+    return toResult('chain', verdict, 'not halted, or it waits for this validator', null);
   }
   const others = refuse(
     'ChainHalted',
@@ -180,23 +181,24 @@ const judgeChain = ({
     'The chain has halted, and nothing shows that it waits for this validator.',
     `If it does: baton failover ${config.id}`,
   );
-  const asked = waitsFor === null && request.cause.kind === 'operator' && !request.onward;
+  const operatorOverrides =
+    waitsFor === null && request.cause.kind === 'operator' && !request.onward;
   const refusal = waitsFor === 'others' ? others : unknown;
-  const seen = `halted; ${waitsInWords[`${waitsFor}`]}`;
-  const judged = judge(
+  const seen = `halted; ${waitsForLabels[`${waitsFor}`]}`;
+  const result = toResult(
     'chain',
     seen,
     'not halted, or it waits for this validator',
     waitsFor === 'validator' ? null : refusal,
   );
-  return waivedFor(asked ? 'a person asks' : null, judged);
+  return waiveIf(operatorOverrides ? 'a person asks' : null, result);
 };
 
 /** The preconditions of the request itself, in the order in which they refuse it. */
-export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[] => {
-  const { config, paused } = of;
+export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResult[] => {
+  const { config, paused } = input;
   const { mode } = config.policy;
-  const byHand = of.request.cause.kind === 'operator';
+  const byHand = input.request.cause.kind === 'operator';
   const pause = paused
     ? refuse(
         'Paused',
@@ -204,84 +206,92 @@ export const judgeRequest = (of: AssessInput, lease: Lease): JudgedPrecondition[
         `baton resume ${config.id}`,
       )
     : null;
-  const { frozen } = of;
-  const fenced = frozen !== null && fenceOnly(frozen, { validator: config.id, byHand });
-  const still = frozen ? refuse('FleetFrozen', frozen.sentence, 'baton breaker') : null;
+  const { frozen } = input;
+  const fenceOnly =
+    frozen !== null && mayFenceWhileFrozen(frozen, { validator: config.id, byHand });
+  const frozenRefusal = frozen ? refuse('FleetFrozen', frozen.sentence, 'baton breaker') : null;
   const watching = refuse(
     'Watching',
     `The policy of ${config.id} is watch, so Baton only sends alerts.`,
     `baton failover ${config.id}`,
   );
-  const driven = refuse(
+  const claimRefusal = refuse(
     'ClaimRunning',
     `A failover is already running in term ${lease.term}: ${lease.claim}.`,
     `baton explain ${lease.claim}`,
   );
-  const notHere = of.here?.problem;
-  const replaced = notHere ? refuse('TableReplaced', notHere.sentence, notHere.next) : null;
-  // Whoever asked at first, a new holder is fenced only when the chain shows it failing.
-  const waived = ({ gate }: Precondition): string | null => {
-    if (!of.request.onward) return waiver(of, lease);
-    return gate === 'verdict' ? null : 'the same failover goes on';
+  const tableProblem = input.here?.problem;
+  const replaced = tableProblem
+    ? refuse('TableReplaced', tableProblem.sentence, tableProblem.next)
+    : null;
+  // Whoever the original requester was, a new holder is fenced only if the chain shows it failing.
+  const findWaiverFor = ({ gate: name }: Precondition): string | null => {
+    if (!input.request.onward) return findWaiver(input, lease);
+    return name === 'verdict' ? null : 'the same failover goes on';
   };
   return [
-    judgeWindow(of),
-    judge(
+    checkWindow(input),
+    toResult(
       'pause',
       paused ? `paused by ${personOf(paused.by)}: ${paused.reason}` : 'not paused',
       'not paused',
       pause,
     ),
-    waivedFor(
-      fenced ? 'Baton only fences and releases no key' : null,
-      judge('breaker', frozen ? frozen.sentence : 'closed', 'closed', still),
+    waiveIf(
+      fenceOnly ? 'Baton only fences and releases no key' : null,
+      toResult('breaker', frozen ? frozen.sentence : 'closed', 'closed', frozenRefusal),
     ),
-    judge(
+    toResult(
       'table',
-      notHere?.sentence ?? 'every node uses this table',
+      tableProblem?.sentence ?? 'every node uses this table',
       'every node uses this table',
       replaced,
     ),
-    judge(
+    toResult(
       'mode',
       mode,
       'approve or auto, or a person who asks',
       mode === 'watch' && !byHand ? watching : null,
     ),
-    judge(
+    toResult(
       'claim',
-      tellClaim(lease, of.claimRunning),
+      describeClaim(lease, input.claimRunning),
       'no other failover running',
-      lease.phase !== 'HELD' && of.claimRunning ? driven : null,
+      lease.phase !== 'HELD' && input.claimRunning ? claimRefusal : null,
     ),
-    judgeChain(of),
-    judgeQuiet(of, lease),
-    ...judgeWatchVerdict(of, lease).map((one) => waivedFor(waived(one.precondition), one)),
+    checkChain(input),
+    checkDrillQuiet(input, lease),
+    ...checkAutomaticTrigger(input, lease).map((result) =>
+      waiveIf(findWaiverFor(result.precondition), result),
+    ),
   ];
 };
 
-/** Whether anything may be moved at all, and whether people are asked first. */
-export const judgeDryRunAndApproval = (
-  of: AssessInput,
+export const checkDryRunAndApproval = (
+  input: AssessInput,
   dryRun: Refusal | null,
-  asks: boolean,
-): JudgedPrecondition[] => {
-  const { mode, quorum, approvers } = of.config.policy;
-  const asked = judge(
+  approvalRequired: boolean,
+): PreconditionResult[] => {
+  const { mode, quorum, approvers } = input.config.policy;
+  const approval = toResult(
     'approval',
-    of.approvalAlways ? `mode ${mode}, and the stack has ApprovalRequired=true` : `mode ${mode}`,
-    asks ? `${quorum} of ${approvers.join(', ')}` : 'nobody',
+    input.approvalAlways ? `mode ${mode}, and the stack has ApprovalRequired=true` : `mode ${mode}`,
+    approvalRequired ? `${quorum} of ${approvers.join(', ')}` : 'nobody',
     null,
   );
   return [
-    judge('dry-run', of.dryRun ? 'on' : 'off', 'off', dryRun),
-    asks ? { precondition: { ...asked.precondition, verdict: 'asks' }, refusal: null } : asked,
+    toResult('dry-run', input.dryRun ? 'on' : 'off', 'off', dryRun),
+    approvalRequired
+      ? { precondition: { ...approval.precondition, verdict: 'asks' }, refusal: null }
+      : approval,
   ];
 };
 
-/** With custody gate every member signs: nobody is to be fenced, and no key is to be moved. */
-export const nothingToMove = ({ config: { id } }: AssessInput): JudgedPrecondition =>
-  judge(
+/**
+ * With active-active signing every member signs, so there is no node to fence and no key to move.
+ */
+export const refuseNothingToMove = ({ config: { id } }: AssessInput): PreconditionResult =>
+  toResult(
     'custody',
     'gate',
     'release',
@@ -292,9 +302,9 @@ export const nothingToMove = ({ config: { id } }: AssessInput): JudgedPreconditi
     ),
   );
 
-/** Of a validator that is not enrolled nothing else can be judged. */
-export const notEnrolled = ({ config }: AssessInput): JudgedPrecondition =>
-  judge(
+/** No other precondition can be checked without a lease. */
+export const refuseNotEnrolled = ({ config }: AssessInput): PreconditionResult =>
+  toResult(
     'enrolled',
     'no lease',
     'a lease',

@@ -4,8 +4,8 @@ import { term } from '../safety/ids.ts';
 import { oneLine } from '../safety/text.ts';
 
 /**
- * A node that was fenced is no candidate until Rejoin, or a person, has brought it back: its guard
- * may live, and still nobody knows why it failed.
+ * A fenced node is not a candidate until Rejoin or an operator has readmitted it. Its guard may be
+ * alive, but the cause of its failure is still unknown.
  */
 
 export const quarantine = z.strictObject({
@@ -13,7 +13,7 @@ export const quarantine = z.strictObject({
   term,
   kind: z.enum(evidenceKinds),
   atMs: z.number().int().min(0),
-  /** Who brought it back, and why. */
+  /** Who readmitted it, and why. */
   ended: z
     .strictObject({
       by: z.string().overwrite(oneLine).min(1).max(2_048),

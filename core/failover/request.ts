@@ -1,45 +1,44 @@
 import * as z from 'zod';
 import { executionName } from '../safety/ids.ts';
-import { asked } from './asked-move.ts';
+import { moveRequest } from './asked-move.ts';
 
 /**
- * What a requester sends to the endpoint. It names no sender: the signature of the request does.
+ * The contract of the requests endpoint. A request does not name its sender: that comes from its
+ * signature.
  */
 
-const moveRequest = z.strictObject({
+const moveOperatorRequest = z.strictObject({
   want: z.literal('move'),
   execution: executionName,
-  reason: asked.shape.cause.shape.reason,
-  move: asked.omit({ cause: true }),
+  reason: moveRequest.shape.cause.shape.reason,
+  move: moveRequest.omit({ cause: true }),
 });
 
 /**
- * A name starts one execution only, so a person must not use up a name that the watch will need.
+ * An execution name can be used only once, so an operator must not use up a name that Watch will
+ * need.
  */
-const isNamedByPerson = ({ execution, move }: z.output<typeof moveRequest>): boolean => {
+const hasOperatorEpisode = ({ execution, move }: z.output<typeof moveOperatorRequest>): boolean => {
   const [, validator, episode] =
     /^(.+)\.t\d+\.(by-hand|lower-floor|drill-real)-[a-z0-9-]+$/.exec(execution) ?? [];
   return validator === move.validator && (episode !== 'drill-real' || move.kind === 'switchover');
 };
 
-export const personRequest = z.discriminatedUnion('want', [
-  moveRequest.refine(isNamedByPerson, {
+export const operatorRequest = z.discriminatedUnion('want', [
+  moveOperatorRequest.refine(hasOperatorEpisode, {
     error: 'expected VALIDATOR.tTERM.by-hand-…',
     path: ['execution'],
   }),
   z.strictObject({ want: z.literal('alert-test') }),
   z.strictObject({ want: z.literal('tell-stop') }),
 ]);
-export type PersonRequest = z.infer<typeof personRequest>;
+export type OperatorRequest = z.infer<typeof operatorRequest>;
 
-/** `test` names the alert test that was sent. */
-export const requestReply = z.strictObject({ by: z.string(), test: z.string().optional() });
-export type RequestReply = z.infer<typeof requestReply>;
+/** `test` is the id of the alert test that was sent. */
+export const requestResponse = z.strictObject({ by: z.string(), test: z.string().optional() });
+export type RequestResponse = z.infer<typeof requestResponse>;
 
-export interface Requests {
-  /**
-   * @throws BatonError as the endpoint tells it; WorkflowFailed when nobody can say whether it was
-   * done.
-   */
-  request(request: PersonRequest): Promise<RequestReply>;
+export interface RequestClient {
+  /** @throws BatonError with the endpoint's error, or WorkflowFailed if the outcome is unknown. */
+  request(request: OperatorRequest): Promise<RequestResponse>;
 }

@@ -1,29 +1,30 @@
 import type { Policy, ValidatorConfig } from '../config/config.ts';
-import { openedAt } from '../config/daily-window.ts';
+import { findOpenWindow } from '../config/daily-window.ts';
 import { drillName, isDrill } from '../failover/execution-names.ts';
 import type { ExecutionName, NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { utcOf, type EpochMs } from '../safety/time.ts';
 import type { VerdictState } from '../watch/verdict.ts';
-import { daysSince, type Judgement } from './survey.ts';
+import { daysSince, type SurveyResult } from './survey.ts';
 
 /**
- * Which drill is to be started now, if any. It remembers nothing between two times that it is
- * asked: where a drill stands is told by the lease.
+ * Decides which drill to start now, if any. It keeps no state: the lease shows how far a drill has
+ * got.
  *
- *     due ── drill-there, in the window ──▶ HELD, claimed by drill-there ── drill-back, in the window ──▶ HELD, claimed by drill-back
- *                                            whoever moves it otherwise ends the drill
+ *     due ── drill-there ──▶ HELD, claimed by drill-there ── drill-back ──▶ HELD, claimed by
+ * drill-back
  *
- * The name of an execution holds the term and the day on which the window opened: one try for each
- * way and day, however often it is started.
+ * Both legs start within the daily window. Any other move in between ends the drill. An execution's
+ * name contains the term and the day on which the window opened, so each leg is tried once a day,
+ * however often it is started.
  */
 
-/** One validator as it was seen. */
-export interface DrillSeen {
+/** One validator, as the survey observed it. */
+export interface DrillSubject {
   readonly config: ValidatorConfig;
   readonly lease: Lease;
   readonly verdict: VerdictState;
-  readonly judgement: Judgement;
+  readonly judgement: SurveyResult;
   readonly history: readonly { readonly atMs: number }[];
 }
 
@@ -31,19 +32,22 @@ export interface DrillStart {
   readonly validator: ValidatorId;
   readonly way: 'there' | 'back';
   readonly execution: ExecutionName;
-  /** On the way back, the node that was fenced on the way there. */
+  /** For the return leg: the node that the first leg fenced. */
   readonly to?: NodeId;
   readonly reason: string;
 }
 
-/** `starts`, the first first: later ones for when a name was used before. Empty, and why. */
+/**
+ * `starts` is in order of preference: later entries are fallbacks for a name that was already used.
+ * If it is empty, `sentence` says why.
+ */
 export interface DrillsDue {
   readonly starts: readonly DrillStart[];
   readonly sentence: string;
 }
 
-/** Why nothing may be tried beside it, or null. */
-const careOf = ({ lease, verdict, judgement }: DrillSeen): string | null => {
+/** Returns why this validator's state rules out any drill in the fleet, or null. */
+const findDrillBlocker = ({ lease, verdict, judgement }: DrillSubject): string | null => {
   if (judgement.paused) return 'is paused';
   if (judgement.signers.length > 0) return 'seems to have two signers';
   if (judgement.needsPerson !== null) return `needs a person: ${judgement.needsPerson}`;
@@ -57,84 +61,91 @@ const careOf = ({ lease, verdict, judgement }: DrillSeen): string | null => {
   return verdict === 'healthy' ? null : `is ${verdict}`;
 };
 
-/** One that asks for drills. */
-type DrillCandidate = DrillSeen & { readonly drill: NonNullable<Policy['drill']> };
+/** A validator whose policy has scheduled drills. */
+type DrillCandidate = DrillSubject & { readonly drill: NonNullable<Policy['drill']> };
 
-const askingIn = (seen: readonly DrillSeen[]): DrillCandidate[] =>
-  seen.flatMap((one) => {
-    const { drill } = one.config.policy;
-    return drill ? [{ ...one, drill }] : [];
+const listDrillCandidates = (subjects: readonly DrillSubject[]): DrillCandidate[] =>
+  subjects.flatMap((subject) => {
+    const { drill } = subject.config.policy;
+    return drill ? [{ ...subject, drill }] : [];
   });
 
-/** The node to go back to, when a drill has moved it and nobody has moved it since. */
-const backTo = ({ config, lease }: DrillCandidate): NodeId | undefined => {
+/** The node to return to, if a drill moved the validator and nothing has moved it since. */
+const findReturnNode = ({ config, lease }: DrillCandidate): NodeId | undefined => {
   const from = isDrill(lease.claim, 'there') ? lease.evidence?.node : undefined;
   return from !== lease.holder && config.nodes.some(({ id }) => id === from) ? from : undefined;
 };
 
-/** One start, when the window is open for as long as people have to answer; none otherwise. */
-const startOf = (
-  seen: DrillCandidate,
+/**
+ * Returns one start if the window stays open for longer than approvers have to decide, and
+ * otherwise none.
+ */
+const planStart = (
+  candidate: DrillCandidate,
   way: DrillStart['way'],
   nowMs: EpochMs,
   to?: NodeId,
 ): DrillStart[] => {
-  const { config, lease, drill } = seen;
-  const opened = openedAt(drill.window, nowMs);
-  if (opened === null || opened.leftMs <= config.policy.approvalMs) return [];
+  const { config, lease, drill } = candidate;
+  const window = findOpenWindow(drill.window, nowMs);
+  if (window === null || window.leftMs <= config.policy.approvalMs) return [];
   const reason =
     way === 'there'
       ? `Drill: not moved for ${drill.everyDays} days.`
       : `Drill: the way back to ${String(to)}.`;
-  const mark = utcOf(opened.sinceMs).slice(0, 10).replaceAll('-', '');
-  const execution = drillName({ validator: config.id, term: lease.term, way, mark });
+  const day = utcOf(window.sinceMs).slice(0, 10).replaceAll('-', '');
+  const execution = drillName({ validator: config.id, term: lease.term, way, suffix: day });
   return [{ validator: config.id, way, execution, reason, ...(to === undefined ? {} : { to }) }];
 };
 
-/** Long before everything for one that was never moved. */
-const lastMovedMs = ({ history }: DrillSeen): number =>
+/** -Infinity for a validator that was never moved. */
+const lastMovedMs = ({ history }: DrillSubject): number =>
   Math.max(-Infinity, ...history.map(({ atMs }) => atMs));
 
-const isDue = (seen: DrillCandidate, nowMs: EpochMs): boolean =>
-  seen.config.nodes.length > 1 && daysSince(lastMovedMs(seen), nowMs) >= seen.drill.everyDays;
+const isDue = (candidate: DrillCandidate, nowMs: EpochMs): boolean =>
+  candidate.config.nodes.length > 1 &&
+  daysSince(lastMovedMs(candidate), nowMs) >= candidate.drill.everyDays;
 
-const none = (sentence: string): DrillsDue => ({ starts: [], sentence });
+const noDrill = (sentence: string): DrillsDue => ({ starts: [], sentence });
 
 /**
- * @param of `seen` every validator of the fleet; `unseen` those of which something is not known;
- * `running` the executions that run now.
+ * @param fleet `seen` has the validators that were surveyed, `unseen` those that could not be, and
+ * `running` the running executions.
  */
-export const drillsDue = (of: {
-  readonly seen: readonly DrillSeen[];
+export const findDueDrills = (fleet: {
+  readonly seen: readonly DrillSubject[];
   readonly unseen: readonly ValidatorId[];
   readonly running: readonly string[];
   readonly nowMs: EpochMs;
 }): DrillsDue => {
-  const { seen, nowMs } = of;
-  if (of.running.length > 0) return none(`No drill: ${of.running.slice(0, 5).join(', ')} runs.`);
-  if (of.unseen.length > 0) {
-    return none(`No drill: ${of.unseen.slice(0, 5).join(', ')} could not be checked.`);
+  const { seen: subjects, nowMs } = fleet;
+  if (fleet.running.length > 0)
+    return noDrill(`No drill: ${fleet.running.slice(0, 5).join(', ')} runs.`);
+  if (fleet.unseen.length > 0) {
+    return noDrill(`No drill: ${fleet.unseen.slice(0, 5).join(', ')} could not be checked.`);
   }
-  for (const one of seen) {
-    const care = careOf(one);
-    if (care !== null) return none(`No drill: ${one.config.id} ${care}.`);
+  for (const subject of subjects) {
+    const blocker = findDrillBlocker(subject);
+    if (blocker !== null) return noDrill(`No drill: ${subject.config.id} ${blocker}.`);
   }
-  const asking = askingIn(seen);
-  const away = asking.flatMap((one) => {
-    const to = backTo(one);
-    return to === undefined ? [] : [{ one, to }];
+  const candidates = listDrillCandidates(subjects);
+  const away = candidates.flatMap((candidate) => {
+    const to = findReturnNode(candidate);
+    return to === undefined ? [] : [{ one: candidate, to }];
   });
   if (away.length > 0) {
-    const starts = away.flatMap(({ one, to }) => startOf(one, 'back', nowMs, to));
-    const names = away.map(({ one }) => one.config.id).join(', ');
+    const starts = away.flatMap(({ one: candidate, to }) =>
+      planStart(candidate, 'back', nowMs, to),
+    );
+    const names = away.map(({ one: candidate }) => candidate.config.id).join(', ');
     return starts.length > 0
       ? { starts, sentence: `The way back is due: ${names}.` }
-      : none(`The way back waits for its window: ${names}.`);
+      : noDrill(`The way back waits for its window: ${names}.`);
   }
-  const starts = asking
-    .filter((one) => isDue(one, nowMs))
+  const starts = candidates
+    .filter((candidate) => isDue(candidate, nowMs))
     .toSorted((a, b) => lastMovedMs(a) - lastMovedMs(b))
-    .flatMap((one) => startOf(one, 'there', nowMs));
+    .flatMap((candidate) => planStart(candidate, 'there', nowMs));
   return starts.length > 0
     ? {
         starts,
@@ -143,5 +154,5 @@ export const drillsDue = (of: {
           .slice(0, 5)
           .join(', ')}.`,
       }
-    : none('No drill is due now.');
+    : noDrill('No drill is due now.');
 };

@@ -1,35 +1,37 @@
 import * as z from 'zod';
 import type { ValidatorConfig } from '../config/config.ts';
-import { powerOf } from '../config/power.ts';
+import { getPowerConfig } from '../config/power.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/ids.ts';
 import { accepts } from '../safety/proofs.ts';
 import { oneLine } from '../safety/text.ts';
 
 /**
- * Whether each fence that acts on a machine could still give its proof. Nothing is stopped to find
- * out. Pure: FenceTest asks, this judges. What rests on a guard is looked at each minute
- * (GuardSilent, GuardUnarmed), and people are nobody's to test.
+ * Evaluates whether each fence that acts on a machine could still produce its proof. Nothing is
+ * stopped to find out. The FenceTest function collects the results, and this file interprets them.
+ *
+ * Fences that depend on a guard are checked every minute instead (GuardSilent, GuardUnarmed).
+ * Attestation cannot be tested.
  */
 
-/** Whether a test showed that the power could be cut and its state be known. Nothing was cut. */
+/** Whether the power could be cut and its state read. The test does not cut it. */
 export interface PowerTest {
   readonly works: boolean;
-  /** Stable; `works` when it does. */
+  /** A stable code, which is `works` on success. */
   readonly code: PowerTestCode;
-  /** One sentence; it holds no secret. */
+  /** A one-line description, without secrets. */
   readonly how: string;
 }
 
 export const powerTestCodes = [
   'works',
-  /** The service, the controller or the receiver gives no answer. */
+  /** The service, controller or webhook does not respond. */
   'PowerUnreachable',
-  /** It refuses the caller: role, password or secret. */
+  /** It rejects the caller's role, password or secret. */
   'PowerNotAllowed',
-  /** It answers for another machine. */
+  /** It responds for another machine. */
   'PowerOtherMachine',
-  /** It answers, but what it says cannot be used. */
+  /** Its response is unusable. */
   'PowerUnusable',
   /** The secret cannot be read. */
   'PowerSecretMissing',
@@ -37,14 +39,14 @@ export const powerTestCodes = [
 export type PowerTestCode = (typeof powerTestCodes)[number];
 
 export const fenceTestCodes = [
-  /** SSM did not take the command, or it did not end in time. */
+  /** SSM did not accept the command, or the command did not finish in time. */
   'CommandNotRun',
   /**
-   * The document ran and did not say what it must: it, or what the node says about the validator,
-   * was changed.
+   * The document ran but did not print the expected output. Either it or the node's facts about the
+   * validator were changed.
    */
   'CommandUnusable',
-  /** The unit that would be stopped is not there. */
+  /** The unit that a fence would stop does not exist. */
   'UnitMissing',
   ...powerTestCodes,
 ] as const;
@@ -54,42 +56,41 @@ export const fenceResult = z.strictObject({
   node: nodeId,
   kind: z.enum(evidenceKinds),
   code: z.enum(fenceTestCodes),
-  /** One sentence. */
+  /** A one-line description. */
   how: z.string().overwrite(oneLine).min(1).max(600),
-  /** Wall clock of who tested, for people and for how old it is. */
+  /** The tester's wall clock, for display and for the age of the result. */
   atMs: z.number().int().min(0),
-  /** When it worked last; absent when it never did. */
+  /** When the fence last passed. Absent if it never has. */
   workedAtMs: z.number().int().min(0).optional(),
 });
 export type FenceResult = z.output<typeof fenceResult>;
 
 export const fenceTestRecord = z.strictObject({
   validator: validatorId,
-  /** Names this test. */
   id: z.string().regex(/^[a-f0-9]{16}$/),
-  /** Who asked: the schedule, or a person. */
+  /** The requester: the schedule or an operator. */
   by: z.string().overwrite(oneLine).min(1).max(2_048),
   atMs: z.number().int().min(0),
   results: z.array(fenceResult).max(100),
 });
 export type FenceTestRecord = z.output<typeof fenceTestRecord>;
 
-export interface WantedFence {
+export interface RequiredFence {
   readonly node: NodeId;
   readonly kind: EvidenceKind;
 }
 
-const tested: readonly EvidenceKind[] = ['stopped', 'powered-off'];
+const testableKinds: readonly EvidenceKind[] = ['stopped', 'powered-off'];
 
 /** Each fence that a failover of this validator could use on one of its machines. */
-export const wantedFences = ({
+export const listRequiredFences = ({
   nodes,
   policy,
-}: Pick<ValidatorConfig, 'nodes' | 'policy'>): WantedFence[] =>
+}: Pick<ValidatorConfig, 'nodes' | 'policy'>): RequiredFence[] =>
   nodes.flatMap((node) =>
-    tested
+    testableKinds
       .filter((kind) => accepts(policy, kind))
-      .filter((kind) => kind !== 'powered-off' || powerOf(node) !== null)
+      .filter((kind) => kind !== 'powered-off' || getPowerConfig(node) !== null)
       .map((kind) => ({ node: node.id, kind })),
   );
 
@@ -98,8 +99,8 @@ export interface FenceVerdict {
   readonly how: string;
 }
 
-/** The one line that the document `inspect` prints. A later document may say more. */
-const inspected = z.looseObject({
+/** The line that the SSM document `inspect` prints. A later version may add fields. */
+const inspectOutput = z.looseObject({
   baton: z.literal('inspect'),
   validator: z.string(),
   nonce: z.string(),
@@ -109,25 +110,25 @@ const inspected = z.looseObject({
   ok: z.literal(true),
 });
 
-export const judgeStop = (of: {
+export const checkInspectOutput = (options: {
   readonly validator: ValidatorId;
   readonly nonce: string;
   readonly output: unknown;
 }): FenceVerdict => {
-  const found = inspected.safeParse(of.output);
-  if (!found.success) {
+  const parsed = inspectOutput.safeParse(options.output);
+  if (!parsed.success) {
     return { code: 'CommandUnusable', how: 'The inspect document ran but printed no result.' };
   }
-  if (found.data.validator !== of.validator || found.data.nonce !== of.nonce) {
+  if (parsed.data.validator !== options.validator || parsed.data.nonce !== options.nonce) {
     return { code: 'CommandUnusable', how: 'The inspect document answered a different request.' };
   }
-  if (found.data.unitLoad !== 'loaded' && found.data.unitLoad !== 'masked') {
+  if (parsed.data.unitLoad !== 'loaded' && parsed.data.unitLoad !== 'masked') {
     return { code: 'UnitMissing', how: 'The configured systemd unit does not exist on the node.' };
   }
-  if (found.data.obstacle) {
+  if (parsed.data.obstacle) {
     return {
       code: 'CommandUnusable',
-      how: `A stop could not be proven there: ${found.data.obstacle}.`,
+      how: `A stop could not be proven there: ${parsed.data.obstacle}.`,
     };
   }
   return {
@@ -137,126 +138,135 @@ export const judgeStop = (of: {
 };
 
 /**
- * What is noted: of what was not tested now, what was known before, as long as it is still wanted.
+ * Builds the record to store. A fence that was not tested this time keeps its previous result, as
+ * long as it is still required.
  */
-export const recordOf = (of: {
+export const buildFenceTestRecord = (options: {
   readonly validator: ValidatorId;
   readonly id: string;
   readonly by: string;
   readonly atMs: number;
-  readonly wanted: readonly WantedFence[];
-  readonly tested: readonly (WantedFence & FenceVerdict)[];
+  readonly required: readonly RequiredFence[];
+  readonly tested: readonly (RequiredFence & FenceVerdict)[];
   readonly before: FenceTestRecord | undefined;
 }): FenceTestRecord => {
-  const same = (one: WantedFence) => (other: WantedFence) =>
-    one.node === other.node && one.kind === other.kind;
-  const results = of.wanted.flatMap((one): FenceResult[] => {
-    const before = of.before?.results.find(same(one));
-    const now = of.tested.find(same(one));
-    if (!now) return before ? [before] : [];
-    const workedAtMs = now.code === 'works' ? of.atMs : before?.workedAtMs;
+  const isSameFence = (fence: RequiredFence) => (other: RequiredFence) =>
+    fence.node === other.node && fence.kind === other.kind;
+  const results = options.required.flatMap((fence): FenceResult[] => {
+    const before = options.before?.results.find(isSameFence(fence));
+    const current = options.tested.find(isSameFence(fence));
+    if (!current) return before ? [before] : [];
+    const workedAtMs = current.code === 'works' ? options.atMs : before?.workedAtMs;
     return [
       {
-        node: one.node,
-        kind: one.kind,
-        code: now.code,
-        how: now.how.slice(0, 600),
-        atMs: of.atMs,
+        node: fence.node,
+        kind: fence.kind,
+        code: current.code,
+        how: current.how.slice(0, 600),
+        atMs: options.atMs,
         ...(workedAtMs === undefined ? {} : { workedAtMs }),
       },
     ];
   });
-  return { validator: of.validator, id: of.id, by: of.by.slice(0, 2_048), atMs: of.atMs, results };
+  return {
+    validator: options.validator,
+    id: options.id,
+    by: options.by.slice(0, 2_048),
+    atMs: options.atMs,
+    results,
+  };
 };
 
 const hourMs = 3_600_000;
-/** Stands for never, where a metric needs a number. */
+/** Represents "never" in a metric, which needs a number. */
 export const neverHours = 9_999;
-/** They are tested each day; so many hours after the last success it is overdue. */
+/** Fences are tested daily. A fence is overdue this many hours after its last success. */
 export const overdueHours = 26;
 
 /**
- * Hours since each of these fences worked last: those of the oldest. A test that is only begun or
- * failed makes nothing younger.
+ * The hours since the last success of the fence that has gone longest without one. A test that
+ * failed or only started does not reset this.
  */
 export const untestedHours = (
-  wanted: readonly WantedFence[],
+  required: readonly RequiredFence[],
   record: FenceTestRecord | undefined,
   nowMs: number,
 ): number =>
-  wanted.reduce((most, one) => {
+  required.reduce((maxHours, fence) => {
     const workedAtMs = record?.results.find(
-      ({ node, kind }) => node === one.node && kind === one.kind,
+      ({ node, kind }) => node === fence.node && kind === fence.kind,
     )?.workedAtMs;
     const hours =
       workedAtMs === undefined
         ? neverHours
         : Math.max(0, Math.floor((nowMs - workedAtMs) / hourMs));
-    return Math.max(most, Math.min(neverHours, hours));
+    return Math.max(maxHours, Math.min(neverHours, hours));
   }, 0);
 
-/** Those whose last test failed, of what is still wanted. */
-export const failedOf = (
-  wanted: readonly WantedFence[],
+/** The required fences whose last test failed. */
+export const listFailedFences = (
+  required: readonly RequiredFence[],
   record: FenceTestRecord | undefined,
 ): readonly FenceResult[] =>
   (record?.results ?? []).filter(
     ({ node, kind, code }) =>
-      code !== 'works' && wanted.some((one) => one.node === node && one.kind === kind),
+      code !== 'works' && required.some((fence) => fence.node === node && fence.kind === kind),
   );
 
-export interface FencesSeen {
+export interface FenceState {
   readonly config: Pick<ValidatorConfig, 'nodes' | 'policy'>;
   readonly record: FenceTestRecord | undefined;
 }
 
 /**
- * Of the whole fleet: how many fences failed their last test, and for how long the oldest has not
- * worked.
+ * For the whole fleet: how many fences failed their last test, and the longest time since a fence
+ * last passed.
  */
 export const fenceTotals = (
-  all: readonly FencesSeen[],
+  all: readonly FenceState[],
   nowMs: number,
 ): { readonly failed: number; readonly ageHours: number } => ({
   failed: all.reduce(
-    (sum, { config, record }) => sum + failedOf(wantedFences(config), record).length,
+    (sum, { config, record }) => sum + listFailedFences(listRequiredFences(config), record).length,
     0,
   ),
   ageHours: all.reduce(
-    (most, { config, record }) =>
-      Math.max(most, untestedHours(wantedFences(config), record, nowMs)),
+    (maxHours, { config, record }) =>
+      Math.max(maxHours, untestedHours(listRequiredFences(config), record, nowMs)),
     0,
   ),
 });
 
-/** What a person is told of one validator's fences. */
-export const sayFences = (
-  { config, record }: FencesSeen,
+/** Summarizes one validator's fences for operators. */
+export const describeFences = (
+  { config, record }: FenceState,
   nowMs: number,
 ): { readonly ok: boolean; readonly sentence: string } => {
-  const wanted = wantedFences(config);
-  if (wanted.length === 0) {
+  const required = listRequiredFences(config);
+  if (required.length === 0) {
     return {
       ok: true,
       sentence: 'None of its fences acts on a machine, so there is nothing to test.',
     };
   }
-  const failed = failedOf(wanted, record);
-  const hours = untestedHours(wanted, record, nowMs);
-  const nameOf = (id: NodeId): string => config.nodes.find((node) => node.id === id)?.name ?? id;
-  const told = failed.map(({ node, kind, code }) => `${nameOf(node)} ${kind} (${code})`).join(', ');
+  const failed = listFailedFences(required, record);
+  const hours = untestedHours(required, record, nowMs);
+  const nodeName = (id: NodeId): string => config.nodes.find((node) => node.id === id)?.name ?? id;
+  const failures = failed
+    .map(({ node, kind, code }) => `${nodeName(node)} ${kind} (${code})`)
+    .join(', ');
   if (failed.length > 0) {
     return {
       ok: false,
-      sentence: `${failed.length} of ${wanted.length} fences failed their last test: ${told}.`,
+      sentence: `${failed.length} of ${required.length} fences failed their last test: ${failures}.`,
     };
   }
   if (hours >= neverHours) {
     return {
       ok: false,
-      sentence: `At least one of its ${wanted.length} fences has never passed a test.`,
+      sentence: `At least one of its ${required.length} fences has never passed a test.`,
     };
   }
-  const sentence = `All ${wanted.length} fences worked when they were tested, the oldest ${hours === 0 ? 'less than an hour' : `${hours} h`} ago.`;
+  const sentence = `All ${required.length} fences worked when they were tested, the oldest ${hours === 0 ? 'less than an hour' : `${hours} h`} ago.`;
   return { ok: hours < overdueHours, sentence };
 };

@@ -2,16 +2,16 @@ import { describe, expect, test } from 'vitest';
 import { amber, birch } from '../../test/support/core.ts';
 import { judgementOf } from '../../test/support/looks.ts';
 import type { ValidatorId } from '../safety/ids.ts';
-import { sentenceOf, totalsOf, type Whole } from './survey-totals.ts';
+import { formatSurveySummary, computeTotals, type FleetFacts } from './survey-totals.ts';
 
-const whole = (of: Partial<Whole> = {}): Whole => ({
+const fleetFacts = (of: Partial<FleetFacts> = {}): FleetFacts => ({
   unseen: [],
   alertTestAgeDays: 3,
   frozen: null,
   table: { state: 'safe', sentence: 'The table has one Region.' },
   ...of,
 });
-const loud = judgementOf({
+const withFindings = judgementOf({
   guardsSilent: [amber, birch],
   guardUnarmed: true,
   standbyNotReady: true,
@@ -22,9 +22,9 @@ const loud = judgementOf({
 });
 const hub2 = 'hub-2' as ValidatorId;
 
-describe('the figures', () => {
-  test('of a fleet that is well', () => {
-    expect(totalsOf([judgementOf(), judgementOf()], whole())).toStrictEqual({
+describe('the metrics', () => {
+  test('of a healthy fleet', () => {
+    expect(computeTotals([judgementOf(), judgementOf()], fleetFacts())).toStrictEqual({
       SurveyDone: 1,
       Validators: 2,
       ValidatorsPaused: 0,
@@ -40,14 +40,17 @@ describe('the figures', () => {
       TableUnsafe: 0,
     });
   });
-  test('count guards one by one, validators once, and take the longest wait', () => {
+  test('count each guard, each validator once, and the longest wait', () => {
     const other = judgementOf({
       guardsSilent: [amber],
       approvalWaitingSeconds: 70,
       drillAgeDays: 5,
     });
     expect(
-      totalsOf([loud, other], whole({ table: { state: 'unsafe', sentence: 'x' } })),
+      computeTotals(
+        [withFindings, other],
+        fleetFacts({ table: { state: 'unsafe', sentence: 'x' } }),
+      ),
     ).toStrictEqual({
       SurveyDone: 1,
       Validators: 2,
@@ -64,8 +67,8 @@ describe('the figures', () => {
       TableUnsafe: 1,
     });
   });
-  test('of no validators are no pause', () => {
-    expect(totalsOf([], whole())).toMatchObject({
+  test('do not report an empty fleet as paused', () => {
+    expect(computeTotals([], fleetFacts())).toMatchObject({
       Validators: 0,
       FleetPaused: 0,
       SurveyDone: 1,
@@ -73,42 +76,46 @@ describe('the figures', () => {
       DrillAgeDays: 0,
     });
   });
-  test('of a fleet that is paused, wholly and in part', () => {
+  test('of a fully or partly paused fleet', () => {
     const paused = judgementOf({ paused: true });
-    expect(totalsOf([paused, paused], whole())).toMatchObject({
+    expect(computeTotals([paused, paused], fleetFacts())).toMatchObject({
       ValidatorsPaused: 2,
       FleetPaused: 1,
     });
-    expect(totalsOf([paused, judgementOf()], whole())).toMatchObject({
+    expect(computeTotals([paused, judgementOf()], fleetFacts())).toMatchObject({
       ValidatorsPaused: 1,
       FleetPaused: 0,
     });
   });
-  test('of a survey that did not see all: it is not done, and nobody is called paused unseen', () => {
-    expect(totalsOf([judgementOf({ paused: true })], whole({ unseen: ['hub-2'] }))).toMatchObject({
+  test('of an incomplete survey report it as not done, and count no unseen validator as paused', () => {
+    expect(
+      computeTotals([judgementOf({ paused: true })], fleetFacts({ unseen: ['hub-2'] })),
+    ).toMatchObject({
       SurveyDone: 0,
       Validators: 2,
       ValidatorsPaused: 1,
       FleetPaused: 0,
     });
   });
-  test('a table that nobody knows is not called unsafe', () => {
-    expect(totalsOf([], whole({ table: { state: 'unknown', sentence: 'x' } })).TableUnsafe).toBe(0);
+  test('do not report a table in an unknown state as unsafe', () => {
+    expect(
+      computeTotals([], fleetFacts({ table: { state: 'unknown', sentence: 'x' } })).TableUnsafe,
+    ).toBe(0);
   });
 });
 
-describe('the sentence', () => {
-  test('of a fleet that is well is short', () => {
-    expect(sentenceOf([judgementOf(), judgementOf()], whole())).toBe(
+describe('the summary', () => {
+  test('of a healthy fleet is short', () => {
+    expect(formatSurveySummary([judgementOf(), judgementOf()], fleetFacts())).toBe(
       'Looked at 2 of 2 validators.',
     );
   });
-  test('says everything, the worst first', () => {
+  test('lists every finding, worst first', () => {
     const table = { state: 'unsafe', sentence: 'The table is no lock.' } as const;
     expect(
-      sentenceOf(
-        [judgementOf({ validator: hub2, paused: true }), loud],
-        whole({ unseen: ['hub-3'], table }),
+      formatSurveySummary(
+        [judgementOf({ validator: hub2, paused: true }), withFindings],
+        fleetFacts({ unseen: ['hub-3'], table }),
       ),
     ).toBe(
       [
@@ -124,25 +131,30 @@ describe('the sentence', () => {
       ].join(' '),
     );
   });
-  test('says that nobody knows the table', () => {
-    expect(sentenceOf([], whole({ table: { state: 'unknown', sentence: 'Nobody knows.' } }))).toBe(
-      'Looked at 0 of 0 validators. Nobody knows.',
-    );
+  test("says that the table's state is unknown", () => {
+    expect(
+      formatSurveySummary(
+        [],
+        fleetFacts({ table: { state: 'unknown', sentence: 'Nobody knows.' } }),
+      ),
+    ).toBe('Looked at 0 of 0 validators. Nobody knows.');
   });
-  test('names five of a kind and counts the others', () => {
+  test('names five validators per finding and counts the rest', () => {
     const many = (count: number): string[] =>
       Array.from({ length: count }, (_, index) => `hub-${index}`);
-    expect(sentenceOf([], whole({ unseen: many(5) }))).toBe(
+    expect(formatSurveySummary([], fleetFacts({ unseen: many(5) }))).toBe(
       'Looked at 0 of 5 validators. Could not be checked: hub-0, hub-1, hub-2, hub-3, hub-4.',
     );
-    expect(sentenceOf([], whole({ unseen: many(7) }))).toContain('hub-3, hub-4 and 2 more.');
+    expect(formatSurveySummary([], fleetFacts({ unseen: many(7) }))).toContain(
+      'hub-3, hub-4 and 2 more.',
+    );
   });
-  test('is never longer than the contract takes', () => {
-    expect(sentenceOf([judgementOf({ needsPerson: 'x'.repeat(3_000) })], whole())).toMatch(
-      /^Looked at 1 of 1 validators\. Needs a person: hub-1 \(x{1900,}$/,
-    );
-    expect(sentenceOf([judgementOf({ needsPerson: 'x'.repeat(3_000) })], whole()).length).toBe(
-      2_000,
-    );
+  test("never exceeds the contract's length limit", () => {
+    expect(
+      formatSurveySummary([judgementOf({ needsPerson: 'x'.repeat(3_000) })], fleetFacts()),
+    ).toMatch(/^Looked at 1 of 1 validators\. Needs a person: hub-1 \(x{1900,}$/);
+    expect(
+      formatSurveySummary([judgementOf({ needsPerson: 'x'.repeat(3_000) })], fleetFacts()).length,
+    ).toBe(2_000);
   });
 });

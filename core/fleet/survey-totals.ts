@@ -1,23 +1,26 @@
-import type { Judgement } from './survey.ts';
+import type { SurveyResult } from './survey.ts';
 
-/** The whole fleet in figures and in one sentence. */
+/** Summarizes a survey of the whole fleet, as metrics and as text. */
 
-/** What is not of one validator. */
-export interface Whole {
+/** Facts that do not belong to a single validator. */
+export interface FleetFacts {
   /**
-   * Validators that could not be looked at: the table or the workflow service gave no answer, or
+   * Validators that could not be surveyed, because DynamoDB or Step Functions did not respond or
    * time ran out.
    */
   readonly unseen: readonly string[];
   readonly alertTestAgeDays: number;
-  /** What freezes the fleet, or null. A pause of no validator silences it. */
+  /** Why the fleet is frozen, or null. No validator's pause silences this. */
   readonly frozen: string | null;
   readonly table: { readonly state: 'safe' | 'unsafe' | 'unknown'; readonly sentence: string };
 }
 
-/** By the names of the metrics. */
+/** Keyed by metric name. */
 export interface Totals {
-  /** 0 when a validator was not seen: an alarm on silence must not be quieted by half a survey. */
+  /**
+   * 0 if any validator was not surveyed, so that a partial survey does not silence the alarm for
+   * missing surveys.
+   */
   readonly SurveyDone: number;
   readonly Validators: number;
   readonly ValidatorsPaused: number;
@@ -33,84 +36,94 @@ export interface Totals {
   readonly TableUnsafe: number;
 }
 
-const longest = (values: readonly number[]): number => Math.max(0, ...values);
+const max = (values: readonly number[]): number => Math.max(0, ...values);
 
 /**
- * A table of which nobody knows counts as safe here, for it was when it was enrolled into; the
- * sentence says that it is not known.
+ * A table in an unknown state counts as safe here, because it was safe at enrolment. The summary
+ * says that its state is unknown.
  */
-export const totalsOf = (judged: readonly Judgement[], whole: Whole): Totals => {
-  const count = (is: (one: Judgement) => boolean): number => judged.filter(is).length;
-  const paused = count((one) => one.paused);
-  const validators = judged.length + whole.unseen.length;
+export const computeTotals = (results: readonly SurveyResult[], fleet: FleetFacts): Totals => {
+  const count = (predicate: (result: SurveyResult) => boolean): number =>
+    results.filter(predicate).length;
+  const paused = count((result) => result.paused);
+  const validators = results.length + fleet.unseen.length;
   return {
-    SurveyDone: whole.unseen.length === 0 ? 1 : 0,
+    SurveyDone: fleet.unseen.length === 0 ? 1 : 0,
     Validators: validators,
     ValidatorsPaused: paused,
     FleetPaused: validators > 0 && paused === validators ? 1 : 0,
-    GuardsSilent: judged.reduce((sum, one) => sum + one.guardsSilent.length, 0),
-    GuardsUnarmed: count((one) => one.guardUnarmed),
-    StandbysNotReady: count((one) => one.standbyNotReady),
-    TwoSigners: count((one) => one.signers.length > 0),
-    NeedsPerson: count((one) => one.needsPerson !== null) + (whole.frozen === null ? 0 : 1),
-    ApprovalWaitingSeconds: longest(judged.map((one) => one.approvalWaitingSeconds)),
-    DrillAgeDays: longest(judged.map((one) => one.drillAgeDays)),
-    AlertTestAgeDays: whole.alertTestAgeDays,
-    TableUnsafe: whole.table.state === 'unsafe' ? 1 : 0,
+    GuardsSilent: results.reduce((sum, result) => sum + result.guardsSilent.length, 0),
+    GuardsUnarmed: count((result) => result.guardUnarmed),
+    StandbysNotReady: count((result) => result.standbyNotReady),
+    TwoSigners: count((result) => result.signers.length > 0),
+    NeedsPerson: count((result) => result.needsPerson !== null) + (fleet.frozen === null ? 0 : 1),
+    ApprovalWaitingSeconds: max(results.map((result) => result.approvalWaitingSeconds)),
+    DrillAgeDays: max(results.map((result) => result.drillAgeDays)),
+    AlertTestAgeDays: fleet.alertTestAgeDays,
+    TableUnsafe: fleet.table.state === 'unsafe' ? 1 : 0,
   };
 };
 
-const mostNamed = 5;
-const longestSentence = 2_000;
+const maxNamed = 5;
+const maxSummaryLength = 2_000;
 
-const named = (what: string, names: readonly string[]): string[] => {
+const formatFinding = (label: string, names: readonly string[]): string[] => {
   if (names.length === 0) return [];
-  const more = names.length > mostNamed ? ` and ${names.length - mostNamed} more` : '';
-  return [`${what}: ${names.slice(0, mostNamed).join(', ')}${more}.`];
+  const more = names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '';
+  return [`${label}: ${names.slice(0, maxNamed).join(', ')}${more}.`];
 };
 
-/** What was found, the worst first. */
-export const sentenceOf = (judged: readonly Judgement[], whole: Whole): string => {
-  const where = (is: (one: Judgement) => boolean): string[] =>
-    judged.filter(is).map((one) => one.validator);
-  const of = (list: readonly string[], one: Judgement): string =>
-    `${one.validator} (${list.join(', ')})`;
-  const found = [
-    ...named(
+/** Lists the findings, worst first. */
+export const formatSurveySummary = (
+  results: readonly SurveyResult[],
+  fleet: FleetFacts,
+): string => {
+  const where = (predicate: (result: SurveyResult) => boolean): string[] =>
+    results.filter(predicate).map((result) => result.validator);
+  const withDetails = (list: readonly string[], result: SurveyResult): string =>
+    `${result.validator} (${list.join(', ')})`;
+  const findings = [
+    ...formatFinding(
       'Two signers suspected',
-      judged.filter(({ signers }) => signers.length > 0).map((one) => of(one.signers, one)),
+      results
+        .filter(({ signers }) => signers.length > 0)
+        .map((result) => withDetails(result.signers, result)),
     ),
-    ...(whole.frozen === null ? [] : [whole.frozen]),
-    ...(whole.table.state === 'safe' ? [] : [whole.table.sentence]),
-    ...named(
+    ...(fleet.frozen === null ? [] : [fleet.frozen]),
+    ...(fleet.table.state === 'safe' ? [] : [fleet.table.sentence]),
+    ...formatFinding(
       'Needs a person',
-      judged.flatMap((one) => (one.needsPerson === null ? [] : [of([one.needsPerson], one)])),
+      results.flatMap((result) =>
+        result.needsPerson === null ? [] : [withDetails([result.needsPerson], result)],
+      ),
     ),
-    ...named('Could not be checked', whole.unseen),
-    ...named(
+    ...formatFinding('Could not be checked', fleet.unseen),
+    ...formatFinding(
       'Guards silent',
-      judged
+      results
         .filter(({ guardsSilent }) => guardsSilent.length > 0)
-        .map((one) => of(one.guardsSilent, one)),
+        .map((result) => withDetails(result.guardsSilent, result)),
     ),
-    ...named(
+    ...formatFinding(
       'Guard not armed',
-      where((one) => one.guardUnarmed),
+      where((result) => result.guardUnarmed),
     ),
-    ...named(
+    ...formatFinding(
       'No standby ready',
-      where((one) => one.standbyNotReady),
+      where((result) => result.standbyNotReady),
     ),
-    ...named(
+    ...formatFinding(
       'Waiting for a person',
-      judged.flatMap((one) =>
-        one.approvalWaitingSeconds > 0 ? [of([`${one.approvalWaitingSeconds} s`], one)] : [],
+      results.flatMap((result) =>
+        result.approvalWaitingSeconds > 0
+          ? [withDetails([`${result.approvalWaitingSeconds} s`], result)]
+          : [],
       ),
     ),
   ];
-  const seen = `Looked at ${judged.length} of ${judged.length + whole.unseen.length} validators`;
-  const paused = where((one) => one.paused).length;
-  return [`${seen}${paused === 0 ? '' : `, ${paused} paused`}.`, ...found]
+  const coverage = `Looked at ${results.length} of ${results.length + fleet.unseen.length} validators`;
+  const paused = where((result) => result.paused).length;
+  return [`${coverage}${paused === 0 ? '' : `, ${paused} paused`}.`, ...findings]
     .join(' ')
-    .slice(0, longestSentence);
+    .slice(0, maxSummaryLength);
 };

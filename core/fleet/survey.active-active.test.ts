@@ -1,66 +1,69 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, configOf } from '../../test/support/core.ts';
 import { both, judgementOf, lookAt } from '../../test/support/looks.ts';
-import { judgeMembers, looksOn, type ReportSnapshot } from './survey.ts';
+import { evaluateActiveActive, looksOn, type ReportSnapshot } from './survey.ts';
 
-const quiet = judgementOf();
+const noFindings = judgementOf();
 
 describe('custody gate', () => {
-  const activeActive = (looks: readonly ReportSnapshot[], paused = false) =>
-    judgeMembers({ config: configOf(), looks }, { paused });
-  test('several that sign are as it must be', () => {
-    expect(activeActive([both(1), both(2), both(3), both(4)])).toEqual(quiet);
+  const activeActive = (polls: readonly ReportSnapshot[], paused = false) =>
+    evaluateActiveActive({ config: configOf(), polls }, { paused });
+  test('several signers are expected', () => {
+    expect(activeActive([both(1), both(2), both(3), both(4)])).toEqual(noFindings);
   });
-  test('one signer alone is one too few, and one that is silent signs nothing that counts', () => {
-    expect(activeActive([lookAt(1), lookAt(2)])).toEqual({ ...quiet, standbyNotReady: true });
+  test('one signer is too few, and a silent member does not count as signing', () => {
+    expect(activeActive([lookAt(1), lookAt(2)])).toEqual({ ...noFindings, standbyNotReady: true });
     expect(activeActive([both(1), both(2, { birch: { sequence: 1 } })])).toEqual({
-      ...quiet,
+      ...noFindings,
       standbyNotReady: true,
       guardsSilent: [birch],
     });
     expect(activeActive([both(1, { birch: null }), lookAt(2)])).toEqual({
-      ...quiet,
+      ...noFindings,
       standbyNotReady: true,
     });
   });
-  test('a guard that has reported since the survey before is up', () => {
+  test('a guard that has reported since the previous survey is alive', () => {
     const one = (sequence: number) =>
-      judgeMembers(
-        { config: configOf(), before: both(1), looks: [both(2, { birch: { sequence } })] },
+      evaluateActiveActive(
+        { config: configOf(), before: both(1), polls: [both(2, { birch: { sequence } })] },
         { paused: false },
       );
-    expect(one(2)).toEqual(quiet);
-    expect(one(1)).toEqual({ ...quiet, standbyNotReady: true, guardsSilent: [birch] });
+    expect(one(2)).toEqual(noFindings);
+    expect(one(1)).toEqual({ ...noFindings, standbyNotReady: true, guardsSilent: [birch] });
   });
-  test('another look tells no more of those that sign, but of one that was not seen to report', () => {
+  test('another poll is needed for a guard that has not reported, but not for several signers', () => {
     const nodes = [amber, birch];
-    expect(looksOn(nodes, { looks: [both(1), both(2)] }, true)).toBe(false);
-    expect(looksOn(nodes, { before: both(1), looks: [both(2)] }, true)).toBe(false);
-    expect(looksOn(nodes, { looks: [both(1)] }, true)).toBe(true);
-    expect(looksOn(nodes, { looks: [both(1), both(2, { birch: { sequence: 1 } })] }, true)).toBe(
+    expect(looksOn(nodes, { polls: [both(1), both(2)] }, true)).toBe(false);
+    expect(looksOn(nodes, { before: both(1), polls: [both(2)] }, true)).toBe(false);
+    expect(looksOn(nodes, { polls: [both(1)] }, true)).toBe(true);
+    expect(looksOn(nodes, { polls: [both(1), both(2, { birch: { sequence: 1 } })] }, true)).toBe(
       true,
     );
   });
-  test('whoever is up and asks for help is named', () => {
+  test('a live member in distress is named', () => {
     const help = { birch: { distress: 'ArbiterSilent: no answer' } };
     expect(activeActive([both(1), both(2, help)])).toEqual({
-      ...quiet,
+      ...noFindings,
       needsPerson: `birch (${birch}) asks for help: ArbiterSilent: no answer`,
     });
     expect(activeActive([both(1, help), both(1, help)]).needsPerson).toBe(null);
   });
-  test('what was never seen signs nothing and asks for nothing', () => {
-    expect(activeActive([])).toEqual({ ...quiet, standbyNotReady: true });
-    expect(activeActive([lookAt(1, { birch: null })])).toEqual({ ...quiet, standbyNotReady: true });
-  });
-  test('the last look counts', () => {
-    expect(activeActive([both(1), lookAt(2), both(3)])).toEqual(quiet);
-    expect(activeActive([both(1), both(2), lookAt(3)])).toEqual({
-      ...quiet,
+  test('a member that never reported is neither signing nor in distress', () => {
+    expect(activeActive([])).toEqual({ ...noFindings, standbyNotReady: true });
+    expect(activeActive([lookAt(1, { birch: null })])).toEqual({
+      ...noFindings,
       standbyNotReady: true,
     });
   });
-  test('a pause silences all', () => {
-    expect(activeActive([lookAt(1), lookAt(1)], true)).toEqual({ ...quiet, paused: true });
+  test('the last poll counts', () => {
+    expect(activeActive([both(1), lookAt(2), both(3)])).toEqual(noFindings);
+    expect(activeActive([both(1), both(2), lookAt(3)])).toEqual({
+      ...noFindings,
+      standbyNotReady: true,
+    });
+  });
+  test('a pause silences all findings', () => {
+    expect(activeActive([lookAt(1), lookAt(1)], true)).toEqual({ ...noFindings, paused: true });
   });
 });

@@ -4,56 +4,56 @@ import { amber, birch, configOf, leaseOf, reportOf } from '../../test/support/co
 import type { NodeId } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
 import {
-  betweenLooksMs,
-  judge,
-  signingThrough,
-  surveyLooks,
+  surveyPollIntervalMs,
+  evaluateValidator,
+  findContinuousSigners,
+  maxSurveyPolls,
   type ReportSnapshot,
 } from './survey.ts';
 
 /**
- * Two guards that report, a hand-over between them, and a survey that reads each node at a time of
- * its own. Times in ms around the hand-over at 0.
+ * Two reporting guards, a handover between them, and a survey that reads each node at a different
+ * time. Times are in ms, and the handover is at 0.
  */
 
 interface Write {
-  readonly saidMs: number;
+  readonly sentMs: number;
   readonly landsMs: number;
   readonly signing: boolean;
 }
 interface Times {
-  /** Between two words of a guard, and from each word to the table. */
+  /** The gaps between a guard's reports. `delays` is how long each takes to reach the table. */
   readonly gaps: readonly number[];
-  readonly ways: readonly number[];
+  readonly delays: readonly number[];
 }
 
-/** Two read time-outs: of the write itself and of the one before it in the queue. */
-const longestWayMs = 4_000;
+/** Two read timeouts: the write's own, and that of the previous write in the queue. */
+const maxDelayMs = 4_000;
 const beginMs = -40_000;
 const endMs = 60_000;
-const words = 60;
+const reportCount = 60;
 
-const some = (least: number, most: number) =>
-  fc.array(fc.integer({ min: least, max: most }), { minLength: words, maxLength: words });
-const times = fc.record({ gaps: some(2_000, 4_500), ways: some(0, longestWayMs) });
+const some = (min: number, max: number) =>
+  fc.array(fc.integer({ min, max }), { minLength: reportCount, maxLength: reportCount });
+const times = fc.record({ gaps: some(2_000, 4_500), ways: some(0, maxDelayMs) });
 
-/** One write at a time: none lands before the one before it. */
-const writesOf = ({ gaps, ways }: Times, signs: (atMs: number) => boolean): Write[] => {
+/** Writes are serialized, so none lands before the previous one. */
+const buildWrites = ({ gaps, delays: ways }: Times, signs: (atMs: number) => boolean): Write[] => {
   const writes: Write[] = [];
-  let saidMs = beginMs;
+  let sentMs = beginMs;
   for (const [index, gap] of gaps.entries()) {
-    saidMs += gap;
-    if (saidMs > endMs) break;
+    sentMs += gap;
+    if (sentMs > endMs) break;
     writes.push({
-      saidMs,
-      landsMs: Math.max(saidMs + (ways[index] ?? 0), writes.at(-1)?.landsMs ?? beginMs),
-      signing: signs(saidMs),
+      sentMs,
+      landsMs: Math.max(sentMs + (ways[index] ?? 0), writes.at(-1)?.landsMs ?? beginMs),
+      signing: signs(sentMs),
     });
   }
   return writes;
 };
 
-/** What stands in the node's item at an instant. */
+/** The content of the node's item at an instant. */
 const itemAt = (node: NodeId, writes: readonly Write[], atMs: number) => {
   const index = writes.findLastIndex(({ landsMs }) => landsMs <= atMs);
   const found = writes[index];
@@ -62,11 +62,8 @@ const itemAt = (node: NodeId, writes: readonly Write[], atMs: number) => {
 
 interface Reading {
   readonly startMs: number;
-  /**
-   * When within each look each node is read, and how much longer than needed the survey waits after
-   * it.
-   */
-  readonly looks: readonly {
+  /** When each node is read within each poll, and the survey's extra wait after it. */
+  readonly polls: readonly {
     readonly amberMs: number;
     readonly birchMs: number;
     readonly restMs: number;
@@ -79,31 +76,31 @@ const reading = (startMs: fc.Arbitrary<number>): fc.Arbitrary<Reading> =>
     looks: fc.array(
       fc.record({ amberMs: within, birchMs: within, restMs: fc.integer({ min: 0, max: 2_000 }) }),
       {
-        minLength: surveyLooks,
-        maxLength: surveyLooks,
+        minLength: maxSurveyPolls,
+        maxLength: maxSurveyPolls,
       },
     ),
   });
 
-const looksOf = (
-  { startMs, looks }: Reading,
+const buildPolls = (
+  { startMs, polls }: Reading,
   amberWrites: readonly Write[],
   birchWrites: readonly Write[],
 ): ReportSnapshot[] => {
   let atMs = startMs;
-  return looks.map(({ amberMs, birchMs, restMs }) => {
-    const look = {
+  return polls.map(({ amberMs, birchMs, restMs }) => {
+    const poll = {
       [amber]: itemAt(amber, amberWrites, atMs + amberMs),
       [birch]: itemAt(birch, birchWrites, atMs + birchMs),
     };
-    atMs += Math.max(amberMs, birchMs) + betweenLooksMs + restMs;
-    return look;
+    atMs += Math.max(amberMs, birchMs) + surveyPollIntervalMs + restMs;
+    return poll;
   });
 };
 
 /**
- * Amber stops signing at 0, birch begins after. Amber is gone then, and its last write may arrive
- * at any time; or it lives and says so.
+ * Amber stops signing at 0, and birch starts afterwards. Either amber dies, and its last write may
+ * arrive at any time, or it stays alive and reports that it has stopped.
  */
 const handOverWith = (of: {
   latestOpenMs: number;
@@ -118,7 +115,7 @@ const handOverWith = (of: {
     lateMs: fc.integer({ min: 0, max: 40_000 }),
     reading: reading(of.startsMs),
   });
-/** The whole hand-over within one look. */
+/** The whole handover within one poll. */
 const sudden = handOverWith({
   latestOpenMs: 300,
   startsMs: fc.integer({ min: -6_000, max: 0 }),
@@ -134,29 +131,29 @@ const handOver = fc.oneof(
 );
 type HandOver = typeof handOver extends fc.Arbitrary<infer T> ? T : never;
 
-const looksAt = (of: HandOver): ReportSnapshot[] => {
-  const said = writesOf(of.amberTimes, (atMs) => atMs < 0);
-  const before = said.filter(({ saidMs }) => saidMs < 0);
+const pollsFor = (of: HandOver): ReportSnapshot[] => {
+  const writes = buildWrites(of.amberTimes, (atMs) => atMs < 0);
+  const before = writes.filter(({ sentMs }) => sentMs < 0);
   const last = before.at(-1);
   const left =
     of.gone && last
       ? [...before.slice(0, -1), { ...last, landsMs: last.landsMs + of.lateMs }]
-      : said;
-  return looksOf(
+      : writes;
+  return buildPolls(
     of.reading,
     left,
-    writesOf(of.birchTimes, (atMs) => atMs >= of.opensMs),
+    buildWrites(of.birchTimes, (atMs) => atMs >= of.opensMs),
   );
 };
 
 const nodes = [amber, birch];
-const signersIn = (looks: readonly ReportSnapshot[]): readonly NodeId[] =>
-  judge(
+const signersIn = (polls: readonly ReportSnapshot[]): readonly NodeId[] =>
+  evaluateValidator(
     {
       config: configOf(),
       lease: leaseOf(),
       claimRunning: true,
-      looks,
+      polls,
       quarantined: [],
       open: undefined,
       history: [],
@@ -164,26 +161,29 @@ const signersIn = (looks: readonly ReportSnapshot[]): readonly NodeId[] =>
     { paused: false, nowMs: epochMs(0) },
   ).signers;
 
-describe('a hand-over', () => {
-  test('is never taken for two signers, however it and the survey interleave', () => {
+describe('a handover', () => {
+  test('is never mistaken for two signers, in any interleaving with the survey', () => {
     fc.assert(
       fc.property(handOver, (of) => {
-        expect(signersIn(looksAt(of))).toEqual([]);
+        expect(signersIn(pollsFor(of))).toEqual([]);
       }),
       { numRuns: 3_000 },
     );
   });
-  // The model must be able to show what the rule rules out.
-  test.each([1, 2, 3])('would be taken for two signers from %i looks', (count) => {
+  // The model must be able to produce the false alarm that the rule prevents.
+  test.each([1, 2, 3])('would be mistaken for two signers with %i polls', (count) => {
     const fewer = fc.check(
-      fc.property(sudden, (of) => signingThrough(nodes, looksAt(of).slice(0, count)).length < 2),
+      fc.property(
+        sudden,
+        (of) => findContinuousSigners(nodes, pollsFor(of).slice(0, count)).length < 2,
+      ),
       { numRuns: 100_000, seed: 1, endOnFailure: true },
     );
     expect(fewer.failed).toBe(true);
   });
 });
 
-test('two nodes that do sign at once are found by one survey', () => {
+test('two nodes that really sign concurrently are found by one survey', () => {
   const quick = fc.record({ gaps: some(2_000, 4_500), ways: some(0, 400) });
   fc.assert(
     fc.property(
@@ -192,9 +192,9 @@ test('two nodes that do sign at once are found by one survey', () => {
       reading(fc.integer({ min: beginMs + 5_000, max: -10_000 })),
       (one, other, read) => {
         const signs = () => true;
-        expect(signersIn(looksOf(read, writesOf(one, signs), writesOf(other, signs)))).toEqual(
-          nodes,
-        );
+        expect(
+          signersIn(buildPolls(read, buildWrites(one, signs), buildWrites(other, signs))),
+        ).toEqual(nodes);
       },
     ),
   );

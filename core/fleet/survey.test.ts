@@ -17,52 +17,53 @@ import { reportEveryMs } from '../guard/pace.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { epochMs } from '../safety/time.ts';
 import {
-  betweenLooksMs,
+  surveyPollIntervalMs,
   daysSince,
-  isUnknown,
-  judge,
-  judgeBroken,
+  isLivenessUnknown,
+  evaluateValidator,
+  evaluateBroken,
   looksOn,
   neverDays,
-  signingThrough,
-  silentIn,
-  surveyLooks,
+  findContinuousSigners,
+  findSilentNodes,
+  maxSurveyPolls,
   type ReportSnapshot,
-  type Surveyed,
+  type SurveyedValidator,
 } from './survey.ts';
 
 const dayMs = 86_400_000;
 const now = epochMs(1_700_000_000_000);
 const nodes = [amber, birch];
 
-const seen = (of: Partial<Surveyed> = {}): Surveyed => ({
+const surveyed = (of: Partial<SurveyedValidator> = {}): SurveyedValidator => ({
   config: configOf(),
   lease: leaseOf(),
   claimRunning: true,
-  looks: [lookAt(1), lookAt(2)],
+  polls: [lookAt(1), lookAt(2)],
   quarantined: [],
   open: undefined,
   history: [{ atMs: now }],
   ...of,
 });
-const awake = (of: Partial<Surveyed> = {}) => judge(seen(of), { paused: false, nowMs: now });
-const quiet = judgementOf();
+const evaluate = (of: Partial<SurveyedValidator> = {}) =>
+  evaluateValidator(surveyed(of), { paused: false, nowMs: now });
+const noFindings = judgementOf();
 
-test('a fleet that is well is quiet', () => {
-  expect(awake()).toStrictEqual(quiet);
+test('a healthy fleet has no findings', () => {
+  expect(evaluate()).toStrictEqual(noFindings);
 });
 
-test('looks are further apart than a guard’s word may be old', () => {
+test('polls are further apart than a report can be delayed', () => {
   const { readTimeoutMs } = configOf().timing;
-  expect(betweenLooksMs).toBeGreaterThan(2 * readTimeoutMs);
+  expect(surveyPollIntervalMs).toBeGreaterThan(2 * readTimeoutMs);
 });
 
-test('looks go on for longer than a guard that lives is silent', () => {
+test('the polls last longer than a live guard can be silent', () => {
   const { timing } = configOf();
-  expect(betweenLooksMs).toBeGreaterThan(
+  expect(surveyPollIntervalMs).toBeGreaterThan(
     reportEveryMs({ alert: false, holds: true, failed: false }, timing) + 2 * timing.readTimeoutMs,
   );
-  expect((surveyLooks - 1) * betweenLooksMs).toBeGreaterThan(
+  expect((maxSurveyPolls - 1) * surveyPollIntervalMs).toBeGreaterThan(
     reportEveryMs({ alert: false, holds: false, failed: false }, timing) + 2 * timing.readTimeoutMs,
   );
 });
@@ -76,20 +77,19 @@ describe('a silent guard', () => {
     ['reported for the first time', [lookAt(1, { birch: null }), lookAt(2)], []],
     ['is not told from one look', [lookAt(1)], []],
     ['is not told from none', [], []],
-  ])('%s', (_, looks, silent) => {
-    expect(silentIn(nodes, looks)).toEqual(silent);
-    expect(awake({ looks }).guardsSilent).toEqual(silent);
+  ])('%s', (_, polls, silent) => {
+    expect(findSilentNodes(nodes, polls)).toEqual(silent);
+    expect(evaluate({ polls }).guardsSilent).toEqual(silent);
   });
 });
 
 describe('two signers', () => {
   const four = [both(1), both(2), both(3), both(4)];
-  test('are suspected when both say so in four looks, each time anew', () => {
-    expect(awake({ looks: four }).signers).toEqual([amber, birch]);
-    expect(judge(seen({ looks: four }), { paused: true, nowMs: now }).signers).toEqual([
-      amber,
-      birch,
-    ]);
+  test('are suspected if both report signing in four polls, each time in a new report', () => {
+    expect(evaluate({ polls: four }).signers).toEqual([amber, birch]);
+    expect(
+      evaluateValidator(surveyed({ polls: four }), { paused: true, nowMs: now }).signers,
+    ).toEqual([amber, birch]);
   });
   test.each<[string, ReportSnapshot[]]>([
     ['from one look', four.slice(3)],
@@ -111,11 +111,11 @@ describe('two signers', () => {
       'when one did not rise at last',
       [both(1), both(2), both(3), both(4, { birch: { sequence: 3 } })],
     ],
-  ])('are not suspected %s', (_, looks) => {
-    expect(awake({ looks }).signers).toEqual([]);
+  ])('are not suspected %s', (_, polls) => {
+    expect(evaluate({ polls }).signers).toEqual([]);
   });
-  test('the sequence counts from one look to the next, not from the first', () => {
-    expect(signingThrough(nodes, [both(1), both(5), both(3), both(6)])).toEqual([]);
+  test('the sequence must advance between consecutive polls, not just since the first', () => {
+    expect(findContinuousSigners(nodes, [both(1), both(5), both(3), both(6)])).toEqual([]);
   });
   test('of three nodes only those that sign are named', () => {
     const config = configOf((one) => {
@@ -124,14 +124,14 @@ describe('two signers', () => {
         { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
       ];
     });
-    expect(awake({ config, looks: four })).toMatchObject({
+    expect(evaluate({ config, polls: four })).toMatchObject({
       signers: [amber, birch],
       guardsSilent: [cedar],
     });
   });
 });
 
-describe('another look', () => {
+describe('needsAnotherPoll', () => {
   test.each<[string, ReportSnapshot[], boolean]>([
     ['follows none', [], true],
     ['follows the first', [lookAt(1)], true],
@@ -145,8 +145,8 @@ describe('another look', () => {
       [lookAt(1), lookAt(1), lookAt(1), lookAt(1)],
       false,
     ],
-  ])('%s', (_, looks, on) => {
-    expect(looksOn(nodes, { looks })).toBe(on);
+  ])('%s', (_, polls, expected) => {
+    expect(looksOn(nodes, { polls })).toBe(expected);
   });
 });
 
@@ -155,15 +155,15 @@ test.each<[string, ReportSnapshot[], boolean]>([
   ['while one is silent in three', [lookAt(1), lookAt(1), lookAt(1)], true],
   ['when all have risen', [lookAt(1), lookAt(2)], false],
   ['when one is silent in all four', [lookAt(1), lookAt(1), lookAt(1), lookAt(1)], false],
-])('who lives is not known yet %s: %o', (_, looks, unknown) => {
-  expect(isUnknown(nodes, { looks })).toBe(unknown);
-  expect(isUnknown(nodes, { before: lookAt(0), looks })).toBe(false);
+])('liveness is unknown %s: %o', (_, polls, unknown) => {
+  expect(isLivenessUnknown(nodes, { polls })).toBe(unknown);
+  expect(isLivenessUnknown(nodes, { before: lookAt(0), polls })).toBe(false);
 });
 
-describe('a standby that lags', () => {
+describe("a standby's lag", () => {
   const lags = (first: Parameters<typeof lookAt>[1], last: Parameters<typeof lookAt>[1]): boolean =>
-    awake({ looks: [lookAt(1, first), lookAt(2, last)] }).standbyNotReady;
-  test('is one whose last word is behind where the active was at the first look', () => {
+    evaluate({ polls: [lookAt(1, first), lookAt(2, last)] }).standbyNotReady;
+  test("compares its last report with the holder's height at the first poll", () => {
     expect(
       lags({ amber: { height: 100 } }, { amber: { height: 200 }, birch: { height: 95 } }),
     ).toBe(false);
@@ -171,7 +171,7 @@ describe('a standby that lags', () => {
       lags({ amber: { height: 100 } }, { amber: { height: 200 }, birch: { height: 94 } }),
     ).toBe(true);
   });
-  test('is none when it is not known where the active was', () => {
+  test("is ignored if the holder's height is unknown", () => {
     expect(lags({ amber: null }, { amber: { height: 200 }, birch: { height: 1 } })).toBe(false);
     expect(
       lags({ amber: { height: null } }, { amber: { height: 200 }, birch: { height: 1 } }),
@@ -180,9 +180,9 @@ describe('a standby that lags', () => {
 });
 
 describe('an unarmed guard', () => {
-  const unarmed = (of: Partial<NodeReport>, more: Partial<Surveyed> = {}): boolean =>
-    awake({ looks: [lookAt(1), lookAt(2), lookAt(3, { amber: of })], ...more }).guardUnarmed;
-  test('is one that is not armed, or for another term', () => {
+  const unarmed = (of: Partial<NodeReport>, more: Partial<SurveyedValidator> = {}): boolean =>
+    evaluate({ polls: [lookAt(1), lookAt(2), lookAt(3, { amber: of })], ...more }).guardUnarmed;
+  test('is one that is not armed, or is armed for another term', () => {
     expect(unarmed({})).toBe(false);
     expect(unarmed({ armed: false })).toBe(true);
     expect(unarmed({ armedTerm: t(2) })).toBe(true);
@@ -191,35 +191,39 @@ describe('an unarmed guard', () => {
       unarmed({ armedTerm: t(2) }, { lease: leaseOf({ term: t(2), releasedTerm: t(2) }) }),
     ).toBe(false);
   });
-  test('is only looked for in the holder', () => {
-    expect(awake({ looks: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed).toBe(
-      false,
-    );
+  test('is reported only for the holder', () => {
+    expect(
+      evaluate({ polls: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed,
+    ).toBe(false);
     const lease = leaseOf({ holder: birch });
     expect(
-      awake({ lease, looks: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed,
+      evaluate({ lease, polls: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed,
     ).toBe(true);
   });
-  test('is silent, and no more, when it never reported', () => {
+  test('is reported only as silent if it never reported', () => {
     expect(
-      awake({ looks: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }),
+      evaluate({ polls: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }),
     ).toMatchObject({ guardsSilent: [amber], guardUnarmed: false });
-    expect(awake({ looks: [] }).guardUnarmed).toBe(false);
+    expect(evaluate({ polls: [] }).guardUnarmed).toBe(false);
   });
-  test('is what the policy asks for when it is hold', () => {
+  test('is expected under policy hold', () => {
     const config = configOf((one) => {
       one['policy'] = { approvers: ['role/approver'], onControlPlaneLoss: 'hold' };
     });
     expect(unarmed({ armed: false }, { config })).toBe(false);
   });
-  test('is not looked for while a phase is moving', () => {
+  test('is not reported during a failover', () => {
     expect(unarmed({ armed: false }, { lease: fencing() })).toBe(false);
   });
 });
 
 describe('a standby', () => {
-  const notReady = (of: Partial<NodeReport> | null, more: Partial<Surveyed> = {}): boolean =>
-    awake({ looks: [lookAt(1, { birch: of }), lookAt(2, { birch: of })], ...more }).standbyNotReady;
+  const notReady = (
+    of: Partial<NodeReport> | null,
+    more: Partial<SurveyedValidator> = {},
+  ): boolean =>
+    evaluate({ polls: [lookAt(1, { birch: of }), lookAt(2, { birch: of })], ...more })
+      .standbyNotReady;
   test.each<[string, Partial<NodeReport> | null]>([
     ['never reported', null],
     ['is not synced', { synced: false }],
@@ -228,23 +232,23 @@ describe('a standby', () => {
   ])('that %s is not ready', (_, of) => {
     expect(notReady(of)).toBe(true);
   });
-  test('at the most allowed lag is ready', () => {
+  test('at the maximum allowed lag is ready', () => {
     expect(notReady({ height: 95 })).toBe(false);
   });
-  test('that was fenced and not brought back is not ready, and another one in its place is', () => {
-    expect(awake({ quarantined: [birch] }).standbyNotReady).toBe(true);
-    expect(awake({ quarantined: [amber] }).standbyNotReady).toBe(false);
+  test('that was fenced and not readmitted is not ready, but another one can be', () => {
+    expect(evaluate({ quarantined: [birch] }).standbyNotReady).toBe(true);
+    expect(evaluate({ quarantined: [amber] }).standbyNotReady).toBe(false);
   });
   test('whose guard is silent is not ready', () => {
-    expect(awake({ looks: [lookAt(1), lookAt(2, { birch: { sequence: 1 } })] })).toMatchObject({
+    expect(evaluate({ polls: [lookAt(1), lookAt(2, { birch: { sequence: 1 } })] })).toMatchObject({
       guardsSilent: [birch],
       standbyNotReady: true,
     });
   });
-  test('is judged by its newest report', () => {
+  test('is evaluated by its newest report', () => {
     expect(
-      awake({
-        looks: [
+      evaluate({
+        polls: [
           lookAt(1, { birch: { synced: false } }),
           lookAt(2, { birch: { synced: false } }),
           lookAt(3),
@@ -252,105 +256,105 @@ describe('a standby', () => {
       }).standbyNotReady,
     ).toBe(false);
   });
-  test('is not held to the height of a holder that is silent or never reported', () => {
+  test('is not compared with the height of a holder that is silent or never reported', () => {
     const stale = { amber: { sequence: 1, height: 1_000 } };
-    expect(awake({ looks: [lookAt(1, stale), lookAt(2, stale)] })).toMatchObject({
+    expect(evaluate({ polls: [lookAt(1, stale), lookAt(2, stale)] })).toMatchObject({
       guardsSilent: [amber],
       standbyNotReady: false,
     });
     expect(
-      awake({ looks: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }).standbyNotReady,
+      evaluate({ polls: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }).standbyNotReady,
     ).toBe(false);
   });
-  test('the holder itself is none', () => {
+  test('is never the holder itself', () => {
     expect(
-      awake({
+      evaluate({
         lease: leaseOf({ holder: birch }),
-        looks: [lookAt(1, { amber: null }), lookAt(2, { amber: null })],
+        polls: [lookAt(1, { amber: null }), lookAt(2, { amber: null })],
       }).standbyNotReady,
     ).toBe(true);
   });
-  test('one that is ready is enough, and who has one node only needs none', () => {
+  test('one ready standby is enough, and a single-node validator needs none', () => {
     const three = configOf((one) => {
       one['nodes'] = [
         ...(one['nodes'] as unknown[]),
         { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
       ];
     });
-    expect(awake({ config: three }).standbyNotReady).toBe(false);
+    expect(evaluate({ config: three }).standbyNotReady).toBe(false);
     const one: ValidatorConfig = { ...configOf(), nodes: configOf().nodes.slice(0, 1) };
-    expect(awake({ config: one }).standbyNotReady).toBe(false);
+    expect(evaluate({ config: one }).standbyNotReady).toBe(false);
   });
-  test('is not there when nothing could be looked at', () => {
-    expect(awake({ looks: [] }).standbyNotReady).toBe(true);
+  test('is not ready if no report could be read', () => {
+    expect(evaluate({ polls: [] }).standbyNotReady).toBe(true);
   });
 });
 
-describe('a person', () => {
-  test('is needed when a term stands and its execution has ended', () => {
-    expect(awake({ lease: fencing(), claimRunning: false }).needsPerson).toBe(
+describe('an operator', () => {
+  test('is needed if a term is unfinished and its execution has ended', () => {
+    expect(evaluate({ lease: fencing(), claimRunning: false }).needsPerson).toBe(
       'term 2 is FENCING and one has ended',
     );
-    expect(awake({ lease: fencing() }).needsPerson).toBe(null);
-    expect(awake({ lease: leaseOf({ claim: run('one') }), claimRunning: false }).needsPerson).toBe(
-      null,
-    );
-  });
-  test('is needed when the guard of the holder asks for help now; a standby that does is no candidate, which is counted as such', () => {
-    const distress = 'DiskFull: no space.';
-    expect(awake({ looks: [lookAt(1), lookAt(2, { amber: { distress } })] }).needsPerson).toBe(
-      `${amber} asks for help: DiskFull: no space.`,
-    );
-    expect(awake({ looks: [lookAt(1, { amber: { distress } }), lookAt(2)] }).needsPerson).toBe(
-      null,
-    );
-    expect(awake({ looks: [lookAt(1), lookAt(2, { birch: { distress } })] })).toStrictEqual({
-      ...quiet,
-      standbyNotReady: true,
-    });
-    expect(awake({ looks: [lookAt(1), lookAt(2, { amber: null })] }).needsPerson).toBe(null);
-    expect(awake({ looks: [] }).needsPerson).toBe(null);
+    expect(evaluate({ lease: fencing() }).needsPerson).toBe(null);
     expect(
-      awake({ looks: [lookAt(1), lookAt(2, { amber: { distress } }), lookAt(3)] }).needsPerson,
+      evaluate({ lease: leaseOf({ claim: run('one') }), claimRunning: false }).needsPerson,
     ).toBe(null);
   });
-  test('is needed for what cannot be read, and two signers are looked for all the same', () => {
+  test("is needed if the holder reports distress, while a standby's distress only disqualifies it", () => {
+    const distress = 'DiskFull: no space.';
+    expect(evaluate({ polls: [lookAt(1), lookAt(2, { amber: { distress } })] }).needsPerson).toBe(
+      `${amber} asks for help: DiskFull: no space.`,
+    );
+    expect(evaluate({ polls: [lookAt(1, { amber: { distress } }), lookAt(2)] }).needsPerson).toBe(
+      null,
+    );
+    expect(evaluate({ polls: [lookAt(1), lookAt(2, { birch: { distress } })] })).toStrictEqual({
+      ...noFindings,
+      standbyNotReady: true,
+    });
+    expect(evaluate({ polls: [lookAt(1), lookAt(2, { amber: null })] }).needsPerson).toBe(null);
+    expect(evaluate({ polls: [] }).needsPerson).toBe(null);
+    expect(
+      evaluate({ polls: [lookAt(1), lookAt(2, { amber: { distress } }), lookAt(3)] }).needsPerson,
+    ).toBe(null);
+  });
+  test('is needed for an unreadable item, and two signers are still detected', () => {
     const broken = {
       validator: v,
       why: 'lease#hub-1: term is 0',
       nodes,
       looks: [both(1), both(2), both(3), both(4)],
     };
-    expect(judgeBroken({ ...broken, paused: false })).toStrictEqual({
-      ...quiet,
+    expect(evaluateBroken({ ...broken, paused: false })).toStrictEqual({
+      ...noFindings,
       signers: [amber, birch],
       needsPerson: broken.why,
     });
-    expect(judgeBroken({ ...broken, paused: true, looks: [] })).toStrictEqual({
-      ...quiet,
+    expect(evaluateBroken({ ...broken, paused: true, polls: [] })).toStrictEqual({
+      ...noFindings,
       paused: true,
     });
   });
 });
 
-describe('an approval that waits', () => {
+describe('a pending approval', () => {
   const waits = (of: Parameters<typeof recordOf>[0]): number =>
-    awake({ open: recordOf({ expiresAtMs: now + 60_000, ...of }) }).approvalWaitingSeconds;
-  test('is timed from when it was made', () => {
+    evaluate({ open: recordOf({ expiresAtMs: now + 60_000, ...of }) }).approvalWaitingSeconds;
+  test('is timed from its creation', () => {
     expect(waits({ createdAtMs: now - 61_999 })).toBe(61);
     expect(waits({ createdAtMs: now + 5_000 })).toBe(0);
   });
-  test('of an older version is timed from its end', () => {
+  test('of an older version is timed from its expiry', () => {
     expect(waits({})).toBe(840);
   });
   test.each<[string, Parameters<typeof recordOf>[0]]>([
     ['answered', { state: 'approved' }],
     ['denied', { state: 'denied' }],
     ['over', { expiresAtMs: now }],
-  ])('waits no more when it is %s', (_, of) => {
+  ])('is no longer pending when it is %s', (_, of) => {
     expect(waits({ createdAtMs: now - 60_000, ...of })).toBe(0);
   });
-  test('waits until its very end', () => {
+  test('is pending until the moment it expires', () => {
     expect(waits({ createdAtMs: now - 60_000, expiresAtMs: now + 1 })).toBe(60);
   });
 });
@@ -358,35 +362,38 @@ describe('an approval that waits', () => {
 describe('the last drill', () => {
   test('is the newest move, in whole days', () => {
     expect(
-      awake({
+      evaluate({
         history: [{ atMs: now - 9 * dayMs }, { atMs: now - 3 * dayMs }, { atMs: now - 5 * dayMs }],
       }).drillAgeDays,
     ).toBe(3);
     expect(daysSince(now - 2 * dayMs + 1, now)).toBe(1);
     expect(daysSince(now + dayMs, now)).toBe(0);
   });
-  test('is never when nothing was moved, and never later than that', () => {
-    expect(awake({ history: [] }).drillAgeDays).toBe(neverDays);
-    expect(awake({ history: [{ atMs: 0 }] }).drillAgeDays).toBe(neverDays);
+  test('is `neverDays` if the validator was never moved, and never more than that', () => {
+    expect(evaluate({ history: [] }).drillAgeDays).toBe(neverDays);
+    expect(evaluate({ history: [{ atMs: 0 }] }).drillAgeDays).toBe(neverDays);
     expect(neverDays).toBe(9_999);
   });
-  test('is not asked of who has one node only', () => {
+  test('is not required of a single-node validator', () => {
     const config: ValidatorConfig = { ...configOf(), nodes: configOf().nodes.slice(0, 1) };
-    expect(awake({ config, history: [] }).drillAgeDays).toBe(0);
+    expect(evaluate({ config, history: [] }).drillAgeDays).toBe(0);
   });
 });
 
-test('a pause silences all but two signers', () => {
-  const looks = [lookAt(1, { birch: null }), lookAt(1, { birch: null, amber: { armed: false } })];
+test('a pause silences every finding except two signers', () => {
+  const polls = [lookAt(1, { birch: null }), lookAt(1, { birch: null, amber: { armed: false } })];
   const open = recordOf({ expiresAtMs: now + 60_000 });
-  const loud = seen({ looks, open, history: [], lease: leaseOf() });
-  expect(judge(loud, { paused: false, nowMs: now })).toStrictEqual({
-    ...quiet,
+  const loud = surveyed({ polls, open, history: [], lease: leaseOf() });
+  expect(evaluateValidator(loud, { paused: false, nowMs: now })).toStrictEqual({
+    ...noFindings,
     guardsSilent: [amber, birch],
     guardUnarmed: true,
     standbyNotReady: true,
     approvalWaitingSeconds: 840,
     drillAgeDays: neverDays,
   });
-  expect(judge(loud, { paused: true, nowMs: now })).toStrictEqual({ ...quiet, paused: true });
+  expect(evaluateValidator(loud, { paused: true, nowMs: now })).toStrictEqual({
+    ...noFindings,
+    paused: true,
+  });
 });

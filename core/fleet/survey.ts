@@ -7,122 +7,134 @@ import type { NodeReport } from '../safety/report.ts';
 import { dayMs, durationMs, type EpochMs } from '../safety/time.ts';
 
 /**
- * What a person should know of the fleet, from what stands in the table. Pure: survey reads, this
- * judges.
+ * Evaluates the fleet from what is in the table. The Survey function reads, and this file
+ * interprets.
  */
 
-/** The reports of one validator's nodes, read shortly after one another: never at one instant. */
+/** The reports of one validator's nodes. They are read in quick succession, not atomically. */
 export type ReportSnapshot = Readonly<Record<string, NodeReport | undefined>>;
 
 /**
- * How survey looks, so that one hand-over is never taken for two signers:
+ * Survey polls four times, so that a handover is never mistaken for two signers:
  *
- *     look ── 12 s ── look ── 12 s ── look ── 12 s ── look        two nodes signing in all four, both risen between each two
+ *     poll ── 12 s ── poll ── 12 s ── poll ── 12 s ── poll
  *
- * Let A hand over to B, and all four looks show both signing. The first shows B, so B had opened
- * before that look ended. What a report says is as old as its way to the table: a read time-out and
- * the write before it in the guard's queue, less than the 12 s; only the last word of a guard that
- * is gone may arrive at any later time, for the next would need the acknowledgement of that one. A
- * rose between the second and the third look, and again after, so that word was no last one, and
- * was said after the first look had ended: A signed after B had opened, which is no hand-over.
+ * Two nodes are suspected only if both report signing in all four polls, and both sequences advance
+ * between each pair of polls.
  *
- * A holder reports more often than that. Who holds nothing is seen to report by the fourth look.
+ * Proof: suppose that A hands over to B and all four polls show both signing. The first shows B, so
+ * B opened its gate before that poll ended. A report is delayed by at most a read timeout and the
+ * previous write in the guard's queue, which is less than 12 s. Only the final report of a dead
+ * guard can arrive later, because another report would need its acknowledgement. A's sequence
+ * advanced between the second and third polls, and again afterwards. So that report was not final,
+ * and was made after the first poll ended. A therefore signed after B opened, which is not a
+ * handover.
+ *
+ * A holder reports more often than every 12 s. A standby reports at least once by the fourth poll.
  */
-export const surveyLooks = 4;
-export const betweenLooksMs = durationMs(12_000);
+export const maxSurveyPolls = 4;
+export const surveyPollIntervalMs = durationMs(12_000);
 
-/** Stands for never, where a metric needs a number. */
+/** Represents "never" in a metric, which needs a number. */
 export const neverDays = 9_999;
 
-const rose = (node: NodeId, before: ReportSnapshot, after: ReportSnapshot): boolean =>
+const hasAdvanced = (node: NodeId, before: ReportSnapshot, after: ReportSnapshot): boolean =>
   (after[node]?.sequence ?? 0) > (before[node]?.sequence ?? 0);
 
-/** Nodes whose report did not rise while it was watched. One look alone shows nothing. */
-export const silentIn = (
+/** The nodes whose sequence did not advance while they were polled. A single poll shows nothing. */
+export const findSilentNodes = (
   nodes: readonly NodeId[],
-  looks: readonly ReportSnapshot[],
+  polls: readonly ReportSnapshot[],
 ): readonly NodeId[] => {
-  const [first, ...more] = looks;
+  const [first, ...more] = polls;
   const last = more.at(-1);
-  return first && last ? nodes.filter((node) => !rose(node, first, last)) : [];
+  return first && last ? nodes.filter((node) => !hasAdvanced(node, first, last)) : [];
 };
 
-/** Nodes that said in every look that they sign, each time in a newer report. */
-export const signingThrough = (
+/** The nodes that reported signing in every poll, each time in a newer report. */
+export const findContinuousSigners = (
   nodes: readonly NodeId[],
-  looks: readonly ReportSnapshot[],
+  polls: readonly ReportSnapshot[],
 ): readonly NodeId[] =>
   nodes.filter((node) =>
-    looks.every((look, index) => {
-      const before = looks[index - 1];
-      return look[node]?.signing === true && (!before || rose(node, before, look));
+    polls.every((poll, index) => {
+      const before = polls[index - 1];
+      return poll[node]?.signing === true && (!before || hasAdvanced(node, before, poll));
     }),
   );
 
-/** What one survey saw. */
+/** The reports that one survey read. */
 export interface ReportSnapshots {
   /**
-   * What the survey before saw, as long ago as a guard that lives takes to report; undefined when
-   * nothing is known of it.
+   * The previous survey's snapshot, old enough that a live guard has reported since. Undefined if
+   * there is none.
    */
   readonly before?: ReportSnapshot | undefined;
   /** Oldest first. */
-  readonly looks: readonly ReportSnapshot[];
+  readonly polls: readonly ReportSnapshot[];
 }
 
 /**
- * For who lives, the look before counts. For two signers it does not: too much may have been handed
- * over since.
+ * The previous survey's snapshot counts for liveness. It does not count for detecting two signers,
+ * because several handovers may have happened since.
  */
-export const watchedIn = ({ before, looks }: ReportSnapshots): readonly ReportSnapshot[] =>
-  before === undefined ? looks : [before, ...looks];
+export const listAllSnapshots = ({ before, polls }: ReportSnapshots): readonly ReportSnapshot[] =>
+  before === undefined ? polls : [before, ...polls];
 
 /**
- * True while nobody can tell of each whether it lives: who holds nothing may be silent for almost
- * as long as all looks take.
+ * True while it is not yet known whether every guard is alive. A standby may be silent for almost
+ * as long as all polls take.
  */
-export const isUnknown = (nodes: readonly NodeId[], { before, looks }: ReportSnapshots): boolean =>
+export const isLivenessUnknown = (
+  nodes: readonly NodeId[],
+  { before, polls }: ReportSnapshots,
+): boolean =>
   before === undefined &&
-  looks.length < surveyLooks &&
-  (looks.length < 2 || silentIn(nodes, looks).length > 0);
+  polls.length < maxSurveyPolls &&
+  (polls.length < 2 || findSilentNodes(nodes, polls).length > 0);
 
 /**
- * Whether another look could tell more: a guard that was not seen long enough to rise, or a second
- * signer that is not ruled out.
- * @param several that several sign is as it must be (custody gate).
+ * True if another poll could add information: a guard has not been polled for long enough, or a
+ * second signer is not ruled out.
+ * @param activeActive several signers are expected.
  */
-export const looksOn = (nodes: readonly NodeId[], of: ReportSnapshots, several = false): boolean =>
-  of.looks.length < surveyLooks &&
-  (isUnknown(nodes, of) || (!several && signingThrough(nodes, of.looks).length > 1));
+export const looksOn = (
+  nodes: readonly NodeId[],
+  snapshots: ReportSnapshots,
+  activeActive = false,
+): boolean =>
+  snapshots.polls.length < maxSurveyPolls &&
+  (isLivenessUnknown(nodes, snapshots) ||
+    (!activeActive && findContinuousSigners(nodes, snapshots.polls).length > 1));
 
-/** One validator as it was read. */
-export interface Surveyed extends ReportSnapshots {
+/** Everything that the survey read about one validator. */
+export interface SurveyedValidator extends ReportSnapshots {
   readonly config: ValidatorConfig;
   readonly lease: Lease;
-  /** False only when the service says that the execution of the claim has ended. */
+  /** False only if Step Functions reports that the execution in the lease's `claim` has ended. */
   readonly claimRunning: boolean;
-  /** Nodes that were fenced and not brought back. */
+  /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
-  /** The newest record of what waits for people, whatever its state. */
+  /** The newest approval or attestation record, in any state. */
   readonly open: WaitingRecord | undefined;
   readonly history: readonly { readonly atMs: number }[];
 }
 
-export interface Judgement {
+export interface SurveyResult {
   readonly validator: ValidatorId;
   readonly paused: boolean;
   readonly guardsSilent: readonly NodeId[];
   readonly guardUnarmed: boolean;
   readonly standbyNotReady: boolean;
-  /** The nodes that seem to sign at once; fewer than two are none. */
+  /** The nodes that appear to sign concurrently. Empty unless there are at least two. */
   readonly signers: readonly NodeId[];
-  /** Why nothing goes on by itself, or null. */
+  /** Why Baton cannot proceed without an operator, or null. */
   readonly needsPerson: string | null;
   readonly approvalWaitingSeconds: number;
   readonly drillAgeDays: number;
 }
 
-const quiet = {
+const noFindings = {
   guardsSilent: [],
   guardUnarmed: false,
   standbyNotReady: false,
@@ -131,33 +143,33 @@ const quiet = {
   drillAgeDays: 0,
 } as const;
 
-/** Whole days from then until now, not below 0: the clocks are those of different machines. */
+/** Whole days since `atMs`. Never negative, although the two times come from different clocks. */
 export const daysSince = (atMs: number, nowMs: EpochMs): number =>
   Math.max(0, Math.floor((nowMs - atMs) / dayMs));
 
-const suspects = (
+const findSuspectedSigners = (
   nodes: readonly NodeId[],
-  looks: readonly ReportSnapshot[],
+  polls: readonly ReportSnapshot[],
 ): readonly NodeId[] => {
-  const signing = signingThrough(nodes, looks);
-  return looks.length < surveyLooks || signing.length < 2 ? [] : signing;
+  const signing = findContinuousSigners(nodes, polls);
+  return polls.length < maxSurveyPolls || signing.length < 2 ? [] : signing;
 };
 
-// What an older version stored does not say since when it waits.
-const waitingSeconds = ({ config, open }: Surveyed, nowMs: EpochMs): number => {
+// Records from older versions have no creation time.
+const waitingSeconds = ({ config, open }: SurveyedValidator, nowMs: EpochMs): number => {
   if (open?.state !== 'pending' || nowMs >= open.expiresAtMs) return 0;
   const sinceMs = open.createdAtMs ?? open.expiresAtMs - config.policy.approvalMs;
   return Math.max(0, Math.floor((nowMs - sinceMs) / 1_000));
 };
 
-const noneReady = (seen: Surveyed, silent: readonly NodeId[]): boolean => {
-  const { config, lease, quarantined } = seen;
-  const looks = watchedIn(seen);
-  const reports = looks.at(-1);
-  const active = reports?.[lease.holder];
-  // Reports are of different ages. What a standby said last it said after the first look, and then
-  // it must have been where the active was before it.
-  const head = silent.includes(lease.holder) ? null : (looks[0]?.[lease.holder]?.height ?? null);
+const hasNoReadyStandby = (surveyed: SurveyedValidator, silent: readonly NodeId[]): boolean => {
+  const { config, lease, quarantined } = surveyed;
+  const polls = listAllSnapshots(surveyed);
+  const reports = polls.at(-1);
+  const holderReport = reports?.[lease.holder];
+  // Reports differ in age. A standby's last report was made after the first poll, so it must have
+  // reached the height that the holder had before that poll.
+  const head = silent.includes(lease.holder) ? null : (polls[0]?.[lease.holder]?.height ?? null);
   const ready = config.nodes.filter(
     ({ id }) =>
       id !== lease.holder &&
@@ -167,122 +179,122 @@ const noneReady = (seen: Surveyed, silent: readonly NodeId[]): boolean => {
         node: id,
         report: reports?.[id],
         head,
-        build: active?.build,
+        build: holderReport?.build,
         quarantined: quarantined.includes(id),
       }) === null,
   );
   return config.nodes.length > 1 && ready.length === 0;
 };
 
-const isUnarmed = ({ config, lease, looks }: Surveyed): boolean => {
-  const report = looks.at(-1)?.[lease.holder];
+const isUnarmed = ({ config, lease, polls }: SurveyedValidator): boolean => {
+  const report = polls.at(-1)?.[lease.holder];
   if (!report || lease.phase !== 'HELD' || config.policy.onControlPlaneLoss === 'hold') {
     return false;
   }
   return !report.armed || report.armedTerm !== lease.releasedTerm;
 };
 
-// Who has one node only cannot be moved: there is nothing to drill.
-const drillAge = ({ config, history }: Surveyed, nowMs: EpochMs): number => {
+// A validator with one node cannot be moved, so there is nothing to drill.
+const drillAge = ({ config, history }: SurveyedValidator, nowMs: EpochMs): number => {
   if (config.nodes.length < 2) return 0;
   const [newest] = history.map(({ atMs }) => atMs).sort((a, b) => b - a);
   return newest === undefined ? neverDays : Math.min(neverDays, daysSince(newest, nowMs));
 };
 
 /**
- * A standby's distress makes it no candidate, which is counted as such; the holder's is nobody's to
- * mend but a person's.
+ * A standby's distress only disqualifies it as a candidate, which is counted separately. The
+ * holder's distress needs an operator.
  */
-const whyPerson = ({ lease, looks, claimRunning }: Surveyed): string | null => {
+const findOperatorNeed = ({ lease, polls, claimRunning }: SurveyedValidator): string | null => {
   if (lease.phase !== 'HELD' && !claimRunning) {
     return `term ${lease.term} is ${lease.phase} and ${lease.claim} has ended`;
   }
-  const distress = looks.at(-1)?.[lease.holder]?.distress ?? null;
+  const distress = polls.at(-1)?.[lease.holder]?.distress ?? null;
   return distress === null ? null : `${lease.holder} asks for help: ${distress}`;
 };
 
 /**
- * One validator that could be read. A pause silences all but two signers: these may cost the stake
- * whoever works on them.
+ * Evaluates a validator that could be read. A pause silences every finding except two signers,
+ * which can cost the stake even during maintenance.
  */
-export const judge = (
-  seen: Surveyed,
-  of: { readonly paused: boolean; readonly nowMs: EpochMs },
-): Judgement => {
-  const { config, looks } = seen;
+export const evaluateValidator = (
+  surveyed: SurveyedValidator,
+  options: { readonly paused: boolean; readonly nowMs: EpochMs },
+): SurveyResult => {
+  const { config, polls } = surveyed;
   const nodes = config.nodes.map(({ id }) => id);
-  const shared = {
-    ...quiet,
+  const base = {
+    ...noFindings,
     validator: config.id,
-    paused: of.paused,
-    signers: suspects(nodes, looks),
+    paused: options.paused,
+    signers: findSuspectedSigners(nodes, polls),
   };
-  if (of.paused) return shared;
-  const silent = silentIn(nodes, watchedIn(seen));
+  if (options.paused) return base;
+  const silent = findSilentNodes(nodes, listAllSnapshots(surveyed));
   return {
-    ...shared,
+    ...base,
     guardsSilent: silent,
-    guardUnarmed: isUnarmed(seen),
-    standbyNotReady: noneReady(seen, silent),
-    needsPerson: whyPerson(seen),
-    approvalWaitingSeconds: waitingSeconds(seen, of.nowMs),
-    drillAgeDays: drillAge(seen, of.nowMs),
+    guardUnarmed: isUnarmed(surveyed),
+    standbyNotReady: hasNoReadyStandby(surveyed, silent),
+    needsPerson: findOperatorNeed(surveyed),
+    approvalWaitingSeconds: waitingSeconds(surveyed, options.nowMs),
+    drillAgeDays: drillAge(surveyed, options.nowMs),
   };
 };
 
-/** Fewer than this sign: one more that fails, and nobody does. */
-const fewestSigners = 2;
+/** With fewer signers than this, one more failure stops the validator. */
+const minSigners = 2;
 
-/** Of signers that are up and ask for help, the first. */
-const whyPersonOfMembers = (
+/** The distress of the first live member that reports any. */
+const findMemberDistress = (
   config: ValidatorConfig,
   last: ReportSnapshot | undefined,
   silent: readonly NodeId[],
 ): string | null => {
-  const asking = config.nodes.flatMap(({ id, name }) => {
+  const problems = config.nodes.flatMap(({ id, name }) => {
     const distress = silent.includes(id) ? null : (last?.[id]?.distress ?? null);
     return distress === null ? [] : [`${name} (${id}) asks for help: ${distress}`];
   });
-  return asking[0] ?? null;
+  return problems[0] ?? null;
 };
 
 /**
- * One validator of custody gate: that several sign is as it must be, and one that does not is to be
- * mended.
+ * Evaluates an active-active validator. Several signers are expected, and a member that does not
+ * sign needs fixing.
  */
-export const judgeMembers = (
-  seen: ReportSnapshots & Pick<Surveyed, 'config'>,
+export const evaluateActiveActive = (
+  surveyed: ReportSnapshots & Pick<SurveyedValidator, 'config'>,
   { paused }: { readonly paused: boolean },
-): Judgement => {
-  const { config, looks } = seen;
-  const shared = { ...quiet, validator: config.id, paused, signers: [] };
-  if (paused) return shared;
+): SurveyResult => {
+  const { config, polls } = surveyed;
+  const base = { ...noFindings, validator: config.id, paused, signers: [] };
+  if (paused) return base;
   const nodes = config.nodes.map(({ id }) => id);
-  const silent = silentIn(nodes, watchedIn(seen));
-  const last = looks.at(-1);
+  const silent = findSilentNodes(nodes, listAllSnapshots(surveyed));
+  const last = polls.at(-1);
   const signing = nodes.filter((id) => !silent.includes(id) && last?.[id]?.signing === true);
   return {
-    ...shared,
+    ...base,
     guardsSilent: silent,
-    standbyNotReady: signing.length < fewestSigners,
-    needsPerson: whyPersonOfMembers(config, last, silent),
+    standbyNotReady: signing.length < minSigners,
+    needsPerson: findMemberDistress(config, last, silent),
   };
 };
 
 /**
- * One validator of which something cannot be used: what its reports say of two signers, and that a
- * person must look.
+ * Evaluates a validator with an unusable item. It needs an operator, and its reports are still
+ * checked for two signers.
  */
-export const judgeBroken = (of: {
+export const evaluateBroken = (options: {
   readonly validator: ValidatorId;
   readonly paused: boolean;
-  readonly why: string;
+  readonly reason: string;
   readonly nodes: readonly NodeId[];
-  readonly looks: readonly ReportSnapshot[];
-}): Judgement => ({
-  ...quiet,
-  validator: of.validator,
-  paused: of.paused,
-  signers: suspects(of.nodes, of.looks),
-  needsPerson: of.paused ? null : of.why,
+  readonly polls: readonly ReportSnapshot[];
+}): SurveyResult => ({
+  ...noFindings,
+  validator: options.validator,
+  paused: options.paused,
+  signers: findSuspectedSigners(options.nodes, options.polls),
+  needsPerson: options.paused ? null : options.reason,
 });

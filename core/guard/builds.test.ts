@@ -9,9 +9,9 @@ test.each([
   [['a (protocols 9-10)', 'b (protocols 10-11)'], true],
   [['a', 'b (protocols 2-3)'], false],
   [['a (protocols 1-2)', 'b (protocols 2-3)', 'c (protocols 3-4)'], false],
-])('%j work together: %s', (builds, together) => {
-  expect(workTogether(builds)).toBe(together);
-  expect(workTogether(builds.toReversed())).toBe(together);
+])('%j are compatible: %s', (builds, compatible) => {
+  expect(workTogether(builds)).toBe(compatible);
+  expect(workTogether(builds.toReversed())).toBe(compatible);
 });
 
 test('the longest name still fits into a report, with its range', () => {

@@ -1,25 +1,26 @@
 /**
- * Which builds of the guard work together. A guard states the protocols that it speaks: how it
- * hands over a term, its record and its promises. A change of these raises `newest`. `oldest` stays
- * at or below the newest of the release before, so neighbours always overlap.
+ * Which builds of the guard are compatible. A guard declares the range of protocols that it speaks:
+ * how it hands over a term, its record and its promises. A change to any of these raises `newest`.
+ * `oldest` stays at or below the previous release's `newest`, so consecutive releases always
+ * overlap.
  */
 const protocols = { oldest: 1, newest: 2 } as const;
 
-const stated = / \(protocols (\d{1,3})-(\d{1,3})\)$/;
-const longestBuild = 80;
+const rangePattern = / \(protocols (\d{1,3})-(\d{1,3})\)$/;
+const maxBuildLength = 80;
 
 /**
- * The range stands in the build's name, because the first release refuses a report with another
+ * The range is part of the build's name, because the first release rejects a report with an unknown
  * field.
  */
 export const withProtocols = (build: string): string => {
   const range = ` (protocols ${protocols.oldest}-${protocols.newest})`;
-  return `${build.slice(0, longestBuild - range.length)}${range}`;
+  return `${build.slice(0, maxBuildLength - range.length)}${range}`;
 };
 
-/** The first release states no range, and speaks protocol 1. */
+/** The first release declares no range, and speaks protocol 1. */
 export const workTogether = (builds: readonly string[]): boolean => {
-  const ends = (end: 1 | 2): number[] =>
-    builds.map((build) => Number(stated.exec(build)?.[end] ?? 1));
-  return Math.max(...ends(1)) <= Math.min(...ends(2));
+  const bounds = (end: 1 | 2): number[] =>
+    builds.map((build) => Number(rangePattern.exec(build)?.[end] ?? 1));
+  return Math.max(...bounds(1)) <= Math.min(...bounds(2));
 };

@@ -1,18 +1,18 @@
 import * as z from 'zod';
 import { oneLine } from '../safety/text.ts';
 
-const line = (longest: number): z.ZodString => z.string().overwrite(oneLine).max(longest);
+const line = (maxLength: number): z.ZodString => z.string().overwrite(oneLine).max(maxLength);
 
 /** The chain's client on a node, as its guard sees it. Only `baton doctor` reads this. */
 export const clientSeen = z.strictObject({
-  /** Null when the client does not answer. */
+  /** Null if the client does not respond. */
   release: z.strictObject({ name: line(40), version: line(40) }).nullable(),
-  /** The setting that stops a standby; absent where the chain's clients have none. */
+  /** A client setting that would stop a standby. Absent if the chain's clients have none. */
   setting: z
     .strictObject({
       state: z.enum(['off', 'on', 'unknown']),
       sentence: line(500),
-      /** What turns it off. */
+      /** How to turn it off. */
       fix: line(500),
     })
     .optional(),
@@ -20,27 +20,28 @@ export const clientSeen = z.strictObject({
 export type ClientSeen = z.infer<typeof clientSeen>;
 
 /**
- * Begins a `setting` that explains why the node cannot prove a stop. It has no field of its own,
- * because released command lines refuse unknown fields.
+ * The prefix of a `setting` that explains why the node cannot prove a stop. This has no field of
+ * its own, because released CLIs reject unknown fields.
  */
 export const noProofPrefix = 'No stop can be proven: ';
 
-/** A client's release that Baton was tested with. */
+/** A client release that Baton was tested with. */
 export interface TestedClient {
   readonly name: string;
   readonly version: string;
-  /** Only a stand-in ran, written from the sources of this release. */
+  /** Only a fake was run, written from the sources of this release. */
   readonly standIn?: true;
 }
 
-const seriesOf = (version: string): string | undefined => /\d+\.\d+/.exec(version)?.[0];
+const getMinorVersion = (version: string): string | undefined => /\d+\.\d+/.exec(version)?.[0];
 
 /** The tested release with the same name, major and minor version. */
-export const testedAs = (
+export const findTestedRelease = (
   tested: readonly TestedClient[],
   { name, version }: NonNullable<ClientSeen['release']>,
 ): TestedClient | undefined =>
   tested.find(
-    (one) =>
-      one.name.toLowerCase() === name.toLowerCase() && seriesOf(one.version) === seriesOf(version),
+    (client) =>
+      client.name.toLowerCase() === name.toLowerCase() &&
+      getMinorVersion(client.version) === getMinorVersion(version),
   );

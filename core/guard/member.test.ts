@@ -7,7 +7,7 @@ const sealed = { node: amber, term: t(1), box: 'Ym94', dataKey: 'a2V5', grantTok
 const kmsKey = kmsKeyArn.parse(
   'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab',
 );
-const one: Member = {
+const sealedMember: Member = {
   validator: v,
   node: amber,
   version: 2,
@@ -16,9 +16,9 @@ const one: Member = {
   atMs: 1,
 };
 
-test('a member has a key that is sealed for its very node, and for the first term, or none', () => {
+test("a member's key must be sealed for its own node and for term 1, or absent", () => {
   const problem = (of: object) =>
-    member.safeParse({ ...one, ...of }).error?.issues[0]?.message ?? null;
+    member.safeParse({ ...sealedMember, ...of }).error?.issues[0]?.message ?? null;
   expect(problem({})).toBe(null);
   expect(problem({ sealed: null })).toBe(null);
   expect(problem({ sealed: null, kmsKey })).toBe(null);
@@ -38,16 +38,16 @@ test('a member has a key that is sealed for its very node, and for the first ter
     { other: 1 },
     { sealed: undefined },
   ]) {
-    expect(member.safeParse({ ...one, ...wrong }).success).toBe(false);
+    expect(member.safeParse({ ...sealedMember, ...wrong }).success).toBe(false);
   }
 });
-test('it may ask with a key of either kind, and without one it may not', () => {
-  expect(mayAsk(one)).toBe(true);
-  expect(mayAsk({ ...one, sealed: null, kmsKey })).toBe(true);
-  expect(mayAsk({ ...one, sealed: null })).toBe(false);
+test('a member may sign with a key of either kind, but not without one', () => {
+  expect(mayAsk(sealedMember)).toBe(true);
+  expect(mayAsk({ ...sealedMember, sealed: null, kmsKey })).toBe(true);
+  expect(mayAsk({ ...sealedMember, sealed: null })).toBe(false);
   expect(mayAsk(undefined)).toBe(false);
 });
 test('every change has the next version', () => {
   expect(nextVersion(undefined)).toBe(1);
-  expect(nextVersion(one)).toBe(3);
+  expect(nextVersion(sealedMember)).toBe(3);
 });

@@ -5,42 +5,47 @@ import { sealed } from '../safety/lease.ts';
 import { oneLine } from '../safety/text.ts';
 
 /**
- * With custody gate nothing moves from term to term: each key is sealed for the first, as a
- * custodian may.
+ * With active-active signing the term never changes. Every key is sealed for term 1, which a
+ * custodian is allowed to do.
  */
 export const memberTerm = 1 as Term;
 
 /**
- * Custody `gate`: one item per node that may sign beside the others. People write it, the node
- * reads it: with a key sealed for it, or the name of one in KMS, it signs, without one it drops
- * what it has. Safety does not rest on it: the arbiter decides each signature, whoever is a member.
+ * Active-active signing (`custody: gate`): one item for each node that may sign. Operators write it
+ * and the node reads it. The node signs if the item has a sealed key or names one in KMS, and
+ * otherwise wipes its key. Safety does not depend on membership: the arbiter decides each
+ * signature.
  */
 export const member = z
   .strictObject({
     validator: validatorId,
     node: nodeId,
-    /** Rises with every change: a key of an earlier one is dropped. */
+    /** Increases with every change. The node wipes a key from an earlier version. */
     version: z.number().int().min(1),
-    /** Null once the node was taken out, and where the key lies in KMS. */
+    /** Null after the node was removed, or if the key is in KMS. */
     sealed: sealed.nullable(),
-    /** The key in KMS that it signs with. */
+    /** The KMS key that the node signs with. */
     kmsKey: kmsKeyArn.optional(),
-    /** Who wrote it, and when, for people. */
+    /** The author and time, for display. */
     by: z.string().overwrite(oneLine).min(1).max(300),
     atMs: z.number().min(0),
   })
   .refine(
-    (of) => of.sealed === null || (of.sealed.node === of.node && of.sealed.term === memberTerm),
+    (item) =>
+      item.sealed === null || (item.sealed.node === item.node && item.sealed.term === memberTerm),
     'sealed for another node or term',
   )
-  .refine((of) => of.sealed === null || of.kmsKey === undefined, 'a sealed key, and one in KMS');
+  .refine(
+    (item) => item.sealed === null || item.kmsKey === undefined,
+    'a sealed key, and one in KMS',
+  );
 export type Member = z.infer<typeof member>;
 
-/** Whether the node may sign: it has a key of either kind. */
-export const mayAsk = (found: Member | undefined): boolean =>
-  found !== undefined && (found.sealed !== null || found.kmsKey !== undefined);
+/** True if the member has a sealed key or a key in KMS, and may therefore sign. */
+export const mayAsk = (stored: Member | undefined): boolean =>
+  stored !== undefined && (stored.sealed !== null || stored.kmsKey !== undefined);
 
-/** What must stand there for a change to be done: nothing, or this version. */
-export type MemberOver = number | null;
+/** The condition for a change: the stored version, or null if there must be no item. */
+export type ExpectedMemberVersion = number | null;
 
-export const nextVersion = (found: Member | undefined): number => (found?.version ?? 0) + 1;
+export const nextVersion = (stored: Member | undefined): number => (stored?.version ?? 0) + 1;

@@ -4,12 +4,12 @@ import { durationMs, steadyMs } from '../safety/time.ts';
 import {
   alertMs,
   isAlert,
-  isSame,
+  isPeekUnchanged,
   longestReportMs,
   mayPeek,
-  newPace,
-  onCall,
-  readInMs,
+  initialPace,
+  onWakeSignal,
+  getReadDelayMs,
   reportEveryMs,
   type Pace,
 } from './pace.ts';
@@ -17,27 +17,30 @@ import {
 const call = '0123456789abcdef';
 const other = 'fedcba9876543210';
 
-describe('a call', () => {
-  const seen = onCall(newPace, leaseOf({ call }), steadyMs(5));
-  test('makes alert for thirty seconds, and so does the first look at a lease', () => {
+describe('a wake-up signal', () => {
+  const seen = onWakeSignal(initialPace, leaseOf({ call }), steadyMs(5));
+  test('makes the guard alert for thirty seconds, as does the first read of a lease', () => {
     expect(seen).toEqual({ call, alertUntilMs: 30_005 });
-    expect(onCall(newPace, leaseOf(), steadyMs(1))).toEqual({ call: '', alertUntilMs: 30_001 });
+    expect(onWakeSignal(initialPace, leaseOf(), steadyMs(1))).toEqual({
+      call: '',
+      alertUntilMs: 30_001,
+    });
     expect(alertMs).toBe(30_000);
   });
   test('counts once', () => {
-    expect(onCall(seen, leaseOf({ call }), steadyMs(9))).toBe(seen);
+    expect(onWakeSignal(seen, leaseOf({ call }), steadyMs(9))).toBe(seen);
     const uncalled: Pace = { call: '', alertUntilMs: steadyMs(0) };
-    expect(onCall(uncalled, leaseOf(), steadyMs(9))).toBe(uncalled);
+    expect(onWakeSignal(uncalled, leaseOf(), steadyMs(9))).toBe(uncalled);
   });
-  test('another one counts anew, and so does one that is gone', () => {
-    expect(onCall(seen, leaseOf({ call: other }), steadyMs(9))).toEqual({
+  test('counts again if it changes or is removed', () => {
+    expect(onWakeSignal(seen, leaseOf({ call: other }), steadyMs(9))).toEqual({
       call: other,
       alertUntilMs: 30_009,
     });
-    expect(onCall(seen, leaseOf(), steadyMs(9))).toEqual({ call: '', alertUntilMs: 30_009 });
+    expect(onWakeSignal(seen, leaseOf(), steadyMs(9))).toEqual({ call: '', alertUntilMs: 30_009 });
   });
-  test('of no lease is none', () => {
-    expect(onCall(seen, undefined, steadyMs(9))).toBe(seen);
+  test('is not implied by a missing lease', () => {
+    expect(onWakeSignal(seen, undefined, steadyMs(9))).toBe(seen);
   });
 });
 
@@ -45,7 +48,7 @@ describe('alert', () => {
   const quiet: Pace = { call, alertUntilMs: steadyMs(0) };
   const called: Pace = { call, alertUntilMs: steadyMs(100) };
   test.each<[string, Pace, ReturnType<typeof leaseOf> | undefined, number, boolean]>([
-    ['is nobody before the first lease', newPace, undefined, 0, false],
+    ['is nobody before the first lease', initialPace, undefined, 0, false],
     ['is nobody in a quiet HELD', quiet, leaseOf(), 0, false],
     ['is who was called', called, leaseOf(), 99, true],
     ['is who was called, whatever is known of the lease', called, undefined, 99, true],
@@ -64,12 +67,12 @@ test.each([
   [true, true, 200],
 ])('the next read, alert %o, after a failure %o: in %i ms', (alert, failed, ms) => {
   expect(
-    readInMs({ alert, failed }, { pollMs: durationMs(3_000), movingPollMs: durationMs(200) }),
+    getReadDelayMs({ alert, failed }, { pollMs: durationMs(3_000), movingPollMs: durationMs(200) }),
   ).toBe(ms);
 });
-test('after a failure no later than it would be', () => {
+test('a failure never delays the next read', () => {
   expect(
-    readInMs(
+    getReadDelayMs(
       { alert: false, failed: true },
       { pollMs: durationMs(400), movingPollMs: durationMs(200) },
     ),
@@ -94,19 +97,25 @@ describe('a peek', () => {
     ['knows no lease', { lease: undefined }],
     ['is the recorded active', { node: amber }],
     ['has peeked nine times in a row', { peeks: 9 }],
-  ])('is not for who %s', (_, more) => {
-    expect(mayPeek({ ...may, ...more })).toBe(false);
+  ])('is not for a guard that %s', (_, overrides) => {
+    expect(mayPeek({ ...may, ...overrides })).toBe(false);
   });
-  test('shows the same while neither version nor call changes', () => {
-    expect(isSame(leaseOf({ version: 3, call }), leaseOf({ version: 3, call }))).toBe(true);
-    expect(isSame(leaseOf({ version: 4, call }), leaseOf({ version: 3, call }))).toBe(false);
-    expect(isSame(leaseOf({ version: 3, call: other }), leaseOf({ version: 3, call }))).toBe(false);
-    expect(isSame(undefined, leaseOf())).toBe(false);
-    expect(isSame(undefined, undefined)).toBe(true);
+  test('is unchanged unless the version or the wake-up signal changes', () => {
+    expect(isPeekUnchanged(leaseOf({ version: 3, call }), leaseOf({ version: 3, call }))).toBe(
+      true,
+    );
+    expect(isPeekUnchanged(leaseOf({ version: 4, call }), leaseOf({ version: 3, call }))).toBe(
+      false,
+    );
+    expect(
+      isPeekUnchanged(leaseOf({ version: 3, call: other }), leaseOf({ version: 3, call })),
+    ).toBe(false);
+    expect(isPeekUnchanged(undefined, leaseOf())).toBe(false);
+    expect(isPeekUnchanged(undefined, undefined)).toBe(true);
   });
 });
 
-describe('a report', () => {
+describe('the report interval', () => {
   const timing = {
     leaseMs: durationMs(15_000),
     stopMs: durationMs(3_000),
@@ -120,10 +129,10 @@ describe('a report', () => {
     [false, false, true, 1_000],
     [false, true, true, 1_000],
     [true, true, true, 1_000],
-  ])('alert %o, holds %o, failed %o: each %i ms', (alert, holds, failed, ms) => {
+  ])('alert %o, holds %o, failed %o: every %i ms', (alert, holds, failed, ms) => {
     expect(reportEveryMs({ alert, holds, failed }, timing)).toBe(ms);
   });
-  test('of a holder, and of who may become it, leaves time for another one under a short lease', () => {
+  test('of a holder or an alert standby leaves time for a retry under a short lease', () => {
     const short = {
       leaseMs: durationMs(2_000),
       stopMs: durationMs(500),
@@ -134,7 +143,7 @@ describe('a report', () => {
     expect(reportEveryMs({ alert: true, holds: false, failed: false }, short)).toBe(600);
     expect(reportEveryMs({ alert: false, holds: false, failed: false }, short)).toBe(30_000);
   });
-  test('is never further apart than who asks for it waits', () => {
+  test('never exceeds what a liveness check waits for', () => {
     expect(longestReportMs).toBe(30_000);
   });
 });

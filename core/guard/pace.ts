@@ -4,100 +4,101 @@ import { addMs, durationMs, steadyMs, type DurationMs, type SteadyMs } from '../
 import type { Timing } from '../safety/timing.ts';
 
 /**
- * How often a guard reads and reports. Quiet costs little; a *call* wakes every guard of a
- * validator before anything moves: the watch calls at the first bad round, Assess when it begins.
- * It is a value in the lease item that changes, and says nothing about who may sign. A guard that
- * rings the watch wakes itself.
+ * How often a guard reads and reports.
  *
- *     quiet ──(another call, a moving phase)──► alert ──(nothing new for alertMs)──► quiet
+ *     quiet ──(wake-up signal, or a phase other than HELD)──▶ alert ──(nothing new for alertMs)──▶
+ * quiet
+ *
+ * Polling slowly is cheap. A wake-up signal speeds up every guard of a validator before a failover:
+ * Watch sends one at the first bad round, and Assess when it begins. The signal is a change of the
+ * lease's `call` field, and has no bearing on who may sign. A guard that wakes Watch also wakes
+ * itself.
  */
 export interface Pace {
-  /** The last call that was seen; null before the first lease. */
+  /** The last wake-up signal seen, or null before the first lease. */
   readonly call: string | null;
   readonly alertUntilMs: SteadyMs;
 }
 
-/** How long a call keeps a guard alert: longer than Assess takes. */
+/** How long a wake-up signal keeps a guard alert: longer than Assess takes. */
 export const alertMs = durationMs(30_000);
 /**
- * Longest time between two reports of a guard that holds nothing, while nothing happens. Whoever
- * asks whether a guard lives waits longer than this, or calls it; whoever takes its item over waits
- * longer too.
+ * The maximum interval between two reports of a quiet standby. A liveness check must wait longer
+ * than this, or wake the guard. A guard that takes over its report also waits longer.
  */
 export const longestReportMs = durationMs(30_000);
 const holdingReportMs = 5_000;
 const alertReportMs = 2_000;
-/** After a read or a report that failed. */
-const againMs = 1_000;
+/** After a failed read or report. */
+const retryMs = 1_000;
 /**
- * Reads in a row that may come from a copy which lags: one that hangs behind for good would hide a
- * release.
+ * The limit on consecutive eventually consistent reads. A replica that lags permanently would
+ * otherwise hide a release.
  */
-export const mostPeeks = 9;
+export const maxPeeks = 9;
 
-export const newPace: Pace = { call: null, alertUntilMs: steadyMs(0) };
+export const initialPace: Pace = { call: null, alertUntilMs: steadyMs(0) };
 
-/** @param lease what a read showed, consistent or not. */
-export const onCall = (pace: Pace, lease: Lease | undefined, nowMs: SteadyMs): Pace => {
+/** @param lease the result of any read, consistent or not. */
+export const onWakeSignal = (pace: Pace, lease: Lease | undefined, nowMs: SteadyMs): Pace => {
   if (lease === undefined || (lease.call ?? '') === pace.call) return pace;
   return { call: lease.call ?? '', alertUntilMs: addMs(nowMs, alertMs) };
 };
 
-export const onRing = (pace: Pace, nowMs: SteadyMs): Pace => ({
+export const onLocalWake = (pace: Pace, nowMs: SteadyMs): Pace => ({
   ...pace,
   alertUntilMs: addMs(nowMs, alertMs),
 });
 
-/** @param lease the last good read. */
+/** @param lease the last successful read. */
 export const isAlert = (pace: Pace, lease: Lease | undefined, nowMs: SteadyMs): boolean =>
   (lease !== undefined && lease.phase !== 'HELD') || nowMs < pace.alertUntilMs;
 
-/** Time until the next read. */
-export const readInMs = (
-  of: { readonly alert: boolean; readonly failed: boolean },
+export const getReadDelayMs = (
+  state: { readonly alert: boolean; readonly failed: boolean },
   { pollMs, movingPollMs }: Pick<Timing, 'pollMs' | 'movingPollMs'>,
 ): DurationMs => {
-  if (of.alert) return movingPollMs;
-  return of.failed ? durationMs(Math.min(pollMs, againMs)) : pollMs;
+  if (state.alert) return movingPollMs;
+  return state.failed ? durationMs(Math.min(pollMs, retryMs)) : pollMs;
 };
 
 /**
- * Whether an eventually consistent read, at half the price, is enough to see whether anything has
- * changed. It gives no right, moves no deadline and raises no floor: what it shows to be new is
- * read again, consistently.
+ * True if a peek is enough to detect a change. A peek is an eventually consistent read, at half the
+ * price. It never grants a right to sign, extends a deadline or raises the highest term seen: any
+ * change that it shows is read again, consistently.
  */
-export const mayPeek = (of: {
+export const mayPeek = (state: {
   readonly alert: boolean;
   readonly holds: boolean;
   readonly lease: Lease | undefined;
   readonly node: NodeId;
   readonly peeks: number;
 }): boolean =>
-  !of.alert &&
-  !of.holds &&
-  of.lease !== undefined &&
-  of.lease.holder !== of.node &&
-  of.peeks < mostPeeks;
+  !state.alert &&
+  !state.holds &&
+  state.lease !== undefined &&
+  state.lease.holder !== state.node &&
+  state.peeks < maxPeeks;
 
-/** True when a peek shows nothing that the last good read did not show. */
-export const isSame = (peeked: Lease | undefined, lease: Lease | undefined): boolean =>
+/** True if a peek shows the same as the last successful read. */
+export const isPeekUnchanged = (peeked: Lease | undefined, lease: Lease | undefined): boolean =>
   peeked?.version === lease?.version && peeked?.call === lease?.call;
 
 /**
- * Time between two reports. Of a holder, and of whoever may become it soon, no more than half of
- * what its acknowledged report lets it hold: one that is lost is made up for, and a key that is
- * released finds a guard that is proven to be the only one of its node.
- * @param of.failed the last one was not acknowledged.
+ * The interval between two reports. A holder, or a node that may soon become one, reports at least
+ * twice within the time that an acknowledged report lets it hold. So one lost report does no harm,
+ * and a released key finds a guard that is already its node's proven writer.
+ * @param state `failed` is true if the last report was not acknowledged.
  */
 export const reportEveryMs = (
-  of: { readonly alert: boolean; readonly holds: boolean; readonly failed: boolean },
+  state: { readonly alert: boolean; readonly holds: boolean; readonly failed: boolean },
   { leaseMs, stopMs, marginMs }: Pick<Timing, 'leaseMs' | 'stopMs' | 'marginMs'>,
 ): DurationMs => {
-  const longestMs =
-    of.holds || of.alert
+  const maxMs =
+    state.holds || state.alert
       ? Math.min(holdingReportMs, (leaseMs - stopMs - marginMs) / 2)
       : longestReportMs;
   return durationMs(
-    Math.min(longestMs, of.failed ? againMs : longestMs, of.alert ? alertReportMs : longestMs),
+    Math.min(maxMs, state.failed ? retryMs : maxMs, state.alert ? alertReportMs : maxMs),
   );
 };

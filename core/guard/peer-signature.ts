@@ -1,14 +1,11 @@
 import { canonicalJson } from '../canonical.ts';
 import type { PromiseRequest, PromiseResponse } from '../safety/peer-promises.ts';
 
-/** What two guards sign when one asks the other for a promise. */
+/** What guards sign when they exchange a promise. */
 
-/**
- * The text that is signed: the purpose, the challenge of this connection, and everything that is
- * said.
- */
+/** The signed text covers the purpose, the connection's challenge and the whole message. */
 export const signedText = (
   purpose: 'question' | 'answer',
   challenge: string,
-  said: PromiseRequest | PromiseResponse,
-): string => canonicalJson(['baton', purpose, challenge, said]);
+  message: PromiseRequest | PromiseResponse,
+): string => canonicalJson(['baton', purpose, challenge, message]);

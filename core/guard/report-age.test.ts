@@ -1,22 +1,26 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { amber, reportOf } from '../../test/support/core.ts';
-import { ageOf, noteReports, type ReportNotes } from './report-age.ts';
+import { estimateReportAge, noteReports, type ReportNotes } from './report-age.ts';
 
-test('the true age lies within its bounds, however reports and looks follow each other', () => {
+test('the true age is within the bounds, for any order of reports and reads', () => {
   const step = fc.tuple(fc.constantFrom('guard', 'watch', 'survey'), fc.nat(90_000));
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const notes: Record<string, ReportNotes> = {};
       let [nowMs, writtenMs, report] = [0, 0, reportOf()];
-      for (const [who, afterMs] of steps) {
+      for (const [actor, afterMs] of steps) {
         nowMs += afterMs;
-        if (who === 'guard') {
+        if (actor === 'guard') {
           [writtenMs, report] = [nowMs, reportOf({ sequence: report.sequence + 1 })];
         } else {
-          notes[who] = noteReports(notes[who], { [amber]: report }, nowMs);
+          notes[actor] = noteReports(notes[actor], { [amber]: report }, nowMs);
         }
-        const { leastMs, mostMs } = ageOf(report, Object.values(notes), nowMs);
+        const { minMs: leastMs, maxMs: mostMs } = estimateReportAge(
+          report,
+          Object.values(notes),
+          nowMs,
+        );
         expect(leastMs).toBeLessThanOrEqual(nowMs - writtenMs);
         expect(mostMs ?? Infinity).toBeGreaterThanOrEqual(nowMs - writtenMs);
       }

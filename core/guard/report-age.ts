@@ -3,8 +3,9 @@ import type { NodeReport } from '../safety/report.ts';
 import { longestReportMs } from './pace.ts';
 
 /**
- * How old a report is. It carries no time, because no node's clock is trusted. Watch and survey
- * note when they first saw each report, and those notes bound its age. No proof rests on this.
+ * Estimates a report's age. Reports carry no timestamp, because no node's clock is trusted. Watch
+ * and Survey note when they first saw each report, and those notes bound its age. No proof depends
+ * on this.
  */
 
 export const reportNotes = z.object({
@@ -14,9 +15,9 @@ export const reportNotes = z.object({
     z.string(),
     z.object({
       sequence: z.number(),
-      /** The first look that showed this report. */
+      /** The first read that showed this report. */
       seenMs: z.number(),
-      /** The last look that showed an earlier one. */
+      /** The last read that showed an earlier report. */
       afterMs: z.number().nullable(),
     }),
   ),
@@ -42,41 +43,41 @@ export const noteReports = (
 };
 
 export interface ReportAge {
-  readonly leastMs: number;
-  /** Null when no note bounds it. */
-  readonly mostMs: number | null;
+  readonly minMs: number;
+  /** Null if no note gives an upper bound. */
+  readonly maxMs: number | null;
 }
 
-export const ageOf = (
+export const estimateReportAge = (
   report: NodeReport,
   notes: readonly ReportNotes[],
   nowMs: number,
 ): ReportAge => {
-  let leastMs = 0;
-  let mostMs = Infinity;
+  let minMs = 0;
+  let maxMs = Infinity;
   for (const { atMs, nodes } of notes) {
     const known = nodes[report.node];
     // The note may have been read after the report.
     if (known && known.sequence > report.sequence) continue;
     const isSame = known?.sequence === report.sequence;
-    if (isSame) leastMs = Math.max(leastMs, nowMs - known.seenMs);
+    if (isSame) minMs = Math.max(minMs, nowMs - known.seenMs);
     const afterMs = isSame ? known.afterMs : atMs;
-    if (afterMs !== null) mostMs = Math.min(mostMs, nowMs - afterMs);
+    if (afterMs !== null) maxMs = Math.min(maxMs, nowMs - afterMs);
   }
-  return { leastMs, mostMs: mostMs === Infinity ? null : Math.max(leastMs, mostMs) };
+  return { minMs, maxMs: maxMs === Infinity ? null : Math.max(minMs, maxMs) };
 };
 
 /** A holder reports every five seconds. */
 const holderSilentMs = 15_000;
 const standbySilentMs = longestReportMs + 5_000;
-/** Two surveys and a half. */
+/** Two and a half survey intervals. */
 const recentMs = 150_000;
 
-/** `unknown`: nobody has looked recently enough to tell. */
-export const guardStateOf = (
-  { leastMs, mostMs }: ReportAge,
+/** `unknown` means that the report has not been polled recently enough. */
+export const getGuardLiveness = (
+  { minMs, maxMs }: ReportAge,
   holds: boolean,
 ): 'alive' | 'silent' | 'unknown' => {
-  if (leastMs > (holds ? holderSilentMs : standbySilentMs)) return 'silent';
-  return mostMs !== null && mostMs <= recentMs ? 'alive' : 'unknown';
+  if (minMs > (holds ? holderSilentMs : standbySilentMs)) return 'silent';
+  return maxMs !== null && maxMs <= recentMs ? 'alive' : 'unknown';
 };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, recordOf, robin, run, sam, v } from '../../test/support/core.ts';
-import { decide, nodeNamesOf, type DecideOutcome } from '../approvals/count-answer.ts';
+import { countDecision, nodeNamesOf, type DecideOutcome } from '../approvals/count-answer.ts';
 import {
   checkApproval,
   isApprover,
@@ -9,7 +9,7 @@ import {
   type Decision,
 } from './approval.ts';
 
-const yes = (by: string, of: Partial<Decision> = {}): Decision => ({
+const approvalBy = (by: string, of: Partial<Decision> = {}): Decision => ({
   by,
   answer: 'approve',
   atMs: 10,
@@ -23,7 +23,7 @@ const refused = (code: Refusal['code'], reason: string): Refusal => ({
 });
 const eve = 'arn:aws:iam::123456789012:user/eve';
 
-/** The question as RequestApproval writes it. */
+/** The record as RequestApproval writes it. */
 const attestation = (of: Partial<ApprovalRecord> = {}): ApprovalRecord =>
   recordOf({
     purpose: 'attestation',
@@ -36,31 +36,35 @@ const example = refused(
   'the statement is only the example that Baton shows: say in your own words what you did',
 );
 
-describe('counting an answer', () => {
-  test('one of one approves', () => {
-    expect(decide(recordOf(), yes(alex))).toMatchObject({
+describe('counting a decision', () => {
+  test('one approval meets a quorum of one', () => {
+    expect(countDecision(recordOf(), approvalBy(alex))).toMatchObject({
       outcome: 'counted',
       record: { state: 'approved', version: 2 },
     });
   });
-  test('two of two need two people', () => {
-    const first = decide(recordOf({ quorum: 2 }), yes(alex));
+  test('a quorum of two needs two different operators', () => {
+    const first = countDecision(recordOf({ quorum: 2 }), approvalBy(alex));
     expect(first).toMatchObject({ outcome: 'counted', record: { state: 'pending' } });
     if (first.outcome !== 'counted') throw new Error('refused');
-    expect(decide(first.record, yes(alex))).toMatchObject({
+    expect(countDecision(first.record, approvalBy(alex))).toMatchObject({
       outcome: 'refused',
       code: 'ApprovalInvalid',
     });
-    expect(decide(first.record, yes(alex.replace('/approver/', '/Approver2/')))).toMatchObject({
+    expect(
+      countDecision(first.record, approvalBy(alex.replace('/approver/', '/Approver2/'))),
+    ).toMatchObject({
       outcome: 'refused',
     });
-    expect(decide(first.record, yes(sam))).toMatchObject({
+    expect(countDecision(first.record, approvalBy(sam))).toMatchObject({
       outcome: 'counted',
       record: { state: 'approved' },
     });
   });
   test('one denial denies', () => {
-    expect(decide(recordOf({ quorum: 2 }), yes(sam, { answer: 'deny' }))).toMatchObject({
+    expect(
+      countDecision(recordOf({ quorum: 2 }), approvalBy(sam, { answer: 'deny' })),
+    ).toMatchObject({
       outcome: 'counted',
       record: { state: 'denied' },
     });
@@ -69,74 +73,77 @@ describe('counting an answer', () => {
     [
       'a record that was answered',
       () => recordOf({ state: 'approved' }),
-      yes(alex),
+      approvalBy(alex),
       refused('ApprovalInvalid', 'it is approved already'),
     ],
     [
       'an answer at the very end',
       () => recordOf(),
-      yes(alex, { atMs: 1_000_000 }),
+      approvalBy(alex, { atMs: 1_000_000 }),
       refused('ApprovalExpired', 'the time to answer has passed'),
     ],
     [
       'a stranger',
       () => recordOf(),
-      yes(eve),
+      approvalBy(eve),
       refused('ApproverNotAllowed', `${eve} is not among the approvers`),
     ],
     [
       'a stranger who denies',
       () => recordOf(),
-      yes(eve, { answer: 'deny' }),
+      approvalBy(eve, { answer: 'deny' }),
       refused('ApproverNotAllowed', `${eve} is not among the approvers`),
     ],
     [
       'the requester',
       () => recordOf({ approvers: ['role/requester'] }),
-      yes(robin),
+      approvalBy(robin),
       refused('ApproverNotAllowed', 'the requester may not approve their own request'),
     ],
     [
       'the requester by another role',
       () => recordOf(),
-      yes(alex.replace('/alex', '/robin')),
+      approvalBy(alex.replace('/alex', '/robin')),
       refused('ApproverNotAllowed', 'the requester may not approve their own request'),
     ],
     [
       'a second answer',
-      () => recordOf({ quorum: 2, decisions: [yes(alex)] }),
-      yes(alex),
+      () => recordOf({ quorum: 2, decisions: [approvalBy(alex)] }),
+      approvalBy(alex),
       refused('ApprovalInvalid', 'alex has answered already'),
     ],
     [
       'a second answer by another role',
       () =>
-        recordOf({ quorum: 2, decisions: [yes(alex.replace('/approver/', '/other/')), yes(sam)] }),
-      yes(alex),
+        recordOf({
+          quorum: 2,
+          decisions: [approvalBy(alex.replace('/approver/', '/other/')), approvalBy(sam)],
+        }),
+      approvalBy(alex),
       refused('ApprovalInvalid', 'alex has answered already'),
     ],
     [
       'an attestation without a statement',
       () => recordOf({ purpose: 'attestation' }),
-      yes(alex),
+      approvalBy(alex),
       refused('ApprovalInvalid', 'an attestation needs a statement of what was done'),
     ],
     [
       'the line that was shown, pasted as it is',
       () => attestation(),
-      yes(alex, { statement: 'what you did' }),
+      approvalBy(alex, { statement: 'what you did' }),
       example,
     ],
     [
       'the same with the name in it',
       () => attestation(),
-      yes(alex, { statement: '“What you did” (amber)…' }),
+      approvalBy(alex, { statement: '“What you did” (amber)…' }),
       example,
     ],
     [
       'an attestation of too few letters',
       () => attestation(),
-      yes(alex, { statement: 'amber off' }),
+      approvalBy(alex, { statement: 'amber off' }),
       refused(
         'ApprovalInvalid',
         'the statement has 8 letters, at least 10 are needed: say what you did',
@@ -145,7 +152,7 @@ describe('counting an answer', () => {
     [
       'an attestation for another node than the one that is fenced',
       () => attestation(),
-      yes(alex, { statement: 'I cut the power of birch at the PDU' }),
+      approvalBy(alex, { statement: 'I cut the power of birch at the PDU' }),
       refused(
         'ApprovalInvalid',
         `the statement does not name the node that it is about, amber or ${amber}`,
@@ -156,82 +163,88 @@ describe('counting an answer', () => {
       () =>
         attestation({
           quorum: 2,
-          decisions: [yes(sam, { statement: 'I cut the power of amber.' })],
+          decisions: [approvalBy(sam, { statement: 'I cut the power of amber.' })],
         }),
-      yes(alex, { statement: '"I cut the power of AMBER"' }),
+      approvalBy(alex, { statement: '"I cut the power of AMBER"' }),
       refused('ApprovalInvalid', 'sam has stated the same words: say what you did or saw yourself'),
     ],
   ])('%s is refused', (_, record, given, expected) => {
-    expect(decide(record(), given)).toStrictEqual(expected);
+    expect(countDecision(record(), given)).toStrictEqual(expected);
   });
   test.each<[string, () => ApprovalRecord, Decision]>([
-    ['an answer a millisecond before the end', () => recordOf(), yes(alex, { atMs: 999_999 })],
+    [
+      'an answer a millisecond before the end',
+      () => recordOf(),
+      approvalBy(alex, { atMs: 999_999 }),
+    ],
     [
       'an attestation with a statement',
       () => recordOf({ purpose: 'attestation' }),
-      yes(alex, { statement: 'I pulled the plug.' }),
+      approvalBy(alex, { statement: 'I pulled the plug.' }),
     ],
     [
       'an attestation that names the node',
       () => attestation(),
-      yes(alex, { statement: 'I cut the power of amber at the PDU' }),
+      approvalBy(alex, { statement: 'I cut the power of amber at the PDU' }),
     ],
     [
       'an attestation that names its id',
       () => attestation(),
-      yes(alex, { statement: `${amber} is terminated.` }),
+      approvalBy(alex, { statement: `${amber} is terminated.` }),
     ],
-    ['an approval without a statement', () => recordOf(), yes(alex)],
+    ['an approval without a statement', () => recordOf(), approvalBy(alex)],
   ])('%s counts', (_, record, given) => {
     const before = record();
-    expect(decide(before, given)).toStrictEqual({
+    expect(countDecision(before, given)).toStrictEqual({
       outcome: 'counted',
       record: { ...before, decisions: [given], state: 'approved', version: 2 },
     });
   });
-  test('the requester may deny, and so may who would attest, without a statement', () => {
-    const by = recordOf({ approvers: ['role/requester'], purpose: 'attestation' });
-    expect(decide(by, yes(robin, { answer: 'deny' }))).toMatchObject({
+  test('the requester may deny, and a denial of an attestation needs no statement', () => {
+    const record = recordOf({ approvers: ['role/requester'], purpose: 'attestation' });
+    expect(countDecision(record, approvalBy(robin, { answer: 'deny' }))).toMatchObject({
       outcome: 'counted',
       record: { state: 'denied' },
     });
   });
-  test('an earlier denial is no step towards the quorum', () => {
-    const record = recordOf({ quorum: 2, decisions: [yes(alex, { answer: 'deny' })] });
-    expect(decide(record, yes(sam))).toMatchObject({
+  test('an earlier denial does not count towards the quorum', () => {
+    const record = recordOf({ quorum: 2, decisions: [approvalBy(alex, { answer: 'deny' })] });
+    expect(countDecision(record, approvalBy(sam))).toMatchObject({
       outcome: 'counted',
       record: { state: 'pending' },
     });
   });
 });
 
-test('who attests after another one needs words of their own, and no more', () => {
+test('a second attester only needs a statement of their own', () => {
   const after = (first: Decision): DecideOutcome =>
-    decide(
+    countDecision(
       attestation({ quorum: 2, decisions: [first] }),
-      yes(alex, { statement: 'I cut the power of amber at the PDU.' }),
+      approvalBy(alex, { statement: 'I cut the power of amber at the PDU.' }),
     );
-  expect(after(yes(sam, { statement: 'I saw amber dark.' }))).toMatchObject({
+  expect(after(approvalBy(sam, { statement: 'I saw amber dark.' }))).toMatchObject({
     outcome: 'counted',
     record: { state: 'approved' },
   });
-  expect(after(yes(sam, { answer: 'deny' }))).toMatchObject({
+  expect(after(approvalBy(sam, { answer: 'deny' }))).toMatchObject({
     outcome: 'counted',
     record: { state: 'pending' },
   });
 });
 
-test('a question that waits since before an upgrade names its node in its sentence alone, and can be answered', () => {
-  const sentence = `Nothing proves that amber (${amber}) cannot sign for hub-1. State what you did so that it cannot (power cut, disk out).`;
-  const before = recordOf({ purpose: 'attestation', node: amber, sentence });
+test('a request from before an upgrade, which names its node only in its text, can still be decided', () => {
+  const message = `Nothing proves that amber (${amber}) cannot sign for hub-1. State what you did so that it cannot (power cut, disk out).`;
+  const before = recordOf({ purpose: 'attestation', node: amber, sentence: message });
   expect(nodeNamesOf(before)).toEqual(['amber', amber]);
-  expect(decide(before, yes(alex, { statement: 'Power of amber cut at the PDU.' }))).toMatchObject({
+  expect(
+    countDecision(before, approvalBy(alex, { statement: 'Power of amber cut at the PDU.' })),
+  ).toMatchObject({
     outcome: 'counted',
   });
   expect([nodeNamesOf(recordOf()), nodeNamesOf(recordOf({ node: amber }))]).toEqual([[], [amber]]);
 });
 
-describe('who is an approver', () => {
+describe('isApprover', () => {
   test.each([
     [['role/approver'], alex, true],
     [['role/other', 'role/approver'], alex, true],
@@ -286,34 +299,36 @@ describe('who is an approver', () => {
     'arn:aws:iam::1:user/kim',
     'arn:aws:iam::12345678901x:user/kim',
     'arn:aws:iam::123456789012:group/kim',
-  ])('%s is nobody but itself', (arn) => {
+  ])('%s matches only itself', (arn) => {
     expect(isApprover(short, arn)).toBe(false);
     expect(isApprover([arn], arn)).toBe(true);
   });
 });
 
-test('a person is told by the session name', () => {
+test('an operator is identified by the session name', () => {
   expect(personOf(alex)).toBe('alex');
   expect(personOf('kim')).toBe('kim');
 });
 
-type Of = Parameters<typeof checkApproval>[0]['plan'];
+type PlanFields = Parameters<typeof checkApproval>[0]['plan'];
 
-describe('does a record approve exactly this plan', () => {
+describe('checkApproval', () => {
   const plan = {
     validator: v,
     execution: run('one'),
     cause: { by: robin },
     approval: { quorum: 1, approvers: ['role/approver'] },
   };
-  const given = recordOf({ state: 'approved', decisions: [yes(alex)] });
+  const given = recordOf({ state: 'approved', decisions: [approvalBy(alex)] });
   const planHash = 'f'.repeat(64);
-  test('yes', () => {
+  test('accepts a record that approves exactly this plan', () => {
     expect(checkApproval({ record: given, plan, planHash })).toEqual({ ok: true });
   });
   const other = { quorum: 1, approvers: ['role/other'] };
   const no = (reason: string): { ok: false; reason: string } => ({ ok: false, reason });
-  test.each<[string, ApprovalRecord | undefined, Of, string, { ok: false; reason: string }]>([
+  test.each<
+    [string, ApprovalRecord | undefined, PlanFields, string, { ok: false; reason: string }]
+  >([
     ['no record', undefined, plan, planHash, no('there is no such approval')],
     ['a pending one', { ...given, state: 'pending' }, plan, planHash, no('it is pending')],
     [
@@ -347,30 +362,33 @@ describe('does a record approve exactly this plan', () => {
     ],
     [
       'a requester who approves',
-      { ...given, decisions: [yes(robin)] },
+      { ...given, decisions: [approvalBy(robin)] },
       { ...plan, approval: { quorum: 1, approvers: ['role/requester'] } },
       planHash,
       no('0 of 1 people approved'),
     ],
     [
       'a denial',
-      { ...given, decisions: [yes(alex, { answer: 'deny' })] },
+      { ...given, decisions: [approvalBy(alex, { answer: 'deny' })] },
       plan,
       planHash,
       no('0 of 1 people approved'),
     ],
     [
       'one person twice, by two roles',
-      { ...given, decisions: [yes(alex), yes(alex.replace('/approver/', '/other/'))] },
+      {
+        ...given,
+        decisions: [approvalBy(alex), approvalBy(alex.replace('/approver/', '/other/'))],
+      },
       { ...plan, approval: { quorum: 2, approvers: ['role/approver', 'role/other'] } },
       planHash,
       no('1 of 2 people approved'),
     ],
-  ])('%s: no', (_, record, of, hash, expected) => {
+  ])('rejects %s', (_, record, of, hash, expected) => {
     expect(checkApproval({ record, plan: of, planHash: hash })).toStrictEqual(expected);
   });
-  test('two people of two: yes', () => {
-    const two = { ...given, decisions: [yes(alex), yes(sam)] };
+  test('accepts two approvals for a quorum of two', () => {
+    const two = { ...given, decisions: [approvalBy(alex), approvalBy(sam)] };
     expect(
       checkApproval({
         record: two,
@@ -389,7 +407,7 @@ test.each([
   ['arn:aws:iam::999999999999:role/team/SSO_1', 'aws', false],
   ['role/SSO_1/other', 'aws', false],
   ['user/team/SSO_1', 'aws', false],
-])('approver %s, asked for a session of role SSO_1 in %s: %s', (approver, partition, matches) => {
+])('approver %s matches a session of role SSO_1 in %s: %s', (approver, partition, matches) => {
   expect(isApprover([approver], `arn:${partition}:sts::123456789012:assumed-role/SSO_1/kim`)).toBe(
     matches,
   );
@@ -408,7 +426,7 @@ test.each([
   ['myAWSReservedSSO_on_call_0123456789abcdef', false],
   ['AWSReservedSSO_on_call_0', false],
   ['on_call', false],
-])('role %s is of the permission set on_call: %s', (role, matches) => {
+])('role %s belongs to the permission set on_call: %s', (role, matches) => {
   expect(
     isApprover(['permission-set/on_call'], `arn:aws:sts::123456789012:assumed-role/${role}/alex`),
   ).toBe(matches);

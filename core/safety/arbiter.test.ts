@@ -57,7 +57,7 @@ const held: Arbiter = {
 };
 const closed: Arbiter = { ...held, phase: 'closed', version: 3, attempt: attempt('close') };
 
-test('a duty above the watermark wins, and is then the watermark', () => {
+test('a duty above the watermark wins and becomes the watermark', () => {
   const claimed = {
     content: one,
     signature: 'QQ==',
@@ -78,13 +78,13 @@ test('a duty above the watermark wins, and is then the watermark', () => {
   });
 });
 test.each([at(11, 0, 1), at(10, 1, 0), at(10, 1, 3)])(
-  'so does a later step or round: %j',
+  'a later step or round wins too: %j',
   (duty) => {
     expect(applyClaim(opened, claim(duty)).outcome).toBe('won');
   },
 );
 test.each([at(10), at(10, 0, 2), at(9, 5, 3)])(
-  'a duty at or below the floor is refused: %j',
+  'a duty at or below the starting watermark is refused: %j',
   (duty) => {
     expect(applyClaim(opened, claim(duty))).toEqual({ outcome: 'refused', found: opened });
   },
@@ -92,7 +92,7 @@ test.each([at(10), at(10, 0, 2), at(9, 5, 3)])(
 test('without an arbiter nothing is signed', () => {
   expect(applyClaim(undefined, claim(at(11)))).toEqual({ outcome: 'refused', found: undefined });
 });
-test('the very same message gives back the stored signature with its time, whoever asks', () => {
+test('the same message returns the stored signature and its timestamp, to any node', () => {
   expect(applyClaim(held, claim(at(11), one, amber))).toEqual({
     outcome: 'repeat',
     claimed: stored,
@@ -109,7 +109,7 @@ test('the same content for an older or a later duty is refused', () => {
   expect(resolveRefusedClaim(held, claim(at(10)))).toEqual({ outcome: 'refused', found: held });
   expect(resolveRefusedClaim(held, claim(at(12)))).toEqual({ outcome: 'refused', found: held });
 });
-test('heights are not taken for slots, nor slots for heights', () => {
+test('heights and slots are never compared', () => {
   expect(applyClaim(opened, claim({ kind: 'slot', slot: 20 }))).toEqual({
     outcome: 'refused',
     found: opened,
@@ -119,7 +119,7 @@ test('heights are not taken for slots, nor slots for heights', () => {
     found: held,
   });
 });
-test('a look says what a claim would, but for one that could win', () => {
+test('precheckClaim returns what a claim would, unless the claim could win', () => {
   const sought = (duty: Watermark, content = one) => ({ validator: v, duty, claimed: { content } });
   expect(precheckClaim(opened, sought(at(11)))).toBeNull();
   expect(precheckClaim(held, sought(at(12)))).toBeNull();
@@ -137,7 +137,7 @@ test('a look says what a claim would, but for one that could win', () => {
     found: held,
   });
 });
-test('an arbiter is opened once, with its floor', () => {
+test('an arbiter is opened once, with its starting watermark', () => {
   const opening = { validator: v, floor: at(10), attempt: attempt('open') };
   expect(applyOpen(undefined, opening)).toStrictEqual({
     outcome: 'done',
@@ -149,7 +149,7 @@ test('an arbiter is opened once, with its floor', () => {
   expect(applyOpen(held, opening)).toEqual({ outcome: 'refused', found: held });
   expect(applyOpen(closed, opening)).toEqual({ outcome: 'refused', found: closed });
 });
-test('closing keeps the last duty, once', () => {
+test('an arbiter is closed once, and keeps the last duty', () => {
   const closing = { validator: v, attempt: attempt('close') };
   expect(applyClose(held, closing)).toEqual({ outcome: 'done', item: closed, earlier: false });
   expect(applyClose(closed, { validator: v, attempt: attempt('again') })).toEqual({
@@ -160,16 +160,16 @@ test('closing keeps the last duty, once', () => {
   expect(applyClose(undefined, closing)).toEqual({ outcome: 'refused', found: undefined });
 });
 test.each([at(11), at(12), at(99)])(
-  'a closed arbiter gives no signature, not even the stored one: %j',
+  'a closed arbiter returns no signature, not even the stored one: %j',
   (duty) => {
     expect(applyClaim(closed, claim(duty))).toEqual({ outcome: 'refused', found: closed });
   },
 );
-test('each try of one claim is the same claim, and those of two nodes are two', () => {
+test('retries of a claim share an attempt id, and claims of two nodes do not', () => {
   expect(claim(at(11)).attempt).toBe(`i-0a11ce0000000001/${one}`);
   expect(claim(at(11), two, birch).attempt).toBe(`i-0b0b000000000002/${two}`);
 });
-test('an item that holds no whole claim is not one', () => {
+test('an item with an incomplete claim is invalid', () => {
   const withClaim = (of: object) =>
     arbiter.safeParse({ ...held, claimed: { ...stored, ...of } }).success;
   expect(withClaim({})).toBe(true);
@@ -200,7 +200,7 @@ test.each([
   ['', 0, false],
   ['5', 0.5, false],
   ['5', 2_147_483_648, false],
-])('the time of a message is one that its frame can hold: %s s, %d ns', (seconds, nanos, good) => {
+])("a message's timestamp must fit its encoding: %s s, %d ns", (seconds, nanos, good) => {
   expect(
     arbiter.safeParse({ ...held, claimed: { ...stored, time: { seconds, nanos } } }).success,
   ).toBe(good);
@@ -210,7 +210,7 @@ test.each([
   ).toBe(false);
 });
 
-test('a vote follows another with a higher target and no lower source, and nothing else', () => {
+test('an attestation needs a higher target and a source that is not lower', () => {
   const vote = (source: number, target: number): Watermark => ({
     kind: 'eip3076',
     slot: 0,
@@ -246,7 +246,7 @@ test('a vote follows another with a higher target and no lower source, and nothi
     item: { watermark: vote(4, 6), version: 2 },
   });
 });
-test('a lane stays with its item', () => {
+test('an item keeps its lane', () => {
   expect(
     applyOpen(undefined, {
       validator: v,

@@ -12,7 +12,7 @@ import {
   sam,
   t,
 } from '../../test/support/core.ts';
-import { nonceOf } from '../failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../failover/fence-nonce.ts';
 import { accepts, proveAttested, proveLapsed, proveRelinquished, proveStopped } from './proofs.ts';
 import { durationMs } from './time.ts';
 
@@ -30,7 +30,7 @@ describe('relinquished', () => {
     term: t(2),
     watermark: { kind: 'consensus' as const, height: 12, round: 1, step: 2 },
   };
-  test('is proof in the holder’s own item, for exactly this term, with its watermark', () => {
+  test("is proof in the holder's own report, for exactly this term, and carries its watermark", () => {
     expect(proveRelinquished(lease, reportOf({ relinquished }), { atMs: 5 })).toMatchObject({
       outcome: 'proof',
       evidence: {
@@ -47,10 +47,10 @@ describe('relinquished', () => {
     ['of another node', reportOf({ node: birch, relinquished })],
     ['that was not given', reportOf()],
     ['of a node that never reported', undefined],
-  ])('%s is none', (_, report) => {
+  ])('%s is not proof', (_, report) => {
     expect(proveRelinquished(lease, report, { atMs: 5 }).outcome).toBe('none');
   });
-  test('in any phase but FENCING is none', () => {
+  test('is not proof in any phase but FENCING', () => {
     expect(
       proveRelinquished(fencing({ phase: 'FENCED' }), reportOf({ relinquished }), { atMs: 5 }),
     ).toEqual({
@@ -62,17 +62,17 @@ describe('relinquished', () => {
 
 describe('stopped', () => {
   const given = { instance: amber, nonce, commandId: 'c-1', output, report: reportOf(), atMs: 5 };
-  test('is proof from the very instance, term and nonce, with every verification', () => {
-    expect(proveStopped(lease, given, nonceOf)).toMatchObject({
+  test('is proof for exactly this instance, term and nonce, if every check passed', () => {
+    expect(proveStopped(lease, given, deriveFenceNonce)).toMatchObject({
       outcome: 'proof',
       evidence: { kind: 'stopped', by: 'SSM command c-1', watermark: { height: 12 } },
     });
   });
-  test('without a watermark it carries none', () => {
+  test('carries no watermark if the output has none', () => {
     const found = proveStopped(
       lease,
       { ...given, output: { ...output, watermark: null } },
-      nonceOf,
+      deriveFenceNonce,
     );
     expect(found.outcome === 'proof' && found.evidence.watermark).toBe(undefined);
   });
@@ -98,14 +98,18 @@ describe('stopped', () => {
     ],
     ['a unit that is no name', { ...given, output: { ...output, unit: 'a\nb' } }],
     ['no output', { ...given, output: undefined }],
-  ])('%s is none', (_, of) => {
-    expect(proveStopped(lease, of, nonceOf).outcome).toBe('none');
+  ])('%s is not proof', (_, of) => {
+    expect(proveStopped(lease, of, deriveFenceNonce).outcome).toBe('none');
   });
-  test('of a copy of the machine is none: the guard that reports is another one', () => {
+  test('is not proof if it ran on a copy of the machine, whose disk names another guard', () => {
     const [mine, theirs] = ['a'.repeat(32), 'b'.repeat(32)];
     const report = reportOf({ writer: mine });
-    const ranOn = (writer: string | null, by = report) =>
-      proveStopped(lease, { ...given, report: by, output: { ...output, writer } }, nonceOf);
+    const ranOn = (writer: string | null, holderReport = report) =>
+      proveStopped(
+        lease,
+        { ...given, report: holderReport, output: { ...output, writer } },
+        deriveFenceNonce,
+      );
     expect(ranOn(mine).outcome).toBe('proof');
     expect(ranOn(theirs)).toEqual({
       outcome: 'none',
@@ -116,30 +120,32 @@ describe('stopped', () => {
       reason: `it stopped a machine whose disk knows guard none; guard ${mine} reports as ${amber}: a copy of it?`,
     });
     expect(ranOn(theirs, reportOf()).outcome).toBe('proof');
-    expect(proveStopped(lease, { ...given, report: undefined }, nonceOf).outcome).toBe('proof');
+    expect(proveStopped(lease, { ...given, report: undefined }, deriveFenceNonce).outcome).toBe(
+      'proof',
+    );
   });
   test('the nonce is the same on each retry and differs by term and execution', () => {
-    expect(nonceOf(fencing())).toBe(nonce);
+    expect(deriveFenceNonce(fencing())).toBe(nonce);
     expect(nonce).toMatch(/^[a-f0-9]{32}$/);
-    expect(nonceOf(fencing({ term: t(3) }))).not.toBe(nonce);
-    expect(nonceOf(fencing({ claim: run('two') }))).not.toBe(nonce);
+    expect(deriveFenceNonce(fencing({ term: t(3) }))).not.toBe(nonce);
+    expect(deriveFenceNonce(fencing({ claim: run('two') }))).not.toBe(nonce);
   });
-  test('each command of a term has a nonce of its own, and is proof by that one alone', () => {
-    const [first, second, third] = [0, 1, 2].map((attempt) => nonceOf(lease, attempt)) as [
+  test('each command of a term has its own nonce, and is proof only with that nonce', () => {
+    const [first, second, third] = [0, 1, 2].map((attempt) => deriveFenceNonce(lease, attempt)) as [
       string,
       string,
       string,
     ];
     expect(first).toBe(nonce);
     expect(new Set([first, second, third]).size).toBe(3);
-    const by = (attempt: number) =>
+    const proveWithAttempt = (attempt: number) =>
       proveStopped(
         lease,
         { ...given, nonce: second, output: { ...output, nonce: second }, attempt },
-        nonceOf,
+        deriveFenceNonce,
       );
-    expect(by(1).outcome).toBe('proof');
-    expect(by(2)).toEqual({
+    expect(proveWithAttempt(1).outcome).toBe('proof');
+    expect(proveWithAttempt(2)).toEqual({
       outcome: 'none',
       reason: 'the command was not sent for this term of this execution',
     });
@@ -148,7 +154,7 @@ describe('stopped', () => {
 
 describe('lapsed', () => {
   // 15,000 × 1.05 ÷ 0.95 + 2,000, rounded up
-  test('is proof after lease × (1 + drift) ÷ (1 − drift) + margin of an armed guard', () => {
+  test('is proof for an armed guard after lease × (1 + drift) ÷ (1 − drift) + margin', () => {
     expect(proveLapsed(lease, reportOf(), { waitedMs: 18_578, timing, atMs: 5 }).outcome).toBe(
       'none',
     );
@@ -156,7 +162,7 @@ describe('lapsed', () => {
       'proof',
     );
   });
-  test('counts by the lease length that the guard declared, not by the configured one', () => {
+  test('uses the lease length that the guard declared, not the configured one', () => {
     expect(
       proveLapsed(lease, reportOf({ leaseMs: 60_000 }), { waitedMs: 18_579, timing, atMs: 5 })
         .outcome,
@@ -168,12 +174,12 @@ describe('lapsed', () => {
     ['a guard that declared nothing', (({ armedTerm: _, ...rest }) => rest)(reportOf())],
     ['another node', reportOf({ node: birch })],
     ['no report', undefined],
-  ])('%s is none, however long it is', (_, report) => {
+  ])('%s is not proof, however long the wait', (_, report) => {
     expect(proveLapsed(lease, report, { waitedMs: 86_400_000, timing, atMs: 5 }).outcome).toBe(
       'none',
     );
   });
-  test('a stolen claim needs the term in which the holder was released', () => {
+  test('after a takeover by another execution, the guard must be armed for the term of its release', () => {
     const stolen = fencing({ term: t(5), releasedTerm: t(3) });
     expect(
       proveLapsed(stolen, reportOf({ armedTerm: t(3) }), { waitedMs: 20_000, timing, atMs: 5 })
@@ -184,7 +190,7 @@ describe('lapsed', () => {
         .outcome,
     ).toBe('none');
   });
-  test('a time that is not a number is none', () => {
+  test('a wait that is NaN is not proof', () => {
     expect(proveLapsed(lease, reportOf(), { waitedMs: Number.NaN, timing, atMs: 5 }).outcome).toBe(
       'none',
     );
@@ -202,7 +208,7 @@ describe('attested', () => {
     node: amber,
     decisions,
   });
-  test('is proof from a second person, for exactly this term and node', () => {
+  test('is proof from a second operator, for exactly this term and node', () => {
     expect(proveAttested(lease, given, { atMs: 5 })).toMatchObject({
       outcome: 'proof',
       evidence: { by: alex, how: 'I pulled the plug.' },
@@ -242,10 +248,10 @@ describe('attested', () => {
       },
     ],
     ['no statement', { ...given, decisions: [{ by: alex, answer: 'approve' as const, atMs: 2 }] }],
-  ])('%s is none', (_, record) => {
+  ])('%s is not proof', (_, record) => {
     expect(proveAttested(lease, record, { atMs: 5 }).outcome).toBe('none');
   });
-  test('two people make a quorum of two', () => {
+  test('two operators make a quorum of two', () => {
     const two = {
       ...given,
       quorum: 2,
@@ -256,7 +262,7 @@ describe('attested', () => {
     };
     expect(proveAttested(lease, two, { atMs: 5 }).outcome).toBe('proof');
   });
-  test('nothing at all is none', () => {
+  test('a missing record is not proof', () => {
     expect(proveAttested(lease, undefined, { atMs: 5 })).toEqual({
       outcome: 'none',
       reason: 'there is no attestation',
@@ -264,7 +270,7 @@ describe('attested', () => {
   });
 });
 
-test('only what the policy lists is accepted', () => {
+test('only the evidence that the policy lists is accepted', () => {
   expect(accepts({ evidence: ['stopped'] }, 'stopped')).toBe(true);
   expect(accepts({ evidence: ['stopped'] }, 'lapsed')).toBe(false);
 });

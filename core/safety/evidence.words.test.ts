@@ -13,7 +13,7 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { long } from '../../test/support/schema.ts';
-import { nonceOf } from '../failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../failover/fence-nonce.ts';
 import type { Decision } from './approval.ts';
 import {
   proveAttested,
@@ -24,21 +24,18 @@ import {
 } from './proofs.ts';
 import { durationMs } from './time.ts';
 
-/**
- * The whole evidence as it is kept in the lease, and the reason an operator reads when there is
- * none.
- */
+/** The exact evidence that is stored in the lease, and the exact reason when there is no proof. */
 
 const lease = fencing();
 const fenced = fencing({ phase: 'FENCED' });
-const other = fencing({ validator: 'hub-2' as typeof lease.validator });
+const otherValidator = fencing({ validator: 'hub-2' as typeof lease.validator });
 const notFencing: Proof = { outcome: 'none', reason: 'the lease is FENCED, not FENCING' };
 const nonce = 'd4e2f6bc177ef2a37a12beadb6d3903e';
-const mark = { kind: 'consensus' as const, height: 12, round: 1, step: 2 };
-const none = (reason: string): Proof => ({ outcome: 'none', reason });
+const lastDuty = { kind: 'consensus' as const, height: 12, round: 1, step: 2 };
+const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
 describe('relinquished', () => {
-  const relinquished = { term: t(2), watermark: mark };
+  const relinquished = { term: t(2), watermark: lastDuty };
   const evidence = {
     kind: 'relinquished',
     node: amber,
@@ -50,7 +47,7 @@ describe('relinquished', () => {
   test('the proof carries the watermark when the guard knows it', () => {
     expect(proveRelinquished(lease, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual({
       outcome: 'proof',
-      evidence: { ...evidence, watermark: mark },
+      evidence: { ...evidence, watermark: lastDuty },
     });
     expect(
       proveRelinquished(lease, reportOf({ relinquished: { term: t(2), watermark: null } }), {
@@ -61,32 +58,36 @@ describe('relinquished', () => {
       evidence,
     });
   });
-  test('the reasons', () => {
+  test('explains why there is no proof', () => {
     expect(proveRelinquished(fenced, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(
       notFencing,
     );
     expect(proveRelinquished(lease, undefined, { atMs: 5 })).toStrictEqual(
-      none('the guard has not relinquished'),
+      noProof('the guard has not relinquished'),
     );
     expect(proveRelinquished(lease, reportOf(), { atMs: 5 })).toStrictEqual(
-      none('the guard has not relinquished'),
+      noProof('the guard has not relinquished'),
     );
     expect(
       proveRelinquished(lease, reportOf({ node: birch, relinquished }), { atMs: 5 }),
-    ).toStrictEqual(none(`the report is about ${birch}, not about the recorded active ${amber}`));
-    expect(proveRelinquished(other, reportOf({ relinquished }), { atMs: 5 })).toStrictEqual(
-      none(`the report is about ${amber}, not about the recorded active ${amber}`),
+    ).toStrictEqual(
+      noProof(`the report is about ${birch}, not about the recorded active ${amber}`),
+    );
+    expect(
+      proveRelinquished(otherValidator, reportOf({ relinquished }), { atMs: 5 }),
+    ).toStrictEqual(
+      noProof(`the report is about ${amber}, not about the recorded active ${amber}`),
     );
     expect(
       proveRelinquished(lease, reportOf({ relinquished: { ...relinquished, term: t(1) } }), {
         atMs: 5,
       }),
-    ).toStrictEqual(none('it relinquished term 1, not term 2'));
+    ).toStrictEqual(noProof('it relinquished term 1, not term 2'));
   });
 });
 
 describe('stopped', () => {
-  const output = fenceOutputOf({ nonce, guardActive: 'failed', watermark: mark });
+  const output = fenceOutputOf({ nonce, guardActive: 'failed', watermark: lastDuty });
   const given = { instance: amber, nonce, commandId: 'c-1', output, report: undefined, atMs: 5 };
   const evidence = {
     kind: 'stopped',
@@ -97,50 +98,54 @@ describe('stopped', () => {
     how: 'cometbft.service is inactive and masked, its guard is failed, nothing of it runs, the key is wiped.',
   };
   test('the nonce is the first half of SHA-256 over ["fence",validator,term,claim]', () => {
-    expect(nonceOf(lease)).toBe(nonce);
+    expect(deriveFenceNonce(lease)).toBe(nonce);
   });
   test('the proof carries the watermark when the node knew it', () => {
-    expect(proveStopped(lease, given, nonceOf)).toStrictEqual({
+    expect(proveStopped(lease, given, deriveFenceNonce)).toStrictEqual({
       outcome: 'proof',
-      evidence: { ...evidence, watermark: mark },
+      evidence: { ...evidence, watermark: lastDuty },
     });
     expect(
-      proveStopped(lease, { ...given, output: { ...output, watermark: null } }, nonceOf),
+      proveStopped(lease, { ...given, output: { ...output, watermark: null } }, deriveFenceNonce),
     ).toStrictEqual({ outcome: 'proof', evidence });
   });
-  test('the reasons', () => {
+  test('explains why there is no proof', () => {
     const unverified = "the command's output does not show a verified stop: ";
-    expect(proveStopped(fenced, given, nonceOf)).toStrictEqual(notFencing);
-    expect(proveStopped(lease, { ...given, instance: birch }, nonceOf)).toStrictEqual(
-      none(`the command ran on ${birch}, not on the recorded active ${amber}`),
+    expect(proveStopped(fenced, given, deriveFenceNonce)).toStrictEqual(notFencing);
+    expect(proveStopped(lease, { ...given, instance: birch }, deriveFenceNonce)).toStrictEqual(
+      noProof(`the command ran on ${birch}, not on the recorded active ${amber}`),
     );
-    expect(proveStopped(lease, { ...given, nonce: 'x' }, nonceOf)).toStrictEqual(
-      none('the command was not sent for this term of this execution'),
+    expect(proveStopped(lease, { ...given, nonce: 'x' }, deriveFenceNonce)).toStrictEqual(
+      noProof('the command was not sent for this term of this execution'),
     );
-    expect(proveStopped(lease, { ...given, output: null }, nonceOf)).toStrictEqual(
-      none(`${unverified}output`),
+    expect(proveStopped(lease, { ...given, output: null }, deriveFenceNonce)).toStrictEqual(
+      noProof(`${unverified}output`),
     );
-    expect(
-      proveStopped(lease, { ...given, output: { ...output, tasks: 1, keyFiles: 1 } }, nonceOf),
-    ).toStrictEqual(none(`${unverified}tasks`));
     expect(
       proveStopped(
         lease,
-        { ...given, output: { ...output, watermark: { ...mark, step: 9 } } },
-        nonceOf,
+        { ...given, output: { ...output, tasks: 1, keyFiles: 1 } },
+        deriveFenceNonce,
       ),
-    ).toStrictEqual(none(`${unverified}watermark.step`));
+    ).toStrictEqual(noProof(`${unverified}tasks`));
+    expect(
+      proveStopped(
+        lease,
+        { ...given, output: { ...output, watermark: { ...lastDuty, step: 9 } } },
+        deriveFenceNonce,
+      ),
+    ).toStrictEqual(noProof(`${unverified}watermark.step`));
     for (const wrong of [{ validator: 'hub-2' }, { term: 3 }, { nonce: 'x' }]) {
       expect(
-        proveStopped(lease, { ...given, output: { ...output, ...wrong } }, nonceOf),
-      ).toStrictEqual(none('the output is of another validator, term or nonce'));
+        proveStopped(lease, { ...given, output: { ...output, ...wrong } }, deriveFenceNonce),
+      ).toStrictEqual(noProof('the output is of another validator, term or nonce'));
     }
   });
 });
 
 describe('lapsed', () => {
   const of = { waitedMs: 18_579.9, timing: { drift: 0.05, marginMs: durationMs(2_000) }, atMs: 5 };
-  test('the proof', () => {
+  test('the proof states the time waited and the time required', () => {
     expect(proveLapsed(lease, reportOf(), of)).toStrictEqual({
       outcome: 'proof',
       evidence: {
@@ -153,30 +158,30 @@ describe('lapsed', () => {
       },
     });
   });
-  test('the reasons', () => {
+  test('explains why there is no proof', () => {
     expect(proveLapsed(fenced, reportOf(), of)).toStrictEqual(notFencing);
     expect(proveLapsed(lease, undefined, of)).toStrictEqual(
-      none('the recorded active never reported'),
+      noProof('the recorded active never reported'),
     );
     expect(proveLapsed(lease, reportOf({ node: birch }), of)).toStrictEqual(
-      none(`the report is about ${birch}, not about the recorded active ${amber}`),
+      noProof(`the report is about ${birch}, not about the recorded active ${amber}`),
     );
-    expect(proveLapsed(other, reportOf(), of)).toStrictEqual(
-      none(`the report is about ${amber}, not about the recorded active ${amber}`),
+    expect(proveLapsed(otherValidator, reportOf(), of)).toStrictEqual(
+      noProof(`the report is about ${amber}, not about the recorded active ${amber}`),
     );
     for (const wrong of [{ armed: false }, { armedTerm: t(2) }]) {
       expect(proveLapsed(lease, reportOf(wrong), of)).toStrictEqual(
-        none('its guard did not declare itself armed for term 1'),
+        noProof('its guard did not declare itself armed for term 1'),
       );
     }
     expect(proveLapsed(lease, reportOf(), { ...of, waitedMs: 18_578.9 })).toStrictEqual(
-      none('18578 of 18579 ms have passed'),
+      noProof('18578 of 18579 ms have passed'),
     );
   });
 });
 
 describe('attested', () => {
-  const says = (by: string, statement: string, of: Partial<Decision> = {}): Decision => ({
+  const statementBy = (by: string, statement: string, of: Partial<Decision> = {}): Decision => ({
     by,
     answer: 'approve',
     statement,
@@ -188,14 +193,14 @@ describe('attested', () => {
     state: 'approved',
     term: t(2),
     node: amber,
-    decisions: [says(alex, 'I pulled the plug.')],
+    decisions: [statementBy(alex, 'I pulled the plug.')],
   });
-  test('the proof names everyone who counts, and nobody else', () => {
+  test('the proof names exactly the attesters who count', () => {
     const decisions = [
-      says(alex, 'I pulled the plug.'),
-      says(robin, 'I asked for it.'),
-      says(sam, 'I saw it dark.'),
-      says('role/kim', 'It runs.', { answer: 'deny' }),
+      statementBy(alex, 'I pulled the plug.'),
+      statementBy(robin, 'I asked for it.'),
+      statementBy(sam, 'I saw it dark.'),
+      statementBy('role/kim', 'It runs.', { answer: 'deny' }),
       { by: 'role/lee', answer: 'approve' as const, atMs: 3 },
     ];
     expect(proveAttested(lease, { ...given, quorum: 2, decisions }, { atMs: 5 })).toStrictEqual({
@@ -210,25 +215,28 @@ describe('attested', () => {
       },
     });
     expect(proveAttested(lease, { ...given, quorum: 3, decisions }, { atMs: 5 })).toStrictEqual(
-      none('2 of 3 people attested'),
+      noProof('2 of 3 people attested'),
     );
   });
-  test('long names and statements are cut to what the lease takes', () => {
-    const decisions = [says(`role/${long(2_043)}`, long(1_000)), says(sam, 'I saw it dark.')];
+  test("long names and statements are truncated to the lease's limits", () => {
+    const decisions = [
+      statementBy(`role/${long(2_043)}`, long(1_000)),
+      statementBy(sam, 'I saw it dark.'),
+    ];
     expect(proveAttested(lease, { ...given, decisions }, { atMs: 5 })).toMatchObject({
       evidence: { by: `role/${long(2_043)}`, how: long(1_000) },
     });
   });
-  test('the reasons', () => {
+  test('explains why there is no proof', () => {
     expect(proveAttested(fenced, given, { atMs: 5 })).toStrictEqual(notFencing);
     expect(proveAttested(lease, undefined, { atMs: 5 })).toStrictEqual(
-      none('there is no attestation'),
+      noProof('there is no attestation'),
     );
     expect(proveAttested(lease, { ...given, purpose: 'approval' }, { atMs: 5 })).toStrictEqual(
-      none('the record is an approval and approved'),
+      noProof('the record is an approval and approved'),
     );
     expect(proveAttested(lease, { ...given, state: 'expired' }, { atMs: 5 })).toStrictEqual(
-      none('the record is an attestation and expired'),
+      noProof('the record is an attestation and expired'),
     );
     for (const wrong of [
       { validator: 'hub-2' as typeof lease.validator },
@@ -236,11 +244,11 @@ describe('attested', () => {
       { node: birch },
     ]) {
       expect(proveAttested(lease, { ...given, ...wrong }, { atMs: 5 })).toStrictEqual(
-        none('the attestation is about another validator, term or node'),
+        noProof('the attestation is about another validator, term or node'),
       );
     }
     expect(proveAttested(lease, { ...given, execution: run('two') }, { atMs: 5 })).toStrictEqual(
-      none('the attestation was given to another execution'),
+      noProof('the attestation was given to another execution'),
     );
   });
 });

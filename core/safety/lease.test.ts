@@ -25,7 +25,7 @@ import {
   type LeaseWrite,
 } from './lease.ts';
 
-const mine = { validator: v, term: t(2), claim: run('one') };
+const owner = { validator: v, term: t(2), claim: run('one') };
 const seal = { node: birch, term: t(2), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
 const writes: Record<string, LeaseWrite> = {
   Enrol: enrol({
@@ -39,13 +39,13 @@ const writes: Record<string, LeaseWrite> = {
     candidate: birch,
     attempt: attempt('t'),
   }),
-  RecordProof: recordProof(mine, { evidence: proof(), attempt: attempt('p') }),
-  Release: release(mine, { candidate: birch, sealed: seal, attempt: attempt('r') }),
-  Settle: settle(mine, { attempt: attempt('s') }),
-  Reinstate: reinstate(mine, { holder: amber, attempt: attempt('i') }),
+  RecordProof: recordProof(owner, { evidence: proof(), attempt: attempt('p') }),
+  Release: release(owner, { candidate: birch, sealed: seal, attempt: attempt('r') }),
+  Settle: settle(owner, { attempt: attempt('s') }),
+  Reinstate: reinstate(owner, { holder: amber, attempt: attempt('i') }),
 };
 
-describe('each transition is judged by term, phase and claim', () => {
+describe('each transition is conditional on term, phase and claim', () => {
   const doneIn: Record<string, readonly string[]> = {
     Enrol: ['none'],
     TakeTerm: ['FENCING'],
@@ -100,7 +100,7 @@ test('TakeTerm raises the term, keeps the holder, and drops evidence and key', (
   ).toBe(false);
 });
 
-test('a stolen RELEASED keeps its holder as the one to fence', () => {
+test('taking over a RELEASED lease keeps its holder as the node to fence', () => {
   const found = fencing({ phase: 'RELEASED', holder: birch, releasedTerm: t(2) });
   expect(
     applyWrite(
@@ -112,7 +112,7 @@ test('a stolen RELEASED keeps its holder as the one to fence', () => {
   });
 });
 
-test('a refused write whose attempt is already there was done earlier', () => {
+test('a refused write whose attempt id is already stored was done earlier', () => {
   const write = writes['RecordProof'] as LeaseWrite;
   const first = applyWrite(fencing(), write);
   if (first.outcome !== 'done') throw new Error('refused');
@@ -123,11 +123,11 @@ test('a refused write whose attempt is already there was done earlier', () => {
   });
 });
 
-test('an item with a field too many is not a lease', () => {
+test('an item with an unknown field is not a lease', () => {
   expect(lease.safeParse({ ...leaseOf(), ttl: 1 }).success).toBe(false);
 });
 
-test('late and doubled writes of two executions keep the rules', () => {
+test('delayed and duplicated writes of two executions preserve the invariants', () => {
   const moves = fc.array(
     fc.record({
       who: fc.constantFrom('one', 'two'),
@@ -140,13 +140,13 @@ test('late and doubled writes of two executions keep the rules', () => {
     fc.property(moves, (list) => {
       let now = leaseOf();
       const sent: LeaseWrite[] = [];
-      for (const { who, what, pick } of list) {
-        const driven = { validator: v, term: now.term, claim: run(who) };
-        const id = attempt(`${who}/${what}/${now.term}/${now.holder}`);
+      for (const { who: execution, what: transition, pick } of list) {
+        const driven = { validator: v, term: now.term, claim: run(execution) };
+        const id = attempt(`${execution}/${transition}/${now.term}/${now.holder}`);
         const write = {
           take: () =>
             takeTerm(now, {
-              claim: run(who),
+              claim: run(execution),
               candidate: now.holder === amber ? birch : amber,
               attempt: id,
             }),
@@ -164,7 +164,7 @@ test('late and doubled writes of two executions keep the rules', () => {
           settle: () => settle(driven, { attempt: id }),
           reinstate: () => reinstate(driven, { holder: now.holder, attempt: id }),
           late: () => sent[pick % Math.max(1, sent.length)] ?? settle(driven, { attempt: id }),
-        }[what]();
+        }[transition]();
         sent.push(write);
         const before = now;
         const result = applyWrite(now, write);

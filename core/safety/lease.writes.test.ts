@@ -24,14 +24,11 @@ import {
   type LeaseWrite,
 } from './lease.ts';
 
-/**
- * What each transition asks of the stored item, and what it writes: the table of the design, word
- * for word.
- */
+/** The exact condition and changes of each transition. */
 
-const driven = { validator: v, term: t(4), claim: run('one') };
+const owner = { validator: v, term: t(4), claim: run('one') };
 const seal = { node: birch, term: t(4), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
-const mark = { kind: 'slot' as const, slot: 9 };
+const watermark = { kind: 'slot' as const, slot: 9 };
 const evidence = proof({ term: t(4) });
 
 test.each<[string, () => LeaseWrite, LeaseWrite]>([
@@ -74,7 +71,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
   ],
   [
     'RecordProof asks for FENCING under its own claim and writes the proof',
-    () => recordProof(driven, { evidence, attempt: attempt('a') }),
+    () => recordProof(owner, { evidence, attempt: attempt('a') }),
     {
       transition: 'RecordProof',
       validator: v,
@@ -86,7 +83,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
   ],
   [
     'Release asks for FENCED under its own claim and makes the candidate the holder',
-    () => release(driven, { candidate: birch, attempt: attempt('a') }),
+    () => release(owner, { candidate: birch, attempt: attempt('a') }),
     {
       transition: 'Release',
       validator: v,
@@ -98,7 +95,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
   ],
   [
     'Settle asks for RELEASED under its own claim and changes the phase alone',
-    () => settle(driven, { attempt: attempt('a') }),
+    () => settle(owner, { attempt: attempt('a') }),
     {
       transition: 'Settle',
       validator: v,
@@ -110,7 +107,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
   ],
   [
     'Reinstate asks for FENCING or FENCED under its own claim and gives the next term to the holder itself',
-    () => reinstate(driven, { holder: amber, attempt: attempt('a') }),
+    () => reinstate(owner, { holder: amber, attempt: attempt('a') }),
     {
       transition: 'Reinstate',
       validator: v,
@@ -134,52 +131,50 @@ test.each<[string, () => LeaseWrite]>([
         evidence,
         attempt: attempt('a'),
         sealed: seal,
-        watermark: mark,
+        watermark,
       }),
   ],
   [
     'Release',
-    () =>
-      release(driven, { candidate: birch, attempt: attempt('a'), sealed: seal, watermark: mark }),
+    () => release(owner, { candidate: birch, attempt: attempt('a'), sealed: seal, watermark }),
   ],
   [
     'Reinstate',
-    () =>
-      reinstate(driven, { holder: amber, attempt: attempt('a'), sealed: seal, watermark: mark }),
+    () => reinstate(owner, { holder: amber, attempt: attempt('a'), sealed: seal, watermark }),
   ],
-])('%s carries the sealed key and the watermark when it is given them', (_, write) => {
-  expect(write().set).toMatchObject({ sealed: seal, watermark: mark });
+])('%s stores the sealed key and the watermark if they are given', (_, write) => {
+  expect(write().set).toMatchObject({ sealed: seal, watermark });
 });
 
-describe('meets', () => {
+describe('meetsExpectation', () => {
   const expected: Expectation = {
     absent: false,
     term: t(2),
     phases: ['FENCING', 'FENCED'],
     claim: run('one'),
   };
-  test('an item of this term, one of the phases and the claim', () => {
+  test('is true for an item with this term, one of the phases and this claim', () => {
     expect(meetsExpectation(fencing(), expected)).toBe(true);
     expect(meetsExpectation(fencing({ phase: 'FENCED' }), expected)).toBe(true);
   });
-  test('no item, another term, another phase or another claim does not', () => {
+  test('is false for no item, or another term, phase or claim', () => {
     expect(meetsExpectation(undefined, expected)).toBe(false);
     expect(meetsExpectation(fencing({ term: t(3) }), expected)).toBe(false);
     expect(meetsExpectation(fencing({ phase: 'HELD' }), expected)).toBe(false);
     expect(meetsExpectation(fencing({ claim: run('two') }), expected)).toBe(false);
   });
-  test('any claim does when none is asked for', () => {
+  test('allows any claim if none is expected', () => {
     const { claim: _, ...unclaimed } = expected;
     expect(meetsExpectation(fencing({ claim: run('two') }), unclaimed)).toBe(true);
   });
-  test('absent is met by no item alone', () => {
+  test('`absent` is met only if there is no item', () => {
     expect(meetsExpectation(undefined, { absent: true })).toBe(true);
     expect(meetsExpectation(fencing(), { absent: true })).toBe(false);
   });
 });
 
-describe('a write as the table judges it', () => {
-  test('the first one makes version 1', () => {
+describe('applyWrite', () => {
+  test('the first write creates version 1', () => {
     expect(
       applyWrite(
         undefined,
@@ -202,10 +197,10 @@ describe('a write as the table judges it', () => {
       },
     });
   });
-  test('a later one raises the version, keeps what it does not name and removes what it says', () => {
+  test('a later write increments the version, keeps other fields and removes the listed ones', () => {
     const found = fencing({ phase: 'FENCED', term: t(4), version: 7, evidence, candidate: cedar });
     expect(
-      applyWrite(found, reinstate(driven, { holder: amber, attempt: attempt('i') })),
+      applyWrite(found, reinstate(owner, { holder: amber, attempt: attempt('i') })),
     ).toStrictEqual({
       outcome: 'done',
       earlier: false,
@@ -223,20 +218,20 @@ describe('a write as the table judges it', () => {
       },
     });
   });
-  test('one that the item does not meet is refused, with the item', () => {
+  test('a write whose condition fails is refused, and returns the stored item', () => {
     const found = fencing({ phase: 'HELD' });
-    expect(applyWrite(found, settle(driven, { attempt: attempt('s') }))).toStrictEqual({
+    expect(applyWrite(found, settle(owner, { attempt: attempt('s') }))).toStrictEqual({
       outcome: 'refused',
       found,
     });
-    expect(applyWrite(undefined, settle(driven, { attempt: attempt('s') }))).toStrictEqual({
+    expect(applyWrite(undefined, settle(owner, { attempt: attempt('s') }))).toStrictEqual({
       outcome: 'refused',
       found: undefined,
     });
   });
-  test('one whose attempt is stored already was done earlier', () => {
+  test('a write whose attempt id is already stored was done earlier', () => {
     const found = fencing({ phase: 'HELD', attempt: attempt('s') });
-    expect(applyWrite(found, settle(driven, { attempt: attempt('s') }))).toStrictEqual({
+    expect(applyWrite(found, settle(owner, { attempt: attempt('s') }))).toStrictEqual({
       outcome: 'done',
       lease: found,
       earlier: true,

@@ -17,7 +17,7 @@ import type { Watermark } from './watermark.ts';
 const original: TableFacts = { id: 'original', restored: null };
 const copy: TableFacts = { id: 'copy', restored: { from: null, atMs: 0 } };
 
-test('stored admissions and places name their table', () => {
+test('stored admissions and bindings name their table', () => {
   const place = { table: 'copy', voidVersion: 3 };
   expect(memberBinding.parse(place)).toEqual(place);
   expect(memberAdmission.safeParse({}).success).toBe(false);
@@ -36,10 +36,13 @@ test.each([
   [copy, { table: 'copy' }, 3, null],
   [copy, { table: 'other' }, 3, 'its membership was restored from a backup'],
   [copy, undefined, 3, 'its membership was restored from a backup'],
-])('whyVoid in %j with admission %j and version %i', (table, admission, version, reason) => {
-  const place = { table: table.id, voidVersion: 2 };
-  expect(checkMembership({ table, place, version, admission })).toBe(reason);
-});
+])(
+  'checkMembership in %j with admission %j and version %i',
+  (table, admission, version, reason) => {
+    const place = { table: table.id, voidVersion: 2 };
+    expect(checkMembership({ table, place, version, admission })).toBe(reason);
+  },
+);
 
 test('only the code TableReplaced reports a void membership', () => {
   expect(reportsVoidMembership({ distress: 'TableReplaced: it is void.' })).toBe(true);
@@ -78,9 +81,9 @@ describe('the arbiter of a table', () => {
     ['the table was restored', status(copy)],
     ['a node uses another table', status(original, { birchUses: 'other' })],
     ['a guard reports a void membership', status(original, { distress: 'TableReplaced: x' })],
-  ])('needs adoption if %s', (_, found) => {
-    expect(needsAdoption(found)).toBe(true);
-    expect(checkSoleArbiter(found)).toEqual({
+  ])('needs adoption if %s', (_, stored) => {
+    expect(needsAdoption(stored)).toBe(true);
+    expect(checkSoleArbiter(stored)).toEqual({
       sentence: expect.stringContaining('is not adopted for hub-1') as string,
       next: 'baton adopt-table validators.yaml',
     });
@@ -108,8 +111,8 @@ describe('raising a restored arbiter', () => {
     version: 7,
     attempt: attempt('claim'),
   };
-  const plan = (found: Arbiter | undefined, floor: Watermark) =>
-    planRaise(found, { floor, attempt: attempt('adopt') });
+  const plan = (stored: Arbiter | undefined, startingWatermark: Watermark) =>
+    planRaise(stored, { floor: startingWatermark, attempt: attempt('adopt') });
 
   test('lowers no part of its watermark, and drops the stored signature', () => {
     const raising = plan(item, votes(4, 9))!;
@@ -127,12 +130,12 @@ describe('raising a restored arbiter', () => {
   });
   test('is refused once it has changed', () => {
     const raising = plan(item, votes(8, 9))!;
-    for (const found of [
+    for (const stored of [
       undefined,
       { ...item, version: 8 },
       { ...item, phase: 'closed' as const },
     ]) {
-      expect(applyRaise(found, raising)).toEqual({ outcome: 'refused', found });
+      expect(applyRaise(stored, raising)).toEqual({ outcome: 'refused', found: stored });
     }
   });
 });

@@ -33,7 +33,7 @@ import { lapseMs, usablePromiseMs } from './timing.ts';
 
 const at = (ms: number): SteadyMs => steadyMs(ms);
 const timing = { drift: 0.05, marginMs: durationMs(2_000), stopMs: durationMs(3_000) };
-const asked = (of: Partial<ResponderState> = {}): ResponderState => ({
+const responder = (of: Partial<ResponderState> = {}): ResponderState => ({
   validator: v,
   hold: createHoldState(birch, { relinquished: 0, highestTermSeen: 1 }),
   promises: { untilMs: at(500) },
@@ -42,72 +42,76 @@ const asked = (of: Partial<ResponderState> = {}): ResponderState => ({
   peers: [amber, cedar],
   ...of,
 });
-const whyOf = (
+const refusalFor = (
   of: Partial<ResponderState>,
-  what: Partial<PromiseRequest> = {},
+  fields: Partial<PromiseRequest> = {},
   nowMs = at(1_000),
 ): string => {
-  const before = asked(of);
-  const { answer: said, promises } = respondToRequest(before, questionOf(what), nowMs);
-  expect(said).toEqual({ ...questionOf(what), outcome: 'refused', why: said.why });
+  const before = responder(of);
+  const { answer: response, promises } = respondToRequest(before, questionOf(fields), nowMs);
+  expect(response).toEqual({ ...questionOf(fields), outcome: 'refused', why: response.why });
   expect(promises).toBe(before.promises);
-  return said.why;
+  return response.why;
 };
 
-describe('one question', () => {
-  test('an idle guard that has read no higher term promises, from now', () => {
-    const said = respondToRequest(asked(), questionOf(), at(1_000));
-    expect(said.answer).toEqual({
+describe('a promise request', () => {
+  test('an idle guard that has read no higher term promises, starting now', () => {
+    const result = respondToRequest(responder(), questionOf(), at(1_000));
+    expect(result.answer).toEqual({
       ...questionOf(),
       outcome: 'promised',
       why: 'This guard holds nothing and has read no term above 1.',
     });
-    expect(said.promises).toEqual({ untilMs: 16_000 });
+    expect(result.promises).toEqual({ untilMs: 16_000 });
   });
-  test('a shorter promise does not end a longer one', () => {
+  test('a shorter promise does not shorten a longer one', () => {
     expect(
-      respondToRequest(asked({ promises: { untilMs: at(60_000) } }), questionOf(), at(1_000))
+      respondToRequest(responder({ promises: { untilMs: at(60_000) } }), questionOf(), at(1_000))
         .promises,
     ).toEqual({ untilMs: 60_000 });
   });
-  test('is refused by a guard of something else', () => {
-    expect(whyOf({}, { validator: 'hub-2' as typeof v })).toBe('it asks another guard');
-    expect(whyOf({}, { asked: cedar })).toBe('it asks another guard');
+  test('is refused if it is addressed to another guard', () => {
+    expect(refusalFor({}, { validator: 'hub-2' as typeof v })).toBe('it asks another guard');
+    expect(refusalFor({}, { asked: cedar })).toBe('it asks another guard');
   });
-  test('is refused to a node that it does not know, and to itself', () => {
-    expect(whyOf({ peers: [cedar] })).toBe(`${amber} is none of the nodes that this guard knows`);
-    expect(whyOf({ peers: [amber, birch] }, { asker: birch })).toBe(
+  test('is refused if it comes from an unknown node or from the guard itself', () => {
+    expect(refusalFor({ peers: [cedar] })).toBe(
+      `${amber} is none of the nodes that this guard knows`,
+    );
+    expect(refusalFor({ peers: [amber, birch] }, { asker: birch })).toBe(
       `${birch} is none of the nodes that this guard knows`,
     );
   });
-  test('is refused by a guard that is not the proven writer, or was not for too long', () => {
+  test('is refused by a guard that is not the proven writer, or has had no acknowledgement for too long', () => {
     const why = 'the table has acknowledged no report of this guard for too long';
-    expect(whyOf({ writer: { mode: 'new', ackedMs: at(0) } })).toBe(why);
-    expect(whyOf({ writer: { mode: 'displaced', ackedMs: at(0) } })).toBe(why);
-    expect(whyOf({ writer: { mode: 'writer', ackedMs: null } })).toBe(why);
-    expect(whyOf({ promises: null })).toBe(why);
-    expect(whyOf({}, {}, at(14_400_000))).toBe(why);
-    expect(respondToRequest(asked(), questionOf(), at(14_399_999)).answer.outcome).toBe('promised');
+    expect(refusalFor({ writer: { mode: 'new', ackedMs: at(0) } })).toBe(why);
+    expect(refusalFor({ writer: { mode: 'displaced', ackedMs: at(0) } })).toBe(why);
+    expect(refusalFor({ writer: { mode: 'writer', ackedMs: null } })).toBe(why);
+    expect(refusalFor({ promises: null })).toBe(why);
+    expect(refusalFor({}, {}, at(14_400_000))).toBe(why);
+    expect(respondToRequest(responder(), questionOf(), at(14_399_999)).answer.outcome).toBe(
+      'promised',
+    );
   });
-  test('is refused by one that holds, is not idle, or has read a higher term', () => {
+  test('is refused by a guard that holds a term, is not idle, or has read a higher term', () => {
     const hold = createHoldState(birch, { relinquished: 0, highestTermSeen: 1 });
-    expect(whyOf({ hold: { ...hold, term: t(1) } })).toBe('this guard holds term 1');
-    expect(whyOf({ idle: false })).toBe('this guard is not idle');
-    expect(whyOf({ hold: { ...hold, highestTermSeen: 2 } })).toBe(
+    expect(refusalFor({ hold: { ...hold, term: t(1) } })).toBe('this guard holds term 1');
+    expect(refusalFor({ idle: false })).toBe('this guard is not idle');
+    expect(refusalFor({ hold: { ...hold, highestTermSeen: 2 } })).toBe(
       'this guard has read term 2, which is above term 1',
     );
     expect(
       respondToRequest(
-        asked({ hold: { ...hold, highestTermSeen: 2 } }),
+        responder({ hold: { ...hold, highestTermSeen: 2 } }),
         questionOf({ term: t(2) }),
         at(1_000),
       ).answer.outcome,
     ).toBe('promised');
   });
-  test('what is said has limits', () => {
-    const said = { ...questionOf(), outcome: 'promised', why: 'x' };
+  test('the schemas limit every field', () => {
+    const response = { ...questionOf(), outcome: 'promised', why: 'x' };
     expect(promiseRequest.safeParse(questionOf()).success).toBe(true);
-    expect(promiseResponse.safeParse(said).success).toBe(true);
+    expect(promiseResponse.safeParse(response).success).toBe(true);
     for (const of of [
       { promiseMs: 0 },
       { promiseMs: 60_001 },
@@ -119,27 +123,29 @@ describe('one question', () => {
       { more: 1 },
     ]) {
       expect(promiseRequest.safeParse({ ...questionOf(), ...of }).success).toBe(false);
-      expect(promiseResponse.safeParse({ ...said, ...of }).success).toBe(false);
+      expect(promiseResponse.safeParse({ ...response, ...of }).success).toBe(false);
     }
     for (const of of [{ outcome: 'perhaps' }, { why: '' }, { why: 'x'.repeat(201) }]) {
-      expect(promiseResponse.safeParse({ ...said, ...of }).success).toBe(false);
+      expect(promiseResponse.safeParse({ ...response, ...of }).success).toBe(false);
     }
     expect(
-      promiseResponse.safeParse({ ...said, why: 'x'.repeat(200), promiseMs: 60_000 }).success,
+      promiseResponse.safeParse({ ...response, why: 'x'.repeat(200), promiseMs: 60_000 }).success,
     ).toBe(true);
   });
-  test('the signed text names purpose, challenge and all that is said', () => {
+  test('the signed text covers the purpose, the challenge and the whole message', () => {
     expect(signedText('question', 'c', questionOf())).toBe(
       `["baton","question","c",{"asked":"${birch}","asker":"${amber}","nonce":"${'a'.repeat(64)}","promiseMs":15000,"term":1,"validator":"hub-1"}]`,
     );
   });
 });
 
-describe('what a guard takes for promised when it takes over', () => {
-  const said = (promised: boolean | undefined) =>
+describe('the promises that a guard assumes when it takes over', () => {
+  const previousReport = (promised: boolean | undefined) =>
     promised === undefined ? reportOf() : reportOf({ promised });
-  test('the longest promise, where the guard before has ended and had promised nothing', () => {
-    expect(assumePromisesAtStart({ before: said(false), ended: true, timing }, at(100))).toEqual({
+  test('the longest promise, if the previous guard has exited and had promised nothing', () => {
+    expect(
+      assumePromisesAtStart({ before: previousReport(false), ended: true, timing }, at(100)),
+    ).toEqual({
       untilMs: 60_100,
     });
     expect(assumePromisesAtStart({ before: undefined, ended: false, timing }, at(100))).toEqual({
@@ -156,12 +162,14 @@ describe('what a guard takes for promised when it takes over', () => {
     [false, false],
     [true, true],
     [undefined, true],
-  ])('promised %s, ended %s: as long as a copy could promise on', (promised, ended) => {
-    expect(assumePromisesAtStart({ before: said(promised), ended, timing }, at(100))).toEqual({
+  ])('promised %s, ended %s: for as long as a clone could keep promising', (promised, ended) => {
+    expect(
+      assumePromisesAtStart({ before: previousReport(promised), ended, timing }, at(100)),
+    ).toEqual({
       untilMs: 15_984_206,
     });
   });
-  test('is said until it is over; unknown is promised', () => {
+  test('are reported until they expire, and unknown counts as promised', () => {
     expect(hasLivePromise({ untilMs: at(100) }, at(99))).toBe(true);
     expect(hasLivePromise({ untilMs: at(100) }, at(100))).toBe(false);
     expect(hasLivePromise(null, at(100))).toBe(true);
@@ -176,7 +184,7 @@ describe('what a guard takes for promised when it takes over', () => {
   });
 });
 
-describe('a round', () => {
+describe('a round of requests', () => {
   const questions = [questionOf(), questionOf({ asked: cedar, nonce: 'b'.repeat(64) })];
   const round: PromiseRound = {
     term: t(1),
@@ -184,31 +192,31 @@ describe('a round', () => {
     promiseMs: durationMs(15_000),
     requests: questions,
   };
-  const said = (index: number, of: Partial<PromiseResponse> = {}): PromiseResponse => ({
+  const response = (index: number, of: Partial<PromiseResponse> = {}): PromiseResponse => ({
     ...(questions[index] ?? questionOf()),
     outcome: 'promised',
     why: 'w',
     ...of,
   });
   const none = (node: string): string => `${node} gives no answer that counts`;
-  test('counts when every node that was declared has promised', () => {
-    expect(checkUnanimous(round, [birch, cedar], [said(0), said(1)])).toBe(null);
-    expect(checkUnanimous(round, [cedar], [null, said(1)])).toBe(null);
+  test('counts if every declared peer has promised', () => {
+    expect(checkUnanimous(round, [birch, cedar], [response(0), response(1)])).toBe(null);
+    expect(checkUnanimous(round, [cedar], [null, response(1)])).toBe(null);
   });
-  test('counts for nothing without one of them', () => {
+  test('does not count if any peer is missing', () => {
     expect(checkUnanimous(round, [], [])).toBe('there is nobody to ask');
-    expect(checkUnanimous(round, [birch, cedar], [said(0), null])).toBe(none(cedar));
-    expect(checkUnanimous(round, [birch, cedar], [said(0)])).toBe(none(cedar));
-    expect(checkUnanimous({ ...round, requests: [questionOf()] }, [birch, cedar], [said(0)])).toBe(
-      `${cedar} was not asked`,
-    );
-    expect(checkUnanimous({ ...round, term: t(2) }, [birch], [said(0)])).toBe(
+    expect(checkUnanimous(round, [birch, cedar], [response(0), null])).toBe(none(cedar));
+    expect(checkUnanimous(round, [birch, cedar], [response(0)])).toBe(none(cedar));
+    expect(
+      checkUnanimous({ ...round, requests: [questionOf()] }, [birch, cedar], [response(0)]),
+    ).toBe(`${cedar} was not asked`);
+    expect(checkUnanimous({ ...round, term: t(2) }, [birch], [response(0)])).toBe(
       `${birch} was not asked`,
     );
-    expect(checkUnanimous({ ...round, promiseMs: durationMs(15_001) }, [birch], [said(0)])).toBe(
-      `${birch} was not asked`,
-    );
-    expect(checkUnanimous(round, [birch], [said(0, { outcome: 'refused', why: 'no' })])).toBe(
+    expect(
+      checkUnanimous({ ...round, promiseMs: durationMs(15_001) }, [birch], [response(0)]),
+    ).toBe(`${birch} was not asked`);
+    expect(checkUnanimous(round, [birch], [response(0, { outcome: 'refused', why: 'no' })])).toBe(
       `${birch} refuses: no`,
     );
   });
@@ -219,31 +227,31 @@ describe('a round', () => {
     { term: t(2) },
     { promiseMs: durationMs(15_001) },
     { nonce: 'b'.repeat(64) },
-  ])('an answer to another question is none: %o', (of) => {
-    expect(checkUnanimous(round, [birch], [said(0, of)])).toBe(none(birch));
+  ])('a response to another request does not count: %o', (of) => {
+    expect(checkUnanimous(round, [birch], [response(0, of)])).toBe(none(birch));
   });
 });
 
-describe('what a holder may sign by', () => {
+describe("the holder's deadline", () => {
   const held = {
     ...createHoldState(amber, { relinquished: 0, highestTermSeen: 1 }),
     term: t(1),
     deadlineMs: at(12_000),
   };
   const round = { term: t(1), sentMs: at(10_000), promiseMs: durationMs(15_000) };
-  test('the later of its read and the promises, from the start of the round', () => {
+  test('is the later of its read and the promises, counted from the start of the round', () => {
     expect(onPromises(held, round, timing, at(11_000))).toEqual({ ...held, deadlineMs: 18_571 });
     expect(
       onPromises({ ...held, deadlineMs: at(20_000) }, round, timing, at(11_000)).deadlineMs,
     ).toBe(20_000);
   });
-  test('nothing of another term, nothing that it does not hold, and no deadline that has passed', () => {
+  test('is not extended for another term, without a term, or after it has passed', () => {
     expect(onPromises(held, { ...round, term: t(2) }, timing, at(11_000))).toBe(held);
     expect(onPromises(held, round, timing, at(12_000))).toBe(held);
     const idle = createHoldState(amber, { relinquished: 0, highestTermSeen: 1 });
     expect(onPromises(idle, round, timing, at(11_000))).toBe(idle);
   });
-  test('whatever the two clocks do, the promise outlives what is signed by it', () => {
+  test("a promise outlasts the holder's reliance on it, for any drift of the two clocks", () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 60_000 }),
@@ -261,10 +269,10 @@ describe('what a holder may sign by', () => {
 });
 
 /**
- * One node identity on two machines: birch promises on, cut off from the table, and a copy of it
- * takes its item over.
+ * One node identity on two machines: birch is cut off from the table and keeps promising, while a
+ * clone takes over its report.
  */
-test('a copy of a standby says that nothing is promised only when the guard that is cut off promises no more', () => {
+test("a standby's clone reports no live promise only after the isolated original has stopped promising", () => {
   const item = reportOf({
     node: birch,
     writer: 'b'.repeat(32),
@@ -286,29 +294,30 @@ test('a copy of a standby says that nothing is promised only when the guard that
     }),
   ).toBe(null);
   const promises = assumePromisesAtStart({ before: item, ended: false, timing }, at(waits));
-  const word = (ms: number) =>
+  const fieldsAt = (ms: number) =>
     reportOf({ node: birch, ...buildPromiseFields({ highestTermSeen: 2 }, promises, at(ms)) });
   const lapse = (ms: number) =>
     proveLapsed(fencing(), reportOf({ asks: [birch] }), {
       waitedMs: ms,
       timing,
       atMs: 0,
-      candidate: word(ms),
+      candidate: fieldsAt(ms),
     }).outcome;
-  // The slowest clock of the one and the fastest of the other.
+  // The slowest clock on one machine and the fastest on the other.
   const lastRealMs = maxSilenceMs / 0.95;
   expect(
-    respondToRequest(asked({ writer: cutOff }), questionOf(), at(maxSilenceMs - 1)).answer.outcome,
+    respondToRequest(responder({ writer: cutOff }), questionOf(), at(maxSilenceMs - 1)).answer
+      .outcome,
   ).toBe('promised');
   expect(lapse((lastRealMs + 60_000 / 0.95) * 1.05)).toBe('none');
   expect(lapse(16_100_000)).toBe('proof');
 });
 
 /**
- * amber is cut off from AWS alone and goes on by birch's promises; a machine with amber's disk
- * waits until amber's report has stood still.
+ * amber is cut off from AWS only, and keeps signing on birch's promises. A machine with a copy of
+ * amber's disk waits for amber's report to stop changing.
  */
-test('a copy of a holder that asks does not open when the report has stood still', () => {
+test('a clone of a holder under policy ask does not open when the report stops changing', () => {
   const item = reportOf({ writer: 'a'.repeat(32), sequence: 7, asks: [birch] });
   const held = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), timed: false };
   const holder = onAcknowledged(createWriterState('a'.repeat(32)), item, {
@@ -343,20 +352,21 @@ test('a copy of a holder that asks does not open when the report has stood still
   );
 });
 
-describe('a lapse of a holder that asks', () => {
+describe('a lapse under policy ask', () => {
   const of = { waitedMs: 100_000, timing, atMs: 0 };
   const holder = reportOf({ asks: [birch, cedar] });
-  const word = (more: object = {}) => reportOf({ node: birch, floor: 2, promised: false, ...more });
+  const candidateReport = (more: object = {}) =>
+    reportOf({ node: birch, floor: 2, promised: false, ...more });
   const reason = (
-    candidate: ReturnType<typeof word> | undefined,
+    candidate: ReturnType<typeof candidateReport> | undefined,
     lease = fencing(),
     report = holder,
   ): string => {
     const found = proveLapsed(lease, report, { ...of, candidate });
     return found.outcome === 'none' ? found.reason : '';
   };
-  test('is proven by the word of its candidate', () => {
-    expect(proveLapsed(fencing(), holder, { ...of, candidate: word() })).toEqual({
+  test("is proven by the candidate's report", () => {
+    expect(proveLapsed(fencing(), holder, { ...of, candidate: candidateReport() })).toEqual({
       outcome: 'proof',
       evidence: {
         kind: 'lapsed',
@@ -370,35 +380,37 @@ describe('a lapse of a holder that asks', () => {
       },
     });
   });
-  test('needs one who was asked', () => {
+  test("needs a candidate that is one of the holder's peers", () => {
     const why = (node: string) =>
       `${node} is none of the nodes that the recorded active asks in term 1: its word says nothing about it`;
-    expect(reason(word(), fencing(), reportOf({ asks: [cedar] }))).toBe(why(birch));
-    expect(reason(word(), fencing({ candidate: amber }), reportOf({ asks: [amber] }))).toBe(
-      why(amber),
-    );
+    expect(reason(candidateReport(), fencing(), reportOf({ asks: [cedar] }))).toBe(why(birch));
+    expect(
+      reason(candidateReport(), fencing({ candidate: amber }), reportOf({ asks: [amber] })),
+    ).toBe(why(amber));
   });
-  test('needs a report of the candidate itself', () => {
+  test('needs a report from the candidate itself', () => {
     expect(reason(undefined)).toBe(
       `${birch} never reported: it may have promised the recorded active not to take over`,
     );
-    expect(reason(word({ node: cedar }))).toBe(
+    expect(reason(candidateReport({ node: cedar }))).toBe(
       `the report is about ${cedar}, not about the candidate ${birch}`,
     );
-    expect(reason(word({ validator: 'hub-2' }))).toBe(
+    expect(reason(candidateReport({ validator: 'hub-2' }))).toBe(
       `the report is about ${birch}, not about the candidate ${birch}`,
     );
   });
-  test('needs one that has read this term and has promised nothing', () => {
-    expect(reason(word({ floor: 1 }))).toBe(
+  test('needs a candidate that has read this term and has no live promise', () => {
+    expect(reason(candidateReport({ floor: 1 }))).toBe(
       `the guard of ${birch} has not read term 2 yet, and may promise the recorded active more time`,
     );
     const live = `the guard of ${birch} says that a promise to the recorded active may be live: it may sign until that is over`;
-    expect(reason(word({ promised: true }))).toBe(live);
+    expect(reason(candidateReport({ promised: true }))).toBe(live);
     expect(reason(reportOf({ node: birch, floor: 2 }))).toBe(live);
   });
-  test('needs the wait too', () => {
-    expect(proveLapsed(fencing(), holder, { ...of, waitedMs: 18_578, candidate: word() })).toEqual({
+  test('still needs the wait', () => {
+    expect(
+      proveLapsed(fencing(), holder, { ...of, waitedMs: 18_578, candidate: candidateReport() }),
+    ).toEqual({
       outcome: 'none',
       reason: '18578 of 18579 ms have passed',
     });

@@ -24,13 +24,13 @@ const webhook: PowerConfig = {
   parameter: 'cedar',
 };
 const lease = fencing({ holder: cedar });
-const ask = (power: PowerConfig): PowerRequest => ({
+const requestFor = (power: PowerConfig): PowerRequest => ({
   validator: v,
   node: cedar,
   term: t(2),
   power,
 });
-const shown = {
+const redfishReading = {
   kind: 'redfish' as const,
   node: cedar,
   host: '10.0.0.9',
@@ -40,36 +40,42 @@ const shown = {
   wasOn: true,
   chassis: null,
 };
-const asked = { validator: v, node: cedar, term: 2, nonce: 'n' };
-const answered = { ...asked, state: 'off' };
-const told = { kind: 'webhook' as const, host: 'hooks.example', asked, answered, wasOn: true };
+const subject = { validator: v, node: cedar, term: 2, nonce: 'n' };
+const response = { ...subject, state: 'off' };
+const webhookReading = {
+  kind: 'webhook' as const,
+  host: 'hooks.example',
+  asked: subject,
+  answered: response,
+  wasOn: true,
+};
 const ec2 = { kind: 'ec2' as const };
-const plain: Ec2InstanceState = {
+const stoppedInstance: Ec2InstanceState = {
   state: 'stopped',
   hibernates: false,
   reason: 'Client.UserInitiatedShutdown',
   spot: false,
 };
-interface Of {
+interface Overrides {
   power?: PowerConfig;
   ordered?: boolean;
   lease?: typeof lease;
   ask?: PowerRequest;
   report?: NodeReport | undefined;
 }
-const judge = (said: PowerReading, of: Of = {}) =>
+const prove = (reading: PowerReading, of: Overrides = {}) =>
   provePoweredOff(of.lease ?? lease, {
-    ask: of.ask ?? ask(of.power ?? (said.kind === 'webhook' ? webhook : redfish)),
+    ask: of.ask ?? requestFor(of.power ?? (reading.kind === 'webhook' ? webhook : redfish)),
     ordered: of.ordered ?? true,
-    said,
+    said: reading,
     atMs: 9,
     report: of.report,
   });
 
-describe('power that is off', () => {
+describe('a reading that the power is off', () => {
   test('is proof for exactly this node and term', () => {
     const evidence = { kind: 'powered-off', node: cedar, term: 2, atMs: 9 };
-    expect(judge(shown)).toEqual({
+    expect(prove(redfishReading)).toEqual({
       outcome: 'proof',
       evidence: {
         ...evidence,
@@ -77,7 +83,7 @@ describe('power that is off', () => {
         how: `Redfish shows system 1 (UUID ${uuid}) as Off.`,
       },
     });
-    expect(judge(told)).toEqual({
+    expect(prove(webhookReading)).toEqual({
       outcome: 'proof',
       evidence: {
         ...evidence,
@@ -86,7 +92,7 @@ describe('power that is off', () => {
       },
     });
     expect(
-      judge({ ...ec2, node: cedar, shown: plain, answered: 'stopped' }, { power: ec2 }),
+      prove({ ...ec2, node: cedar, shown: stoppedInstance, answered: 'stopped' }, { power: ec2 }),
     ).toEqual({
       outcome: 'proof',
       evidence: {
@@ -96,56 +102,69 @@ describe('power that is off', () => {
       },
     });
   });
-  test('is none before an order of this term was taken', () => {
-    for (const said of [shown, told]) {
-      expect(judge(said, { ordered: false })).toEqual({
+  test("is not proof before this term's power-off request was accepted", () => {
+    for (const reading of [redfishReading, webhookReading]) {
+      expect(prove(reading, { ordered: false })).toEqual({
         outcome: 'none',
         reason: 'no order of this term to cut its power was taken yet',
       });
     }
   });
-  test('is none of another machine, node, validator, term or question', () => {
+  test('is not proof for another machine, node, validator, term or request', () => {
     const another = 'the answer is of another validator, node or term';
     const others: [PowerReading, string][] = [
       [
-        { ...shown, uuid: '00000000-7742-3448-3784-823347823834' },
+        { ...redfishReading, uuid: '00000000-7742-3448-3784-823347823834' },
         `the system behind 10.0.0.9 has another UUID than ${uuid}`,
       ],
-      [{ ...shown, system: '2' }, 'the answer is of system 2, not of 1'],
-      [{ ...shown, node: amber }, `the state is of ${amber}, not of the recorded active ${cedar}`],
-      [{ ...told, answered: { ...answered, node: amber } }, another],
-      [{ ...told, answered: { ...answered, validator: 'hub-2' } }, another],
-      [{ ...told, answered: { ...answered, term: 1 } }, another],
-      [{ ...told, answered: { ...answered, nonce: 'm' } }, 'the answer is to another question'],
-      [{ ...shown, state: 'On' }, 'Redfish says On; only Off counts'],
-      [{ ...told, answered: { ...answered, state: 'on' } }, 'the webhook says on; only off counts'],
+      [{ ...redfishReading, system: '2' }, 'the answer is of system 2, not of 1'],
+      [
+        { ...redfishReading, node: amber },
+        `the state is of ${amber}, not of the recorded active ${cedar}`,
+      ],
+      [{ ...webhookReading, answered: { ...response, node: amber } }, another],
+      [{ ...webhookReading, answered: { ...response, validator: 'hub-2' } }, another],
+      [{ ...webhookReading, answered: { ...response, term: 1 } }, another],
+      [
+        { ...webhookReading, answered: { ...response, nonce: 'm' } },
+        'the answer is to another question',
+      ],
+      [{ ...redfishReading, state: 'On' }, 'Redfish says On; only Off counts'],
+      [
+        { ...webhookReading, answered: { ...response, state: 'on' } },
+        'the webhook says on; only off counts',
+      ],
       [{ kind: 'unknown', reason: 'It gave no answer.' }, 'It gave no answer.'],
     ];
-    for (const [said, reason] of others) expect(judge(said)).toEqual({ outcome: 'none', reason });
+    for (const [reading, reason] of others)
+      expect(prove(reading)).toEqual({ outcome: 'none', reason });
   });
-  test('is none when something else was asked than the recorded active of this term', () => {
+  test("is not proof if the request was not about this term's holder", () => {
     for (const change of [{ node: birch }, { term: t(1) }, { validator: 'hub-2' as typeof v }]) {
-      expect(judge(shown, { ask: { ...ask(redfish), ...change } })).toEqual({
+      expect(prove(redfishReading, { ask: { ...requestFor(redfish), ...change } })).toEqual({
         outcome: 'none',
         reason: `${change.node ?? cedar} was asked about, not the recorded active ${cedar} in this term`,
       });
     }
   });
-  test('is none by another way than the configured one', () => {
-    expect(judge(shown, { power: webhook })).toEqual({
+  test('is not proof from a source other than the configured one', () => {
+    expect(prove(redfishReading, { power: webhook })).toEqual({
       outcome: 'none',
       reason: 'Redfish answered, not the webhook',
     });
     expect(
-      judge({ ...ec2, node: cedar, shown: plain, answered: 'stopped' }, { power: redfish }),
+      prove(
+        { ...ec2, node: cedar, shown: stoppedInstance, answered: 'stopped' },
+        { power: redfish },
+      ),
     ).toEqual({
       outcome: 'none',
       reason: 'EC2 answered, not Redfish',
     });
   });
-  test('is none in any phase but FENCING', () => {
+  test('is not proof in any phase but FENCING', () => {
     for (const phase of ['HELD', 'FENCED', 'RELEASED'] as const) {
-      expect(judge(shown, { lease: { ...lease, phase } })).toEqual({
+      expect(prove(redfishReading, { lease: { ...lease, phase } })).toEqual({
         outcome: 'none',
         reason: `the lease is ${phase}, not FENCING`,
       });
@@ -154,39 +173,43 @@ describe('power that is off', () => {
 });
 
 describe('EC2', () => {
-  const by = (
-    shown: Partial<Ec2InstanceState>,
-    answered: string | null = 'stopped',
+  const proveByEc2 = (
+    instance: Partial<Ec2InstanceState>,
+    stopResponse: string | null = 'stopped',
     node = cedar,
-  ) => judge({ ...ec2, node, shown: { ...plain, ...shown }, answered }, { power: ec2 });
-  test('is believed about an instance that is terminated, whatever it answered to an order', () => {
-    for (const answered of [null, 'stopping', 'unknown']) {
-      expect(by({ state: 'terminated', hibernates: true }, answered)).toMatchObject({
+  ) =>
+    prove(
+      { ...ec2, node, shown: { ...stoppedInstance, ...instance }, answered: stopResponse },
+      { power: ec2 },
+    );
+  test('a terminated instance is proof, whatever the response to the stop request', () => {
+    for (const stopResponse of [null, 'stopping', 'unknown']) {
+      expect(proveByEc2({ state: 'terminated', hibernates: true }, stopResponse)).toMatchObject({
         outcome: 'proof',
         evidence: { how: 'EC2 shows the instance as terminated.' },
       });
     }
   });
   test.each(['running', 'pending', 'stopping', 'shutting-down', 'unknown', '', 'Stopped'])(
-    '%o is none',
+    '%o is not proof',
     (state) => {
-      expect(by({ state })).toEqual({
+      expect(proveByEc2({ state })).toEqual({
         outcome: 'none',
         reason: `EC2 says ${state}; only stopped and terminated count`,
       });
     },
   );
   test.each(['stopping', 'running', 'unknown', ''])(
-    'one look that its answer to the order contradicts with %o is none',
-    (answered) => {
-      expect(by({}, answered)).toEqual({
+    'a reading is not proof if the response to the stop request was %o',
+    (stopResponse) => {
+      expect(proveByEc2({}, stopResponse)).toEqual({
         outcome: 'none',
-        reason: `EC2 shows the instance as stopped, but answered the order with ${answered}`,
+        reason: `EC2 shows the instance as stopped, but answered the order with ${stopResponse}`,
       });
     },
   );
-  test('a look after an order that was refused is none', () => {
-    expect(by({}, null)).toEqual({
+  test('a reading after a refused stop request is not proof', () => {
+    expect(proveByEc2({}, null)).toEqual({
       outcome: 'none',
       reason: 'EC2 shows the instance as stopped, but refused the order to stop it',
     });
@@ -212,46 +235,46 @@ describe('EC2', () => {
       { spot: true, reason: '' },
       'EC2 interrupted this Spot instance by itself (no reason given): its memory may have been kept',
     ],
-  ])('an instance %s is none', (_, shown, why) => {
-    expect(by(shown)).toEqual({
+  ])('an instance %s is not proof', (_, instance, reason) => {
+    expect(proveByEc2(instance)).toEqual({
       outcome: 'none',
-      reason: `EC2 shows the instance as stopped, but ${why}`,
+      reason: `EC2 shows the instance as stopped, but ${reason}`,
     });
   });
   test.each(['', 'Client.InstanceInitiatedShutdown', 'Server.ScheduledStop'])(
-    'an instance on demand that was stopped for %o is off',
+    'an on-demand instance that was stopped for %o is off',
     (reason) => {
-      expect(by({ reason }).outcome).toBe('proof');
+      expect(proveByEc2({ reason }).outcome).toBe('proof');
     },
   );
-  test('a Spot instance that was stopped by the order is off', () => {
-    expect(by({ spot: true }).outcome).toBe('proof');
+  test('a Spot instance that was stopped on request is off', () => {
+    expect(proveByEc2({ spot: true }).outcome).toBe('proof');
   });
-  test('the state of another instance is none', () => {
-    expect(by({}, 'stopped', amber)).toEqual({
+  test('the state of another instance is not proof', () => {
+    expect(proveByEc2({}, 'stopped', amber)).toEqual({
       outcome: 'none',
       reason: `the state is of ${amber}, not of the recorded active ${cedar}`,
     });
   });
 });
 
-describe('a machine that was called off before anybody cut its power', () => {
+describe('a machine that was reported off before its power was cut', () => {
   const silent = reportOf({ node: cedar, floor: 1 });
   const [early, earlyHook] = [
-    { ...shown, wasOn: false, chassis: 'Off' },
-    { ...told, wasOn: false },
+    { ...redfishReading, wasOn: false, chassis: 'Off' },
+    { ...webhookReading, wasOn: false },
   ];
-  test('is off when its chassis is, and its guard has been silent since the term was taken', () => {
-    expect(judge(early, { report: silent }).outcome).toBe('proof');
-    expect(judge(earlyHook, { report: silent }).outcome).toBe('proof');
+  test('is off if its chassis is off and its guard has been silent since the term was taken', () => {
+    expect(prove(early, { report: silent }).outcome).toBe('proof');
+    expect(prove(earlyHook, { report: silent }).outcome).toBe('proof');
   });
   test.each([
     ['On', 'On'],
     [null, 'not known to be off'],
-  ])('is not known to be off while its chassis is %s', (chassis, words) => {
-    expect(judge({ ...early, chassis }, { report: silent })).toEqual({
+  ])('is not known to be off while its chassis is %s', (chassis, reason) => {
+    expect(prove({ ...early, chassis }, { report: silent })).toEqual({
       outcome: 'none',
-      reason: `Redfish said Off before the power was cut, and its chassis is ${words}`,
+      reason: `Redfish said Off before the power was cut, and its chassis is ${reason}`,
     });
   });
   test.each<[string, NodeReport | undefined, string]>([
@@ -267,23 +290,25 @@ describe('a machine that was called off before anybody cut its power', () => {
       reportOf({ node: cedar, validator: 'hub-2' as typeof v }),
       'no report of its guard can be read',
     ],
-  ])('is not known to be off when the word of its guard %s', (_, report, words) => {
-    expect(judge(early, { report })).toEqual({
+  ])("is not known to be off if its guard's report %s", (_, report, reason) => {
+    expect(prove(early, { report })).toEqual({
       outcome: 'none',
-      reason: `Redfish said Off before the power was cut, and ${words}`,
+      reason: `Redfish said Off before the power was cut, and ${reason}`,
     });
-    expect(judge(earlyHook, { report })).toEqual({
+    expect(prove(earlyHook, { report })).toEqual({
       outcome: 'none',
-      reason: `the webhook said off before the power was cut, and ${words}`,
+      reason: `the webhook said off before the power was cut, and ${reason}`,
     });
   });
-  test('is judged by none of that when it went off after the order', () => {
-    expect(judge(shown, { report: reportOf({ node: cedar, floor: 2 }) }).outcome).toBe('proof');
+  test('needs neither check if it went off after the request', () => {
+    expect(prove(redfishReading, { report: reportOf({ node: cedar, floor: 2 }) }).outcome).toBe(
+      'proof',
+    );
   });
 });
 
-test('no other word than Off and off is proof, whatever it is', () => {
-  const words = fc.oneof(
+test('no state other than Off and off is proof', () => {
+  const states = fc.oneof(
     fc.string(),
     fc.constantFrom(
       'On',
@@ -301,14 +326,15 @@ test('no other word than Off and off is proof, whatever it is', () => {
     ),
   );
   fc.assert(
-    fc.property(words, fc.boolean(), (state, ordered) => {
-      expect(judge({ ...shown, state }, { ordered }).outcome === 'proof').toBe(
+    fc.property(states, fc.boolean(), (state, ordered) => {
+      expect(prove({ ...redfishReading, state }, { ordered }).outcome === 'proof').toBe(
         ordered && state === 'Off',
       );
       expect(
-        judge({ ...told, answered: { ...answered, state } }, { ordered }).outcome === 'proof',
+        prove({ ...webhookReading, answered: { ...response, state } }, { ordered }).outcome ===
+          'proof',
       ).toBe(ordered && state === 'off');
-      expect(judge({ kind: 'unknown', reason: state }, { ordered }).outcome).toBe('none');
+      expect(prove({ kind: 'unknown', reason: state }, { ordered }).outcome).toBe('none');
     }),
   );
 });

@@ -31,13 +31,13 @@ test('a stored vote needs its watermark', () => {
   expect(recordedVote.safeParse({ node: amber }).success).toBe(false);
 });
 
-test('an estimate is no vote', () => {
+test('an estimate is not a vote', () => {
   expect(toRecordedVotes(amber, at(87))).toEqual([vote(amber, 87)]);
   expect(toRecordedVotes(amber, slot)).toEqual([{ node: amber, watermark: slot }]);
-  for (const mark of [estimate, null, undefined]) expect(toRecordedVotes(amber, mark)).toEqual([]);
+  for (const duty of [estimate, null, undefined]) expect(toRecordedVotes(amber, duty)).toEqual([]);
 });
 
-test('only an exact consensus floor shows a vote', () => {
+test("the lease's watermark shows a vote only if it is an exact consensus watermark", () => {
   expect(findVotesInLeaseWatermark({ watermark: at(87) })).toEqual([vote(null, 87)]);
   for (const watermark of [estimate, slot, undefined]) {
     expect(findVotesInLeaseWatermark({ watermark })).toEqual([]);

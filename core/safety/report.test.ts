@@ -2,7 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { amber, birch, leaseOf, reportOf, t } from '../../test/support/core.ts';
 import { getHandover, nodeReport, type NodeReport } from './report.ts';
 
-const handed = (of: { term?: number; signedIn?: number; node?: typeof amber } = {}): NodeReport =>
+const reportWithHandover = (
+  of: { term?: number; signedIn?: number; node?: typeof amber } = {},
+): NodeReport =>
   reportOf({
     node: of.node ?? amber,
     relinquished: {
@@ -13,29 +15,29 @@ const handed = (of: { term?: number; signedIn?: number; node?: typeof amber } = 
   });
 const lease = leaseOf({ term: t(4), holder: amber, releasedTerm: t(3) });
 
-describe('what the fenced holder has handed over', () => {
-  test('counts in this very term, of the very term in which it signed last', () => {
-    expect(getHandover(handed(), lease)).toBe('dG93ZXI=');
+describe('getHandover', () => {
+  test('returns the handover of the current term, for the term in which the holder last signed', () => {
+    expect(getHandover(reportWithHandover(), lease)).toBe('dG93ZXI=');
   });
   test.each<[string, NodeReport | undefined]>([
-    ['of an earlier fence', handed({ term: 3 })],
-    ['of a later one', handed({ term: 5 })],
-    ['of a term before others signed', handed({ signedIn: 2 })],
-    ['of the term of the fence, in which nobody has signed', handed({ signedIn: 4 })],
-    ['of another node', handed({ node: birch })],
+    ['of an earlier fence', reportWithHandover({ term: 3 })],
+    ['of a later one', reportWithHandover({ term: 5 })],
+    ['of a term before others signed', reportWithHandover({ signedIn: 2 })],
+    ['of the term of the fence, in which nobody has signed', reportWithHandover({ signedIn: 4 })],
+    ['of another node', reportWithHandover({ node: birch })],
     ['that is not there', reportOf({ relinquished: { term: t(4), watermark: null } })],
     ['of a node that relinquished nothing', reportOf()],
     ['of a node that never reported', undefined],
-  ])('one %s is none', (_, report) => {
+  ])('ignores a handover %s', (_, report) => {
     expect(getHandover(report, lease)).toBe(undefined);
   });
   test.each([
     ['A'.repeat(21_848), true],
     ['A'.repeat(21_852), false],
     ['not base64!', false],
-  ])('%.12s… is read: %s', (bytes, fits) => {
+  ])('%.12s… is accepted: %s', (bytes, fits) => {
     const value = {
-      ...handed(),
+      ...reportWithHandover(),
       relinquished: { term: 4, watermark: null, handover: { term: 3, bytes } },
     };
     expect(nodeReport.safeParse(value).success).toBe(fits);

@@ -14,12 +14,12 @@ import {
 import { durationMs, steadyMs } from './time.ts';
 
 /**
- * Each step of the guard, whole: the state after it, what the gate does, what is owed, and the
- * sentence in the journal.
+ * The complete result of each step: the next state, the action on the gate, the term to relinquish,
+ * and the log message.
  */
 
 const timing = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000) };
-const nothing: HoldState = {
+const idle: HoldState = {
   node: amber,
   highestTermSeen: 2,
   relinquished: 1,
@@ -36,27 +36,27 @@ const holding: HoldState = {
 const read = (state: HoldState, lease: Lease | undefined, sentMs = 5_000): HoldStep =>
   onRead(state, { sentMs: steadyMs(sentMs), lease }, timing);
 
-describe('a new hold', () => {
-  test('holds nothing and knows its floor', () => {
-    expect(createHoldState(amber, { relinquished: 1, highestTermSeen: 2 })).toStrictEqual(nothing);
+describe('the initial state', () => {
+  test('holds no term and keeps the highest term seen', () => {
+    expect(createHoldState(amber, { relinquished: 1, highestTermSeen: 2 })).toStrictEqual(idle);
   });
-  test('has a floor no lower than the term it gave up', () => {
+  test('counts a relinquished term as seen', () => {
     expect(createHoldState(amber, { relinquished: 5, highestTermSeen: 2 })).toStrictEqual({
-      ...nothing,
+      ...idle,
       relinquished: 5,
       highestTermSeen: 5,
     });
   });
 });
 
-describe('one read, whole', () => {
+describe('onRead', () => {
   test.each<[string, HoldState, Lease | undefined, HoldStep]>([
     [
       'no lease, while holding: closes',
       holding,
       undefined,
       {
-        state: nothing,
+        state: idle,
         action: 'close',
         relinquish: null,
         message: 'There is no lease: nobody may sign.',
@@ -64,10 +64,10 @@ describe('one read, whole', () => {
     ],
     [
       'no lease, while holding nothing: stays closed',
-      nothing,
+      idle,
       undefined,
       {
-        state: nothing,
+        state: idle,
         action: 'stay-closed',
         relinquish: null,
         message: 'There is no lease: nobody may sign.',
@@ -100,7 +100,7 @@ describe('one read, whole', () => {
       holding,
       leaseOf({ term: t(3), phase: 'RELEASED' }),
       {
-        state: { ...nothing, highestTermSeen: 3 },
+        state: { ...idle, highestTermSeen: 3 },
         action: 'close',
         relinquish: null,
         message: 'Term 3 is newer than the one held: closes first, then opens for it.',
@@ -108,7 +108,7 @@ describe('one read, whole', () => {
     ],
     [
       'a term of its own, while holding nothing: opens',
-      nothing,
+      idle,
       leaseOf({ term: t(3), phase: 'RELEASED' }),
       {
         state: { ...holding, highestTermSeen: 3, term: t(3), deadlineMs: steadyMs(17_000) },
@@ -122,7 +122,7 @@ describe('one read, whole', () => {
       holding,
       fencing({ term: t(3) }),
       {
-        state: { ...nothing, highestTermSeen: 3 },
+        state: { ...idle, highestTermSeen: 3 },
         action: 'close',
         relinquish: t(3),
         message: 'May not sign: term 3 fences this node.',
@@ -130,10 +130,10 @@ describe('one read, whole', () => {
     ],
     [
       'FENCED, while holding nothing: owes the term',
-      nothing,
+      idle,
       fencing({ term: t(3), phase: 'FENCED' }),
       {
-        state: { ...nothing, highestTermSeen: 3 },
+        state: { ...idle, highestTermSeen: 3 },
         action: 'stay-closed',
         relinquish: t(3),
         message: 'May not sign: term 3 fences this node.',
@@ -141,10 +141,10 @@ describe('one read, whole', () => {
     ],
     [
       'FENCING of the term it gave up already: owes nothing',
-      { ...nothing, relinquished: 3 },
+      { ...idle, relinquished: 3 },
       fencing({ term: t(3) }),
       {
-        state: { ...nothing, relinquished: 3, highestTermSeen: 3 },
+        state: { ...idle, relinquished: 3, highestTermSeen: 3 },
         action: 'stay-closed',
         relinquish: null,
         message: `May not sign: ${amber} is the recorded active of term 3 (FENCING).`,
@@ -152,10 +152,10 @@ describe('one read, whole', () => {
     ],
     [
       'FENCING of another node: owes nothing',
-      nothing,
+      idle,
       fencing({ term: t(3), holder: birch }),
       {
-        state: { ...nothing, highestTermSeen: 3 },
+        state: { ...idle, highestTermSeen: 3 },
         action: 'stay-closed',
         relinquish: null,
         message: `May not sign: ${birch} is the recorded active of term 3 (FENCING).`,
@@ -166,7 +166,7 @@ describe('one read, whole', () => {
       holding,
       leaseOf({ term: t(2), holder: birch }),
       {
-        state: nothing,
+        state: idle,
         action: 'close',
         relinquish: null,
         message: `May not sign: ${birch} is the recorded active of term 2 (HELD).`,
@@ -174,10 +174,10 @@ describe('one read, whole', () => {
     ],
     [
       'its own term, given up: stays closed and owes nothing',
-      { ...nothing, relinquished: 2 },
+      { ...idle, relinquished: 2 },
       leaseOf({ term: t(2) }),
       {
-        state: { ...nothing, relinquished: 2 },
+        state: { ...idle, relinquished: 2 },
         action: 'stay-closed',
         relinquish: null,
         message: `May not sign: ${amber} is the recorded active of term 2 (HELD).`,
@@ -186,32 +186,32 @@ describe('one read, whole', () => {
   ])('%s', (_, state, lease, expected) => {
     expect(read(state, lease)).toStrictEqual(expected);
   });
-  test('the deadline never moves back', () => {
+  test('the deadline never moves backwards', () => {
     expect(read(holding, leaseOf({ term: t(2) }), 500).state.deadlineMs).toBe(13_000);
   });
 });
 
-describe('the gate', () => {
-  test('is open before the deadline and shut at it', () => {
+describe('maySign', () => {
+  test('is true before the deadline and false at it', () => {
     expect(maySign(holding, steadyMs(12_999))).toBe(true);
     expect(maySign(holding, steadyMs(13_000))).toBe(false);
   });
-  test('is shut without a term or without a deadline, whatever the clock says', () => {
+  test('is false without a term or a deadline, at any time', () => {
     expect(maySign({ ...holding, term: null }, steadyMs(0))).toBe(false);
     expect(maySign({ ...holding, deadlineMs: null }, steadyMs(-1))).toBe(false);
   });
 });
 
-describe('at the deadline', () => {
-  test('without a term it stays closed', () => {
-    expect(onDeadline(nothing, steadyMs(0))).toStrictEqual({
-      state: nothing,
+describe('onDeadline', () => {
+  test('stays closed without a term', () => {
+    expect(onDeadline(idle, steadyMs(0))).toStrictEqual({
+      state: idle,
       action: 'stay-closed',
       relinquish: null,
       message: 'Holds nothing.',
     });
   });
-  test('before it, goes on', () => {
+  test('keeps the term before the deadline', () => {
     expect(onDeadline(holding, steadyMs(12_999))).toStrictEqual({
       state: holding,
       action: 'keep',
@@ -219,9 +219,9 @@ describe('at the deadline', () => {
       message: 'Holds term 2.',
     });
   });
-  test('when it has passed, closes and owes nothing: no later term was seen', () => {
+  test('closes after the deadline and relinquishes nothing, because no later term was seen', () => {
     expect(onDeadline(holding, steadyMs(13_000))).toStrictEqual({
-      state: nothing,
+      state: idle,
       action: 'close',
       relinquish: null,
       message: 'The lease could not be read in time: closes term 2.',
@@ -229,30 +229,30 @@ describe('at the deadline', () => {
   });
 });
 
-test('a guard that is not proven to be the only one closes what it holds, and owes nothing', () => {
+test('a guard that is not the proven writer closes and relinquishes nothing', () => {
   const why = 'No report was acknowledged in time.';
   expect(onUnproven(holding, why)).toStrictEqual({
-    state: nothing,
+    state: idle,
     action: 'close',
     relinquish: null,
     message: why,
   });
-  expect(onUnproven(nothing, why)).toStrictEqual({
-    state: nothing,
+  expect(onUnproven(idle, why)).toStrictEqual({
+    state: idle,
     action: 'stay-closed',
     relinquish: null,
     message: why,
   });
 });
 
-test('a relinquish raises the floor and what was given up, and lowers neither', () => {
-  expect(onRelinquished(nothing, t(3))).toStrictEqual({
-    ...nothing,
+test('a relinquish raises the highest term seen and the relinquished term, and never lowers either', () => {
+  expect(onRelinquished(idle, t(3))).toStrictEqual({
+    ...idle,
     relinquished: 3,
     highestTermSeen: 3,
   });
-  expect(onRelinquished({ ...nothing, relinquished: 5, highestTermSeen: 6 }, t(3))).toStrictEqual({
-    ...nothing,
+  expect(onRelinquished({ ...idle, relinquished: 5, highestTermSeen: 6 }, t(3))).toStrictEqual({
+    ...idle,
     relinquished: 5,
     highestTermSeen: 6,
   });

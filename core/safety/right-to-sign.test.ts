@@ -28,8 +28,8 @@ const fresh = (): HoldState => createHoldState(amber, { relinquished: 0, highest
 const holding = (): HoldState =>
   onRead(fresh(), { sentMs: steadyMs(1_000), lease: leaseOf() }, timing).state;
 
-describe('one read', () => {
-  test('the recorded active opens until the read was sent + lease − stop', () => {
+describe('a read of the lease', () => {
+  test('lets the holder sign until the read was sent + lease − stop', () => {
     const step = onRead(fresh(), { sentMs: steadyMs(1_000), lease: leaseOf() }, timing);
     expect(step).toMatchObject({
       action: 'open',
@@ -51,27 +51,27 @@ describe('one read', () => {
       relinquish: null,
     });
   });
-  test('a holder that sees its term fenced closes and owes that term', () => {
+  test('a holder that sees itself being fenced closes, and must relinquish that term', () => {
     expect(onRead(holding(), { sentMs: steadyMs(2_000), lease: fencing() }, timing)).toMatchObject({
       action: 'close',
       relinquish: 2,
       state: { term: null, deadlineMs: null, highestTermSeen: 2 },
     });
   });
-  test('a recorded active that holds nothing owes the fenced term too', () => {
+  test('a holder whose gate is already closed must relinquish the term too', () => {
     expect(onRead(fresh(), { sentMs: steadyMs(2_000), lease: fencing() }, timing)).toMatchObject({
       action: 'stay-closed',
       relinquish: 2,
     });
   });
-  test('a read older than the floor is thrown away', () => {
+  test('a read of a term below the highest seen is ignored', () => {
     const closed = onRead(holding(), { sentMs: steadyMs(2_000), lease: fencing() }, timing).state;
     expect(onRead(closed, { sentMs: steadyMs(3_000), lease: leaseOf() }, timing)).toMatchObject({
       action: 'ignore',
       state: closed,
     });
   });
-  test('after a relinquish it never opens for that term, only for a later one', () => {
+  test('after a relinquish the gate never opens for that term, only for a later one', () => {
     const gone = onRelinquished(fresh(), t(2));
     expect(
       onRead(gone, { sentMs: steadyMs(0), lease: fencing({ phase: 'RELEASED' }) }, timing).action,
@@ -84,13 +84,13 @@ describe('one read', () => {
       ).action,
     ).toBe('open');
   });
-  test('no lease closes', () => {
+  test('a missing lease closes the gate', () => {
     expect(onRead(holding(), { sentMs: steadyMs(2_000), lease: undefined }, timing)).toMatchObject({
       action: 'close',
       relinquish: null,
     });
   });
-  test('a new term of its own closes first', () => {
+  test('a new term for the same holder closes the gate first', () => {
     expect(
       onRead(
         holding(),
@@ -99,7 +99,7 @@ describe('one read', () => {
       ).action,
     ).toBe('close');
   });
-  test('a late answer of an earlier read does not pull the deadline back', () => {
+  test('a late response to an earlier read does not move the deadline back', () => {
     const later = onRead(holding(), { sentMs: steadyMs(5_000), lease: leaseOf() }, timing).state;
     expect(
       onRead(later, { sentMs: steadyMs(2_000), lease: leaseOf() }, timing).state.deadlineMs,
@@ -107,7 +107,7 @@ describe('one read', () => {
   });
 });
 
-test('the deadline closes and relinquishes nothing', () => {
+test('an expired deadline closes the gate and relinquishes nothing', () => {
   expect(onDeadline(holding(), steadyMs(12_999)).action).toBe('keep');
   expect(onDeadline(holding(), steadyMs(13_000))).toMatchObject({
     action: 'close',
@@ -117,10 +117,8 @@ test('the deadline closes and relinquishes nothing', () => {
   expect(onDeadline(fresh(), steadyMs(0)).action).toBe('stay-closed');
 });
 
-/**
- * Two guards, one lease, reads that are answered late: whatever the order, never two that may sign.
- */
-test('never two may sign, with relinquished and lapsed as evidence', () => {
+/** Two guards and one lease, with delayed responses in any order. */
+test('two guards may never sign at the same time, with relinquished and lapsed as evidence', () => {
   const move = fc.oneof(
     {
       weight: 4,
@@ -159,7 +157,8 @@ test('never two may sign, with relinquished and lapsed as evidence', () => {
         [amber, fresh()],
         [birch, createHoldState(birch, { relinquished: 0, highestTermSeen: 0 })],
       ]);
-      let answers: { at: number; node: NodeId; sentMs: number; lease: Lease; boot: number }[] = [];
+      let responses: { at: number; node: NodeId; sentMs: number; lease: Lease; boot: number }[] =
+        [];
       const boots = new Map<NodeId, number>();
       const drive = (): void => {
         const now = world.lease;
@@ -200,9 +199,9 @@ test('never two may sign, with relinquished and lapsed as evidence', () => {
         const result = applyWrite(now, write);
         if (result.outcome === 'done') world.lease = result.lease;
       };
-      const settleAnswers = (): void => {
-        const due = answers.filter(({ at }) => at <= world.nowMs);
-        answers = answers.filter(({ at }) => at > world.nowMs);
+      const deliverResponses = (): void => {
+        const due = responses.filter(({ at }) => at <= world.nowMs);
+        responses = responses.filter(({ at }) => at > world.nowMs);
         for (const { node, sentMs, lease, boot } of due) {
           if ((boots.get(node) ?? 0) !== boot) continue;
           const step = onRead(
@@ -233,7 +232,7 @@ test('never two may sign, with relinquished and lapsed as evidence', () => {
             }),
           );
         } else {
-          answers.push({
+          responses.push({
             at: world.nowMs + one.delayMs,
             node: one.node,
             sentMs: world.nowMs,
@@ -241,7 +240,7 @@ test('never two may sign, with relinquished and lapsed as evidence', () => {
             boot: boots.get(one.node) ?? 0,
           });
         }
-        settleAnswers();
+        deliverResponses();
         const signers = [...holds.values()].filter((state) =>
           maySign(state, steadyMs(world.nowMs)),
         );

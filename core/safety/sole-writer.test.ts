@@ -24,7 +24,7 @@ import {
 import { durationMs, steadyMs } from './time.ts';
 
 const [me, other] = ['a'.repeat(32), 'b'.repeat(32)];
-const held = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), timed: true };
+const writerTiming = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000), timed: true };
 const timing = { drift: 0.05, marginMs: durationMs(2_000) };
 const at = steadyMs;
 const stored = (of: Partial<NodeReport> = {}): NodeReport =>
@@ -42,16 +42,16 @@ const nowAt = (ms: number, of: Partial<TakeoverInput> = {}): TakeoverInput => ({
 const seenAt = (ms: number, report: NodeReport | undefined): WriterState =>
   onReportRead(createWriterState(me), report, at(ms));
 const ack = (state: WriterState, report: NodeReport, sentMs: number): WriterState =>
-  onAcknowledged(onSent(state, report.sequence), report, { ...held, sentMs: at(sentMs) });
+  onAcknowledged(onSent(state, report.sequence), report, { ...writerTiming, sentMs: at(sentMs) });
 
-describe('a guard that starts', () => {
-  test('writes where there is no item, and nothing before it has looked', () => {
+describe('a starting guard', () => {
+  test('may write if there is no report, but not before it has read', () => {
     expect(checkTakeover(createWriterState(me), nowAt(0))).toBe(
       'What this node said last is not known yet.',
     );
     expect(checkTakeover(seenAt(0, undefined), nowAt(0))).toBe(null);
   });
-  test('waits until the report has stood still for the lease, the drift of two clocks and the margin', () => {
+  test('waits until the report is unchanged for the lease, the drift of two clocks and the margin', () => {
     const state = seenAt(1_000, stored());
     // 15,000 × 1.05 ÷ 0.95 + 2,000.
     expect(checkTakeover(state, nowAt(1_000 + 18_578))).toBe(
@@ -76,23 +76,28 @@ describe('a guard that starts', () => {
       { armedTerm: t(3), relinquished: { term: t(2), watermark: null } },
       false,
     ],
-  ])('longer where that guard %s: it may live, and reports seldom', (_, of, longer) => {
-    // 30,000 × 1.05 ÷ 0.95 + 2,000.
-    const neededMs = longer ? 35_158 : 18_579;
-    const state = seenAt(0, stored(of));
-    expect(checkTakeover(state, nowAt(neededMs - 1))).toContain(`stand still for ${neededMs} ms`);
-    expect(checkTakeover(state, nowAt(neededMs))).toBe(null);
-    expect(checkTakeover(state, nowAt(18_578, { idleReportMs: durationMs(1_000) }))).toContain(
-      'stand still for 18579 ms',
-    );
-    expect(checkTakeover(state, nowAt(18_579, { idleReportMs: durationMs(1_000) }))).toBe(null);
-  });
-  test('by the lease that the report declares, not by its own', () => {
+  ])(
+    'waits longer if the previous guard %s, because it may be alive and report rarely',
+    (_, of, longer) => {
+      // 30,000 × 1.05 ÷ 0.95 + 2,000.
+      const requiredMs = longer ? 35_158 : 18_579;
+      const state = seenAt(0, stored(of));
+      expect(checkTakeover(state, nowAt(requiredMs - 1))).toContain(
+        `stand still for ${requiredMs} ms`,
+      );
+      expect(checkTakeover(state, nowAt(requiredMs))).toBe(null);
+      expect(checkTakeover(state, nowAt(18_578, { idleReportMs: durationMs(1_000) }))).toContain(
+        'stand still for 18579 ms',
+      );
+      expect(checkTakeover(state, nowAt(18_579, { idleReportMs: durationMs(1_000) }))).toBe(null);
+    },
+  );
+  test('uses the lease length in the report, not its own', () => {
     expect(checkTakeover(seenAt(0, stored({ leaseMs: 60_000 })), nowAt(60_000))).toContain(
       '68316 ms',
     );
   });
-  test('begins to wait anew when the report moves, by number or by writer', () => {
+  test("restarts its wait when the report's sequence or writer changes", () => {
     const state = seenAt(0, stored());
     expect(onReportRead(state, stored(), at(9_000)).seen?.sinceMs).toBe(0);
     expect(onReportRead(state, stored({ sequence: 8 }), at(9_000)).seen?.sinceMs).toBe(9_000);
@@ -102,21 +107,22 @@ describe('a guard that starts', () => {
       seen: { sinceMs: 9_000 },
     });
   });
-  test('takes over at once what has ended here', () => {
+  test('takes over immediately from a guard that has exited on this machine', () => {
     expect(checkTakeover(seenAt(0, stored()), nowAt(0, { ended: true }))).toBe(null);
   });
-  test('never by silence from a guard that signs on through an outage, until another node has held a later term', () => {
+  test('does not take over from a silent guard that signs through outages, until another node has held a later term', () => {
     const state = seenAt(0, stored({ armed: false, armedTerm: t(3) }));
-    const by = (lease: TakeoverInput['lease']) => checkTakeover(state, nowAt(1e9, { lease }));
+    const checkWith = (lease: TakeoverInput['lease']) =>
+      checkTakeover(state, nowAt(1e9, { lease }));
     const later = leaseOf({ holder: birch, term: t(4) });
-    expect(by(undefined)).toContain('NodeUnproven');
-    expect(by(leaseOf({ holder: amber, term: t(4) }))).toContain(
+    expect(checkWith(undefined)).toContain('NodeUnproven');
+    expect(checkWith(leaseOf({ holder: amber, term: t(4) }))).toContain(
       `until another node has held a term after 3, or a person states the end of ${other} here`,
     );
-    expect(by({ ...later, phase: 'FENCING' })).toContain('NodeUnproven');
-    expect(by({ ...later, term: t(3) })).toContain('NodeUnproven');
-    expect(by(later)).toBe(null);
-    expect(by({ ...later, phase: 'RELEASED' })).toBe(null);
+    expect(checkWith({ ...later, phase: 'FENCING' })).toContain('NodeUnproven');
+    expect(checkWith({ ...later, term: t(3) })).toContain('NodeUnproven');
+    expect(checkWith(later)).toBe(null);
+    expect(checkWith({ ...later, phase: 'RELEASED' })).toBe(null);
     expect(
       checkTakeover(
         seenAt(
@@ -131,7 +137,7 @@ describe('a guard that starts', () => {
   });
 });
 
-describe('what this machine remembers', () => {
+describe('the writer record on disk', () => {
   const remembered = { writer: other, acked: 7, sent: 7, place: 'boot 1' };
   test.each<[string, NodeReport, typeof remembered | null, string | null, boolean, boolean]>([
     ['the very report, here', stored(), remembered, 'boot 1', true, true],
@@ -164,17 +170,17 @@ describe('what this machine remembers', () => {
       false,
     ],
     ['another writer', stored({ writer: me }), remembered, 'boot 1', false, false],
-  ])('%s', (_, report, last, place, ended, goesOn) => {
+  ])('%s', (_, report, last, place, ended, isSameDisk) => {
     expect(hasEnded(report, last, place)).toBe(ended);
-    expect(isFromThisDisk(report, last)).toBe(goesOn);
+    expect(isFromThisDisk(report, last)).toBe(isSameDisk);
   });
-  test('a person states the end of one guard, by its id', () => {
+  test("an operator's statement applies to one writer id", () => {
     expect(isStatedEnded(stored(), other)).toBe(true);
     expect(isStatedEnded(stored(), me)).toBe(false);
     expect(isStatedEnded(stored(), null)).toBe(false);
     expect(isStatedEnded(reportOf(), null)).toBe(false);
   });
-  test('on a disk that does not go on from it, the declared term is over and its last duty unknown', () => {
+  test('if the disk does not match the report, the declared term is given up and its last duty is unknown', () => {
     const lost = { relinquished: { term: 1, watermark: null } };
     expect(findLostTerm(stored(), null)).toEqual(lost);
     expect(findLostTerm(stored(), remembered)).toEqual({});
@@ -194,33 +200,37 @@ describe('what this machine remembers', () => {
 
 describe('the writer', () => {
   const writer = ack(seenAt(0, undefined), own(1, 0), 100);
-  test('may hold for lease − stop from when its report was sent', () => {
-    expect(isProvenWriter(writer, at(100 + 11_999), held)).toBe(true);
-    expect(isProvenWriter(writer, at(100 + 12_000), held)).toBe(false);
-    expect(isProvenWriter(writer, at(1e9), { ...held, timed: false })).toBe(true);
-    expect(isProvenWriter(seenAt(0, undefined), at(0), { ...held, timed: false })).toBe(false);
+  test('may hold a term for lease − stop after its report was sent', () => {
+    expect(isProvenWriter(writer, at(100 + 11_999), writerTiming)).toBe(true);
+    expect(isProvenWriter(writer, at(100 + 12_000), writerTiming)).toBe(false);
+    expect(isProvenWriter(writer, at(1e9), { ...writerTiming, timed: false })).toBe(true);
+    expect(isProvenWriter(seenAt(0, undefined), at(0), { ...writerTiming, timed: false })).toBe(
+      false,
+    );
   });
-  test('is whoever has its first report acknowledged, at once', () => {
+  test('is proven as soon as its first report is acknowledged', () => {
     const first = ack(seenAt(0, undefined), own(1, 0), 100);
     expect(first).toMatchObject({ mode: 'writer', seen: { report: own(1, 0), sinceMs: 100 } });
-    expect(isProvenWriter(first, at(200), held)).toBe(true);
+    expect(isProvenWriter(first, at(200), writerTiming)).toBe(true);
   });
-  test('that another has written over is displaced for good', () => {
+  test('is displaced permanently once another guard has written', () => {
     const displaced = onRefused(writer, stored(), at(200));
     expect(displaced.mode).toBe('displaced');
-    expect(isProvenWriter(displaced, at(200), { ...held, timed: false })).toBe(false);
+    expect(isProvenWriter(displaced, at(200), { ...writerTiming, timed: false })).toBe(false);
     expect(checkTakeover(displaced, nowAt(1e9, { ended: true }))).toContain('NodeCloned');
-    const late = onAcknowledged(displaced, own(2, 1), { ...held, sentMs: at(300) });
+    const late = onAcknowledged(displaced, own(2, 1), { ...writerTiming, sentMs: at(300) });
     expect(late).toEqual(displaced);
     expect(onRefused(writer, undefined, at(200)).mode).toBe('displaced');
   });
-  test('after a lapse holds only when a second report stands on the first', () => {
+  test('is proven again after a lapse only by two consecutive acknowledged reports', () => {
     const back = ack(writer, own(2, 1), 100 + 12_000);
-    expect(isProvenWriter(back, at(12_200), held)).toBe(false);
-    expect(isProvenWriter(ack(back, own(3, 2), 12_300), at(12_400), held)).toBe(true);
-    expect(isProvenWriter(ack(writer, own(2, 1), 100 + 11_999), at(12_200), held)).toBe(true);
+    expect(isProvenWriter(back, at(12_200), writerTiming)).toBe(false);
+    expect(isProvenWriter(ack(back, own(3, 2), 12_300), at(12_400), writerTiming)).toBe(true);
+    expect(isProvenWriter(ack(writer, own(2, 1), 100 + 11_999), at(12_200), writerTiming)).toBe(
+      true,
+    );
   });
-  test('numbers a report above all that it has sent or seen, and says what it stands on', () => {
+  test('numbers a report above all that it has sent or seen, and names the report that it replaces', () => {
     expect(nextSequence(createWriterState(me))).toBe(1);
     expect(nextSequence(seenAt(0, stored()))).toBe(8);
     expect(nextSequence(onSent(writer, 5))).toBe(6);
@@ -237,7 +247,7 @@ describe('the writer', () => {
   });
 });
 
-test('of two copies that share the id and every number, one is refused as soon as both have written', () => {
+test('of two clones that share the id and every counter, one is refused once both have written', () => {
   fc.assert(
     fc.property(
       fc.array(fc.record({ who: fc.nat(1), heard: fc.boolean() }), { minLength: 1, maxLength: 40 }),
@@ -245,27 +255,27 @@ test('of two copies that share the id and every number, one is refused as soon a
         let item = own(1, 0);
         const copies = [ack(seenAt(0, undefined), item, 0), ack(seenAt(0, undefined), item, 0)];
         const heard = [0, 0];
-        for (const { who, heard: answered } of writes) {
-          const state = copies[who] as WriterState;
+        for (const { who: index, heard: acknowledged } of writes) {
+          const state = copies[index] as WriterState;
           if (state.mode === 'displaced') continue;
           const next = own(nextSequence(state), state.seen?.report?.sequence ?? 0);
           const taken = standsOn(item, buildReportCondition(state), next.sequence);
           if (taken) item = next;
-          copies[who] = !answered
+          copies[index] = !acknowledged
             ? onSent(state, next.sequence)
             : taken
               ? ack(state, next, 0)
               : onRefused(onSent(state, next.sequence), item, at(0));
-          if (answered && taken) heard[who] = (heard[who] ?? 0) + 1;
+          if (acknowledged && taken) heard[index] = (heard[index] ?? 0) + 1;
         }
-        // Whoever was answered twice has the item to itself.
+        // Only one clone can get two acknowledgements.
         expect(heard.filter((count) => count >= 2).length).toBeLessThan(2);
       },
     ),
   );
 });
 
-describe('a write counts', () => {
+describe('meetsReportCondition', () => {
   const over = buildReportCondition(seenAt(0, stored()));
   test.each<[string, NodeReport | undefined, Parameters<typeof standsOn>[1], number, boolean]>([
     ['where there is no item, over none', undefined, { me, base: null }, 1, true],
@@ -312,8 +322,8 @@ describe('a write counts', () => {
   });
 });
 
-describe('what is remembered of the item', () => {
-  test('no item is seen since the first look that shows none', () => {
+describe('the writer state', () => {
+  test('a missing report counts as unchanged since the first read', () => {
     const none = seenAt(1_000, undefined);
     expect(onReportRead(none, undefined, at(9_000)).seen).toEqual({
       report: undefined,
@@ -326,28 +336,28 @@ describe('what is remembered of the item', () => {
     });
     expect(nextSequence(none)).toBe(1);
   });
-  test('who is displaced may write nothing more, and is proven no more', () => {
+  test('a displaced guard may not write, and is no longer proven', () => {
     const writer = ack(ack(seenAt(0, undefined), own(1, 0), 0), own(2, 1), 100);
-    expect([isProvenWriter(writer, at(200), held), checkTakeover(writer, nowAt(200))]).toEqual([
-      true,
-      null,
-    ]);
+    expect([
+      isProvenWriter(writer, at(200), writerTiming),
+      checkTakeover(writer, nowAt(200)),
+    ]).toEqual([true, null]);
     const displaced = onRefused(writer, stored(), at(200));
     expect(checkTakeover(displaced, nowAt(200))).toBe(
       'NodeCloned: another guard has this node identity; this one stays closed until it is started anew.',
     );
     for (const timed of [true, false]) {
-      expect(isProvenWriter(displaced, at(200), { ...held, timed })).toBe(false);
+      expect(isProvenWriter(displaced, at(200), { ...writerTiming, timed })).toBe(false);
     }
   });
-  test('a guard whose report was put back to an earlier one stays closed, and says why', () => {
+  test('a guard whose report was rolled back stays closed, and reports why', () => {
     const back = onRefused(seenAt(0, stored()), stored({ sequence: 6 }), at(200));
     expect(back).toMatchObject({ mode: 'displaced', tableRolledBack: true });
     expect(checkTakeover(back, nowAt(1e9, { ended: true }))).toBe(
       'TableReplaced: the table was put back to an earlier state; this guard stays closed until it is started anew.',
     );
   });
-  test('nothing was put back for a guard that has seen no report yet', () => {
+  test('a guard that has seen no report detects no rollback', () => {
     for (const state of [createWriterState(me), seenAt(0, undefined)]) {
       for (const found of [undefined, stored()]) {
         expect(onRefused(state, found, at(200))).toMatchObject({
@@ -358,8 +368,8 @@ describe('what is remembered of the item', () => {
       }
     }
   });
-  test('a guard that signs on through an outage is named, when it names itself', () => {
-    const told = (writer: string | undefined) =>
+  test('the reason names a guard that signs through outages, if its report has a writer id', () => {
+    const reasonFor = (writer: string | undefined) =>
       checkTakeover(
         seenAt(0, {
           ...reportOf({ armed: false, armedTerm: t(1), sequence: 7 }),
@@ -367,10 +377,10 @@ describe('what is remembered of the item', () => {
         }),
         nowAt(60_000),
       );
-    expect(told(other)).toContain(`a person states the end of ${other} here.`);
-    expect(told(undefined)).toContain('a person states the end of it here.');
+    expect(reasonFor(other)).toContain(`a person states the end of ${other} here.`);
+    expect(reasonFor(undefined)).toContain('a person states the end of it here.');
   });
-  test('the declared term is given up on a disk that does not go on, unless it was given up before', () => {
+  test('a mismatched disk gives up the declared term, unless it was already relinquished', () => {
     const of = (relinquished: number | null) =>
       findLostTerm(
         stored({
@@ -390,7 +400,7 @@ describe('what is remembered of the item', () => {
       findLostTerm(reportOf({ armedTerm: undefined }), null),
     ]).toEqual([{}, {}, {}, {}]);
   });
-  test('a record is lost in exactly the term that was given up', () => {
+  test('the record counts as lost in exactly the term that was given up', () => {
     const watermark = null;
     expect(hasLostRecord({ armedTerm: t(4), relinquished: { term: t(4), watermark } })).toBe(true);
     expect(hasLostRecord({ armedTerm: t(4), relinquished: { term: t(3), watermark } })).toBe(false);

@@ -13,7 +13,7 @@ import {
 } from './table-identity.ts';
 import { steadyMs } from './time.ts';
 
-const plain: TableFacts = { id: 'table-a', restored: null };
+const original: TableFacts = { id: 'table-a', restored: null };
 const copy: TableFacts = {
   id: 'table-b',
   restored: { from: 'arn:aws:dynamodb:us-east-1:1:table/baton', atMs: 0 },
@@ -31,99 +31,106 @@ const nodes = [
   { id: birch, name: 'birch' },
   { id: cedar, name: 'cedar' },
 ];
-const on = (node: typeof amber, id?: string, of: Partial<PlacedReport> = {}): PlacedReport =>
+const reportOn = (node: typeof amber, id?: string, of: Partial<PlacedReport> = {}): PlacedReport =>
   reportOf({
     node,
     armedTerm: undefined,
     ...(id === undefined ? {} : { rest: { table: id, term: 1 } }),
     ...of,
   });
-const all = (id?: string): Record<string, PlacedReport | undefined> => ({
-  [amber]: on(amber, id),
-  [birch]: on(birch, id),
-  [cedar]: on(cedar, id),
+const allReportsOn = (id?: string): Record<string, PlacedReport | undefined> => ({
+  [amber]: reportOn(amber, id),
+  [birch]: reportOn(birch, id),
+  [cedar]: reportOn(cedar, id),
 });
-const notHere = (of: Partial<TableStatus> = {}): ReturnType<typeof checkTableIdentity> =>
+const findProblem = (of: Partial<TableStatus> = {}): ReturnType<typeof checkTableIdentity> =>
   checkTableIdentity({
     validator: v,
     nodes,
     table: copy,
     adoption: adoption(),
-    reports: all(copy.id),
+    reports: allReportsOn(copy.id),
     lease: leaseOf(),
     relinquishes: true,
     ...of,
   });
-const why = (of: Partial<TableStatus> = {}): string | null => notHere(of)?.sentence ?? null;
+const findReason = (of: Partial<TableStatus> = {}): string | null =>
+  findProblem(of)?.sentence ?? null;
 
 describe('a table that was never restored', () => {
-  const here = { table: plain, adoption: undefined };
-  test('is that of guards which name none, and of nodes that never reported', () => {
-    expect(why({ ...here, reports: all() })).toBe(null);
-    expect(why({ ...here, reports: all(plain.id), relinquishes: false })).toBe(null);
-    expect(why({ ...here, reports: {} })).toBe(null);
+  const here = { table: original, adoption: undefined };
+  test('is assumed for guards that name no table and nodes that never reported', () => {
+    expect(findReason({ ...here, reports: allReportsOn() })).toBe(null);
+    expect(findReason({ ...here, reports: allReportsOn(original.id), relinquishes: false })).toBe(
+      null,
+    );
+    expect(findReason({ ...here, reports: {} })).toBe(null);
   });
-  test('releases nobody while a guard names another one', () => {
-    expect(why({ ...here, reports: { ...all(), [cedar]: on(cedar, 'table-z') } })).toBe(
+  test('releases no key while a guard names another table', () => {
+    expect(
+      findReason({ ...here, reports: { ...allReportsOn(), [cedar]: reportOn(cedar, 'table-z') } }),
+    ).toBe(
       `cedar (${cedar}) is not known to rest on this table: its guard rests on another table, and may sign by the leases there.`,
     );
   });
 });
 
-describe('a restored table releases', () => {
-  test('nobody before it was adopted for this validator; what a copy says of that is void', () => {
-    const sentence = 'The table was restored from a copy, and nobody has adopted it for hub-1.';
-    expect(why({ adoption: undefined })).toBe(sentence);
-    expect(why({ adoption: adoption({ table: plain.id }) })).toBe(sentence);
-    expect(why({ adoption: adoption({ validators: [] }) })).toBe(sentence);
-    expect(why()).toBe(null);
+describe('a restored table', () => {
+  test('releases no key until it is adopted for this validator, and a copied adoption is void', () => {
+    const message = 'The table was restored from a copy, and nobody has adopted it for hub-1.';
+    expect(findReason({ adoption: undefined })).toBe(message);
+    expect(findReason({ adoption: adoption({ table: original.id }) })).toBe(message);
+    expect(findReason({ adoption: adoption({ validators: [] }) })).toBe(message);
+    expect(findReason()).toBe(null);
   });
   test.each<[string, PlacedReport | undefined, string]>([
     ['never reported', undefined, 'its guard has never reported into it'],
-    ['names none', on(birch), 'its guard does not say which table it rests on'],
+    ['names none', reportOn(birch), 'its guard does not say which table it rests on'],
     [
       'names the table before',
-      on(birch, plain.id),
+      reportOn(birch, original.id),
       'its guard rests on another table, and may sign by the leases there',
     ],
-  ])('nobody while a node %s', (_, report, told) => {
-    const reports = { ...all(copy.id), [birch]: report };
-    expect(why({ reports })).toBe(`birch (${birch}) is not known to rest on this table: ${told}.`);
+  ])('releases no key while a node %s', (_, report, reason) => {
+    const reports = { ...allReportsOn(copy.id), [birch]: report };
+    expect(findReason({ reports })).toBe(
+      `birch (${birch}) is not known to rest on this table: ${reason}.`,
+    );
     const without = [
       { validator: v, node: birch, statement: 'It was terminated.', by: 'me', atMs: 1 },
     ];
-    expect(why({ reports, adoption: adoption({ without }) })).toBe(null);
+    expect(findReason({ reports, adoption: adoption({ without }) })).toBe(null);
     for (const other of [{ node: cedar }, { validator: 'hub-2' as typeof v }]) {
       expect(
-        why({
+        findReason({
           reports,
           adoption: adoption({ without: without.map((one) => ({ ...one, ...other })) }),
         }),
       ).not.toBe(null);
     }
   });
-  test('instead of the recorded active too: only one that gives up its term here need not name the table', () => {
+  test('exempts only a holder that relinquishes its term in this table from naming it', () => {
     const where = (report: PlacedReport | undefined, relinquishes: boolean) =>
-      why({ reports: { ...all(copy.id), [amber]: report }, relinquishes });
-    expect(where(on(amber), true)).toBe(null);
-    for (const told of [
-      where(on(amber), false),
+      findReason({ reports: { ...allReportsOn(copy.id), [amber]: report }, relinquishes });
+    expect(where(reportOn(amber), true)).toBe(null);
+    for (const report of [
+      where(reportOn(amber), false),
       where(undefined, true),
-      where(on(amber, plain.id), true),
+      where(reportOn(amber, original.id), true),
     ]) {
-      expect(told).toContain(`amber (${amber}) is not known to rest on this table`);
+      expect(report).toContain(`amber (${amber}) is not known to rest on this table`);
     }
   });
 });
 
-describe('a lease that was put back from a copy releases nobody', () => {
+describe('a lease that was restored from a backup', () => {
   const put = (of: Partial<PlacedReport>, node = birch): ReturnType<typeof checkTableIdentity> =>
-    notHere({
-      table: plain,
-      reports: { ...all(plain.id), [node]: on(node, plain.id, of) },
+    findProblem({
+      table: original,
+      reports: { ...allReportsOn(original.id), [node]: reportOn(node, original.id, of) },
       lease: leaseOf({ term: t(1) }),
     });
-  test('while a node holds a term that it does not know', () => {
+  test('releases no key while a node holds a term that the lease does not know', () => {
     expect(put({ armedTerm: t(2) })).toEqual({
       sentence: `birch (${birch}) held term 2, of which this lease knows nothing: the lease was put back from a copy.`,
       next: 'sudo systemctl restart baton-guard@hub-1   (on birch: its guard then gives that term up)',
@@ -131,33 +138,35 @@ describe('a lease that was put back from a copy releases nobody', () => {
     expect(put({ armedTerm: t(1) })).toBe(null);
     expect(put({ armedTerm: t(2), relinquished: { term: t(2), watermark: null } })).toBe(null);
   });
-  test('but for the recorded active, which is fenced before anybody is released', () => {
+  test('exempts the holder, which is fenced before any release', () => {
     expect(put({ armedTerm: t(2) }, amber)).toBe(null);
   });
-  test('and the next term is above all that were seen, but for what nobody can have seen', () => {
+  test('gets a next term above all reported terms, except impossibly high ones', () => {
     const seen = [
-      on(amber, 'a', { floor: 3 }),
+      reportOn(amber, 'a', { floor: 3 }),
       undefined,
-      on(birch, 'a', { rest: { table: 'a', term: 7 } }),
+      reportOn(birch, 'a', { rest: { table: 'a', term: 7 } }),
     ];
     expect(computeNextTerm(leaseOf(), seen)).toBe(8);
     expect(computeNextTerm(leaseOf({ term: t(9) }), seen)).toBe(10);
-    expect(computeNextTerm(leaseOf(), [on(amber, 'a', { armedTerm: t(4) })])).toBe(5);
+    expect(computeNextTerm(leaseOf(), [reportOn(amber, 'a', { armedTerm: t(4) })])).toBe(5);
     expect(
       computeNextTerm(leaseOf(), [
-        on(amber, 'a', { armedTerm: t(4), relinquished: { term: t(5), watermark: null } }),
+        reportOn(amber, 'a', { armedTerm: t(4), relinquished: { term: t(5), watermark: null } }),
       ]),
     ).toBe(6);
-    expect(computeNextTerm(leaseOf(), [on(amber, 'a', { floor: 1_000_001 })])).toBe(1_000_002);
-    expect(computeNextTerm(leaseOf(), [on(amber, 'a', { floor: 1_000_002 })])).toBe(2);
+    expect(computeNextTerm(leaseOf(), [reportOn(amber, 'a', { floor: 1_000_001 })])).toBe(
+      1_000_002,
+    );
+    expect(computeNextTerm(leaseOf(), [reportOn(amber, 'a', { floor: 1_000_002 })])).toBe(2);
   });
 });
 
-describe('a report that has fallen', () => {
+describe("a report's sequence", () => {
   const [me, sent] = ['a'.repeat(32), steadyMs(0)];
   const seen = onReportRead(createWriterState(me), reportOf({ sequence: 7 }), sent);
   test.each([reportOf({ sequence: 6 }), undefined])(
-    'is that of a copy, for a guard that still waits too',
+    'that has decreased means a restore, even for a guard that is waiting to take over',
     (found) => {
       expect(onRefused(seen, found, sent)).toMatchObject({
         mode: 'displaced',
@@ -165,7 +174,7 @@ describe('a report that has fallen', () => {
       });
     },
   );
-  test('and one that rises is that of another guard', () => {
+  test('that has increased means another guard', () => {
     expect(onRefused(seen, reportOf({ sequence: 8 }), sent)).toMatchObject({
       mode: 'new',
       tableRolledBack: false,
@@ -177,16 +186,16 @@ describe('a report that has fallen', () => {
   });
 });
 
-test('time proves nothing of a guard that does not read this table, or when nobody can tell', () => {
-  expect(checkLapseAllowed(on(amber), plain)).toBe(null);
-  expect(checkLapseAllowed(on(amber, copy.id), copy)).toBe(null);
-  for (const report of [undefined, on(amber), on(amber, plain.id)]) {
+test('a lapse proves nothing if the guard reads another table, or the table is unknown', () => {
+  expect(checkLapseAllowed(reportOn(amber), original)).toBe(null);
+  expect(checkLapseAllowed(reportOn(amber, copy.id), copy)).toBe(null);
+  for (const report of [undefined, reportOn(amber), reportOn(amber, original.id)]) {
     expect(checkLapseAllowed(report, copy)).toContain('restored or replaced');
   }
-  expect(checkLapseAllowed(on(amber), null)).toContain('does not tell');
+  expect(checkLapseAllowed(reportOn(amber), null)).toContain('does not tell');
 });
 
-describe('a guard that starts gives up', () => {
+describe('a starting guard gives up', () => {
   const of = (more: Partial<Parameters<typeof findAbandonedTerm>[0]>): number =>
     findAbandonedTerm({
       node: amber,
@@ -196,18 +205,18 @@ describe('a guard that starts gives up', () => {
       lease: leaseOf(),
       ...more,
     });
-  test('nothing where it rested before', () => {
+  test('nothing in the table that it used before', () => {
     expect(of({})).toBe(0);
     expect(of({ lease: undefined, highestTermSeen: 9 })).toBe(0);
   });
-  test('all that it was given in another table', () => {
+  test('every term that it was given, after a move from another table', () => {
     expect(of({ moved: true })).toBe(1);
     expect(of({ moved: true, lease: leaseOf({ term: t(4) }) })).toBe(4);
     expect(of({ moved: true, lease: leaseOf({ term: t(4), holder: birch }) })).toBe(1);
     expect(of({ moved: true, report: undefined, lease: leaseOf({ holder: birch }) })).toBe(0);
     expect(of({ moved: true, report: undefined, lease: undefined })).toBe(0);
   });
-  test('all that it was given, when the lease is older than a term that it has seen', () => {
+  test('every term that it was given, if the lease is older than a term that it has seen', () => {
     expect(of({ highestTermSeen: 2, report: reportOf({ armedTerm: t(2) }) })).toBe(2);
   });
 });

@@ -1,6 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { holdsRows, type Row } from '../../test/support/schema.ts';
-import { askArithmetic, timingArithmetic, checkAsk, checkTiming } from '../config/check-timing.ts';
+import {
+  explainAskTiming,
+  explainTiming,
+  checkAskTiming,
+  checkTiming,
+} from '../config/check-timing.ts';
 import { BatonError } from '../errors.ts';
 import { durationMs } from './time.ts';
 import { lapseMs, timing, usablePromiseMs, type Timing } from './timing.ts';
@@ -14,7 +19,7 @@ const refusal = (of: Partial<Timing>): unknown => {
   }
 };
 
-test('the defaults', () => {
+test('has the documented defaults', () => {
   expect(defaults()).toStrictEqual({
     probeMs: 5_000,
     pollMs: 3_000,
@@ -37,7 +42,7 @@ test('the defaults', () => {
 });
 
 describe('limits', () => {
-  const most = {
+  const maxima = {
     probeMs: 60_000,
     pollMs: 60_000,
     movingPollMs: 60_000,
@@ -55,18 +60,18 @@ describe('limits', () => {
     coolDownMs: 86_400_000,
   };
   holdsRows(timing, () => ({}), [
-    ...Object.entries(most).map(([field, max]): Row => [field, [1, max], [0, max + 1, 1.5]]),
+    ...Object.entries(maxima).map(([field, max]): Row => [field, [1, max], [0, max + 1, 1.5]]),
     ['drift', [0, 0.2], [-0.01, 0.21]],
     ['quietWaitMs', [0, 3_600_000], [-1, 3_600_001, 1.5]],
   ]);
-  test('a field too many is refused', () => {
+  test('an unknown field is refused', () => {
     expect(timing.safeParse({ lease: 1 }).success).toBe(false);
   });
 });
 
-describe('the guard’s duty', () => {
+describe('checkTiming', () => {
   test('the defaults are safe', () => {
-    expect(timingArithmetic(defaults())).toStrictEqual({
+    expect(explainTiming(defaults())).toStrictEqual({
       usedMs: 10_000,
       safe: true,
       sentence:
@@ -85,7 +90,7 @@ describe('the guard’s duty', () => {
     });
     expect(refusal({ leaseMs: durationMs(10_001) })).toMatchObject({ leaseMs: 10_001 });
   });
-  test('the moving poll is at most the poll', () => {
+  test('movingPollMs is at most pollMs', () => {
     expect(refusal({ movingPollMs: durationMs(3_001) })).toStrictEqual({
       code: 'TimingUnsafe',
       field: 'timing.movingPollMs',
@@ -101,8 +106,8 @@ describe('the guard’s duty', () => {
 });
 
 describe('policy ask', () => {
-  const of = (more: Partial<Timing> = {}): Timing => ({ ...defaults(), ...more });
-  test('a promise is good for less than it says', () => {
+  const of = (overrides: Partial<Timing> = {}): Timing => ({ ...defaults(), ...overrides });
+  test('the usable time of a promise is shorter than the promise', () => {
     expect(usablePromiseMs(durationMs(15_000), of())).toBe(8_571);
     expect(usablePromiseMs(durationMs(5_000), of())).toBe(0);
     expect(
@@ -112,22 +117,22 @@ describe('policy ask', () => {
       ),
     ).toBe(2);
   });
-  test('the defaults leave time to ask', () => {
-    expect(askArithmetic(of())).toEqual({
+  test('the defaults leave time to request promises', () => {
+    expect(explainAskTiming(of())).toEqual({
       safe: true,
       sentence:
         'poll 3000 + 2 × read timeout 2000 = 7000 ms; lease − stop − margin = 10000 ms; a promise of 15000 ms is good for 8571 ms: both are longer',
     });
-    expect(checkAsk(of())).toEqual(of());
+    expect(checkAskTiming(of())).toEqual(of());
   });
   test.each<Partial<Timing>>([
     { leaseMs: durationMs(12_000) },
     { promiseMs: durationMs(13_264) },
     { pollMs: durationMs(4_571) },
-  ])('what leaves none is refused: %o', (more) => {
-    expect(askArithmetic(of(more)).safe).toBe(false);
-    expect(askArithmetic(of(more)).sentence).toContain('both must be longer');
-    expect(() => checkAsk(of(more))).toThrow(
+  ])('timing that leaves no time is refused: %o', (overrides) => {
+    expect(explainAskTiming(of(overrides)).safe).toBe(false);
+    expect(explainAskTiming(of(overrides)).sentence).toContain('both must be longer');
+    expect(() => checkAskTiming(of(overrides))).toThrow(
       expect.objectContaining({
         code: 'TimingUnsafe',
         field: 'timing.promiseMs',
@@ -139,8 +144,8 @@ describe('policy ask', () => {
     );
   });
   test('one millisecond more is enough', () => {
-    expect(askArithmetic(of({ leaseMs: durationMs(12_001) })).safe).toBe(true);
-    expect(askArithmetic(of({ promiseMs: durationMs(13_265) })).safe).toBe(true);
-    expect(askArithmetic(of({ pollMs: durationMs(4_570) })).safe).toBe(true);
+    expect(explainAskTiming(of({ leaseMs: durationMs(12_001) })).safe).toBe(true);
+    expect(explainAskTiming(of({ promiseMs: durationMs(13_265) })).safe).toBe(true);
+    expect(explainAskTiming(of({ pollMs: durationMs(4_570) })).safe).toBe(true);
   });
 });

@@ -12,7 +12,7 @@ describe('a ceiling counts', () => {
     expect(getPromisedSource({ ...report, floor: 3 }, fencing)).toBe(40);
     expect(getPromisedSource(report, fencing)).toBeUndefined();
   });
-  test('only from the recorded active, for the term of its release', () => {
+  test('only from the holder, for the term of its release', () => {
     expect(getPromisedSource(undefined, fenced)).toBeUndefined();
     expect(getPromisedSource({ node: 'amber', floor: 2 }, fenced)).toBeUndefined();
     expect(getPromisedSource({ ...report, node: 'birch' }, fenced)).toBeUndefined();
@@ -20,8 +20,8 @@ describe('a ceiling counts', () => {
   });
 });
 
-describe('the floor under a promised source', () => {
-  const mark = (slot: number, source: number, target: number): Watermark => ({
+describe('the starting watermark under a ceiling', () => {
+  const ethereumWatermark = (slot: number, source: number, target: number): Watermark => ({
     kind: 'eip3076',
     slot,
     source,
@@ -32,7 +32,7 @@ describe('the floor under a promised source', () => {
     evidence: {},
     head: 800,
     margin: 2,
-    before: mark(160, 20, 21),
+    before: ethereumWatermark(160, 20, 21),
   } as const;
 
   test.each([
@@ -42,26 +42,28 @@ describe('the floor under a promised source', () => {
     [40, 40],
     [101, 100],
   ])('of %s has the source %i, and the slot and target of the head', (promised, source) => {
-    expect(computeStartingWatermark({ ...crash, promised })).toEqual(mark(802, source, 101));
-  });
-  test('needs no floor before', () => {
-    expect(computeStartingWatermark({ ...crash, before: null, promised: 40 })).toEqual(
-      mark(802, 40, 101),
+    expect(computeStartingWatermark({ ...crash, promised })).toEqual(
+      ethereumWatermark(802, source, 101),
     );
   });
-  test('never lies below an exact record', () => {
-    const evidence = { watermark: mark(790, 50, 99) };
+  test('needs no previous watermark', () => {
+    expect(computeStartingWatermark({ ...crash, before: null, promised: 40 })).toEqual(
+      ethereumWatermark(802, 40, 101),
+    );
+  });
+  test('is never below an exact record', () => {
+    const evidence = { watermark: ethereumWatermark(790, 50, 99) };
     expect(computeStartingWatermark({ ...crash, evidence, promised: 40 })).toEqual(
       evidence.watermark,
     );
   });
-  test('means nothing on another chain', () => {
-    const floor = computeStartingWatermark({
+  test('ignores the ceiling on other chains', () => {
+    const startingWatermark = computeStartingWatermark({
       ...crash,
       duty: { kind: 'slot' },
       before: null,
       promised: 40,
     });
-    expect(floor).toEqual({ kind: 'slot', slot: 802 });
+    expect(startingWatermark).toEqual({ kind: 'slot', slot: 802 });
   });
 });

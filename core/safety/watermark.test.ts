@@ -46,7 +46,7 @@ test('watermarks of two kinds have no order', () => {
   );
 });
 
-test('compare is a total order, as that of the digits written in a row', () => {
+test('the order is total and lexicographic', () => {
   const digits = fc.tuple(fc.nat(3), fc.nat(3), fc.nat(3));
   fc.assert(
     fc.property(digits, digits, (a, b) => {
@@ -57,7 +57,7 @@ test('compare is a total order, as that of the digits written in a row', () => {
   );
 });
 
-test('two marks are the same in every part, and of one kind', () => {
+test('two watermarks are the same only if their kind and every part match', () => {
   expect([isSameMark(at(5, 0, 1), at(5, 0, 1)), isSameMark(slot(5), slot(5))]).toEqual([
     true,
     true,
@@ -67,15 +67,15 @@ test('two marks are the same in every part, and of one kind', () => {
   }
 });
 
-test('just below a duty lies the step before it, where there is one', () => {
+test('the watermark below a duty is the previous step, if there is one', () => {
   expect(getWatermarkBelow(at(5, 1, 2))).toEqual(at(5, 1, 1));
   expect(getWatermarkBelow(at(5, 1, 1))).toEqual(at(5, 1, 0));
   expect([getWatermarkBelow(at(5, 1, 0)), getWatermarkBelow(slot(5))]).toEqual([null, null]);
 });
 
-test('highest never falls', () => {
-  const mark = slot(3);
-  expect(maxWatermark(mark, slot(3))).toBe(mark);
+test('maxWatermark is never below either argument', () => {
+  const low = slot(3);
+  expect(maxWatermark(low, slot(3))).toBe(low);
   expect(maxWatermark(at(5, 0, 1), at(4, 3, 3))).toEqual(at(5, 0, 1));
   expect(maxWatermark(at(4, 3, 3), at(5, 0, 1))).toEqual(at(5, 0, 1));
   expect(maxWatermark(null, slot(3))).toEqual(slot(3));
@@ -83,7 +83,7 @@ test('highest never falls', () => {
   expect(maxWatermark(null, null)).toBe(null);
 });
 
-describe('the floor of the next holder', () => {
+describe('the last duty that a fenced node may have signed', () => {
   test('is exact when the proof carries it', () => {
     expect(
       findLastPossibleDuty({
@@ -94,7 +94,7 @@ describe('the floor of the next holder', () => {
       }),
     ).toEqual(at(7, 1, 2));
   });
-  test('is the head and a margin, at its last round and step, when it does not', () => {
+  test('is otherwise the head plus a margin, at the last round and step', () => {
     expect(findLastPossibleDuty({ duty: consensus, evidence: {}, head: 9, margin: 2 })).toEqual(
       at(11, 2_147_483_647, 3),
     );
@@ -152,11 +152,11 @@ describe('the floor of the next holder', () => {
       expect(after(head, heights)).toEqual(slot(slotReached));
       expect(after(head, heights, consensus)).toEqual(at(slotReached, 2_147_483_647, 3));
     });
-    test('too far ahead of them is unknown: it is neither left out nor followed', () => {
+    test('a node that is too far ahead makes it unknown, and is neither ignored nor followed', () => {
       expect(after(100, [106])).toBe(null);
       expect(after(100, [null, Number.MAX_SAFE_INTEGER])).toBe(null);
     });
-    test('no head is no head, whatever nodes say', () => {
+    test("the nodes' heights do not replace a missing head", () => {
       expect(after(null, [103])).toBe(null);
     });
     test('an exact last duty needs neither', () => {
@@ -169,7 +169,7 @@ describe('the floor of the next holder', () => {
       } as const;
       expect(findLastPossibleDuty(exact)).toEqual(slot(7));
     });
-    test('the floor is above everything that any honest node has seen, or there is none', () => {
+    test('the estimate is above everything that a correct node has seen, or unknown', () => {
       const height = fc.nat({ max: 1_000 });
       fc.assert(
         fc.property(
@@ -179,15 +179,16 @@ describe('the floor of the next holder', () => {
           fc.nat({ max: 50 }),
           fc.integer({ min: 1, max: 50 }),
           (head, one, other, maxLag, margin) => {
-            const floor = findLastPossibleDuty({
+            const startingWatermark = findLastPossibleDuty({
               duty: slots,
               evidence: {},
               head,
               margin,
               nodes: { heights: [one, other], maxLag },
             });
-            expect(floor === null).toBe(Math.max(one, other) > head + maxLag);
-            if (floor) expect(heightOf(floor)).toBe(Math.max(head, one, other) + margin);
+            expect(startingWatermark === null).toBe(Math.max(one, other) > head + maxLag);
+            if (startingWatermark)
+              expect(heightOf(startingWatermark)).toBe(Math.max(head, one, other) + margin);
           },
         ),
       );
@@ -195,7 +196,7 @@ describe('the floor of the next holder', () => {
   });
 });
 
-describe('one duty', () => {
+describe('checkDuty', () => {
   const duty = (height: number, round: number, step: number, content = 'a'): LastDuty => ({
     watermark: at(height, round, step),
     content,
@@ -232,10 +233,10 @@ describe('one duty', () => {
       'repeat',
     ],
     ['the first ever is signed', null, null, duty(1, 0, 1), 'sign'],
-  ] as const)('%s', (_, last, floor, next, expected) => {
-    expect(checkDuty({ last, startingWatermark: floor, duty: next })).toBe(expected);
+  ] as const)('%s', (_, last, startingWatermark, next, expected) => {
+    expect(checkDuty({ last, startingWatermark, duty: next })).toBe(expected);
   });
-  test('no two contents are ever signed for one watermark', () => {
+  test('two different contents are never signed for one watermark', () => {
     const duties = fc.array(
       fc.record({
         h: fc.integer({ min: 1, max: 3 }),
@@ -263,19 +264,19 @@ describe('one duty', () => {
   });
 });
 
-test('a mark counts heights or slots, by the chain', () => {
+test('getHeight returns the height or the slot, depending on the kind', () => {
   expect([heightOf(at(7, 1, 2)), heightOf(slot(9))]).toEqual([7, 9]);
 });
 
-describe('the floor of a new term', () => {
+describe('the starting watermark of a new term', () => {
   const of = { duty: consensus, evidence: {}, head: 9, margin: 2 } as const;
-  test('is what may have been signed', () => {
+  test('covers what may have been signed', () => {
     expect(computeStartingWatermark({ ...of, before: null })).toEqual(at(11, 2_147_483_647, 3));
     expect(computeStartingWatermark({ ...of, before: at(3, 0, 1) })).toEqual(
       at(11, 2_147_483_647, 3),
     );
   });
-  test('never falls below the one before', () => {
+  test('never falls below the previous one', () => {
     expect(computeStartingWatermark({ ...of, before: at(12, 0, 1) })).toEqual(at(12, 0, 1));
     expect(
       computeStartingWatermark({
@@ -285,7 +286,7 @@ describe('the floor of a new term', () => {
       }),
     ).toEqual(at(12, 0, 1));
   });
-  test('is unknown when nobody knows what was signed, whatever the one before', () => {
+  test('is unknown if the last duty is unknown, whatever the previous one was', () => {
     expect(computeStartingWatermark({ ...of, head: null, before: at(12, 0, 1) })).toBe(null);
   });
   test('does not compare heights with slots', () => {
@@ -300,12 +301,12 @@ test.each<[Watermark, string, string]>([
     'consensus-12-1-2',
   ],
   [{ kind: 'slot', slot: 98 }, 'slot 98', 'slot-98'],
-])('a duty in words, and as one', (mark, words, word) => {
-  expect([dutyOf(mark), encodeWatermark(mark)]).toEqual([words, word]);
+])('formats and encodes a watermark', (value, text, encoded) => {
+  expect([dutyOf(value), encodeWatermark(value)]).toEqual([text, encoded]);
 });
 
-describe('the exact duty of a proof', () => {
-  test('is what it says when nothing shows that the disk is old', () => {
+describe('the exact last duty in a proof', () => {
+  test('is accepted if nothing shows that the disk is stale', () => {
     expect(validateLastDuty({ lastDuty: at(7, 1, 2), before: null, signedAbove: false })).toEqual(
       at(7, 1, 2),
     );
@@ -324,10 +325,10 @@ describe('the exact duty of a proof', () => {
     ['nobody can tell what the chain shows', null, null],
     ['it lies below the floor of its own term', at(7, 1, 3), false],
     ['the floor is of another kind', slot(3), false],
-  ])('is none when %s', (_, before, signedAbove) => {
+  ])('is discarded if %s', (_, before, signedAbove) => {
     expect(validateLastDuty({ lastDuty: at(7, 1, 2), before, signedAbove })).toBe(undefined);
   });
-  test('ends where a signature above would contradict it', () => {
+  test('covers the chain up to the height above which a signature would contradict it', () => {
     expect([
       getLastCoveredHeight(at(7, 0, 1), consensus),
       getLastCoveredHeight(at(7, 0, 2), consensus),
@@ -337,25 +338,25 @@ describe('the exact duty of a proof', () => {
   });
 });
 
-describe('Ethereum: slot, source and target are apart', () => {
+describe('Ethereum: slot, source and target are compared separately', () => {
   const eth: DutyNumbering = { kind: 'eip3076', slotsPerEpoch: 32 };
-  const mark = (slot: number, source: number, target: number): Watermark => ({
+  const ethereumWatermark = (slot: number, source: number, target: number): Watermark => ({
     kind: 'eip3076',
     slot,
     source,
     target,
   });
-  test('one covers another when no part of it is lower', () => {
-    expect(covers(mark(5, 3, 4), mark(5, 3, 4))).toBe(true);
-    expect(covers(mark(6, 3, 4), mark(5, 3, 4))).toBe(true);
-    expect(covers(mark(9, 3, 3), mark(5, 3, 4))).toBe(false);
-    expect(covers(mark(9, 2, 9), mark(5, 3, 4))).toBe(false);
-    expect(covers(mark(4, 9, 9), mark(5, 3, 4))).toBe(false);
-    expect(() => covers(mark(1, 1, 1), slot(1))).toThrow(
+  test('one watermark covers another if no part of it is lower', () => {
+    expect(covers(ethereumWatermark(5, 3, 4), ethereumWatermark(5, 3, 4))).toBe(true);
+    expect(covers(ethereumWatermark(6, 3, 4), ethereumWatermark(5, 3, 4))).toBe(true);
+    expect(covers(ethereumWatermark(9, 3, 3), ethereumWatermark(5, 3, 4))).toBe(false);
+    expect(covers(ethereumWatermark(9, 2, 9), ethereumWatermark(5, 3, 4))).toBe(false);
+    expect(covers(ethereumWatermark(4, 9, 9), ethereumWatermark(5, 3, 4))).toBe(false);
+    expect(() => covers(ethereumWatermark(1, 1, 1), slot(1))).toThrow(
       new RangeError('a eip3076 watermark cannot be compared with a slot one'),
     );
   });
-  test('the others cover what is not above them', () => {
+  test('the other kinds cover what is not above them', () => {
     expect([
       covers(at(5, 0, 2), at(5, 0, 2)),
       covers(at(5, 0, 1), at(5, 0, 2)),
@@ -363,38 +364,46 @@ describe('Ethereum: slot, source and target are apart', () => {
     ]).toEqual([true, false, true]);
     expect([covers(slot(5), slot(5)), covers(slot(4), slot(5))]).toEqual([true, false]);
   });
-  test('they have no order', () => {
-    expect(() => compareWatermarks(mark(1, 1, 1), mark(1, 1, 1))).toThrow(
+  test('these watermarks have no total order', () => {
+    expect(() => compareWatermarks(ethereumWatermark(1, 1, 1), ethereumWatermark(1, 1, 1))).toThrow(
       new RangeError('two eip3076 watermarks have no order'),
     );
   });
-  test('the highest of two is that of each part', () => {
-    expect(maxWatermark(mark(5, 3, 4), mark(9, 1, 2))).toEqual(mark(9, 3, 4));
-    expect(maxWatermark(mark(5, 1, 4), mark(4, 3, 2))).toEqual(mark(5, 3, 4));
-    expect(maxWatermark(mark(5, 3, 2), mark(4, 1, 4))).toEqual(mark(5, 3, 4));
-    expect(maxWatermark(mark(5, 3, 4), mark(5, 3, 4))).toEqual(mark(5, 3, 4));
-    expect(() => maxWatermark(mark(5, 3, 4), slot(1))).toThrow(RangeError);
+  test('the maximum is taken for each part', () => {
+    expect(maxWatermark(ethereumWatermark(5, 3, 4), ethereumWatermark(9, 1, 2))).toEqual(
+      ethereumWatermark(9, 3, 4),
+    );
+    expect(maxWatermark(ethereumWatermark(5, 1, 4), ethereumWatermark(4, 3, 2))).toEqual(
+      ethereumWatermark(5, 3, 4),
+    );
+    expect(maxWatermark(ethereumWatermark(5, 3, 2), ethereumWatermark(4, 1, 4))).toEqual(
+      ethereumWatermark(5, 3, 4),
+    );
+    expect(maxWatermark(ethereumWatermark(5, 3, 4), ethereumWatermark(5, 3, 4))).toEqual(
+      ethereumWatermark(5, 3, 4),
+    );
+    expect(() => maxWatermark(ethereumWatermark(5, 3, 4), slot(1))).toThrow(RangeError);
   });
-  test('from the head: an attestation in a slot is for its epoch, its source an epoch before, and the node may have been an epoch further', () => {
+  test('an estimate from the head allows for a node that was one epoch ahead', () => {
     expect(findLastPossibleDuty({ duty: eth, evidence: {}, head: 61, margin: 2 })).toEqual(
-      mark(63, 1, 2),
+      ethereumWatermark(63, 1, 2),
     );
     expect(findLastPossibleDuty({ duty: eth, evidence: {}, head: 62, margin: 2 })).toEqual(
-      mark(64, 2, 3),
+      ethereumWatermark(64, 2, 3),
     );
     expect(
       findLastPossibleDuty({
         duty: eth,
-        evidence: { watermark: mark(7, 1, 2) },
+        evidence: { watermark: ethereumWatermark(7, 1, 2) },
         head: 62,
         margin: 2,
       }),
-    ).toEqual(mark(7, 1, 2));
+    ).toEqual(ethereumWatermark(7, 1, 2));
     expect(
       findLastPossibleDuty({ duty: eth, evidence: { watermark: slot(7) }, head: 62, margin: 2 }),
-    ).toEqual(mark(64, 2, 3));
+    ).toEqual(ethereumWatermark(64, 2, 3));
   });
-  test('no duty up to that slot lies above the mark, whatever the epochs', () => {
+  test('no duty up to that slot is above the estimate, for any epochs', () => {
     fc.assert(
       fc.property(
         fc.nat(10_000),
@@ -403,35 +412,35 @@ describe('Ethereum: slot, source and target are apart', () => {
         fc.nat(400),
         (head, slotsPerEpoch, signedAt, back) => {
           fc.pre(signedAt <= head + 2);
-          const floor = findLastPossibleDuty({
+          const startingWatermark = findLastPossibleDuty({
             duty: { kind: 'eip3076', slotsPerEpoch },
             evidence: {},
             head,
             margin: 2,
           });
           const target = Math.floor(signedAt / slotsPerEpoch);
-          const signed = mark(signedAt, Math.max(0, target - 1 - back), target);
-          expect(floor !== null && covers(floor, signed)).toBe(true);
+          const signed = ethereumWatermark(signedAt, Math.max(0, target - 1 - back), target);
+          expect(startingWatermark !== null && covers(startingWatermark, signed)).toBe(true);
         },
       ),
     );
   });
-  test('an attestation of its target may land in any slot of that epoch', () => {
-    expect(getLastCoveredHeight(mark(70, 1, 2), eth)).toBe(95);
-    expect(getLastCoveredHeight(mark(99, 1, 2), eth)).toBe(99);
-    expect(getLastCoveredHeight(mark(70, 1, 2), slots)).toBe(70);
+  test('an attestation may land in any slot of its target epoch', () => {
+    expect(getLastCoveredHeight(ethereumWatermark(70, 1, 2), eth)).toBe(95);
+    expect(getLastCoveredHeight(ethereumWatermark(99, 1, 2), eth)).toBe(99);
+    expect(getLastCoveredHeight(ethereumWatermark(70, 1, 2), slots)).toBe(70);
     expect(getLastCoveredHeight(slot(70), eth)).toBe(70);
   });
-  test('in words, as one word, and by its slot', () => {
-    expect(dutyOf(mark(70, 1, 2))).toBe('slot 70, source 1, target 2');
-    expect(encodeWatermark(mark(70, 1, 2))).toBe('eip3076-70-1-2');
-    expect(heightOf(mark(70, 1, 2))).toBe(70);
+  test('is formatted, encoded and reduced to its slot', () => {
+    expect(dutyOf(ethereumWatermark(70, 1, 2))).toBe('slot 70, source 1, target 2');
+    expect(encodeWatermark(ethereumWatermark(70, 1, 2))).toBe('eip3076-70-1-2');
+    expect(heightOf(ethereumWatermark(70, 1, 2))).toBe(70);
   });
-  test('a mark below the floor of its own term in any part is none', () => {
+  test("a last duty with any part below its term's starting watermark is discarded", () => {
     const of = (before: Watermark) =>
-      validateLastDuty({ lastDuty: mark(70, 1, 2), before, signedAbove: false });
-    expect(of(mark(60, 1, 2))).toEqual(mark(70, 1, 2));
-    expect(of(mark(60, 1, 3))).toBe(undefined);
-    expect(of(mark(60, 2, 2))).toBe(undefined);
+      validateLastDuty({ lastDuty: ethereumWatermark(70, 1, 2), before, signedAbove: false });
+    expect(of(ethereumWatermark(60, 1, 2))).toEqual(ethereumWatermark(70, 1, 2));
+    expect(of(ethereumWatermark(60, 1, 3))).toBe(undefined);
+    expect(of(ethereumWatermark(60, 2, 2))).toBe(undefined);
   });
 });

@@ -24,11 +24,11 @@ const section = (text: string) => ({
   text: { type: 'mrkdwn', text, verbatim: true },
 });
 const plain = (text: string) => ({ type: 'plain_text', text, emoji: false });
-const said = {
+const planSection = {
   type: 'section',
   text: plain('Fence amber, then let birch sign for hub-1. Reason: it &lt;died&gt;.'),
 };
-const about = {
+const footer = {
   type: 'context',
   elements: [
     {
@@ -39,7 +39,7 @@ const about = {
   ],
 };
 const value = `${'a'.repeat(32)}.${'f'.repeat(64)}`;
-const confirmed = (word: string) => ({
+const confirmDialog = (word: string) => ({
   title: plain(`${word} hub-1?`),
   text: plain(
     'Plan ffffffffffff. Fence amber, then let birch sign for hub-1. Reason: it &lt;died&gt;.',
@@ -52,7 +52,7 @@ const denial = {
   action_id: 'baton_deny',
   style: 'danger',
   text: plain('Deny'),
-  confirm: confirmed('Deny'),
+  confirm: confirmDialog('Deny'),
   value,
 };
 const buttons = {
@@ -63,7 +63,7 @@ const buttons = {
       action_id: 'baton_approve',
       style: 'primary',
       text: plain('Approve'),
-      confirm: confirmed('Approve'),
+      confirm: confirmDialog('Approve'),
       value,
     },
     denial,
@@ -79,28 +79,30 @@ const risk = section(
     'First make sure that no other machine has this key.',
 );
 const time = section(`*Until* ${until}, in about 15 min`);
-const typed = section('Or type `baton approve hub-1 --plan ffffffffffff`, or `baton deny hub-1`.');
+const commandsSection = section(
+  'Or type `baton approve hub-1 --plan ffffffffffff`, or `baton deny hub-1`.',
+);
 const accepts = ['stopped', 'attested'] as const;
 
-describe('what waits is told whole', () => {
-  test('with what will happen, what can go wrong, how long there is, and both ways to answer', () => {
+describe('the message for a pending request', () => {
+  test('has the effect, the risk, the time left, and both ways to decide', () => {
     const message = slackMessageOf(waiting({ accepts: [...accepts] }), at());
     expect(message).toEqual({
       text: 'Approve or deny: hub-1',
       blocks: [
         { type: 'header', text: plain('Approve or deny: hub-1') },
-        said,
+        planSection,
         happens,
         evidence,
         risk,
         time,
         buttons,
-        typed,
-        about,
+        commandsSection,
+        footer,
       ],
     });
   });
-  test('with how far it is', () => {
+  test('shows the progress towards the quorum', () => {
     const decisions = [{ by: alex, answer: 'approve' as const, atMs: nowMs }];
     expect(
       slackMessageOf(waiting({ quorum: 2, decisions, accepts: [...accepts] }), at()).blocks.slice(
@@ -112,21 +114,21 @@ describe('what waits is told whole', () => {
       risk,
       time,
       buttons,
-      typed,
+      commandsSection,
       section(`1 of 2 have approved\nApproved by alex, ${then}`),
-      about,
+      footer,
     ]);
     expect(slackMessageOf(waiting({ quorum: 2 }), at()).blocks.slice(2)).toEqual([
       happens,
       risk,
       time,
       buttons,
-      typed,
+      commandsSection,
       section('0 of 2 have approved'),
-      about,
+      footer,
     ]);
   });
-  test('every kind of evidence has its words', () => {
+  test('has a label for every kind of evidence', () => {
     expect(
       JSON.stringify(slackMessageOf(waiting({ accepts: [...evidenceKinds] }), at())),
     ).toContain(
@@ -139,19 +141,19 @@ describe('what waits is told whole', () => {
     [60_000, 'in about 1 min'],
     [59_999, 'in less than a minute'],
     [1, 'in less than a minute'],
-  ])('%i ms before its end it is over %s', (leftMs, words) => {
+  ])('%i ms before the deadline, it expires %s', (leftMs, expected) => {
     expect(
       slackMessageOf(waiting(), at({ nowMs: nowMs + 900_000 - leftMs })).blocks,
-    ).toContainEqual(section(`*Until* ${until}, ${words}`));
+    ).toContainEqual(section(`*Until* ${until}, ${expected}`));
   });
-  test('an attestation is asked for in a dialog', () => {
+  test('requests an attestation through a dialog', () => {
     expect(
       slackMessageOf(waiting({ purpose: 'attestation', accepts: ['attested'], quorum: 2 }), at()),
     ).toEqual({
       text: 'Attestation needed: hub-1',
       blocks: [
         { type: 'header', text: plain('Attestation needed: hub-1') },
-        said,
+        planSection,
         section(
           '*What will happen* Baton takes your statement as proof. The other node then gets the key and signs in a new term. Until then nobody signs.',
         ),
@@ -172,18 +174,18 @@ describe('what waits is told whole', () => {
         },
         section('Or type `baton attest hub-1`, or `baton deny hub-1 --attestation`.'),
         section('0 of 2 have attested'),
-        about,
+        footer,
       ],
     });
   });
-  test('who asked is shown as text', () => {
+  test('shows the requester as plain text', () => {
     expect(
       JSON.stringify(slackMessageOf(waiting({ requester: 'arn/<!channel>' }), at())),
     ).toContain('Asked by &lt;!channel&gt; · plan');
   });
 });
 
-describe('what is over has no button', () => {
+describe('a closed request has no buttons', () => {
   const decided = (answer: 'approve' | 'deny') => [
     { by: alex, answer: 'approve' as const, atMs: nowMs },
     { by: 'slack/T0A/U0A/sam', answer, atMs: nowMs },
@@ -221,10 +223,10 @@ describe('what is over has no button', () => {
     ['Expired', { expiresAtMs: nowMs, quorum: 2 }, [], {}],
     ['Expired', { expiresAtMs: nowMs, quorum: 2 }, [], { over: true }],
     ['Withdrawn', { quorum: 2 }, [], { over: true }],
-  ])('%s', (head, of, lines, shown) => {
+  ])('%s', (header, of, lines, shown) => {
     expect(slackMessageOf(waiting({ ...of, accepts: ['stopped'] }), at(shown))).toEqual({
-      text: `${head}: hub-1`,
-      blocks: [{ type: 'header', text: plain(`${head}: hub-1`) }, said, ...lines, about],
+      text: `${header}: hub-1`,
+      blocks: [{ type: 'header', text: plain(`${header}: hub-1`) }, planSection, ...lines, footer],
     });
   });
   test.each<[boolean, Partial<ApprovalRecord>, Partial<MessageContext>]>([
@@ -239,7 +241,7 @@ describe('what is over has no button', () => {
   });
 });
 
-describe('text from outside', () => {
+describe('untrusted text', () => {
   test.each([
     ['<!channel> & <@U0ALEX>', '&lt;!channel&gt; &amp; &lt;@U0ALEX&gt;'],
     ['&amp;', '&amp;amp;'],
@@ -249,32 +251,32 @@ describe('text from outside', () => {
   ])('%j is %j', (text, shown) => {
     expect(escaped(text, 100)).toBe(shown);
   });
-  test('is cut between letters, never within one', () => {
+  test('is truncated between characters, never within one', () => {
     expect(escaped('abcdef', 6)).toBe('abcde…');
     expect(escaped('abcde', 6)).toBe('abcde');
     expect(escaped('abc&', 6)).toBe('abc…');
     expect(escaped('a😀b', 4)).toBe('a😀…');
     expect(escaped('a😀b', 3)).toBe('a…');
   });
-  test('never opens markup, never makes a line, never is too long', () => {
+  test('never starts markup, adds a line or exceeds the limit', () => {
     fc.assert(
       fc.property(
         fc.string({ unit: 'binary', maxLength: 400 }),
         fc.integer({ min: 1, max: 300 }),
-        (text, longest) => {
-          const shown = escaped(text, longest);
-          expect(shown.length).toBeLessThanOrEqual(longest);
+        (text, maxLength) => {
+          const shown = escaped(text, maxLength);
+          expect(shown.length).toBeLessThanOrEqual(maxLength);
           expect(shown.replaceAll(/&(?:amp|lt|gt);/g, '')).not.toMatch(/[&<>\n\r\u2028\u2029]/);
         },
       ),
     );
   });
-  test('a moment is of the second that it is in', () => {
+  test('a timestamp is rounded down to the second', () => {
     expect(momentOf(nowMs + 900_999)).toBe(until);
   });
 });
 
-test('whatever a record holds, Slack takes its message, and it never holds the token', () => {
+test("the message for any record is within Slack's limits, and never contains the token", () => {
   const text = fc.string({ unit: 'binary', maxLength: 2_000 });
   const decision = fc.record({
     by: text.filter(({ length }) => length > 0),
@@ -297,10 +299,10 @@ test('whatever a record holds, Slack takes its message, and it never holds the t
         expiresAtMs: fc.nat(8_640_000_000_000),
       }),
       (of) => {
-        const { sentence, ...rest } = of;
+        const { sentence: description, ...rest } = of;
         const record = waiting({
           ...rest,
-          sentence: sentence || '.',
+          sentence: description || '.',
           token: 'task-token-7f3a',
           execution: run('hub-1.t2.e'),
         });
@@ -317,7 +319,7 @@ test('whatever a record holds, Slack takes its message, and it never holds the t
   );
 });
 
-test('of many answers the last eleven are shown', () => {
+test('only the last eleven decisions are shown', () => {
   const decisions = Array.from({ length: 50 }, (_, index) => ({
     by: `role/${index}-`,
     answer: 'approve' as const,

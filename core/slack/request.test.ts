@@ -12,14 +12,14 @@ import {
   buttonValueOf,
   isFromSlack,
   metadataOf,
-  requestOf,
-  slackSignatureOf,
+  parseSlackRequest,
+  computeSlackSignature,
   wrongIn,
 } from './request.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const nowMs = 1_700_000_000_000;
-const other = 'another-signing-secret';
+const otherSecret = 'another-signing-secret';
 const body = bytes('payload=%7B%7D');
 const at = (offsetMs: number, of: { secret?: string; body?: Uint8Array } = {}) => {
   const timestamp = String((nowMs + offsetMs) / 1_000);
@@ -29,35 +29,40 @@ const at = (offsetMs: number, of: { secret?: string; body?: Uint8Array } = {}) =
     body,
   };
 };
-const judge = (
+const verify = (
   request: Parameters<typeof isFromSlack>[0],
   secrets: readonly string[] = [signingSecret],
 ): boolean => isFromSlack(request, { secrets, nowMs });
 
 describe('a signature', () => {
-  test('is the one of the example in Slack’s documentation', () => {
+  test("matches the example in Slack's documentation", () => {
     const example =
       'token=xyzz0WbapA4vBCDEFasx0q6G&team_id=T1DC2JH3J&team_domain=testteamnow&channel_id=G8PSS9T3V&channel_name=foobar&user_id=U2CERLKJA' +
       '&user_name=roadrunner&command=%2Fwebhook-collect&text=&response_url=https%3A%2F%2Fhooks.slack.com%2Fcommands%2FT1DC2JH3J%2F397700885554' +
       '%2F96rGlfmibIGlgcZRskXaIFfN&trigger_id=398738663015.47445629121.803a0bc887a14d10d2c447fce8b6703c';
     const signature = 'v0=a2114d57b48eac39b9ad189dd8316235a7b4a8d21a10bd27519666489c69b503';
-    expect(slackSignatureOf(signingSecret, '1531420618', bytes(example))).toBe(signature);
+    expect(computeSlackSignature(signingSecret, '1531420618', bytes(example))).toBe(signature);
     const request = { timestamp: '1531420618', signature, body: bytes(example) };
     expect(isFromSlack(request, { secrets: [signingSecret], nowMs: 1_531_420_618_000 })).toBe(true);
   });
-  test('is over the bytes, whatever they mean', () => {
+  test('covers the raw bytes, whatever they encode', () => {
     fc.assert(
-      fc.property(fc.uint8Array(), fc.string(), fc.nat(4_000_000_000), (given, secret, seconds) => {
-        const timestamp = String(seconds);
-        const request = {
-          timestamp,
-          signature: signatureOf(secret, timestamp, given),
-          body: given,
-        };
-        expect(isFromSlack(request, { secrets: [secret], nowMs: seconds * 1_000 })).toBe(true);
-        const longer = { ...request, body: Uint8Array.from([...given, 0]) };
-        expect(isFromSlack(longer, { secrets: [secret], nowMs: seconds * 1_000 })).toBe(false);
-      }),
+      fc.property(
+        fc.uint8Array(),
+        fc.string(),
+        fc.nat(4_000_000_000),
+        (payload, secret, seconds) => {
+          const timestamp = String(seconds);
+          const request = {
+            timestamp,
+            signature: signatureOf(secret, timestamp, payload),
+            body: payload,
+          };
+          expect(isFromSlack(request, { secrets: [secret], nowMs: seconds * 1_000 })).toBe(true);
+          const longer = { ...request, body: Uint8Array.from([...payload, 0]) };
+          expect(isFromSlack(longer, { secrets: [secret], nowMs: seconds * 1_000 })).toBe(false);
+        },
+      ),
     );
   });
   test.each<[string, number, boolean]>([
@@ -67,13 +72,13 @@ describe('a signature', () => {
     ['older', -301_000, false],
     ['from further ahead', 301_000, false],
   ])('%s', (_, offsetMs, good) => {
-    expect(judge(at(offsetMs))).toBe(good);
+    expect(verify(at(offsetMs))).toBe(good);
   });
-  test('may be of either of two secrets, and of none when there is none', () => {
-    expect(judge(at(0), [other, signingSecret])).toBe(true);
-    expect(judge(at(0, { secret: other }), [signingSecret, other])).toBe(true);
-    expect(judge(at(0, { secret: other }))).toBe(false);
-    expect(judge(at(0), [])).toBe(false);
+  test('may come from either of two secrets, and never verifies without a secret', () => {
+    expect(verify(at(0), [otherSecret, signingSecret])).toBe(true);
+    expect(verify(at(0, { secret: otherSecret }), [signingSecret, otherSecret])).toBe(true);
+    expect(verify(at(0, { secret: otherSecret }))).toBe(false);
+    expect(verify(at(0), [])).toBe(false);
   });
   test.each<[string, Partial<ReturnType<typeof at>>]>([
     ['an empty one', { signature: '' }],
@@ -86,7 +91,7 @@ describe('a signature', () => {
     ['another body', { body: bytes('payload=%7B%7D ') }],
     ['another time', { timestamp: String(nowMs / 1_000 + 1) }],
   ])('refuses %s', (_, change) => {
-    expect(judge({ ...at(0), ...change })).toBe(false);
+    expect(verify({ ...at(0), ...change })).toBe(false);
   });
   test.each([
     '',
@@ -100,16 +105,17 @@ describe('a signature', () => {
     'NaN',
     '1'.repeat(13),
     'x1700000000',
-  ])('refuses the time %j, however it is signed', (timestamp) => {
-    expect(judge({ timestamp, signature: signatureOf(signingSecret, timestamp, body), body })).toBe(
-      false,
-    );
+  ])('refuses the timestamp %j, even with a valid signature', (timestamp) => {
+    expect(
+      verify({ timestamp, signature: signatureOf(signingSecret, timestamp, body), body }),
+    ).toBe(false);
   });
 });
 
-const pressed = (of: Readonly<Record<string, unknown>>) => requestOf(bytes(formOf(payloadOf(of))));
+const parseClick = (of: Readonly<Record<string, unknown>>) =>
+  parseSlackRequest(bytes(formOf(payloadOf(of))));
 const [action] = payloadOf()['actions'] as [Record<string, unknown>];
-const failureOf = (work: () => unknown): unknown => {
+const catchFailure = (work: () => unknown): unknown => {
   try {
     return work();
   } catch (error) {
@@ -125,7 +131,7 @@ const failureOf = (work: () => unknown): unknown => {
   }
 };
 
-describe('a press', () => {
+describe('a button press', () => {
   const click = {
     kind: 'click',
     team: 'T0BATON',
@@ -138,27 +144,27 @@ describe('a press', () => {
     trigger: '1.2.3',
     responseUrl: 'https://hooks.slack.com/actions/T0BATON/1/abc',
   };
-  test('is read', () => {
-    expect(pressed({})).toEqual(click);
-    expect(pressed({ actions: [{ ...action, action_id: 'baton_deny' }] })).toEqual({
+  test('is parsed', () => {
+    expect(parseClick({})).toEqual(click);
+    expect(parseClick({ actions: [{ ...action, action_id: 'baton_deny' }] })).toEqual({
       ...click,
       asks: 'deny',
     });
-    expect(pressed({ actions: [{ ...action, action_id: 'baton_attest' }] })).toEqual({
+    expect(parseClick({ actions: [{ ...action, action_id: 'baton_attest' }] })).toEqual({
       ...click,
       asks: 'attest',
     });
   });
-  test('of somebody whose workspace is not told is of this one', () => {
-    expect(pressed({ user: { id: 'W0ALEX' } })).toEqual({ ...click, user: 'W0ALEX' });
+  test("without a user's workspace belongs to this workspace", () => {
+    expect(parseClick({ user: { id: 'W0ALEX' } })).toEqual({ ...click, user: 'W0ALEX' });
   });
-  test('of somebody of another workspace is a guest’s', () => {
-    expect(pressed({ user: { id: 'U0ALEX', team_id: 'T0OTHER' } })).toEqual({
+  test("from another workspace is a guest's", () => {
+    expect(parseClick({ user: { id: 'U0ALEX', team_id: 'T0OTHER' } })).toEqual({
       ...click,
       guest: true,
     });
   });
-  test('its value is an approval and a plan, and no more', () => {
+  test('has exactly an approval id and a plan hash as its value', () => {
     const record = { id: '0'.repeat(32), planHash: '1'.repeat(64), token: 'secret' };
     expect(buttonValueOf(record)).toBe(`${'0'.repeat(32)}.${'1'.repeat(64)}`);
   });
@@ -251,7 +257,7 @@ describe('a press', () => {
       'response_url',
     ],
   ])('with %s is refused', (_, change, field) => {
-    expect(failureOf(() => pressed(change))).toMatchObject({
+    expect(catchFailure(() => parseClick(change))).toMatchObject({
       code: 'InputInvalid',
       field,
       message: expect.stringMatching(/^payload: /) as string,
@@ -275,21 +281,21 @@ describe('a press', () => {
       bytes(JSON.stringify(payloadOf())),
       'does not have exactly one payload field',
     ],
-  ])('that is %s is refused', (_, given, message) => {
-    expect(failureOf(() => requestOf(given))).toEqual({
+  ])('that is %s is refused', (_, payload, message) => {
+    expect(catchFailure(() => parseSlackRequest(payload))).toEqual({
       ...broken,
       message: `the request from Slack ${message}`,
       cause: undefined,
     });
   });
-  test('that is half a payload or no text is refused, with the reason as its cause', () => {
-    expect(failureOf(() => requestOf(bytes('payload=%7B')))).toEqual({
+  test('that is a partial payload or not text is refused, with the cause attached', () => {
+    expect(catchFailure(() => parseSlackRequest(bytes('payload=%7B')))).toEqual({
       ...broken,
       message: 'the request from Slack holds no JSON',
       cause: expect.any(SyntaxError) as Error,
     });
     const noText = Uint8Array.from([...bytes('payload='), 0xff]);
-    expect(failureOf(() => requestOf(noText))).toEqual({
+    expect(catchFailure(() => parseSlackRequest(noText))).toEqual({
       ...broken,
       message: 'the request from Slack is not UTF-8 text',
       cause: expect.any(TypeError) as Error,
@@ -297,9 +303,10 @@ describe('a press', () => {
   });
 });
 
-const sent = (of: Parameters<typeof submissionOf>[0]) => requestOf(bytes(formOf(submissionOf(of))));
+const parseSubmission = (of: Parameters<typeof submissionOf>[0]) =>
+  parseSlackRequest(bytes(formOf(submissionOf(of))));
 
-describe('a dialog that was sent', () => {
+describe('a dialog submission', () => {
   const form = {
     kind: 'form',
     team: 'T0BATON',
@@ -311,8 +318,8 @@ describe('a dialog that was sent', () => {
     statement: 'I pulled the plug of rack 7.',
     node: 'amber',
   };
-  test('is read, with the message that it was opened from', () => {
-    expect(sent({})).toEqual(form);
+  test('is parsed, with the message that it was opened from', () => {
+    expect(parseSubmission({})).toEqual(form);
     const click = {
       approvalId: '0'.repeat(32),
       plan: '1'.repeat(64),
@@ -321,22 +328,29 @@ describe('a dialog that was sent', () => {
     expect(metadataOf(click)).toBe(
       `${'0'.repeat(32)}.${'1'.repeat(64)} G0X 123456789012.123456789`,
     );
-    expect(sent({ view: { private_metadata: metadataOf(click) } })).toEqual({ ...form, ...click });
+    expect(parseSubmission({ view: { private_metadata: metadataOf(click) } })).toEqual({
+      ...form,
+      ...click,
+    });
   });
-  test('of somebody of another workspace is a guest’s', () => {
-    expect(sent({ more: { user: { id: 'U0ALEX', team_id: 'T0OTHER' } } })).toEqual({
+  test("from another workspace is a guest's", () => {
+    expect(parseSubmission({ more: { user: { id: 'U0ALEX', team_id: 'T0OTHER' } } })).toEqual({
       ...form,
       guest: true,
     });
   });
-  test('what stands around its words does not count, nor what is no letter', () => {
-    expect(sent({ statement: ' \n Plug\npulled. \t', node: ' amber ' })).toEqual({
+  test('is trimmed, and its invalid characters are replaced', () => {
+    expect(parseSubmission({ statement: ' \n Plug\npulled. \t', node: ' amber ' })).toEqual({
       ...form,
       statement: 'Plug\npulled.',
     });
-    expect(sent({ statement: 'a\ud800b' })).toEqual({ ...form, statement: 'a\ufffdb' });
-    expect(sent({ statement: null, node: null })).toEqual({ ...form, statement: '', node: '' });
-    expect(sent({ statement: 'x'.repeat(3_000) })).toEqual({
+    expect(parseSubmission({ statement: 'a\ud800b' })).toEqual({ ...form, statement: 'a\ufffdb' });
+    expect(parseSubmission({ statement: null, node: null })).toEqual({
+      ...form,
+      statement: '',
+      node: '',
+    });
+    expect(parseSubmission({ statement: 'x'.repeat(3_000) })).toEqual({
       ...form,
       statement: 'x'.repeat(3_000),
     });
@@ -409,27 +423,32 @@ describe('a dialog that was sent', () => {
       'view.state.values.statement.statement.value',
     ],
   ])('with %s is refused', (_, change, field) => {
-    expect(failureOf(() => sent(change))).toMatchObject({
+    expect(catchFailure(() => parseSubmission(change))).toMatchObject({
       code: 'InputInvalid',
       field,
       message: expect.stringMatching(/^payload: /) as string,
     });
   });
-  test('with a list for a field is refused', () => {
+  test('with a list in place of a field is refused', () => {
     const list = {
       statement: { statement: { type: 'static_select', value: 'x' } },
       validator: values.statement,
     };
-    expect(failureOf(() => sent({ view: { state: { values: list } } }))).toMatchObject({
+    expect(
+      catchFailure(() => parseSubmission({ view: { state: { values: list } } })),
+    ).toMatchObject({
       field: 'view.state.values.statement.statement.type',
     });
   });
 });
 
-describe('what is wrong in a dialog', () => {
+describe('validateForm', () => {
   const node = ['amber', 'i-0a11ce0000000001'];
   const wrong = (of: { statement?: string; node?: string }) =>
-    wrongIn({ ...(sent({}) as Parameters<typeof wrongIn>[0]), node: 'amber', ...of }, node);
+    wrongIn(
+      { ...(parseSubmission({}) as Parameters<typeof wrongIn>[0]), node: 'amber', ...of },
+      node,
+    );
   const name = {
     validator: 'This is about the node amber, i-0a11ce0000000001. Type exactly that name.',
   };
@@ -458,7 +477,7 @@ describe('what is wrong in a dialog', () => {
     [{ node: 'hub-1' }, name],
     [{ node: '' }, name],
     [{ statement: 'Off.', node: 'birch' }, name],
-  ])('%#', (of, found) => {
-    expect(wrong(of)).toEqual(found);
+  ])('%#', (of, expected) => {
+    expect(wrong(of)).toEqual(expected);
   });
 });

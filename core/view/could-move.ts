@@ -6,25 +6,23 @@ import type { ExecutionName } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
 import type { NodeView } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
-import type { ShownHealth } from './standing.ts';
-import { nameOf, withNames } from './words.ts';
+import type { DisplayHealth } from './standing.ts';
+import { getNodeName, replaceIdsWithNames } from './words.ts';
 
-/** Whether Assess would take up a failover that a person asks for at this moment. */
+/** Whether Assess would accept a failover that an operator requested now. */
 export interface CouldMove {
   readonly answer: 'yes' | 'no' | 'unknown';
-  /** The first reason against it; for yes, which node would sign. */
+  /** The first reason against it, or for `yes`, the node that would take over. */
   readonly reason: string;
-  /** What removes that reason. */
+  /** The command that removes that reason. */
   readonly next: string | null;
 }
 
-export const byPerson: Cause = { kind: 'operator', by: 'you', reason: 'supposed' };
+export const hypotheticalCause: Cause = { kind: 'operator', by: 'you', reason: 'supposed' };
 
-/**
- * What Assess would answer, if the chain is as the watch last saw it. Nothing of a plan is kept.
- */
-export const supposeOf = (
-  seen: ValidatorSnapshot,
+/** What Assess would decide if the chain is as Watch last saw it. The plan is not stored. */
+export const simulateAssess = (
+  snapshot: ValidatorSnapshot,
   config: ValidatorConfig,
   {
     kind,
@@ -34,18 +32,18 @@ export const supposeOf = (
   }: {
     readonly nodes: readonly NodeView[];
     readonly kind: 'failover' | 'switchover';
-    readonly health: ShownHealth;
+    readonly health: DisplayHealth;
     readonly cause: Cause;
   },
 ): Assessment =>
   assessRequest({
-    ...seen,
+    ...snapshot,
     config,
     configHash: '',
     silent: nodes.flatMap(({ id, guard }) => (guard === 'silent' ? [id] : [])),
     verdict: health === 'unknown' ? 'unobservable' : health,
-    paused: seen.pause ?? null,
-    nowMs: epochMs(seen.atMs),
+    paused: snapshot.pause ?? null,
+    nowMs: epochMs(snapshot.atMs),
     request: { execution: 'supposed' as ExecutionName, kind, cause },
     dryRun: false,
     approvalAlways: false,
@@ -55,35 +53,42 @@ export const supposeOf = (
 const no = (reason: string, next: string | null): CouldMove => ({ answer: 'no', reason, next });
 const unknown = (reason: string): CouldMove => ({ answer: 'unknown', reason, next: null });
 
-export const couldMove = (
-  seen: ValidatorSnapshot,
-  health: ShownHealth,
+export const checkCouldMove = (
+  snapshot: ValidatorSnapshot,
+  health: DisplayHealth,
   nodes: readonly NodeView[],
 ): CouldMove => {
-  const { validator, config, pause, trouble } = seen;
+  const { validator, config, pause, trouble } = snapshot;
   const doctor = `baton doctor ${validator}`;
   if (trouble.broken !== null) return no(`It cannot be read: ${trouble.broken}.`, doctor);
   if (trouble.unseen || !config) return unknown('Not everything could be read.');
-  if (seen.restored) {
+  if (snapshot.restored) {
     return no('The table is a restored copy.', 'baton adopt-table validators.yaml');
   }
   if (pause) return no(`It is paused by ${personOf(pause.by)}.`, `baton resume ${validator}`);
 
-  const found = supposeOf(seen, config, { kind: 'failover', health, cause: byPerson, nodes });
-  if (found.decision === 'proceed') {
-    const { candidate } = found.plan;
+  const assessment = simulateAssess(snapshot, config, {
+    kind: 'failover',
+    health,
+    cause: hypotheticalCause,
+    nodes,
+  });
+  if (assessment.decision === 'proceed') {
+    const { candidate } = assessment.plan;
     return nodes.some(({ id, guard }) => id === candidate && guard === 'alive')
-      ? { answer: 'yes', reason: `to ${nameOf(seen, candidate)}`, next: null }
-      : unknown(`The age of the report of ${nameOf(seen, candidate)} is not known.`);
+      ? { answer: 'yes', reason: `to ${getNodeName(snapshot, candidate)}`, next: null }
+      : unknown(`The age of the report of ${getNodeName(snapshot, candidate)} is not known.`);
   }
-  if (found.code === 'ClaimRunning') return no('A failover is already running.', found.next);
-  if (found.code === 'NoCandidate') return no(found.sentence, 'baton recover --help');
-  if (found.code !== 'CandidateNotReady') return no(withNames(seen, found.sentence), found.next);
-  const out = nodes.find(({ quarantined, holder }) => quarantined && !holder);
-  return out
+  if (assessment.code === 'ClaimRunning')
+    return no('A failover is already running.', assessment.next);
+  if (assessment.code === 'NoCandidate') return no(assessment.sentence, 'baton recover --help');
+  if (assessment.code !== 'CandidateNotReady')
+    return no(replaceIdsWithNames(snapshot, assessment.sentence), assessment.next);
+  const quarantinedStandby = nodes.find(({ quarantined, holder }) => quarantined && !holder);
+  return quarantinedStandby
     ? no(
-        `No standby: ${out.name} has not been brought back since the last failover.`,
-        `baton readmit ${validator} ${out.name}`,
+        `No standby: ${quarantinedStandby.name} has not been brought back since the last failover.`,
+        `baton readmit ${validator} ${quarantinedStandby.name}`,
       )
-    : no(withNames(seen, found.sentence), doctor);
+    : no(replaceIdsWithNames(snapshot, assessment.sentence), doctor);
 };

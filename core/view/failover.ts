@@ -4,8 +4,8 @@ import type { Ending } from './standing.ts';
 import type { ValidatorStatus } from './status.ts';
 
 /**
- * What the pages show. Plain data, made by fleet-view.ts, validator-view.ts and failover-view.ts,
- * and rendered by the rest of this folder.
+ * The data that the console's pages render. fleet-view.ts, validator-view.ts and failover-view.ts
+ * in functions/console build it.
  */
 
 export interface FleetView {
@@ -13,7 +13,7 @@ export interface FleetView {
   readonly watchAlive: boolean | null;
   readonly silentWatchers: readonly string[];
   readonly dryRun: boolean;
-  /** What freezes the fleet, or null. */
+  /** Why the fleet is frozen, or null. */
   readonly frozen: string | null;
   readonly rows: readonly ValidatorStatus[];
   readonly headline: string;
@@ -24,9 +24,9 @@ export interface Fact {
   readonly value: string;
 }
 
-export interface Supposed {
+export interface SimulatedRequest {
   readonly when: string;
-  /** The refusal, or null when it would go on. */
+  /** The refusal code, or null if the request would proceed. */
   readonly code: string | null;
   readonly sentence: string;
   readonly next: string | null;
@@ -41,25 +41,25 @@ export interface ValidatorView {
   readonly evidence: readonly Fact[];
   readonly policy: readonly Fact[];
   readonly pause: readonly Fact[];
-  readonly supposed: readonly Supposed[];
+  readonly supposed: readonly SimulatedRequest[];
   readonly attempts: readonly Attempt[];
-  /** Failovers that no attempt tells of: those of an earlier release, and old ones. */
+  /** Failovers without an attempt record: old ones, and those of an earlier release. */
   readonly moves: readonly { readonly execution: string; readonly atMs: number }[];
   readonly commands: readonly { readonly what: string; readonly command: string }[];
 }
 
-/** One stay in one state of the workflow. */
+/** One visit to a state of the workflow. */
 export interface ShownStep {
   readonly state: string;
-  /** Since the execution began. */
+  /** Relative to the start of the execution. */
   readonly startedMs: number;
   readonly tookMs: number;
   readonly sentence: string;
 }
 
-export interface Mark {
+export interface Milestone {
   readonly name: 'evidence' | 'release' | 'first signature';
-  /** Since the execution began. */
+  /** Relative to the start of the execution. */
   readonly atMs: number;
   readonly text: string;
 }
@@ -70,18 +70,18 @@ export interface FailoverView {
   readonly validator: string | null;
   readonly status: string;
   readonly headline: string;
-  /** What it ended in, in its own words, and what to type next; null while it runs. */
+  /** The execution's final message and the next command, or null while it runs. */
   readonly end: Ending | null;
-  /** How its validator stands at this moment; null when its name names none. */
+  /** The validator's current status, or null if the execution's name identifies no validator. */
   readonly now: ValidatorStatus | null;
   readonly startedMs: number | null;
   readonly lengthMs: number;
   readonly steps: readonly ShownStep[];
-  readonly marks: readonly Mark[];
+  readonly marks: readonly Milestone[];
   readonly evidence: EvidenceKind | null;
 }
 
-/** What the reader of a fleet page asked for. */
+/** The search, filter and sort order of a fleet page. */
 export interface FleetFilter {
   readonly find: string;
   readonly show: 'all' | 'attention' | 'stuck' | 'waiting';

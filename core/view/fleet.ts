@@ -1,23 +1,24 @@
 import { type Concern, levels } from './remarks.ts';
 import type { ValidatorStatus } from './status.ts';
-import { counted } from './words.ts';
+import { pluralize } from './words.ts';
 
 /**
- * The whole fleet: one or two sentences, then those that need attention, grouped by their cause.
+ * The view of the whole fleet: a headline, then the validators that need attention, grouped by
+ * cause.
  */
 
 export const needsAttention = ({ level }: ValidatorStatus): boolean =>
   level === 'act' || level === 'look';
 
-/** Lower is worse. Within a level, a question comes first, then what is down. */
-export const rankOf = ({ level, waits, health }: ValidatorStatus): number =>
+/** Lower is worse. Within a level, pending requests come first, then validators that are down. */
+export const getSeverityRank = ({ level, waits, health }: ValidatorStatus): number =>
   4 * levels.indexOf(level) + (waits ? 0 : 2) + (health === 'failing' ? 0 : 1);
 
-const names = new Intl.Collator('en', { numeric: true });
+const collator = new Intl.Collator('en', { numeric: true });
 export const byName = (a: ValidatorStatus, b: ValidatorStatus): number =>
-  names.compare(a.validator, b.validator);
+  collator.compare(a.validator, b.validator);
 export const worstFirst = (a: ValidatorStatus, b: ValidatorStatus): number =>
-  rankOf(a) - rankOf(b) || byName(a, b);
+  getSeverityRank(a) - getSeverityRank(b) || byName(a, b);
 
 const isSigning = ({ health, phase }: ValidatorStatus): boolean =>
   health === 'healthy' && phase !== 'FENCING' && phase !== 'FENCED';
@@ -27,50 +28,56 @@ export const fleetHeadline = (all: readonly ValidatorStatus[]): string => {
   if (!first) return 'No validator is configured.';
   if (all.length === 1) return first.headline;
   const tally = (
-    is: (one: ValidatorStatus) => boolean,
-    one: string,
-    many: string,
+    predicate: (status: ValidatorStatus) => boolean,
+    singular: string,
+    plural: string,
   ): string | null => {
-    const { length } = all.filter(is);
-    return length === 0 ? null : `${counted(length, one, many)}.`;
+    const { length } = all.filter(predicate);
+    return length === 0 ? null : `${pluralize(length, singular, plural)}.`;
   };
-  const of = `of ${all.length} validators`;
-  const signs =
-    tally(({ health }) => health === 'failing', `${of} is down`, `${of} are down`) ??
-    tally((one) => !isSigning(one), `${of} is not seen signing`, `${of} are not seen signing`) ??
+  const ofTotal = `of ${all.length} validators`;
+  const signingSummary =
+    tally(({ health }) => health === 'failing', `${ofTotal} is down`, `${ofTotal} are down`) ??
+    tally(
+      (status) => !isSigning(status),
+      `${ofTotal} is not seen signing`,
+      `${ofTotal} are not seen signing`,
+    ) ??
     `All ${all.length} validators sign.`;
-  const more =
+  const attentionSummary =
     tally(({ waits }) => waits !== null, 'waits for an answer', 'wait for an answer') ??
     tally(
-      (one) => isSigning(one) && needsAttention(one),
+      (status) => isSigning(status) && needsAttention(status),
       'that signs needs attention',
       'that sign need attention',
     );
-  return more === null ? signs : `${signs} ${more}`;
+  return attentionSummary === null ? signingSummary : `${signingSummary} ${attentionSummary}`;
 };
 
 export const commonCause = (count: number, chain: string, concern: Concern): string =>
   `${count} validators of ${chain} are ${concern}`;
 
 export interface Card {
-  /** What they have in common; null for a card about one validator. */
+  /** What the members have in common, or null for a card about one validator. */
   readonly title: string | null;
   readonly members: readonly [ValidatorStatus, ...ValidatorStatus[]];
 }
 
-/** So many validators of one chain with one concern share a card, and a page. */
-export const fewestInCommon = 3;
+/** This many validators of one chain with the same concern share a card and a page. */
+export const minGroupSize = 3;
 
-/** Worst first. Each question keeps its own card, because each needs its own answer. */
-export const cardsOf = (all: readonly ValidatorStatus[]): Card[] => {
-  const groups = Map.groupBy(all.filter(needsAttention).sort(worstFirst), (one) =>
-    one.waits ? one.validator : `${one.level} ${one.chain} ${one.remarks[0]?.concern}`,
+/** Worst first. Each pending request keeps its own card, because each needs its own decision. */
+export const buildCards = (all: readonly ValidatorStatus[]): Card[] => {
+  const groups = Map.groupBy(all.filter(needsAttention).sort(worstFirst), (status) =>
+    status.waits
+      ? status.validator
+      : `${status.level} ${status.chain} ${status.remarks[0]?.concern}`,
   );
   return [...groups.values()].flatMap((members): Card[] => {
     const [first, ...others] = members;
     const concern = first?.remarks[0]?.concern;
-    if (!concern || members.length < fewestInCommon) {
-      return members.map((one) => ({ title: null, members: [one] }));
+    if (!concern || members.length < minGroupSize) {
+      return members.map((status) => ({ title: null, members: [status] }));
     }
     return [
       { title: commonCause(members.length, first.chain, concern), members: [first, ...others] },

@@ -1,12 +1,12 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { notReady } from '../failover/standby.ts';
-import { ageOf, guardStateOf } from '../guard/report-age.ts';
+import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
-import { spanOf } from './words.ts';
+import { formatDuration } from './words.ts';
 
-/** What each guard says of its node, with the age of that report. */
+/** What each guard reports about its node, with the age of that report. */
 
 export interface NodeView {
   readonly name: string;
@@ -14,15 +14,15 @@ export interface NodeView {
   readonly holder: boolean;
   readonly quarantined: boolean;
   readonly guard: 'alive' | 'silent' | 'never reported' | 'unknown';
-  /** Its report, only while that speaks for the present. */
+  /** Its report, or null if that may be out of date. */
   readonly current: NodeReport | null;
-  /** The report and its age, in words. */
+  /** The report and its age, formatted. */
   readonly text: string;
   /** Why it could not take over, or null. */
   readonly notReady: string | null;
 }
 
-const reportText = (report: NodeReport): string =>
+const formatReport = (report: NodeReport): string =>
   [
     report.signing ? 'gate open' : 'gate closed',
     report.armed ? 'armed' : 'not armed',
@@ -31,19 +31,19 @@ const reportText = (report: NodeReport): string =>
     `build ${report.build}`,
   ].join(', ') + (report.distress === null ? '' : `; distress: ${report.distress}`);
 
-const judgeReport = (
-  seen: ValidatorSnapshot,
+const evaluateReport = (
+  snapshot: ValidatorSnapshot,
   report: NodeReport | undefined,
 ): Pick<NodeView, 'guard' | 'current' | 'text'> => {
   if (!report) {
     return { guard: 'never reported', current: null, text: 'no report from its guard' };
   }
-  const { lease } = seen;
-  const age = ageOf(report, seen.notes, seen.atMs);
-  const guard = guardStateOf(age, report.signing && lease !== undefined);
-  const last = `(last: ${reportText(report)})`;
+  const { lease } = snapshot;
+  const age = estimateReportAge(report, snapshot.notes, snapshot.atMs);
+  const guard = getGuardLiveness(age, report.signing && lease !== undefined);
+  const last = `(last: ${formatReport(report)})`;
   if (guard === 'silent') {
-    return { guard, current: null, text: `no report for ${spanOf(age.leastMs)} ${last}` };
+    return { guard, current: null, text: `no report for ${formatDuration(age.minMs)} ${last}` };
   }
   const isFenced = lease && (lease.holder !== report.node || lease.phase === 'FENCED');
   if (isFenced && report.signing && report.floor < lease.term) {
@@ -59,32 +59,32 @@ const judgeReport = (
   return {
     guard,
     current: report,
-    text: `${reportText(report)} (at most ${spanOf(age.mostMs ?? 0)} old)`,
+    text: `${formatReport(report)} (at most ${formatDuration(age.maxMs ?? 0)} old)`,
   };
 };
 
-const nodeView = (
-  seen: ValidatorSnapshot,
+const buildNodeView = (
+  snapshot: ValidatorSnapshot,
   config: ValidatorConfig,
   { id, name }: ValidatorConfig['nodes'][number],
 ): NodeView => {
-  const { reports, lease, head } = seen;
+  const { reports, lease, head } = snapshot;
   const report = reports[id];
-  const judged = judgeReport(seen, report);
-  const quarantined = seen.quarantined.includes(id);
+  const evaluated = evaluateReport(snapshot, report);
+  const quarantined = snapshot.quarantined.includes(id);
   const build = lease && reports[lease.holder]?.build;
-  const silent = judged.guard === 'silent';
+  const silent = evaluated.guard === 'silent';
   return {
     name,
     id,
     holder: id === lease?.holder,
     quarantined,
-    ...judged,
+    ...evaluated,
     notReady: notReady({ config, node: id, report, head, build, silent, quarantined }),
   };
 };
 
-export const nodeViews = (seen: ValidatorSnapshot): NodeView[] => {
-  const { config } = seen;
-  return config?.nodes.map((node) => nodeView(seen, config, node)) ?? [];
+export const buildNodeViews = (snapshot: ValidatorSnapshot): NodeView[] => {
+  const { config } = snapshot;
+  return config?.nodes.map((node) => buildNodeView(snapshot, config, node)) ?? [];
 };

@@ -1,16 +1,16 @@
 import { hashOf } from '../canonical.ts';
 import type { SurveyNote } from '../fleet/survey-notes.ts';
 import type { Notice } from '../approvals/notice.ts';
-import { commonCause, fewestInCommon } from './fleet.ts';
-import { type Concern, type Remark, runbookOf } from './remarks.ts';
+import { commonCause, minGroupSize } from './fleet.ts';
+import { type Concern, type Finding, runbookByConcern } from './remarks.ts';
 import type { ValidatorStatus } from './status.ts';
 import { listOf } from './words.ts';
 
-/** Each problem of each validator pages once, and closes its page when it is over. */
+/** Each problem of a validator pages once, and the page is resolved when the problem is over. */
 
 type Problems = SurveyNote['problems'];
 
-/** These page at the second survey that finds them; a silent guard at the third. */
+/** These page at the second survey that finds them. A silent guard pages at the third. */
 const pagesAfterMs: Partial<Record<Concern, number>> = {
   down: 45_000,
   stuck: 45_000,
@@ -19,8 +19,12 @@ const pagesAfterMs: Partial<Record<Concern, number>> = {
   'missing a guard': 105_000,
 };
 
-/** A page closes only when the validator signs and nothing hides the problem. */
-export const problemsOf = (status: ValidatorStatus, before: Problems, nowMs: number): Problems => {
+/** A page is resolved only when the validator signs and no pause hides the problem. */
+export const updateProblems = (
+  status: ValidatorStatus,
+  before: Problems,
+  nowMs: number,
+): Problems => {
   const isClear = status.health === 'healthy' && !status.paused;
   const problems = Object.fromEntries(
     Object.entries(before).filter(([, { page }]) => page !== undefined && !isClear),
@@ -42,31 +46,30 @@ export interface DuePage {
   readonly notice: Notice & { readonly page: string };
 }
 
-/** What a page says of one validator. */
-export const pageText = (
+export const formatPage = (
   { headline, outage }: ValidatorStatus,
-  { text, command, concern }: Remark,
+  { text, command, concern }: Finding,
 ): string =>
   [
     headline,
     outage,
     text,
     command && `Next: ${command}`,
-    `Runbook: docs/runbooks/${runbookOf[concern]}.md`,
+    `Runbook: docs/runbooks/${runbookByConcern[concern]}.md`,
   ]
     .filter(Boolean)
     .join('\n');
 
-const pageOf = (
+const buildPage = (
   members: readonly Pageable[],
   { status, problems }: Pageable,
-  remark: Remark,
+  finding: Finding,
 ): DuePage => {
   const { validator, chain } = status;
-  const { concern } = remark;
-  // A page that is sent again after a lost note has the same name.
+  const { concern } = finding;
+  // Deterministic, so that a page that is resent after a lost note has the same key.
   const page = hashOf([validator, concern, problems[concern]?.sinceMs]).slice(0, 32);
-  const message = pageText(status, remark);
+  const message = formatPage(status, finding);
   if (members.length === 1) {
     return {
       concern,
@@ -81,7 +84,7 @@ const pageOf = (
     };
   }
   const title = commonCause(members.length, chain, concern);
-  const names = listOf(members.map((one) => one.status.validator));
+  const names = listOf(members.map((member) => member.status.validator));
   return {
     concern,
     members,
@@ -94,21 +97,24 @@ const pageOf = (
   };
 };
 
-export const duePages = (all: readonly Pageable[], nowMs: number): DuePage[] => {
-  const due = all.flatMap((one) =>
-    Object.entries(one.problems).flatMap(([concern, { sinceMs, page }]) => {
-      const remark = one.status.remarks.find((found) => found.concern === concern);
+export const findDuePages = (all: readonly Pageable[], nowMs: number): DuePage[] => {
+  const due = all.flatMap((member) =>
+    Object.entries(member.problems).flatMap(([concern, { sinceMs, page }]) => {
+      const finding = member.status.remarks.find((other) => other.concern === concern);
       const isDue =
-        remark &&
+        finding &&
         page === undefined &&
-        nowMs - sinceMs >= (pagesAfterMs[remark.concern] ?? Infinity);
-      return isDue ? [{ ...one, remark }] : [];
+        nowMs - sinceMs >= (pagesAfterMs[finding.concern] ?? Infinity);
+      return isDue ? [{ ...member, remark: finding }] : [];
     }),
   );
-  const groups = Map.groupBy(due, ({ status, remark }) => `${status.chain} ${remark.concern}`);
+  const groups = Map.groupBy(
+    due,
+    ({ status, remark: finding }) => `${status.chain} ${finding.concern}`,
+  );
   return [...groups.values()].flatMap((members) =>
-    members.length < fewestInCommon
-      ? members.map((one) => pageOf([one], one, one.remark))
-      : members.slice(0, 1).map((first) => pageOf(members, first, first.remark)),
+    members.length < minGroupSize
+      ? members.map((member) => buildPage([member], member, member.remark))
+      : members.slice(0, 1).map((first) => buildPage(members, first, first.remark)),
   );
 };

@@ -1,10 +1,10 @@
 import { commandsFor } from '../approvals/answer.ts';
 import { personOf, type WaitingRecord } from '../safety/approval.ts';
-import { deadlineOf } from './standing.ts';
-import { asSentence, type Named, withNames } from './words.ts';
+import { formatDeadline } from './standing.ts';
+import { endWithPeriod, type Named, replaceIdsWithNames } from './words.ts';
 
-/** What waits for people, with its deadline and the commands that answer it. */
-export interface OpenQuestion {
+/** A request that waits for operators, with its deadline and the commands that decide it. */
+export interface PendingRequest {
   readonly purpose: WaitingRecord['purpose'];
   readonly execution: string;
   readonly sentence: string;
@@ -14,13 +14,19 @@ export interface OpenQuestion {
   readonly deny: string;
 }
 
-export const questionOf = (of: Named, record: WaitingRecord, nowMs: number): OpenQuestion => {
+export const describePendingRequest = (
+  named: Named,
+  record: WaitingRecord,
+  nowMs: number,
+): PendingRequest => {
   const { purpose, execution, expiresAtMs, decisions, quorum } = record;
   const { yes, no } = commandsFor(record);
   const parts = [
-    // Whoever attests must find the machine, so its id stays.
-    asSentence(
-      purpose === 'approval' ? `Approve? ${withNames(of, record.sentence)}` : record.sentence,
+    // An attester must find the machine, so its id is kept.
+    endWithPeriod(
+      purpose === 'approval'
+        ? `Approve? ${replaceIdsWithNames(named, record.sentence)}`
+        : record.sentence,
     ),
     `Asked by ${personOf(record.requester)}.`,
     ...(quorum > 1 ? [`${decisions.length} of ${quorum} have agreed.`] : []),
@@ -30,7 +36,7 @@ export const questionOf = (of: Named, record: WaitingRecord, nowMs: number): Ope
     execution,
     sentence: parts.join(' '),
     expiresAtMs,
-    deadline: deadlineOf(expiresAtMs, nowMs),
+    deadline: formatDeadline(expiresAtMs, nowMs),
     command: yes,
     deny: no,
   };

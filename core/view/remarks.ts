@@ -1,22 +1,25 @@
-import { askingOf, gaveWay } from '../failover/asking.ts';
+import { askingOf, hasYielded } from '../failover/asking.ts';
 import { personOf } from '../safety/approval.ts';
 import { utcOf } from '../safety/time.ts';
 import { ongoing } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { NodeView } from './nodes.ts';
-import type { OpenQuestion } from './question.ts';
+import type { PendingRequest } from './question.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
-import type { ShownHealth } from './standing.ts';
-import { asSentence } from './words.ts';
+import type { DisplayHealth } from './standing.ts';
+import { endWithPeriod } from './words.ts';
 
-/** What is wrong with a validator, the worst first, each with what to do about it. */
+/** What is wrong with a validator, worst first, and what to do about each finding. */
 
-/** `act`: a person must do something. `look`: something is wrong. `note`: it is so by intention. */
+/**
+ * `act`: an operator must act. `look`: something is wrong. `note`: an intentional state. `calm`: no
+ * findings.
+ */
 export const levels = ['act', 'look', 'note', 'calm'] as const;
 export type Level = (typeof levels)[number];
 
-/** What validators can have in common, with the runbook for it. */
-export const runbookOf = {
+/** The concerns by which validators are grouped, and the runbook for each. */
+export const runbookByConcern = {
   'waiting for an answer': 'ApprovalWaiting',
   down: 'ValidatorFailing',
   stuck: 'NeedsPerson',
@@ -35,66 +38,74 @@ export const runbookOf = {
   'short of a standby': 'StandbyNotReady',
   paused: 'FleetPaused',
 } as const;
-export type Concern = keyof typeof runbookOf;
+export type Concern = keyof typeof runbookByConcern;
 
-export interface Remark {
+export interface Finding {
   readonly level: Exclude<Level, 'calm'>;
   readonly concern: Concern;
   readonly text: string;
-  /** What to type, or null when there is nothing to type. */
+  /** The command to run, or null if there is none. */
   readonly command: string | null;
 }
 
-export interface Judged {
-  readonly health: ShownHealth;
+export interface Evaluation {
+  readonly health: DisplayHealth;
   readonly healthWhy: string;
   readonly nodes: readonly NodeView[];
-  readonly waits: OpenQuestion | null;
+  readonly waits: PendingRequest | null;
   readonly couldMove: CouldMove;
 }
 
-const remark =
-  (level: Remark['level']) =>
-  (concern: Concern, text: string, command: string | null): Remark => ({
+const findingAt =
+  (level: Finding['level']) =>
+  (concern: Concern, text: string, command: string | null): Finding => ({
     level,
     concern,
     text,
     command,
   });
-const act = remark('act');
-const look = remark('look');
-const note = remark('note');
+const act = findingAt('act');
+const warn = findingAt('look');
+const note = findingAt('note');
 
-/** When the watch repeats a question that nobody answered; null when it will not. */
-export const asksAgainMs = (seen: ValidatorSnapshot): number | null => {
-  const outage = ongoing(seen.outage);
+/** When Watch will repeat a request that expired without a decision, or null if it will not. */
+export const getNextRequestMs = (snapshot: ValidatorSnapshot): number | null => {
+  const outage = ongoing(snapshot.outage);
   const isDown = outage?.state === 'failing' || outage?.state === 'halted';
-  const isHeld =
-    seen.pause || seen.frozen || seen.config?.policy.mode === 'watch' || !seen.watchAlive;
-  if (!isDown || isHeld) return null;
-  const asking = askingOf(seen.attempts, { beganMs: outage.beganMs, nowMs: seen.atMs });
-  return asking.state === 'again' ? asking.atMs : null;
+  const isBlocked =
+    snapshot.pause ||
+    snapshot.frozen ||
+    snapshot.config?.policy.mode === 'watch' ||
+    !snapshot.watchAlive;
+  if (!isDown || isBlocked) return null;
+  const repeat = askingOf(snapshot.attempts, { beganMs: outage.beganMs, nowMs: snapshot.atMs });
+  return repeat.state === 'again' ? repeat.atMs : null;
 };
 
-/** What Baton does about a validator for which no execution runs. */
-export const outlookOf = (seen: ValidatorSnapshot): string => {
-  const atMs = asksAgainMs(seen);
+/** What Baton will do next about a validator that has no running execution. */
+export const describeOutlook = (snapshot: ValidatorSnapshot): string => {
+  const atMs = getNextRequestMs(snapshot);
   return atMs === null ? 'No failover is running.' : `Baton asks again from ${utcOf(atMs)}.`;
 };
 
-/** It is down, or its term is unfinished, and no execution runs: what was tried, and the way on. */
-const stalled = (seen: ValidatorSnapshot, { health, couldMove }: Judged): Remark => {
-  const { validator, lease } = seen;
-  const beganMs = ongoing(seen.outage)?.beganMs ?? Infinity;
+/**
+ * For a validator that is down or has an unfinished term, with no running execution: what was
+ * tried, and how to proceed.
+ */
+const describeStall = (snapshot: ValidatorSnapshot, { health, couldMove }: Evaluation): Finding => {
+  const { validator, lease } = snapshot;
+  const beganMs = ongoing(snapshot.outage)?.beganMs ?? Infinity;
   const unfinished = lease && lease.phase !== 'HELD' ? lease : undefined;
-  const tried = seen.attempts.filter(
-    (one) =>
-      !gaveWay(one) &&
-      ((one.end?.atMs ?? one.startedMs) >= beganMs || one.execution === unfinished?.claim),
+  const tried = snapshot.attempts.filter(
+    (attempt) =>
+      !hasYielded(attempt) &&
+      ((attempt.end?.atMs ?? attempt.startedMs) >= beganMs ||
+        attempt.execution === unfinished?.claim),
   );
   const [last] = tried;
-  // Where the floor keeps the holder silent, the newest advice counts: lower it, or fail back.
-  const floorAdvice =
+  // If the starting watermark keeps the holder from signing, use the newest advice: lower it, or
+  // fail back.
+  const watermarkAdvice =
     unfinished?.phase === 'RELEASED'
       ? tried.find(({ end }) => /^baton (lower-floor|failover \S+ --to) /.test(end?.next ?? ''))
           ?.end?.next
@@ -102,14 +113,14 @@ const stalled = (seen: ValidatorSnapshot, { health, couldMove }: Judged): Remark
   const parts = [
     last && `Tried ${last.execution}: ${last.end?.what ?? 'It stopped before its end.'}`,
     unfinished && `Term ${unfinished.term} is unfinished (${unfinished.claim}).`,
-    outlookOf(seen),
-    couldMove.answer === 'no' && floorAdvice === undefined && couldMove.reason,
+    describeOutlook(snapshot),
+    couldMove.answer === 'no' && watermarkAdvice === undefined && couldMove.reason,
   ];
   const move = last?.end?.what.startsWith('DryRun:')
     ? last.end.next
     : `baton failover ${validator}`;
-  const command = floorAdvice ?? couldMove.next ?? move;
-  const level = seen.pause ? look : act;
+  const command = watermarkAdvice ?? couldMove.next ?? move;
+  const level = snapshot.pause ? warn : act;
   return level(health === 'failing' ? 'down' : 'stuck', parts.filter(Boolean).join(' '), command);
 };
 
@@ -120,55 +131,62 @@ const healthConcerns = {
   unknown: 'in an unknown state',
 } as const;
 
-/** The one remark that says how things stand; null when it signs and nothing moves. */
-const mainRemark = (seen: ValidatorSnapshot, judged: Judged): Remark | null => {
+/**
+ * The finding that describes the overall state, or null if the validator signs and no failover is
+ * running.
+ */
+const getMainFinding = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Finding | null => {
   const {
     validator,
     trouble,
     lease,
     running: [running],
-  } = seen;
-  const { waits, health } = judged;
+  } = snapshot;
+  const { waits, health } = evaluation;
   if (waits) {
     return act('waiting for an answer', `${waits.sentence} ${waits.deadline}`, waits.command);
   }
   if (trouble.broken !== null) {
     return act('unreadable', `Cannot be read: ${trouble.broken}.`, `baton doctor ${validator}`);
   }
-  if (seen.restored) {
+  if (snapshot.restored) {
     return act(
       'in a restored table',
       'No key is released until people adopt the restored table.',
       'baton adopt-table validators.yaml',
     );
   }
-  if (running) return look('failing over', 'A failover is running.', `baton explain ${running}`);
+  if (running) return warn('failing over', 'A failover is running.', `baton explain ${running}`);
   const isUnfinished = lease && lease.phase !== 'HELD';
-  if (health === 'failing' || isUnfinished || asksAgainMs(seen) !== null) {
-    return stalled(seen, judged);
+  if (health === 'failing' || isUnfinished || getNextRequestMs(snapshot) !== null) {
+    return describeStall(snapshot, evaluation);
   }
   return health === 'healthy'
     ? null
-    : look(healthConcerns[health], judged.healthWhy, `baton doctor ${validator}`);
+    : warn(healthConcerns[health], evaluation.healthWhy, `baton doctor ${validator}`);
 };
 
-/** Nobody is told to wake a node that is being fenced, or that a failover is about to fence. */
-const nodeRemarks = (seen: ValidatorSnapshot, judged: Judged, node: NodeView): Remark[] => {
-  const { validator, lease, config } = seen;
+/** Never advises restarting a node that is being fenced, or that a failover is about to fence. */
+const listNodeFindings = (
+  snapshot: ValidatorSnapshot,
+  evaluation: Evaluation,
+  node: NodeView,
+): Finding[] => {
+  const { validator, lease, config } = snapshot;
   const { name, current } = node;
-  const isMoving = seen.running.length > 0;
+  const isMoving = snapshot.running.length > 0;
   if (node.quarantined && !node.holder) {
     const text = `${name} is in quarantine: it was fenced, and nobody has brought it back. When it is healthy:`;
-    return isMoving ? [] : [look('short of a standby', text, `baton readmit ${validator} ${name}`)];
+    return isMoving ? [] : [warn('short of a standby', text, `baton readmit ${validator} ${name}`)];
   }
-  if (node.holder && (isMoving || lease?.phase !== 'HELD' || judged.health === 'failing')) {
+  if (node.holder && (isMoving || lease?.phase !== 'HELD' || evaluation.health === 'failing')) {
     return [];
   }
 
   const unit = `baton-guard@${validator}.service`;
   if (node.guard === 'silent' || node.guard === 'never reported') {
     return [
-      look(
+      warn(
         'missing a guard',
         `The guard of ${name} is silent. On ${name}:`,
         `sudo systemctl restart ${unit}`,
@@ -180,7 +198,7 @@ const nodeRemarks = (seen: ValidatorSnapshot, judged: Judged, node: NodeView): R
     return [
       act(
         'in distress',
-        `${name} asks for help: ${asSentence(current.distress)} On ${name}:`,
+        `${name} asks for help: ${endWithPeriod(current.distress)} On ${name}:`,
         `sudo journalctl -u ${unit} -n 50`,
       ),
     ];
@@ -188,7 +206,7 @@ const nodeRemarks = (seen: ValidatorSnapshot, judged: Judged, node: NodeView): R
   const isArmed = current.armed && current.armedTerm === lease?.releasedTerm;
   if (!lease || isArmed || config?.policy.onControlPlaneLoss === 'hold') return [];
   return [
-    look(
+    warn(
       'unarmed',
       `The guard of ${name} is not armed, and only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then:`,
       `baton switchover ${validator}`,
@@ -196,16 +214,16 @@ const nodeRemarks = (seen: ValidatorSnapshot, judged: Judged, node: NodeView): R
   ];
 };
 
-export const remarksOf = (seen: ValidatorSnapshot, judged: Judged): Remark[] => {
-  const { validator, pause, lease, frozen } = seen;
-  const { nodes, couldMove } = judged;
-  const main = mainRemark(seen, judged);
+export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation): Finding[] => {
+  const { validator, pause, lease, frozen } = snapshot;
+  const { nodes, couldMove } = evaluation;
+  const main = getMainFinding(snapshot, evaluation);
   const all = main ? [main] : [];
 
   const open = nodes.filter(({ current }) => current?.signing).map(({ name }) => name);
   if (lease && open.length > 1) {
     all.push(
-      look(
+      warn(
         'reporting two open gates',
         `${open.join(' and ')} both report an open gate.`,
         `baton doctor ${validator}`,
@@ -221,14 +239,14 @@ export const remarksOf = (seen: ValidatorSnapshot, judged: Judged): Remark[] => 
         `baton resume ${validator}`,
       ),
     );
-  } else if (!seen.trouble.unseen && !seen.restored) {
-    all.push(...nodes.flatMap((node) => nodeRemarks(seen, judged, node)));
+  } else if (!snapshot.trouble.unseen && !snapshot.restored) {
+    all.push(...nodes.flatMap((node) => listNodeFindings(snapshot, evaluation, node)));
   }
   if (frozen && !all.some(({ command }) => command === 'baton breaker')) {
-    all.push(look('barred from failing over', frozen.sentence, 'baton breaker'));
+    all.push(warn('barred from failing over', frozen.sentence, 'baton breaker'));
   }
   if (all.length === 0 && couldMove.answer === 'no' && lease && nodes.length > 1) {
-    all.push(look('short of a standby', couldMove.reason, couldMove.next));
+    all.push(warn('short of a standby', couldMove.reason, couldMove.next));
   }
   return all.sort((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
 };

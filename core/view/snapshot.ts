@@ -11,39 +11,39 @@ import type { Lease } from '../safety/lease.ts';
 import type { Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 
-/** One validator as it was read: all facts from which people are told about it. */
+/** Everything that was read about one validator. Every view of it is built from this. */
 export interface ValidatorSnapshot {
   readonly validator: ValidatorId;
   readonly config: ValidatorConfig | undefined;
   readonly lease: Lease | undefined;
-  /** False only when the service says that the execution of the claim has ended. */
+  /** False only if Step Functions reports that the execution in the lease's `claim` has ended. */
   readonly claimRunning: boolean;
-  /** The pause that holds now. */
+  /** The pause that is currently in effect. */
   readonly pause: Pause | undefined;
-  /** What freezes the whole fleet, or null. */
+  /** Set while the circuit breaker freezes the fleet. */
   readonly frozen: Frozen | null;
   readonly open: WaitingRecord | undefined;
   readonly history: readonly { readonly execution: string; readonly atMs: number }[];
   /**
-   * What the watch last said; null when it was not seen at work, or what it said could not be read.
+   * Watch's last verdict, or null if Watch was not seen running or its verdict could not be read.
    */
   readonly verdict: VerdictState | null;
-  /** Whether the watch takes rounds; null when its item does not tell. */
+  /** Whether Watch is running, or null if its item does not show that. */
   readonly watchAlive: boolean | null;
   readonly outage: Outage | undefined;
-  /** Newest first. Of a fleet, they are read only where something is wrong. */
+  /** Newest first. In a fleet view they are read only for validators with a problem. */
   readonly attempts: readonly Attempt[];
-  /** The executions that work on it or wait for people. */
+  /** The executions that are working on the validator or waiting for operators. */
   readonly running: readonly ExecutionName[];
-  /** The table is a restored copy that people have not adopted. */
+  /** True if the table was restored from a backup and has not been adopted. */
   readonly restored: boolean;
   readonly reports: ReportSnapshot;
   readonly notes: readonly ReportNotes[];
-  /** A height of the holder that is older than any live standby's report; else null. */
+  /** A height of the holder that predates every live standby's report, or null. */
   readonly head: number | null;
-  /** When it was read, by the reader's clock. */
+  /** When the snapshot was read, on the reader's clock. */
   readonly atMs: number;
-  /** Nodes that were fenced and not brought back. */
+  /** Nodes that were fenced and have not been readmitted. */
   readonly quarantined: readonly NodeId[];
 
   readonly trouble: {

@@ -3,35 +3,35 @@ import type { Lease } from '../safety/lease.ts';
 import { utcOf } from '../safety/time.ts';
 import { ongoing, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
-import { nameOf, spanOf } from './words.ts';
+import { getNodeName, formatDuration } from './words.ts';
 
 /**
- * Whether a validator signs, and who may. Every place that tells people either takes its sentence
- * from here; test/repo/conventions holds that.
+ * Describes whether a validator signs, and which node may. Every message about either takes its
+ * text from here, which test/repo/conventions checks.
  */
 
 export interface SignerFacts {
   readonly config: ValidatorConfig | undefined;
   readonly lease: Pick<Lease, 'holder' | 'phase' | 'term'> | undefined;
-  /** False when the execution that took the term has ended. */
+  /** False if the execution that took the term has ended. */
   readonly claimRunning?: boolean;
-  /** The table is a restored copy that people have not adopted. */
+  /** True if the table was restored from a backup and has not been adopted. */
   readonly restored?: boolean;
   readonly trouble?: { readonly broken: string | null; readonly unseen: boolean };
 }
 
-/** The workflow says this too, when Conclude gives no answer. */
+/** The state machine uses the same text if Conclude does not respond. */
 export const signerUnknown = 'not known, because Baton could not read the lease';
 export const signerLabel = 'Who may sign now';
 
-/** The answer to `signerLabel`, from the lease as it is. */
-export const signerOf = (facts: SignerFacts): string => {
+/** The text that follows `signerLabel`, from the current lease. */
+export const describeSigner = (facts: SignerFacts): string => {
   const { config, lease, trouble, claimRunning = true } = facts;
   if (config?.custody === 'gate') return 'every member; the arbiter decides each signature';
   if (!lease) {
     return trouble?.unseen || trouble?.broken ? signerUnknown : 'nobody; it is not enrolled';
   }
-  const holder = nameOf(facts, lease.holder);
+  const holder = getNodeName(facts, lease.holder);
   if (facts.restored) return `not known; the table is a restored copy, which names ${holder}`;
   switch (lease.phase) {
     case 'HELD':
@@ -46,12 +46,16 @@ export const signerOf = (facts: SignerFacts): string => {
   }
 };
 
-export const whoMaySign = (facts: SignerFacts): string => `${signerLabel}: ${signerOf(facts)}.`;
+export const formatWhoMaySign = (facts: SignerFacts): string =>
+  `${signerLabel}: ${describeSigner(facts)}.`;
 
-/** `unknown` is a word of its own: nobody looked, or nobody could tell. */
-export type ShownHealth = VerdictState | 'unknown';
+/**
+ * `unknown` is separate from every verdict: the validator was not probed, or the result could not
+ * be read.
+ */
+export type DisplayHealth = VerdictState | 'unknown';
 
-const healthWords: Readonly<Record<ShownHealth, string>> = {
+const healthLabels: Readonly<Record<DisplayHealth, string>> = {
   healthy: 'signs',
   suspect: 'has missed signatures',
   failing: 'is down',
@@ -60,15 +64,15 @@ const healthWords: Readonly<Record<ShownHealth, string>> = {
   unknown: 'is in an unknown state',
 };
 
-/** How far the chain has gone on since the last signature; null where nobody can tell. */
-export const missedIn = (noted: Outage | undefined): number | null => {
-  const { from = null, head = null, backMs = null } = ongoing(noted) ?? {};
+/** How far the chain has advanced since the last signature, or null if unknown. */
+export const countMissed = (recorded: Outage | undefined): number | null => {
+  const { from = null, head = null, backMs = null } = ongoing(recorded) ?? {};
   return from === null || head === null || backMs !== null ? null : Math.max(0, head - from);
 };
 
-/** Since when no signature has landed; null while they do. */
-export const downSince = (noted: Outage | undefined): number | null => {
-  const outage = ongoing(noted);
+/** Since when no signature has landed, or null if the validator is signing. */
+export const downSince = (recorded: Outage | undefined): number | null => {
+  const outage = ongoing(recorded);
   return outage?.backMs === null ? outage.sinceMs : null;
 };
 
@@ -78,38 +82,38 @@ export interface HealthFacts extends SignerFacts {
 }
 
 /** Such as `hub-1 is down.` */
-export const healthSentence = (
+export const describeHealth = (
   { validator, lease, outage }: HealthFacts,
-  health: ShownHealth,
+  health: DisplayHealth,
 ): string => {
   const isFenced = lease?.phase === 'FENCING' || lease?.phase === 'FENCED';
   if (health === 'healthy' && isFenced) return `${validator} is moving to another node.`;
   if (health === 'suspect' && ongoing(outage)?.backMs) return `${validator} signs again.`;
-  return `${validator} ${healthWords[health]}.`;
+  return `${validator} ${healthLabels[health]}.`;
 };
 
-/** Since when, and how much was missed; null while signatures land. */
-export const outageSentence = ({ config, outage }: HealthFacts, nowMs: number): string | null => {
+/** Since when the validator has been down and how much it missed, or null if it is signing. */
+export const describeOutage = ({ config, outage }: HealthFacts, nowMs: number): string | null => {
   const sinceMs = downSince(outage);
   if (sinceMs === null) return null;
-  const since = `No signature since ${utcOf(sinceMs)}, for ${spanOf(nowMs - sinceMs)}.`;
-  const missed = missedIn(outage);
+  const since = `No signature since ${utcOf(sinceMs)}, for ${formatDuration(nowMs - sinceMs)}.`;
+  const missed = countMissed(outage);
   if (!missed) return since;
-  // Only there is each block one duty.
+  // Only on CometBFT is each block one duty.
   return config?.chain.kind === 'cometbft'
     ? `${since} Blocks missed after height ${outage?.from}: ${missed}.`
     : `${since} The chain has advanced by ${missed}, from ${outage?.from} to ${outage?.head}.`;
 };
 
-/** What stands above a question. It says nothing of health while the watch has noted no outage. */
-export const standingOf = (facts: HealthFacts, nowMs: number): string => {
+/** The status line above a pending request. It omits health unless Watch has recorded an outage. */
+export const formatSigningStatus = (facts: HealthFacts, nowMs: number): string => {
   const outage = ongoing(facts.outage);
-  const health = outage ? [healthSentence(facts, outage.state), outageSentence(facts, nowMs)] : [];
-  return [...health, whoMaySign(facts)].filter((one) => one !== null).join(' ');
+  const health = outage ? [describeHealth(facts, outage.state), describeOutage(facts, nowMs)] : [];
+  return [...health, formatWhoMaySign(facts)].filter((part) => part !== null).join(' ');
 };
 
-export const deadlineOf = (expiresAtMs: number, nowMs: number): string =>
-  `Answer by ${utcOf(expiresAtMs)}, ${spanOf(expiresAtMs - nowMs)} from now.`;
+export const formatDeadline = (expiresAtMs: number, nowMs: number): string =>
+  `Answer by ${utcOf(expiresAtMs)}, ${formatDuration(expiresAtMs - nowMs)} from now.`;
 
 export interface Ending {
   readonly what: string;
@@ -118,7 +122,8 @@ export interface Ending {
 }
 
 /**
- * The three parts of the sentence with which an execution ended, also one of an earlier release.
+ * Splits an execution's final message into its three parts. It also reads those of earlier
+ * releases.
  */
 export const endingIn = (text: string): Ending => {
   const [, what = text, who = null, next = null] =
@@ -126,7 +131,7 @@ export const endingIn = (text: string): Ending => {
   return { what, who, next };
 };
 
-export const endingLines = ({ what, who, next }: Ending): string[] => [
+export const formatEnding = ({ what, who, next }: Ending): string[] => [
   what,
   ...(who === null ? [] : [`${signerLabel}: ${who}.`, `  next: ${next}`]),
 ];

@@ -9,11 +9,12 @@ import {
 } from '../../test/support/console.ts';
 import { amber, birch, configOf, leaseOf, reportOf, run, t } from '../../test/support/core.ts';
 import type { Attempt } from '../failover/attempts.ts';
-import { cardsOf, fleetHeadline } from './fleet.ts';
-import { statusOf } from './status.ts';
+import { buildCards, fleetHeadline } from './fleet.ts';
+import { buildValidatorStatus } from './status.ts';
 
-const viewIn = (state: string, validator = 'hub-1') => statusOf(states[state]!(validator));
-const viewOf = (change: SeenChange) => statusOf(seenOf(change));
+const viewIn = (state: string, validator = 'hub-1') =>
+  buildValidatorStatus(states[state]!(validator));
+const viewWith = (change: SeenChange) => buildValidatorStatus(seenOf(change));
 const standby = reportOf({ node: birch, signing: false });
 const ended = (name: string, what: string, next = 'baton failover hub-1'): Attempt => ({
   execution: run('hub-1.t1.e'),
@@ -23,21 +24,21 @@ const ended = (name: string, what: string, next = 'baton failover hub-1'): Attem
   move: { basis: 'b', to: birch, lowersFloor: false },
   end: { name, what, next, atMs: nowMs - 10_000, answeredBy: [], downMs: 1 },
 });
-const held = 'amber, in term 1';
-const unread = 'not known, because Baton could not read the lease';
+const amberHolds = 'amber, in term 1';
+const signerUnknownText = 'not known, because Baton could not read the lease';
 const [doctor, explain] = ['baton doctor hub-1', 'baton explain hub-1.t1.9c2e'];
 const restart = 'sudo systemctl restart baton-guard@hub-1.service';
 
 test.each([
-  ['healthy', held, 'healthy', 'yes', 'calm', undefined],
-  ['suspect', held, 'suspect', 'yes', 'look', doctor],
-  ['failing', held, 'failing', 'yes', 'act', 'baton failover hub-1'],
-  ['halted', held, 'halted', 'yes', 'look', doctor],
-  ['unobservable', held, 'unobservable', 'yes', 'look', doctor],
-  ['unknown', unread, 'unknown', 'unknown', 'look', doctor],
-  ['broken', unread, 'unknown', 'no', 'act', doctor],
-  ['paused', held, 'healthy', 'no', 'note', 'baton resume hub-1'],
-  ['approval', held, 'failing', 'yes', 'act', 'baton approve hub-1 --plan ffffffffffff'],
+  ['healthy', amberHolds, 'healthy', 'yes', 'calm', undefined],
+  ['suspect', amberHolds, 'suspect', 'yes', 'look', doctor],
+  ['failing', amberHolds, 'failing', 'yes', 'act', 'baton failover hub-1'],
+  ['halted', amberHolds, 'halted', 'yes', 'look', doctor],
+  ['unobservable', amberHolds, 'unobservable', 'yes', 'look', doctor],
+  ['unknown', signerUnknownText, 'unknown', 'unknown', 'look', doctor],
+  ['broken', signerUnknownText, 'unknown', 'no', 'act', doctor],
+  ['paused', amberHolds, 'healthy', 'no', 'note', 'baton resume hub-1'],
+  ['approval', amberHolds, 'failing', 'yes', 'act', 'baton approve hub-1 --plan ffffffffffff'],
   [
     'fencing',
     'nobody yet; Baton is making sure that amber has stopped',
@@ -71,10 +72,10 @@ test.each([
     explain,
   ],
   ['released', 'birch, in term 2', 'suspect', 'no', 'look', explain],
-  ['dead', held, 'healthy', 'no', 'look', restart],
-  ['never', held, 'healthy', 'no', 'look', restart],
+  ['dead', amberHolds, 'healthy', 'no', 'look', restart],
+  ['never', amberHolds, 'healthy', 'no', 'look', restart],
 ])(
-  '%s: who may sign, its health, whether it could move, and what to type',
+  '%s: shows the signer, the health, whether it could move, and the next command',
   (state, ...expected) => {
     const { signer, health, couldMove, level, remarks } = viewIn(state);
     expect([signer, health, couldMove.answer, level, remarks[0]?.command]).toEqual(expected);
@@ -82,7 +83,7 @@ test.each([
 );
 
 describe('a validator that is down', () => {
-  test('says since when, how much it missed, and until when people may answer', () => {
+  test('shows since when, how much it missed, and the approval deadline', () => {
     expect(viewIn('approval')).toMatchObject({
       headline: 'hub-1 is down. Who may sign now: amber, in term 1.',
       outage:
@@ -92,17 +93,17 @@ describe('a validator that is down', () => {
     });
   });
   test.each([{ atMs: nowMs + 600_000, running: [] }, { running: [] }])(
-    'offers no question that is over: %j',
+    'shows no request that is closed: %j',
     (change) => {
-      expect(statusOf({ ...states['approval']!('hub-1'), ...change }).waits).toBeNull();
+      expect(buildValidatorStatus({ ...states['approval']!('hub-1'), ...change }).waits).toBeNull();
     },
   );
-  test('stays down while one check cannot tell, and not once it is healthy', () => {
-    expect(viewOf({ verdict: 'unobservable', outage: outageOf() }).health).toBe('failing');
-    expect(viewOf({ verdict: 'healthy', outage: outageOf() }).health).toBe('healthy');
+  test('stays down through one inconclusive check, but not once it is healthy', () => {
+    expect(viewWith({ verdict: 'unobservable', outage: outageOf() }).health).toBe('failing');
+    expect(viewWith({ verdict: 'healthy', outage: outageOf() }).health).toBe('healthy');
   });
-  test('says what was tried, and when Baton asks again', () => {
-    const view = viewOf({ verdict: 'failing', attempts: [ended('Expired', 'Nobody approved.')] });
+  test('shows what was tried, and when Baton requests approval again', () => {
+    const view = viewWith({ verdict: 'failing', attempts: [ended('Expired', 'Nobody approved.')] });
     expect(view.remarks).toEqual([
       {
         level: 'act',
@@ -116,8 +117,12 @@ describe('a validator that is down', () => {
     ['it was denied', { attempts: [ended('Denied', 'No.')] }],
     ['the fleet is frozen', { frozen: { open: [], last: 1, sentence: 'Frozen.' } }],
     ['that was an earlier outage', { outage: outageOf({ beganMs: nowMs - 1 }) }],
-  ])('promises no question when %s', (_, change) => {
-    const view = viewOf({ verdict: 'failing', attempts: [ended('Expired', 'Nobody.')], ...change });
+  ])('announces no new request when %s', (_, change) => {
+    const view = viewWith({
+      verdict: 'failing',
+      attempts: [ended('Expired', 'Nobody.')],
+      ...change,
+    });
     expect(view.remarks[0]?.text).toContain('No failover is running.');
   });
   test.each<[SeenChange, string]>([
@@ -145,12 +150,12 @@ describe('a validator that is down', () => {
       'baton failover hub-1 --to birch',
     ],
   ])('advises no failover that would not help: %#', (change, command) => {
-    expect(viewOf({ verdict: 'failing', ...change }).remarks[0]?.command).toBe(command);
+    expect(viewWith({ verdict: 'failing', ...change }).remarks[0]?.command).toBe(command);
   });
 });
 
 describe('a report', () => {
-  test('carries its age', () => {
+  test('shows its age', () => {
     expect(viewIn('healthy').nodes[0]?.text).toMatch(/^gate open, .* \(at most 1 min 2 s old\)$/);
   });
   test.each<[SeenChange, string]>([
@@ -158,15 +163,15 @@ describe('a report', () => {
     [{ notes: [] }, 'report of unknown age'],
     [{ atMs: nowMs + 100_000 }, 'report of unknown age'],
     [{ lease: leaseOf({ holder: birch, term: t(2) }) }, 'its report is from before its fence'],
-  ])('that may be old is not shown as the present: %#', (change, words) => {
-    expect(viewOf(change).nodes[0]).toMatchObject({
+  ])('that may be stale is not shown as current: %#', (change, expected) => {
+    expect(viewWith(change).nodes[0]).toMatchObject({
       current: null,
-      text: expect.stringContaining(`${words} (last: gate open`) as string,
+      text: expect.stringContaining(`${expected} (last: gate open`) as string,
     });
   });
   test('of a silent standby gives no false reason', () => {
-    expect(viewOf({ head: 164, silent: [birch] }).nodes[1]?.notReady).toBe('its guard is silent');
-    expect(viewOf({ head: 164 }).nodes[1]?.notReady).toContain('64 behind');
+    expect(viewWith({ head: 164, silent: [birch] }).nodes[1]?.notReady).toBe('its guard is silent');
+    expect(viewWith({ head: 164 }).nodes[1]?.notReady).toContain('64 behind');
   });
   test.each([
     [
@@ -176,15 +181,15 @@ describe('a report', () => {
     ],
     [{ distress: 'KeyMissing: no key' }, {}, 'amber asks for help: KeyMissing: no key. On amber:'],
     [{}, { signing: true }, 'amber and birch both report an open gate.'],
-  ])('that is wrong names its node: %#', (first, second, text) => {
+  ])('that shows a problem names its node: %#', (first, second, text) => {
     const reports = { [amber]: reportOf(first), [birch]: { ...standby, ...second } };
-    expect(viewOf({ reports }).remarks[0]?.text).toBe(text);
+    expect(viewWith({ reports }).remarks[0]?.text).toBe(text);
   });
 });
 
-test('nobody is told to wake a node that is being fenced or is in quarantine', () => {
+test('never advises restarting a node that is being fenced or is in quarantine', () => {
   const { lease, open } = states['attestation']!('hub-1');
-  const commands = (change: SeenChange) => viewOf(change).remarks.map(({ command }) => command);
+  const commands = (change: SeenChange) => viewWith(change).remarks.map(({ command }) => command);
   expect(commands({ lease, open, silent: [amber] })).toEqual(['baton attest hub-1']);
   expect(commands({ quarantined: [birch], silent: [birch] })).toEqual([
     'baton readmit hub-1 birch',
@@ -196,30 +201,32 @@ test.each<SeenChange>([
   { watchAlive: null },
   { verdict: null },
   { trouble: { broken: null, unseen: true } },
-])('what is not known is never called well: %j', (change) => {
-  expect(viewOf(change)).toMatchObject({ health: 'unknown', level: 'look' });
+])('an unknown state is never shown as healthy: %j', (change) => {
+  expect(viewWith(change)).toMatchObject({ health: 'unknown', level: 'look' });
 });
 
-test('a restored table does not tell who may sign', () => {
-  expect(viewOf({ restored: true }).signer).toBe(
+test('a restored table does not show who may sign', () => {
+  expect(viewWith({ restored: true }).signer).toBe(
     'not known; the table is a restored copy, which names amber',
   );
 });
 
-test('with custody gate several open gates are well, and a silent member is not', () => {
+test('for active-active, several open gates are healthy and a silent member is not', () => {
   const gate = {
     config: { ...configOf(), custody: 'gate' as const },
     lease: undefined,
     reports: { [amber]: reportOf(), [birch]: reportOf({ node: birch }) },
   };
-  expect(viewOf(gate)).toMatchObject({
+  expect(viewWith(gate)).toMatchObject({
     level: 'calm',
     signer: 'every member; the arbiter decides each signature',
   });
-  expect(viewOf({ ...gate, silent: [birch] }).remarks).toMatchObject([
+  expect(viewWith({ ...gate, silent: [birch] }).remarks).toMatchObject([
     { concern: 'missing a guard' },
   ]);
-  expect(viewOf({ ...gate, verdict: 'failing' }).remarks[0]?.command).toBe('baton gate show hub-1');
+  expect(viewWith({ ...gate, verdict: 'failing' }).remarks[0]?.command).toBe(
+    'baton gate show hub-1',
+  );
 });
 
 describe('a fleet', () => {
@@ -230,20 +237,23 @@ describe('a fleet', () => {
     [['healthy', 'dead'], 'All 2 validators sign. 1 that signs needs attention.'],
     [['healthy', 'unknown'], '1 of 2 validators is not seen signing.'],
     [['failing', 'approval', 'dead'], '2 of 3 validators are down. 1 waits for an answer.'],
-  ])('of %j', (all, words) => {
-    expect(fleetHeadline(all.map((state) => viewIn(state)))).toBe(words);
+  ])('of %j', (all, expected) => {
+    expect(fleetHeadline(all.map((state) => viewIn(state)))).toBe(expected);
   });
-  test('of 300 with 12 down has one sentence and one card', () => {
+  test('of 300 with 12 down has one headline and one card', () => {
     const all = Array.from({ length: 300 }, (_, index) =>
       viewIn(index % 25 ? 'healthy' : 'failing', `hub-${index}`),
     );
     expect(fleetHeadline(all)).toBe('12 of 300 validators are down.');
-    expect(cardsOf(all).map(({ title }) => title)).toEqual([
+    expect(buildCards(all).map(({ title }) => title)).toEqual([
       `12 validators of ${all[0]?.chain} are down`,
     ]);
   });
-  test('shows its questions first, each on a card of its own', () => {
-    const cards = cardsOf([...fleetOf(16).map(statusOf), viewIn('approval', 'hub-99')]);
+  test('shows pending requests first, each on its own card', () => {
+    const cards = buildCards([
+      ...fleetOf(16).map(buildValidatorStatus),
+      viewIn('approval', 'hub-99'),
+    ]);
     expect(cards.slice(0, 3).map(({ title, members }) => [title, members[0].validator])).toEqual([
       [null, 'hub-10'],
       [null, 'hub-11'],

@@ -1,19 +1,19 @@
-import { sentenceIn, type ToldEvent } from '../failover/history.ts';
+import { parseOutputMessage, type HistoryEvent } from '../failover/history.ts';
 import { nodeId } from '../safety/ids.ts';
-import { whyFailed, withNames } from './words.ts';
+import { describeStateFailure, replaceIdsWithNames } from './words.ts';
 import type { ShownStep } from './failover.ts';
 
 /** What an execution did, from the events of its history. */
 
-const sentenceOf = (state: string, { type, error = '', cause = '' }: ToldEvent): string =>
-  type === 'ExecutionFailed' ? `${error}: ${cause}` : whyFailed(state, error, cause);
+const describeFailure = (state: string, { type, error = '', cause = '' }: HistoryEvent): string =>
+  type === 'ExecutionFailed' ? `${error}: ${cause}` : describeStateFailure(state, error, cause);
 
 /**
- * States in the order they were entered, each with what it said and how long it took. Times are of
- * the workflow service alone.
- * @param nowMs when given, the state that is not left yet is told too, as far as it has come.
+ * The states in the order in which they were entered, each with its message and duration. All times
+ * come from Step Functions.
+ * @param nowMs if given, the current state is included with its duration so far.
  */
-export const stepsOf = (events: readonly ToldEvent[], nowMs?: number): ShownStep[] => {
+export const stepsOf = (events: readonly HistoryEvent[], nowMs?: number): ShownStep[] => {
   const steps: ShownStep[] = [];
   let open: { state: string; startedMs: number; sentence: string } | undefined;
   const firstMs = events[0]?.atMs ?? 0;
@@ -36,8 +36,8 @@ export const stepsOf = (events: readonly ToldEvent[], nowMs?: number): ShownStep
     }
     if (open) {
       open.sentence =
-        sentenceIn(event.output) ??
-        (event.error === undefined ? open.sentence : sentenceOf(open.state, event));
+        parseOutputMessage(event.output) ??
+        (event.error === undefined ? open.sentence : describeFailure(open.state, event));
     }
     if (event.type.endsWith('StateExited') || event.type.startsWith('Execution')) {
       if (event.type !== 'ExecutionStarted') close(event.atMs);
@@ -47,8 +47,8 @@ export const stepsOf = (events: readonly ToldEvent[], nowMs?: number): ShownStep
   return steps;
 };
 
-const waits: readonly string[] = ['AwaitWindow', 'AwaitQuiet', 'AwaitSync', 'Quarantine'];
-const tasks: readonly string[] = [
+const waitStates: readonly string[] = ['AwaitWindow', 'AwaitQuiet', 'AwaitSync', 'Quarantine'];
+const taskStates: readonly string[] = [
   'Assess',
   'RequestApproval',
   'TakeTerm',
@@ -64,8 +64,8 @@ const tasks: readonly string[] = [
 ];
 
 /**
- * The steps that people read. Choices and ends are left out, because they repeat what was said.
- * Nodes go by the names that the plan gave them.
+ * The steps to show to operators. Choice and end states are omitted, because they repeat earlier
+ * messages. Node ids are replaced with the names from the plan.
  */
 export const forPeople = (steps: readonly ShownStep[]): ShownStep[] => {
   const plans = steps.filter(({ sentence }) => sentence.startsWith('Plan: '));
@@ -77,9 +77,11 @@ export const forPeople = (steps: readonly ShownStep[]): ShownStep[] => {
     return id ? [{ name, id }] : [];
   });
   return steps
-    .filter(({ state }) => tasks.includes(state) || waits.includes(state))
+    .filter(({ state }) => taskStates.includes(state) || waitStates.includes(state))
     .map((step) => ({
       ...step,
-      sentence: waits.includes(step.state) ? '' : withNames({ config: { nodes } }, step.sentence),
+      sentence: waitStates.includes(step.state)
+        ? ''
+        : replaceIdsWithNames({ config: { nodes } }, step.sentence),
     }));
 };

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
 import { jsonBy } from '../parse.ts';
 
-/** Names, lengths of time and failures, as people read them. */
+/** Formats names, durations and failures for display. */
 
 export interface Named {
   readonly config:
@@ -10,11 +10,10 @@ export interface Named {
     | undefined;
 }
 
-export const nameOf = ({ config }: Named, node: string): string =>
+export const getNodeName = ({ config }: Named, node: string): string =>
   config ? nodeName(config, node) : node;
 
-/** A sentence with the nodes' names in place of their ids. */
-export const withNames = ({ config }: Named, sentence: string): string =>
+export const replaceIdsWithNames = ({ config }: Named, sentence: string): string =>
   (config?.nodes ?? []).reduce(
     (text, { id, name }) =>
       text
@@ -24,7 +23,7 @@ export const withNames = ({ config }: Named, sentence: string): string =>
   );
 
 /** Such as `42 s`, `1 min 20 s` or `3 h 5 min`. */
-export const spanOf = (ms: number): string => {
+export const formatDuration = (ms: number): string => {
   const seconds = Math.max(0, Math.round(ms / 1_000));
   const parts = [
     [Math.floor(seconds / 86_400), 'd'],
@@ -37,29 +36,29 @@ export const spanOf = (ms: number): string => {
   return shown.map((part) => part.join(' ')).join(' ') || '0 s';
 };
 
-export const asSentence = (text: string): string => (/[.?!…]$/.test(text) ? text : `${text}.`);
+export const endWithPeriod = (text: string): string => (/[.?!…]$/.test(text) ? text : `${text}.`);
 
-export const counted = (count: number, one: string, many = `${one}s`): string =>
-  `${count} ${count === 1 ? one : many}`;
+export const pluralize = (count: number, singular: string, plural = `${singular}s`): string =>
+  `${count} ${count === 1 ? singular : plural}`;
 
-const mostNamed = 20;
+const maxNamed = 20;
 
 export const listOf = (names: readonly string[]): string =>
-  names.slice(0, mostNamed).join(', ') +
-  (names.length > mostNamed ? ` and ${names.length - mostNamed} more` : '');
+  names.slice(0, maxNamed).join(', ') +
+  (names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '');
 
-const thrown = z.object({ errorMessage: z.string() });
+const lambdaError = z.object({ errorMessage: z.string() });
 
 /**
- * Why a state failed. Step Functions gives a function's error as JSON, its own as prose, and a
- * time-out without any cause.
+ * Explains why a state failed. Step Functions reports a function's error as JSON, its own errors as
+ * text, and a timeout without any cause.
  */
-export const whyFailed = (state: string, error: string, cause = ''): string => {
+export const describeStateFailure = (state: string, error: string, cause = ''): string => {
   if (error === 'States.Timeout') {
     return state.startsWith('Request')
       ? 'Nobody answered in time.'
       : `${state} gave no answer in time.`;
   }
-  const message = jsonBy(thrown, cause)?.errorMessage ?? cause;
-  return asSentence(`${error}: ${message.trim() || `${state} failed and gave no reason`}`);
+  const message = jsonBy(lambdaError, cause)?.errorMessage ?? cause;
+  return endWithPeriod(`${error}: ${message.trim() || `${state} failed and gave no reason`}`);
 };

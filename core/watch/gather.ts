@@ -2,24 +2,27 @@ import type { Policy } from '../config/config.ts';
 import { judgeSample, type Sample } from './verdict.ts';
 
 /**
- * Vantages get a block at different moments, and a slow chain has none for several rounds. So one
- * sample may take more than one round:
+ * Vantages receive a block at different moments, and a slow chain has none for several rounds. So
+ * one sample may span more than one round:
  *
  *     east   failing   no block   no block
  *     west   no block  no block   failing    ──▶  one failing sample
  *
- * Each miss counts once. A signature, a halt or too many blind vantages end the wait.
+ * Each miss counts once. A signature, a halt or too many unobservable vantages end the wait.
  */
 
 export interface Gathered {
-  /** Null while vantages that answer still wait for their next block. */
+  /** Null while responsive vantages are still waiting for their next block. */
   readonly sample: Sample | null;
-  /** Vantages whose miss is in no sample yet. */
+  /** Vantages whose miss is not in a sample yet. */
   readonly uncounted: readonly string[];
 }
 
-/** @param round.idle vantages that answer, have no new block, and saw no signature in the last. */
-export const gather = (
+/**
+ * @param round `idle` lists the vantages that respond, have no new block, and saw no signature in
+ * the last one.
+ */
+export const gatherSample = (
   round: { readonly sample: Sample; readonly idle: readonly string[] },
   uncounted: readonly string[],
   rule: Policy['verdict'],

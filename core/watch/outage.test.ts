@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { type Outage, withRound } from './outage.ts';
 import type { Observation } from './verdict.ts';
 
-/** One round a millisecond, one block a round. */
+/** One round per millisecond, and one block per round. */
 const after = (checks: Observation[]) =>
   checks.reduce<Outage | undefined>(
     (before, check, nowMs) =>
@@ -28,7 +28,7 @@ test.each<[Observation[], object]>([
   expect(after(checks)).toMatchObject({ ...outage, checks });
 });
 
-test('a long one keeps its last forty checks', () => {
+test('a long outage keeps its last forty checks', () => {
   expect(after(Array.from({ length: 99 }, () => 'failing'))?.checks).toHaveLength(40);
 });
 
@@ -36,7 +36,7 @@ test.each<[Observation[], string]>([
   [['failing', 'unobservable', 'unobservable'], 'failing'],
   [['failing', 'signing', 'unobservable'], 'unobservable'],
   [['failing', ...Array<Observation>(6).fill('unobservable')], 'unobservable'],
-])('what is down stays so while a few checks cannot tell: %j', (checks, state) => {
+])('a validator stays down through a few inconclusive checks: %j', (checks, state) => {
   const down = { ...after(['failing'])!, state: 'failing' as const };
   expect(
     withRound(down, { state: 'unobservable', checks, head: 1, lastSigned: 1, nowMs: 1 }).state,

@@ -2,9 +2,9 @@ import * as z from 'zod';
 import { reportNotes } from '../guard/report-age.ts';
 import { type Observation, type VerdictState, verdictStates } from './verdict.ts';
 
-/** What the watch notes for people while a validator is not healthy. The last one stays. */
+/** What Watch records for operators while a validator is unhealthy. The last outage is kept. */
 
-const mostChecks = 40;
+const maxChecks = 40;
 
 export const outage = z.object({
   /** `healthy` once it is over. */
@@ -12,36 +12,41 @@ export const outage = z.object({
   beganMs: z.number(),
   /** The first check after the last signature that showed a missed duty or a halted chain. */
   sinceMs: z.number().nullable(),
-  /** The first check that showed a signature after that. */
+  /** The first later check that showed a signature. */
   backMs: z.number().nullable(),
-  /** The last height with a signature; the head at `sinceMs` where no vantage tells it. */
+  /** The last height with a signature, or the head at `sinceMs` if no vantage reports it. */
   from: z.number().nullable(),
   head: z.number().nullable(),
   /** Oldest first. */
-  checks: z.array(z.enum(['signing', 'failing', 'halted', 'unobservable'])).max(mostChecks),
+  checks: z.array(z.enum(['signing', 'failing', 'halted', 'unobservable'])).max(maxChecks),
   reports: reportNotes.optional(),
 });
 export type Outage = z.infer<typeof outage>;
 
 export interface OutageRound {
   readonly state: VerdictState;
-  /** What the last rounds saw, this one last. */
+  /** What the last rounds observed, ending with this one. */
   readonly checks: readonly Observation[];
   readonly head: number | null;
   readonly lastSigned: number | null;
   readonly nowMs: number;
 }
 
-export const ongoing = (noted: Outage | undefined): Outage | undefined =>
-  noted?.state === 'healthy' ? undefined : noted;
+export const ongoing = (recorded: Outage | undefined): Outage | undefined =>
+  recorded?.state === 'healthy' ? undefined : recorded;
 
-/** As many as the watch takes before it tells people that it is blind. */
+/** As many checks as Watch takes before it reports that it cannot observe the chain. */
 const recentChecks = 6;
 
-/** A round without a new block cannot tell, and changes the verdict. For people it stays down. */
+/**
+ * A round without a new block is inconclusive and changes the verdict. Operators should still see
+ * the validator as down.
+ */
 const staysDown = (before: Outage | undefined, { checks }: OutageRound): boolean => {
-  const told = checks.slice(-recentChecks).findLast((one) => one !== 'unobservable');
-  return before?.state === 'failing' && told === 'failing';
+  const lastConclusive = checks
+    .slice(-recentChecks)
+    .findLast((observation) => observation !== 'unobservable');
+  return before?.state === 'failing' && lastConclusive === 'failing';
 };
 
 export const withRound = (before: Outage | undefined, round: OutageRound): Outage => {
@@ -52,7 +57,7 @@ export const withRound = (before: Outage | undefined, round: OutageRound): Outag
         ...before,
         state,
         head: head ?? before.head,
-        checks: [...before.checks, ...round.checks.slice(-1)].slice(-mostChecks),
+        checks: [...before.checks, ...round.checks.slice(-1)].slice(-maxChecks),
       }
     : {
         state,
@@ -61,7 +66,7 @@ export const withRound = (before: Outage | undefined, round: OutageRound): Outag
         sinceMs: null,
         backMs: null,
         from: null,
-        checks: round.checks.slice(-mostChecks),
+        checks: round.checks.slice(-maxChecks),
       };
   const check = round.checks.at(-1);
   const isSilent = next.sinceMs !== null && next.backMs === null;

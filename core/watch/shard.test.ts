@@ -3,23 +3,23 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { validatorId } from '../safety/ids.ts';
 import {
-  asksOf,
-  isPart,
-  part,
-  planOf,
+  getShardKey,
+  isValidShard,
+  shardFields,
+  planShards,
   plannedShard,
-  shardOf,
-  type VantageQueries,
+  pickShard,
+  type ShardMember,
 } from './shard.ts';
 
 const fleet = Array.from({ length: 10_000 }, (_, index) => validatorId.parse(`val-${index}`));
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, shard) => shard);
-const countsOf = (live: readonly number[]): number[] =>
-  live.map((shard) => fleet.filter((one) => shardOf(one, live) === shard).length);
+const countByShard = (live: readonly number[]): number[] =>
+  live.map((shard) => fleet.filter((one) => pickShard(one, live) === shard).length);
 
-test('which of how many: from 0 and below their number; the only one when it is not said', () => {
+test('a shard index starts at 0, is below the count, and defaults to a single watcher', () => {
   const parses = (value: unknown): boolean =>
-    z.object(part).refine(isPart).safeParse(value).success;
+    z.object(shardFields).refine(isValidShard).safeParse(value).success;
   for (const good of [
     {},
     { shard: 0 },
@@ -40,17 +40,17 @@ test('which of how many: from 0 and below their number; the only one when it is 
   for (const one of [...bad, { shards: 0 }, { shards: 1.5 }, { shards: 101 }]) {
     expect(parses(one)).toBe(false);
   }
-  expect(part.shard.safeParse(99).success).toBe(true);
-  expect(part.shard.safeParse(100).success).toBe(false);
+  expect(shardFields.shard.safeParse(99).success).toBe(true);
+  expect(shardFields.shard.safeParse(100).success).toBe(false);
 });
 
-describe('which watcher looks at a validator', () => {
-  test('nobody of none, and the only one of one', () => {
-    expect(shardOf(validatorId.parse('hub-1'), [])).toBeNull();
-    expect(shardOf(validatorId.parse('hub-1'), [7])).toBe(7);
-    expect(new Set(fleet.map((one) => shardOf(one, [0])))).toEqual(new Set([0]));
+describe('pickShard', () => {
+  test('returns null for no watchers, and the only one of one', () => {
+    expect(pickShard(validatorId.parse('hub-1'), [])).toBeNull();
+    expect(pickShard(validatorId.parse('hub-1'), [7])).toBe(7);
+    expect(new Set(fleet.map((one) => pickShard(one, [0])))).toEqual(new Set([0]));
   });
-  test('the same on every machine and in every version', () => {
+  test('is the same on every machine and in every version', () => {
     const names = [
       'a',
       'b',
@@ -62,10 +62,10 @@ describe('which watcher looks at a validator', () => {
       'val-9999',
       'a-very-long-name-of-a-validator-0123456',
     ];
-    expect(names.map((name) => shardOf(validatorId.parse(name), upTo(10)))).toEqual([
+    expect(names.map((name) => pickShard(validatorId.parse(name), upTo(10)))).toEqual([
       8, 3, 3, 9, 3, 3, 9, 5, 0,
     ]);
-    expect(names.map((name) => shardOf(validatorId.parse(name), upTo(3)))).toEqual([
+    expect(names.map((name) => pickShard(validatorId.parse(name), upTo(3)))).toEqual([
       1, 0, 1, 0, 0, 1, 1, 2, 0,
     ]);
   });
@@ -73,28 +73,30 @@ describe('which watcher looks at a validator', () => {
     [2, [5080, 4920]],
     [5, [2019, 1935, 2003, 2064, 1979]],
     [10, [1007, 985, 1025, 1024, 969, 994, 1016, 985, 1010, 985]],
-  ])('10,000 over %i watchers: about the same for each, and none left out', (count, counts) => {
-    expect(countsOf(upTo(count))).toEqual(counts);
+  ])('spreads 10,000 validators evenly over %i watchers, and leaves none out', (count, counts) => {
+    expect(countByShard(upTo(count))).toEqual(counts);
     expect(counts.reduce((sum, one) => sum + one, 0)).toBe(10_000);
   });
-  test('one more takes its share, and nothing moves between the others', () => {
+  test('an added watcher takes its share, and nothing moves between the others', () => {
     for (const count of [1, 2, 4, 9]) {
       const moved = fleet.filter(
-        (one) => shardOf(one, upTo(count)) !== shardOf(one, upTo(count + 1)),
+        (one) => pickShard(one, upTo(count)) !== pickShard(one, upTo(count + 1)),
       );
-      expect(new Set(moved.map((one) => shardOf(one, upTo(count + 1))))).toEqual(new Set([count]));
+      expect(new Set(moved.map((one) => pickShard(one, upTo(count + 1))))).toEqual(
+        new Set([count]),
+      );
       expect(Math.abs(moved.length * (count + 1) - 10_000)).toBeLessThan(600);
     }
   });
-  test('whoever lives: one of them, the same in whatever order, and the same when another one goes', () => {
+  test('picks a live watcher, regardless of their order and of another one leaving', () => {
     const shards = fc.uniqueArray(fc.integer({ min: 0, max: 99 }), { minLength: 2, maxLength: 12 });
     fc.assert(
       fc.property(shards, fc.constantFrom(...fleet), (live, one) => {
-        const found = shardOf(one, live);
+        const found = pickShard(one, live);
         expect(live).toContain(found);
         for (const gone of live.filter((shard) => shard !== found)) {
           expect(
-            shardOf(
+            pickShard(
               one,
               live.filter((shard) => shard !== gone),
             ),
@@ -105,14 +107,14 @@ describe('which watcher looks at a validator', () => {
   });
 });
 
-describe('what validators have in common', () => {
+describe('getShardKey', () => {
   const at = (kind: string, vantages: { name: string; url: string }[]) =>
-    asksOf({ chain: { kind }, vantages });
+    getShardKey({ chain: { kind }, vantages });
   const [one, two] = [
     { name: 'one', url: 'http://a.example:1' },
     { name: 'two', url: 'http://b.example:1' },
   ];
-  test('kind, and names and addresses of vantages in whatever order', () => {
+  test("is the chain's kind, and the vantages' names and URLs in any order", () => {
     expect(at('cometbft', [one, two])).toBe(at('cometbft', [two, one]));
     expect(at('cometbft', [one, two])).not.toBe(at('solana', [one, two]));
     expect(at('cometbft', [one, two])).not.toBe(at('cometbft', [one]));
@@ -123,17 +125,14 @@ describe('what validators have in common', () => {
   });
 });
 
-/**
- * So many validators of each chain, one chain after the other; of the chain `null` nobody knows
- * what it asks.
- */
-const fleetOf = (
+/** Builds a fleet with this many validators for each shard key, in order. A null key is unknown. */
+const buildFleet = (
   chains: readonly (readonly [asks: string | null, count: number])[],
-): VantageQueries[] =>
-  chains.flatMap(([asks, count], chain) =>
+): ShardMember[] =>
+  chains.flatMap(([shardKey, count], chain) =>
     Array.from({ length: count }, (_, index) => ({
       validator: validatorId.parse(`c${chain}-${index}`),
-      asks,
+      asks: shardKey,
     })),
   );
 const anyFleet = fc
@@ -141,54 +140,54 @@ const anyFleet = fc
     fc.tuple(fc.option(fc.constantFrom('a', 'b', 'c', 'd', 'e')), fc.integer({ min: 1, max: 260 })),
     { minLength: 1, maxLength: 12 },
   )
-  .map(fleetOf);
-const someOf = (shards: number) => fc.subarray(upTo(shards), { minLength: 1 });
+  .map(buildFleet);
+const subsetOfShards = (shards: number) => fc.subarray(upTo(shards), { minLength: 1 });
 const shared = fc
   .tuple(anyFleet, fc.integer({ min: 1, max: 12 }))
-  .chain(([asking, shards]) =>
+  .chain(([members, shards]) =>
     fc.tuple(
-      fc.constant({ asking, shards, plan: planOf(asking, shards) }),
-      someOf(shards),
-      someOf(shards),
+      fc.constant({ asking: members, shards, plan: planShards(members, shards) }),
+      subsetOfShards(shards),
+      subsetOfShards(shards),
     ),
   );
 
-describe('the plan by which watchers share a fleet', () => {
-  test('ten chains of 100 over two: whole chains, five for each', () => {
-    const asking = fleetOf(
+describe('the shard plan', () => {
+  test('ten chains of 100 over two watchers: five whole chains each', () => {
+    const members = buildFleet(
       Array.from({ length: 10 }, (_, chain) => [`chain-${chain}`, 100] as const),
     );
-    const plan = planOf(asking, 2);
-    const by = upTo(2).map((shard) =>
-      asking.filter(({ validator }) => plannedShard(plan, validator, [0, 1]) === shard),
+    const plan = planShards(members, 2);
+    const byShard = upTo(2).map((shard) =>
+      members.filter(({ validator }) => plannedShard(plan, validator, [0, 1]) === shard),
     );
-    expect(by.map(({ length }) => length)).toEqual([500, 500]);
-    expect(by.map((own) => new Set(own.map(({ asks }) => asks)).size)).toEqual([5, 5]);
+    expect(byShard.map(({ length }) => length)).toEqual([500, 500]);
+    expect(byShard.map((own) => new Set(own.map(({ shardKey }) => shardKey)).size)).toEqual([5, 5]);
   });
-  test('one big chain: no watcher has it all', () => {
-    const asking = fleetOf([['only', 950]]);
-    const plan = planOf(asking, 5);
+  test('one big chain is split between watchers', () => {
+    const members = buildFleet([['only', 950]]);
+    const plan = planShards(members, 5);
     const counted = upTo(5).map(
       (shard) =>
-        asking.filter(({ validator }) => plannedShard(plan, validator, upTo(5)) === shard).length,
+        members.filter(({ validator }) => plannedShard(plan, validator, upTo(5)) === shard).length,
     );
     expect(counted).toEqual([200, 200, 200, 200, 150]);
   });
-  test('what one chain asks weighs as much as twenty validators', () => {
-    const asking = fleetOf([
+  test("a group's queries weigh as much as twenty validators", () => {
+    const members = buildFleet([
       ['big', 100],
       ...Array.from({ length: 6 }, (_, chain) => [`small-${chain}`, 1] as const),
     ]);
-    const plan = planOf(asking, 2);
-    const own = asking.filter(({ validator }) => plannedShard(plan, validator, [0, 1]) === 0);
+    const plan = planShards(members, 2);
+    const own = members.filter(({ validator }) => plannedShard(plan, validator, [0, 1]) === 0);
     expect(own.length).toBe(100);
-    // 120 beside 126: with less, or more, one of the small ones would move.
+    // 120 against 126: with a lower or higher overhead, one of the small groups would move.
     expect(
       plannedShard(
-        planOf(
+        planShards(
           [
-            ...asking,
-            ...fleetOf([['x', 1]]).map((one) => ({ ...one, validator: validatorId.parse('x') })),
+            ...members,
+            ...buildFleet([['x', 1]]).map((one) => ({ ...one, validator: validatorId.parse('x') })),
           ],
           2,
         ),
@@ -197,9 +196,9 @@ describe('the plan by which watchers share a fleet', () => {
       ),
     ).toBe(0);
   });
-  test('the same on every machine and in every version', () => {
-    const plan = planOf(
-      fleetOf([
+  test('is the same on every machine and in every version', () => {
+    const plan = planShards(
+      buildFleet([
         ['a', 150],
         ['b', 20],
         [null, 2],
@@ -208,7 +207,7 @@ describe('the plan by which watchers share a fleet', () => {
       3,
     );
     expect(plan.digest).toBe('47e8080cf3a0df5f');
-    const groups = new Map([...plan.places.values()].map(({ group, home }) => [group, home]));
+    const groups = new Map([...plan.assignments.values()].map(({ group, home }) => [group, home]));
     expect(Object.fromEntries(groups)).toEqual({
       'c0-0': 0,
       'c0-100': 1,
@@ -218,10 +217,10 @@ describe('the plan by which watchers share a fleet', () => {
       'c3-50': 2,
     });
   });
-  test('exactly one that lives looks at each validator, also at one that is not in the plan', () => {
+  test('exactly one live watcher probes each validator, even one that is not in the plan', () => {
     fc.assert(
-      fc.property(shared, ([{ asking, plan }, live]) => {
-        for (const { validator } of [...asking, { validator: validatorId.parse('unknown') }]) {
+      fc.property(shared, ([{ asking: members, plan }, live]) => {
+        for (const { validator } of [...members, { validator: validatorId.parse('unknown') }]) {
           expect(live).toContain(plannedShard(plan, validator, live));
         }
         expect(plannedShard(plan, validatorId.parse('unknown'), [])).toBeNull();
@@ -229,16 +228,16 @@ describe('the plan by which watchers share a fleet', () => {
       { numRuns: 30 },
     );
   });
-  test('while all live, the loads of two differ by no more than the heaviest group', () => {
+  test('while all are alive, their loads differ by no more than the heaviest group', () => {
     fc.assert(
-      fc.property(shared, ([{ asking, plan, shards }]) => {
+      fc.property(shared, ([{ asking: members, plan, shards }]) => {
         const loads = upTo(shards).map((shard) => {
-          const own = asking.filter(
+          const own = members.filter(
             ({ validator }) => plannedShard(plan, validator, upTo(shards)) === shard,
           );
           return (
             own.length +
-            20 * new Set(own.map(({ validator }) => plan.places.get(validator)?.group)).size
+            20 * new Set(own.map(({ validator }) => plan.assignments.get(validator)?.group)).size
           );
         });
         expect(Math.max(...loads) - Math.min(...loads)).toBeLessThanOrEqual(120);
@@ -246,16 +245,16 @@ describe('the plan by which watchers share a fleet', () => {
       { numRuns: 30 },
     );
   });
-  test('a group asks the same, has 100 validators at most, and one that knows nothing is alone', () => {
+  test('a group shares one key and has at most 100 validators, and an unknown key is alone', () => {
     fc.assert(
-      fc.property(anyFleet, (asking) => {
-        const { places } = planOf(asking, 3);
-        const asksOfGroup = new Map<string, (string | null)[]>();
-        for (const { validator, asks } of asking) {
+      fc.property(anyFleet, (members) => {
+        const { assignments: places } = planShards(members, 3);
+        const keysByGroup = new Map<string, (string | null)[]>();
+        for (const { validator, shardKey } of members) {
           const group = String(places.get(validator)?.group);
-          asksOfGroup.set(group, [...(asksOfGroup.get(group) ?? []), asks]);
+          keysByGroup.set(group, [...(keysByGroup.get(group) ?? []), shardKey]);
         }
-        for (const members of asksOfGroup.values()) {
+        for (const members of keysByGroup.values()) {
           expect(new Set(members).size).toBe(1);
           expect(members.length).toBeLessThanOrEqual(members[0] === null ? 1 : 100);
         }
@@ -263,13 +262,13 @@ describe('the plan by which watchers share a fleet', () => {
       { numRuns: 5 },
     );
   });
-  test('who differ about who lives leave nobody out, and who goes moves only its own', () => {
+  test("watchers that disagree on liveness leave no validator out, and only a failed watcher's validators move", () => {
     fc.assert(
-      fc.property(shared, ([{ asking, plan }, live, fewer]) => {
+      fc.property(shared, ([{ asking: members, plan }, live, fewer]) => {
         const rest = live.filter((shard) => fewer.includes(shard));
-        for (const { validator } of asking) {
+        for (const { validator } of members) {
           const found = plannedShard(plan, validator, live);
-          // It lives: so by the view of whoever sees fewer, and itself, it is still the one.
+          // It is alive, so it is still chosen in any smaller view that includes it.
           if (found !== null && rest.includes(found)) {
             expect(plannedShard(plan, validator, rest)).toBe(found);
           }
@@ -278,30 +277,30 @@ describe('the plan by which watchers share a fleet', () => {
       { numRuns: 30 },
     );
   });
-  test('the groups of one that goes are spread over the others', () => {
-    const asking = fleetOf(
+  test("a failed watcher's groups are spread over the others", () => {
+    const members = buildFleet(
       Array.from({ length: 100 }, (_, chain) => [`chain-${chain}`, 100] as const),
     );
-    const plan = planOf(asking, 10);
+    const plan = planShards(members, 10);
     const live = upTo(10).filter((shard) => shard !== 4);
     const counted = live.map(
       (shard) =>
-        asking.filter(({ validator }) => plannedShard(plan, validator, live) === shard).length,
+        members.filter(({ validator }) => plannedShard(plan, validator, live) === shard).length,
     );
     expect(counted).toEqual([1300, 1100, 1000, 1000, 1000, 1100, 1000, 1300, 1200]);
   });
-  test('plans are alike where the fleet is, what it asks, and how many share it', () => {
+  test('plans have the same digest if the fleet, its keys and the number of watchers are the same', () => {
     const fleet = [
       ['a', 30],
       ['b', 20],
     ] as const;
-    const { digest } = planOf(fleetOf(fleet), 2);
-    expect(planOf(fleetOf(fleet), 2).digest).toBe(digest);
-    expect(planOf(fleetOf(fleet), 3).digest).not.toBe(digest);
-    expect(planOf(fleetOf([...fleet, ['b', 1]]), 2).digest).not.toBe(digest);
+    const { digest } = planShards(buildFleet(fleet), 2);
+    expect(planShards(buildFleet(fleet), 2).digest).toBe(digest);
+    expect(planShards(buildFleet(fleet), 3).digest).not.toBe(digest);
+    expect(planShards(buildFleet([...fleet, ['b', 1]]), 2).digest).not.toBe(digest);
     expect(
-      planOf(
-        fleetOf([
+      planShards(
+        buildFleet([
           ['a', 30],
           ['a', 20],
         ]),

@@ -4,26 +4,25 @@ import type { ValidatorConfig } from '../config/config.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 
 /**
- * Which of several watchers looks at a validator. Those that ask the same of the same vantages are
- * kept together, for it is asked once for all of them. Every watcher makes the same plan from the
- * same fleet. Guaranteed:
+ * Assigns validators to watchers. Validators that send the same queries to the same vantages form a
+ * group, because one query then serves them all. Every watcher computes the same plan from the same
+ * fleet. It guarantees:
  *
- * * Of the watchers that live, exactly one looks at each validator.
- * * While all live, the loads of two watchers differ by no more than one group weighs.
- * * Each group has a fixed order of all watchers, and the first that lives looks at it. So whoever
- * goes leaves its own groups to the others and whoever comes back takes just those, and watchers
- * that differ about who lives leave no validator out: the first that lives takes it by any of their
- * views.
+ * - Exactly one live watcher probes each validator.
+ * - While all watchers are alive, their loads differ by at most the weight of one group.
+ * - Each group has a fixed order of watchers, and the first live one probes it. So only a failed
+ * watcher's groups move, and they move back when it returns. Watchers that disagree about who is
+ * alive leave no validator out, because the first live watcher takes it in every view.
  *
- * Watchers whose plans differ also share the fleet by name, which takes no plan.
+ * Watchers whose plans differ also divide the fleet by name, which needs no plan.
  */
 
-/** Which of how many watchers, from 0; the only one when it is not said. */
-export const part = {
+/** This watcher's index, from 0, and the number of watchers. The default is a single watcher. */
+export const shardFields = {
   shard: z.number().int().min(0).max(99).optional(),
   shards: z.number().int().min(1).max(100).optional(),
 };
-export const isPart = ({
+export const isValidShard = ({
   shard = 0,
   shards = 1,
 }: {
@@ -32,13 +31,13 @@ export const isPart = ({
 }): boolean => shard < shards;
 
 /**
- * FNV-1a over the text, then MurmurHash3's last step, without which names that differ in one letter
- * have scores that differ little.
+ * FNV-1a, followed by MurmurHash3's finalizer. Without that, names that differ in one letter would
+ * have similar scores.
  */
-const scoreOf = (text: string): number => {
+const hashScore = (text: string): number => {
   let hash = 0x811c9dc5;
-  for (let at = 0; at < text.length; at += 1) {
-    hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  for (let index = 0; index < text.length; index += 1) {
+    hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
   }
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
@@ -46,19 +45,19 @@ const scoreOf = (text: string): number => {
 };
 
 /**
- * Of the watchers that live, the one with the highest score for this name (rendezvous hashing);
- * null of none. Two scores are never equal: each step takes different numbers to different ones.
+ * The live watcher with the highest score for this name (rendezvous hashing), or null if none is
+ * alive. Scores never tie, because each step of the hash is injective.
  */
-export const shardOf = (name: ValidatorId, live: readonly number[]): number | null => {
-  const scored = live.map((shard) => ({ shard, score: scoreOf(`${shard}#${name}`) }));
-  return scored.toSorted((one, other) => other.score - one.score)[0]?.shard ?? null;
+export const pickShard = (name: ValidatorId, live: readonly number[]): number | null => {
+  const scored = live.map((shard) => ({ shard, score: hashScore(`${shard}#${name}`) }));
+  return scored.toSorted((a, b) => b.score - a.score)[0]?.shard ?? null;
 };
 
 /**
- * What validators have in common that can share answers: kind of chain, and names and addresses of
+ * Validators with the same key can share responses: the kind of chain, and the names and URLs of
  * the vantages.
  */
-export const asksOf = ({
+export const getShardKey = ({
   chain,
   vantages,
 }: { readonly chain: { readonly kind: string } } & Pick<ValidatorConfig, 'vantages'>): string =>
@@ -67,18 +66,15 @@ export const asksOf = ({
     ...vantages.map(({ name, url }) => JSON.stringify([name, url])).sort(),
   ]);
 
-/** A validator of the fleet; `asks` is null where nobody knows. */
-export interface VantageQueries {
+/** A validator of the fleet. `shardKey` is null if it is unknown. */
+export interface ShardMember {
   readonly validator: ValidatorId;
-  readonly asks: string | null;
+  readonly shardKey: string | null;
 }
 
-/** Validators of a group. */
-const mostTogether = 100;
-/**
- * What a group asks takes as long as looking at so many validators whose questions are answered.
- */
-const asksWeigh = 20;
+const maxGroupSize = 100;
+/** A group's queries take as long as probing this many validators from shared responses. */
+const groupOverhead = 20;
 
 interface ShardGroup {
   readonly members: ValidatorId[];
@@ -86,66 +82,73 @@ interface ShardGroup {
 }
 
 /**
- * In the order of the fleet, at whose end validators are added: one more leaves every full
- * group as it is.
+ * Follows the order of the fleet, to which new validators are appended, so adding one leaves every
+ * full group unchanged.
  */
-const groupsOf = (fleet: readonly VantageQueries[]): ShardGroup[] => {
+const buildGroups = (fleet: readonly ShardMember[]): ShardGroup[] => {
   const groups: ValidatorId[][] = [];
   const open = new Map<string, ValidatorId[]>();
-  for (const { validator, asks } of fleet) {
-    const known = asks === null ? undefined : open.get(asks);
-    if (known !== undefined && known.length < mostTogether) known.push(validator);
+  for (const { validator, shardKey } of fleet) {
+    const known = shardKey === null ? undefined : open.get(shardKey);
+    if (known !== undefined && known.length < maxGroupSize) known.push(validator);
     else {
-      const begun = [validator];
-      groups.push(begun);
-      if (asks !== null) open.set(asks, begun);
+      const group = [validator];
+      groups.push(group);
+      if (shardKey !== null) open.set(shardKey, group);
     }
   }
-  return groups.map((members) => ({ members, weight: members.length + asksWeigh }));
+  return groups.map((members) => ({ members, weight: members.length + groupOverhead }));
 };
 
-/** What looking at them weighs, in validators whose questions are answered. */
-export const loadOf = (fleet: readonly VantageQueries[]): number =>
-  groupsOf(fleet).reduce((sum, { weight }) => sum + weight, 0);
+/** The cost of probing these validators, in units of one validator with shared responses. */
+export const computeLoad = (fleet: readonly ShardMember[]): number =>
+  buildGroups(fleet).reduce((sum, { weight }) => sum + weight, 0);
 
 export interface ShardPlan {
-  /** Those with the same digest share the fleet in the same way. */
+  /** Watchers with the same digest divide the fleet in the same way. */
   readonly digest: string;
   /**
-   * Of each validator its group, named by the first in it, and who looks at that while it lives.
+   * Each validator's group, named after its first member, and the watcher that probes it while that
+   * watcher is alive.
    */
-  readonly places: ReadonlyMap<ValidatorId, { readonly group: ValidatorId; readonly home: number }>;
+  readonly assignments: ReadonlyMap<
+    ValidatorId,
+    { readonly group: ValidatorId; readonly home: number }
+  >;
 }
 
-/** The heaviest group first, each to the watcher that has least. */
-export const planOf = (fleet: readonly VantageQueries[], shards: number): ShardPlan => {
+/** Assigns the heaviest group first, each to the least loaded watcher. */
+export const planShards = (fleet: readonly ShardMember[], shards: number): ShardPlan => {
   const loads = Array.from({ length: shards }, () => 0);
-  const places = new Map<ValidatorId, { readonly group: ValidatorId; readonly home: number }>();
-  for (const { members, weight } of groupsOf(fleet).toSorted(
-    (one, other) => other.weight - one.weight,
-  )) {
+  const assignments = new Map<
+    ValidatorId,
+    { readonly group: ValidatorId; readonly home: number }
+  >();
+  for (const { members, weight } of buildGroups(fleet).toSorted((a, b) => b.weight - a.weight)) {
     const home = loads.indexOf(Math.min(...loads));
     loads[home] = (loads[home] ?? 0) + weight;
     const [group] = members as [ValidatorId, ...ValidatorId[]];
-    for (const member of members) places.set(member, { group, home });
+    for (const member of members) assignments.set(member, { group, home });
   }
   return {
     digest: hashOf([
       shards,
-      ...[...places].map(([validator, { group, home }]) => [validator, group, home]),
+      ...[...assignments].map(([validator, { group, home }]) => [validator, group, home]),
     ]).slice(0, 16),
-    places,
+    assignments,
   };
 };
 
-/** Of the watchers that live, the one for this validator by the plan; null of none. */
+/** The live watcher that the plan assigns to this validator, or null if none is alive. */
 export const plannedShard = (
-  { places }: ShardPlan,
+  { assignments }: ShardPlan,
   validator: ValidatorId,
   live: readonly number[],
 ): number | null => {
-  const place = places.get(validator);
-  return place && live.includes(place.home) ? place.home : shardOf(place?.group ?? validator, live);
+  const assignment = assignments.get(validator);
+  return assignment && live.includes(assignment.home)
+    ? assignment.home
+    : pickShard(assignment?.group ?? validator, live);
 };
 
 /** The name under which a watcher's rounds are counted. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { amber, reportOf } from '../../test/support/core.ts';
 import { agreedOn, holderIsDown, isHeldByFloor } from './standstill.ts';
 
-describe('for whom a halted chain waits', () => {
+describe('whose duty a halted chain waits for', () => {
   test.each([
     [['validator', 'validator'], 'validator'],
     [['others', 'others'], 'others'],
@@ -11,21 +11,21 @@ describe('for whom a halted chain waits', () => {
     [['validator', 'validator', 'others'], null],
     [['others', 'others', 'validator'], null],
     [[null, null], null],
-  ] as const)('%j is %j', (told, expected) => {
-    expect(agreedOn(told, 2)).toBe(expected);
+  ] as const)('%j is %j', (observed, expected) => {
+    expect(agreedOn(observed, 2)).toBe(expected);
   });
 });
 
-describe('a holder that does not sign', () => {
+describe('a holder is down', () => {
   const now = reportOf({ node: amber, sequence: 9, signing: true });
-  test('says so, or is silent', () => {
+  test('if it reports so or is silent', () => {
     expect(
       holderIsDown({ before: undefined, now: { ...now, distress: 'ValidatorDown: it is.' } }),
     ).toBe(true);
     expect(holderIsDown({ before: undefined, now: { ...now, signing: false } })).toBe(true);
     expect(holderIsDown({ before: now, now })).toBe(true);
   });
-  test('is not one that reports and signs, one that never reported, or one that its floor holds', () => {
+  test('unless it reports signing, never reported, or is blocked by its starting watermark', () => {
     expect(holderIsDown({ before: { ...now, sequence: 8 }, now })).toBe(false);
     expect(holderIsDown({ before: undefined, now })).toBe(false);
     expect(holderIsDown({ before: now, now: undefined })).toBe(false);

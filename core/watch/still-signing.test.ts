@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { signsBy, type Sight, type Signs } from './still-signing.ts';
+import { checkStillSigning, type VantageView, type SigningCheck } from './still-signing.ts';
 
-const sight = (
+const view = (
   vantage: string,
-  observation: Sight['observation'],
-  of: Partial<Sight> = {},
-): Sight => ({
+  observation: VantageView['observation'],
+  of: Partial<VantageView> = {},
+): VantageView => ({
   vantage,
   observation,
   head: 110,
@@ -14,92 +14,91 @@ const sight = (
   since: { blocks: 3, ms: 18_000 },
   ...of,
 });
-const needed = { blocks: 3, ms: 0 };
+const required = { blocks: 3, ms: 0 };
 const none = { head: null, since: null };
 
 describe('whether a validator signs now', () => {
-  test.each<[string, Sight[], Signs['state']]>([
+  test.each<[string, VantageView[], SigningCheck['state']]>([
     [
       'both saw the chain go on without it',
-      [sight('east', 'failing'), sight('west', 'failing')],
+      [view('east', 'failing'), view('west', 'failing')],
       'stopped',
     ],
     [
       'one signature outweighs the silence of all others',
-      [sight('east', 'failing'), sight('north', 'failing'), sight('west', 'signing')],
+      [view('east', 'failing'), view('north', 'failing'), view('west', 'signing')],
       'signs',
     ],
     [
       'a first look clears nobody',
-      [sight('east', 'failing', { since: null }), sight('west', 'failing', { since: null })],
+      [view('east', 'failing', { since: null }), view('west', 'failing', { since: null })],
       'open',
     ],
     [
       'too few blocks',
-      [sight('east', 'failing', { since: { blocks: 2, ms: 60_000 } }), sight('west', 'failing')],
+      [view('east', 'failing', { since: { blocks: 2, ms: 60_000 } }), view('west', 'failing')],
       'open',
     ],
     [
       'a head that has not moved yet',
-      [sight('east', 'unobservable'), sight('west', 'unobservable')],
+      [view('east', 'unobservable'), view('west', 'unobservable')],
       'open',
     ],
     [
       'half of the vantages are too few',
-      [sight('east', 'failing'), sight('west', 'unobservable', none)],
+      [view('east', 'failing'), view('west', 'unobservable', none)],
       'unseen',
     ],
     [
       'most are enough',
-      [sight('east', 'failing'), sight('north', 'failing'), sight('west', 'unobservable', none)],
+      [view('east', 'failing'), view('north', 'failing'), view('west', 'unobservable', none)],
       'stopped',
     ],
     [
       'a chain that stands still clears nobody',
-      [sight('east', 'halted'), sight('west', 'halted')],
+      [view('east', 'halted'), view('west', 'halted')],
       'still',
     ],
     [
       'nobody answers',
-      [sight('east', 'unobservable', none), sight('west', 'unobservable', none)],
+      [view('east', 'unobservable', none), view('west', 'unobservable', none)],
       'unseen',
     ],
-  ])('%s', (_, sights, state) => {
-    expect(signsBy(sights, needed).state).toBe(state);
+  ])('%s', (_, views, state) => {
+    expect(checkStillSigning(views, required).state).toBe(state);
   });
-  test('so much time as its chain needs', () => {
-    const sights = [sight('east', 'failing', { since: { blocks: 9, ms: 14_999 } })];
+  test('waits as long as the chain requires', () => {
+    const views = [view('east', 'failing', { since: { blocks: 9, ms: 14_999 } })];
     expect([
-      signsBy(sights, { blocks: 1, ms: 15_000 }).state,
-      signsBy(sights, { blocks: 1, ms: 14_999 }).state,
+      checkStillSigning(views, { blocks: 1, ms: 15_000 }).state,
+      checkStillSigning(views, { blocks: 1, ms: 14_999 }).state,
     ]).toEqual(['open', 'stopped']);
   });
-  test.each<[Sight[], string]>([
+  test.each<[VantageView[], string]>([
     [
-      [sight('east', 'failing'), sight('west', 'failing')],
+      [view('east', 'failing'), view('west', 'failing')],
       'The chain has gone on without its signature.',
     ],
+    [[view('east', 'failing', { since: null })], 'It has not been silent for long enough to tell.'],
     [
-      [sight('east', 'failing', { since: null })],
-      'It has not been silent for long enough to tell.',
-    ],
-    [
-      [sight('east', 'halted'), sight('west', 'halted')],
+      [view('east', 'halted'), view('west', 'halted')],
       'The chain has halted. east: halted. west: halted.',
     ],
     [
-      [sight('east', 'failing'), sight('west', 'unobservable', none)],
+      [view('east', 'failing'), view('west', 'unobservable', none)],
       'Too few vantages can tell whether it signs. east: failing. west: unobservable.',
     ],
-  ])('says what was seen, and from where', (sights, sentence) => {
-    expect(signsBy(sights, needed).sentence).toBe(sentence);
+  ])('reports what was observed, and from which vantage', (views, message) => {
+    expect(checkStillSigning(views, required).sentence).toBe(message);
   });
-  test('says at which height it was seen, and from where', () => {
+  test('reports the height of the signature, and the vantage', () => {
     expect(
-      signsBy([sight('east', 'failing'), sight('west', 'signing', { lastSigned: 109 })], needed)
-        .sentence,
+      checkStillSigning(
+        [view('east', 'failing'), view('west', 'signing', { lastSigned: 109 })],
+        required,
+      ).sentence,
     ).toBe('The chain shows its signature at 109, seen from west.');
-    expect(signsBy([sight('west', 'signing', { head: null })], needed).sentence).toBe(
+    expect(checkStillSigning([view('west', 'signing', { head: null })], required).sentence).toBe(
       'The chain shows its signature, seen from west.',
     );
   });

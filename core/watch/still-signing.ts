@@ -2,21 +2,20 @@ import * as z from 'zod';
 import type { Observation } from './verdict.ts';
 
 /**
- * Whether a validator signs now, by what the chain shows: held against what a person states of the
- * node that had its key.
+ * Checks an operator's statement about a fenced node against the chain: is the validator still
+ * signing?
  */
 
-/** What a wrong statement costs, in one sentence. */
 export const atStake =
   'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
 
 const count = z.number().int().min(0);
 
 /**
- * The look that each vantage is compared with, by its name, and when it was taken: stored beside
- * what waits for people.
+ * The earlier probe that each vantage is compared with, and its time, by vantage name. Stored next
+ * to the pending request.
  */
-export const compared = z.record(
+export const baselines = z.record(
   z.string(),
   z.object({
     memory: z.object({
@@ -29,76 +28,84 @@ export const compared = z.record(
     atMs: count,
   }),
 );
-export type Compared = Readonly<z.infer<typeof compared>>;
+export type Baselines = Readonly<z.infer<typeof baselines>>;
 
-/** What one vantage shows now, beside the look that it is compared with. */
-export interface Sight {
+/** What one vantage shows now, compared with its baseline. */
+export interface VantageView {
   readonly vantage: string;
   readonly observation: Observation;
   readonly head: number | null;
   readonly lastSigned: number | null;
   readonly sentence: string;
   /**
-   * How far the chain has gone on since a look after which nothing of the validator was seen; null
-   * where there is none.
+   * How far the chain has advanced since a probe after which no signature was seen, or null if
+   * there is no such probe.
    */
   readonly since: { readonly blocks: number; readonly ms: number } | null;
 }
 
-/** What must pass without a signature, where one was due, until it counts as stopped. */
-export interface Silence {
+/**
+ * How many blocks and how much time must pass without a due signature before the validator counts
+ * as stopped.
+ */
+export interface RequiredSilence {
   readonly blocks: number;
   readonly ms: number;
 }
 
 /**
- * `signs`: a vantage shows a signature among the newest blocks. `open`: none yet, and too little
- * has passed. `stopped`: the chain has gone on without it. `still` and `unseen`: the chain stands
- * still, or cannot be seen, so that it clears nobody.
+ * The result of the check.
+ * - `signs`: a vantage shows a signature in the newest blocks.
+ * - `open`: no signature yet, but it is too early to know.
+ * - `stopped`: the chain has advanced without a signature.
+ * - `still`, `unseen`: the chain has halted or cannot be observed, so it confirms nothing.
  */
-export interface Signs {
+export interface SigningCheck {
   readonly state: 'signs' | 'open' | 'stopped' | 'still' | 'unseen';
-  /** What was seen, and from where. */
+  /** What was observed, and from which vantage. */
   readonly sentence: string;
 }
 
-const most = (some: readonly unknown[], all: readonly unknown[]): boolean =>
+const isMajority = (some: readonly unknown[], all: readonly unknown[]): boolean =>
   some.length * 2 > all.length;
 
-const listOf = (sights: readonly Sight[]): string =>
-  sights.map(({ vantage, sentence }) => `${vantage}: ${sentence}`).join(' ');
+const formatViews = (views: readonly VantageView[]): string =>
+  views.map(({ vantage, sentence }) => `${vantage}: ${sentence}`).join(' ');
 
-/** One signature that any vantage shows outweighs the silence of all others. */
-export const signsBy = (sights: readonly Sight[], needed: Silence): Signs => {
-  const signing = sights.find(({ observation }) => observation === 'signing');
+/** A signature from any one vantage outweighs the silence of all others. */
+export const checkStillSigning = (
+  views: readonly VantageView[],
+  required: RequiredSilence,
+): SigningCheck => {
+  const signing = views.find(({ observation }) => observation === 'signing');
   if (signing) {
-    const where = signing.lastSigned ?? signing.head;
+    const height = signing.lastSigned ?? signing.head;
     return {
       state: 'signs',
-      sentence: `The chain shows its signature${where === null ? '' : ` at ${where}`}, seen from ${signing.vantage}.`,
+      sentence: `The chain shows its signature${height === null ? '' : ` at ${height}`}, seen from ${signing.vantage}.`,
     };
   }
-  const silent = sights.filter(({ observation }) => observation === 'failing');
+  const silent = views.filter(({ observation }) => observation === 'failing');
   const stopped = silent.filter(
-    ({ since }) => since !== null && since.blocks >= needed.blocks && since.ms >= needed.ms,
+    ({ since }) => since !== null && since.blocks >= required.blocks && since.ms >= required.ms,
   );
-  if (most(stopped, sights)) {
+  if (isMajority(stopped, views)) {
     return { state: 'stopped', sentence: 'The chain has gone on without its signature.' };
   }
-  // A vantage that answers with the same head as before has only not gone on yet.
-  const waits = sights.filter(
+  // A vantage that reports the same head as before has simply not advanced yet.
+  const undecided = views.filter(
     ({ observation, head }) =>
       observation === 'failing' || (observation === 'unobservable' && head !== null),
   );
-  if (most(waits, sights)) {
+  if (isMajority(undecided, views)) {
     return { state: 'open', sentence: 'It has not been silent for long enough to tell.' };
   }
-  const still = sights.filter(({ observation }) => observation === 'halted');
-  if (still.length > 0) {
-    return { state: 'still', sentence: `The chain has halted. ${listOf(still)}` };
+  const halted = views.filter(({ observation }) => observation === 'halted');
+  if (halted.length > 0) {
+    return { state: 'still', sentence: `The chain has halted. ${formatViews(halted)}` };
   }
   return {
     state: 'unseen',
-    sentence: `Too few vantages can tell whether it signs. ${listOf(sights)}`,
+    sentence: `Too few vantages can tell whether it signs. ${formatViews(views)}`,
   };
 };

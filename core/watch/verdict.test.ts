@@ -43,7 +43,7 @@ describe('one round', () => {
   });
 });
 
-describe('state in, verdict out', () => {
+describe('computeVerdict', () => {
   test.each<[string, VerdictState, VerdictState]>([
     ['', 'healthy', 'unobservable'],
     ['ss ss ss', 'suspect', 'healthy'],
@@ -94,12 +94,12 @@ describe('state in, verdict out', () => {
       'healthy',
       'Suspect: 1 of the last 3 probes saw no signature; 2 good ones in a row, 3 needed.',
     ],
-  ])('%s after %s says: %s', (text, before, expected) => {
+  ])('%s after %s has the message: %s', (text, before, expected) => {
     expect(verdict(rounds(text), rule, before).sentence).toBe(expected);
   });
 });
 
-test('a verdict that fell early stands while the misses go on', () => {
+test('a verdict that was reached early remains while the misses continue', () => {
   expect(verdict(rounds('ss ff'), rule, 'failing')).toEqual({
     state: 'failing',
     sentence: 'Failing: the last probe saw no signature either.',

@@ -1,4 +1,4 @@
-import { type Remark, runbookOf } from '../../core/view/remarks.ts';
+import { type Finding, runbookByConcern } from '../../core/view/remarks.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { html, type Html } from './html.ts';
 import { type Mode, runbookLink } from './links.ts';
@@ -6,10 +6,10 @@ import { command } from './parts.ts';
 
 /** The contents of a card. */
 
-export const renderFinding = (mode: Mode, { text, command: line, concern }: Remark): Html =>
+export const renderFinding = (mode: Mode, { text, command: line, concern }: Finding): Html =>
   html`<p>${text}</p>
     ${line !== null && html`<p>${command(line)}</p>`}
-    <p class="dim">${runbookLink(mode, runbookOf[concern])}</p>`;
+    <p class="dim">${runbookLink(mode, runbookByConcern[concern])}</p>`;
 
 /** How long signatures have been missing, and a strip of Watch's latest checks. */
 export const renderOutage = ({ outage, checks }: ValidatorStatus): Html => {

@@ -1,28 +1,31 @@
 import {
-  exitsOf,
-  fencedIn,
-  signedIn,
+  findStateExits,
+  findFenceProofs,
+  findFirstSignature,
   type Execution,
-  type ToldEvent,
+  type HistoryEvent,
 } from '../../core/failover/history.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { endingIn } from '../../core/view/standing.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
-import { spanOf } from '../../core/view/words.ts';
+import { formatDuration } from '../../core/view/words.ts';
 import { stepsOf, forPeople } from '../../core/view/steps.ts';
-import type { FailoverView, Mark, ShownStep } from '../../core/view/failover.ts';
+import type { FailoverView, Milestone, ShownStep } from '../../core/view/failover.ts';
 
 /** Builds the view of one execution: its steps, milestones and outcome. */
 
 const findMilestones = (
-  events: readonly ToldEvent[],
-): { marks: Mark[]; evidence: EvidenceKind | null } => {
+  events: readonly HistoryEvent[],
+): { marks: Milestone[]; evidence: EvidenceKind | null } => {
   const firstMs = events[0]?.atMs ?? 0;
-  const [proof] = fencedIn(events);
-  const [released] = [...exitsOf(events, 'ReleaseKey'), ...exitsOf(events, 'Reinstate')];
-  const signed = signedIn(events);
-  const marks: Mark[] = [
+  const [proof] = findFenceProofs(events);
+  const [released] = [
+    ...findStateExits(events, 'ReleaseKey'),
+    ...findStateExits(events, 'Reinstate'),
+  ];
+  const signed = findFirstSignature(events);
+  const marks: Milestone[] = [
     ...(proof
       ? [
           {
@@ -77,11 +80,12 @@ const buildHeadline = (
   steps: readonly ShownStep[],
   lengthMs: number,
 ): string => {
-  if (status === 'SUCCEEDED') return `It succeeded in ${spanOf(lengthMs)}.`;
-  if (status !== 'RUNNING') return `It ended as ${error ?? status} after ${spanOf(lengthMs)}.`;
+  if (status === 'SUCCEEDED') return `It succeeded in ${formatDuration(lengthMs)}.`;
+  if (status !== 'RUNNING')
+    return `It ended as ${error ?? status} after ${formatDuration(lengthMs)}.`;
   const state = steps.at(-1)?.state ?? 'Assess';
   const firstStep = steps[steps.findLastIndex((step) => step.state !== state) + 1];
-  return `${activityByState[state] ?? 'Moving the key'} for ${spanOf(lengthMs - (firstStep?.startedMs ?? 0))}.`;
+  return `${activityByState[state] ?? 'Moving the key'} for ${formatDuration(lengthMs - (firstStep?.startedMs ?? 0))}.`;
 };
 
 /**
@@ -91,7 +95,7 @@ const buildHeadline = (
 export const buildFailoverView = (
   execution: string,
   described: Execution | undefined,
-  events: readonly ToldEvent[],
+  events: readonly HistoryEvent[],
   atMs: number,
   now: ValidatorStatus | null = null,
 ): FailoverView => {

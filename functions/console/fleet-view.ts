@@ -1,6 +1,6 @@
 import { fleetHeadline } from '../../core/view/fleet.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
-import { statusOf } from '../../core/view/status.ts';
+import { buildValidatorStatus } from '../../core/view/status.ts';
 import type { FleetView } from '../../core/view/failover.ts';
 
 export const buildFleetView = (
@@ -8,7 +8,7 @@ export const buildFleetView = (
   options: Pick<FleetView, 'atMs' | 'watchAlive' | 'dryRun'> &
     Partial<Pick<FleetView, 'silentWatchers'>>,
 ): FleetView => {
-  const rows = snapshots.map(statusOf);
+  const rows = snapshots.map(buildValidatorStatus);
   const frozen = snapshots[0]?.frozen?.sentence ?? null;
   const headline = `${fleetHeadline(rows)}${frozen === null ? '' : ' All failovers are stopped.'}`;
   return { silentWatchers: [], ...options, frozen, rows, headline };

@@ -1,10 +1,10 @@
 import { utcOf } from '../../core/safety/time.ts';
 import {
   needsAttention,
-  rankOf,
+  getSeverityRank,
   worstFirst,
   byName,
-  cardsOf,
+  buildCards,
   type Card,
 } from '../../core/view/fleet.ts';
 import { levels, type Level } from '../../core/view/remarks.ts';
@@ -95,7 +95,7 @@ const renderCard = (mode: Mode, { title, members }: Card): Html => {
 };
 
 const renderAttention = (mode: Mode, rows: readonly ValidatorStatus[]): Html => {
-  const groups = cardsOf(rows);
+  const groups = buildCards(rows);
   if (groups.length === 0) {
     return html`<p class="rest">
       <span class="t good"><i aria-hidden="true">✓</i>Nothing needs attention.</span>
@@ -134,7 +134,7 @@ const renderRow = (mode: Mode, row: ValidatorStatus, atMs: number, hidden: boole
     class="${row.level}"
     data-find="${getSearchText(row)}"
     data-show="${kinds}"
-    data-need="${rankOf(row)}"
+    data-need="${getSeverityRank(row)}"
     data-last="${last?.atMs ?? 0}"
     ${hidden && html` hidden`}
   >

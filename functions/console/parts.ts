@@ -1,12 +1,12 @@
 import type { CouldMove } from '../../core/view/could-move.ts';
 import type { Level } from '../../core/view/remarks.ts';
-import type { ShownHealth } from '../../core/view/standing.ts';
+import type { DisplayHealth } from '../../core/view/standing.ts';
 import { html, type Html } from './html.ts';
 import type { Fact } from '../../core/view/failover.ts';
 
 /** Small components used on every page. A colour is always accompanied by a symbol and a label. */
 
-const healthSigns: Readonly<Record<ShownHealth, readonly [sign: string, tone: string]>> = {
+const healthSigns: Readonly<Record<DisplayHealth, readonly [sign: string, tone: string]>> = {
   healthy: ['✓', 'good'],
   suspect: ['!', 'warn'],
   failing: ['✕', 'bad'],
@@ -32,7 +32,7 @@ export const levelSigns: Readonly<
 export const tag = (sign: string, tone: string, label: string): Html =>
   html`<span class="t ${tone}"><i aria-hidden="true">${sign}</i>${label}</span>`;
 
-export const healthTag = (health: ShownHealth): Html => tag(...healthSigns[health], health);
+export const healthTag = (health: DisplayHealth): Html => tag(...healthSigns[health], health);
 export const readinessTag = ({ answer }: CouldMove): Html => tag(...readinessSigns[answer], answer);
 export const levelTag = (level: Level): Html => tag(...levelSigns[level]);
 

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { frozenBy, stopBy, withSuspicion } from '../../core/failover/breaker.ts';
+import { findFreeze, createOperatorStop, addSuspicion } from '../../core/failover/breaker.ts';
 import { nowMs, seenOf } from '../../test/support/console.ts';
 import { robin } from '../../test/support/core.ts';
 import { buildFleetView } from './fleet-view.ts';
 
 test('the page begins with what stops all failovers, once for the whole fleet', () => {
   const none = { suspicions: undefined, clearance: undefined };
-  const stop = stopBy({ by: robin, reason: 'A wrong view.', atMs: nowMs });
-  const frozen = frozenBy({ ...none, suspicions: withSuspicion(none, stop) ?? undefined });
+  const stop = createOperatorStop({ by: robin, reason: 'A wrong view.', atMs: nowMs });
+  const frozen = findFreeze({ ...none, suspicions: addSuspicion(none, stop) ?? undefined });
   const view = buildFleetView([seenOf({ frozen }), seenOf({ frozen })], {
     watchAlive: true,
     atMs: nowMs,

@@ -1,7 +1,7 @@
 import { waitingStates } from './failover-view.ts';
 import { html, type Html } from './html.ts';
 import { formatSeconds } from './parts.ts';
-import type { FailoverView, Mark, ShownStep } from '../../core/view/failover.ts';
+import type { FailoverView, Milestone, ShownStep } from '../../core/view/failover.ts';
 
 /**
  * Draws a failover's timeline as SVG. Positions are percentages of the width, so that text keeps
@@ -58,7 +58,7 @@ export const getTicks = (lengthMs: number): number[] => {
 const formatTick = (ms: number): string =>
   ms < 120_000 ? `${ms / 1_000} s` : `${Math.round(ms / 6_000) / 10} min`;
 
-const markSigns: Readonly<Record<Mark['name'], string>> = {
+const markSigns: Readonly<Record<Milestone['name'], string>> = {
   evidence: '◆',
   release: '▶',
   'first signature': '✓',
@@ -100,7 +100,7 @@ export const renderTimeline = (view: FailoverView): Html | null => {
       ...(passes > 1 ? [`${passes} passes`] : []),
       ...(waitingStates.includes(state) ? ['waits for people'] : []),
     ].join(' · ');
-  const renderMark = ({ name, atMs }: Mark, index: number): Html => {
+  const renderMark = ({ name, atMs }: Milestone, index: number): Html => {
     const right = atMs > lengthMs / 2;
     return html`<text
       class="mt"
@@ -123,7 +123,7 @@ export const renderTimeline = (view: FailoverView): Html | null => {
         >${formatTick(ms)}</text
       >`;
   };
-  const renderMarkLine = ({ atMs }: Mark, index: number): Html =>
+  const renderMarkLine = ({ atMs }: Milestone, index: number): Html =>
     html`<line
       class="m"
       x1="${toPercent(atMs)}"

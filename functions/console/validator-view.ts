@@ -1,11 +1,11 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { heightOf } from '../../core/safety/watermark.ts';
-import { byPerson, supposeOf } from '../../core/view/could-move.ts';
+import { hypotheticalCause, simulateAssess } from '../../core/view/could-move.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
-import { statusOf, type ValidatorStatus } from '../../core/view/status.ts';
-import { nameOf, withNames } from '../../core/view/words.ts';
-import type { Fact, Supposed, ValidatorView } from '../../core/view/failover.ts';
+import { buildValidatorStatus, type ValidatorStatus } from '../../core/view/status.ts';
+import { getNodeName, replaceIdsWithNames } from '../../core/view/words.ts';
+import type { Fact, SimulatedRequest, ValidatorView } from '../../core/view/failover.ts';
 
 /** Builds the data for one validator's page. */
 
@@ -19,10 +19,10 @@ const leaseFacts = (snapshot: ValidatorSnapshot): Fact[] => {
   return [
     ...fact('term', lease.term),
     ...fact('phase', lease.phase),
-    ...fact('recorded active', `${nameOf(snapshot, lease.holder)} (${lease.holder})`),
+    ...fact('recorded active', `${getNodeName(snapshot, lease.holder)} (${lease.holder})`),
     ...(lease.candidate === lease.holder
       ? []
-      : fact('candidate', `${nameOf(snapshot, lease.candidate)} (${lease.candidate})`)),
+      : fact('candidate', `${getNodeName(snapshot, lease.candidate)} (${lease.candidate})`)),
     ...fact('claim', lease.claim),
     ...fact('claim runs', lease.phase === 'HELD' ? null : claimRuns),
     ...fact('released in term', lease.releasedTerm),
@@ -40,7 +40,7 @@ const evidenceFacts = (snapshot: ValidatorSnapshot): Fact[] => {
   if (!evidence) return [];
   return [
     ...fact('kind', evidence.kind),
-    ...fact('node', nameOf(snapshot, evidence.node)),
+    ...fact('node', getNodeName(snapshot, evidence.node)),
     ...fact('term', evidence.term),
     ...fact('by', evidence.by),
     ...fact('at', utcOf(evidence.atMs)),
@@ -83,26 +83,31 @@ const previewAssessments = (
   snapshot: ValidatorSnapshot,
   config: ValidatorConfig,
   row: ValidatorStatus,
-): Supposed[] => {
+): SimulatedRequest[] => {
   const byWatch = { kind: 'verdict' as const, by: 'watch', reason: 'supposed' };
   const now = row.health;
   const cases = [
     { when: 'the watch finds it failing', kind: 'failover', health: 'failing', cause: byWatch },
-    { when: 'a person asks for a failover now', kind: 'failover', health: now, cause: byPerson },
+    {
+      when: 'a person asks for a failover now',
+      kind: 'failover',
+      health: now,
+      cause: hypotheticalCause,
+    },
     {
       when: 'a person asks for a switchover now',
       kind: 'switchover',
       health: now,
-      cause: byPerson,
+      cause: hypotheticalCause,
     },
   ] as const;
   return cases.map(({ when, ...scenario }) => {
-    const assessment = supposeOf(snapshot, config, { ...scenario, nodes: row.nodes });
+    const assessment = simulateAssess(snapshot, config, { ...scenario, nodes: row.nodes });
     if (assessment.decision === 'refused') {
       return {
         when,
         code: assessment.code,
-        sentence: withNames(snapshot, assessment.sentence),
+        sentence: replaceIdsWithNames(snapshot, assessment.sentence),
         next: assessment.next,
       };
     }
@@ -113,7 +118,8 @@ const previewAssessments = (
       when,
       code: null,
       sentence:
-        approvalNote + withNames(snapshot, assessment.sentence.replace(/ Reason: supposed$/, '')),
+        approvalNote +
+        replaceIdsWithNames(snapshot, assessment.sentence.replace(/ Reason: supposed$/, '')),
       next: null,
     };
   });
@@ -151,7 +157,7 @@ export const buildValidatorView = (
   options: { readonly atMs: number; readonly dryRun: boolean },
 ): ValidatorView => {
   const { config } = snapshot;
-  const row = statusOf(snapshot);
+  const row = buildValidatorStatus(snapshot);
   return {
     atMs: options.atMs,
     dryRun: options.dryRun,

@@ -1,5 +1,5 @@
 import { utcOf } from '../../core/safety/time.ts';
-import { attemptLines } from '../../core/view/attempt.ts';
+import { formatAttempt } from '../../core/view/attempt.ts';
 import type { NodeView } from '../../core/view/nodes.ts';
 import { signerLabel } from '../../core/view/standing.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
@@ -17,7 +17,7 @@ import {
   levelSigns,
 } from './parts.ts';
 import { renderFinding, renderOutage } from './card.ts';
-import type { Supposed, ValidatorView } from '../../core/view/failover.ts';
+import type { SimulatedRequest, ValidatorView } from '../../core/view/failover.ts';
 
 /** Renders the page of one validator. */
 
@@ -67,7 +67,7 @@ const renderNodeTable = (nodes: readonly NodeView[]): Html | null =>
         </table>
       </section>`;
 
-const renderPreviewRow = ({ when: name, code, sentence, next }: Supposed): Html =>
+const renderPreviewRow = ({ when: name, code, sentence, next }: SimulatedRequest): Html =>
   html`<tr>
     <th scope="row">If ${name}</th>
     <td>
@@ -76,7 +76,7 @@ const renderPreviewRow = ({ when: name, code, sentence, next }: Supposed): Html 
     </td>
   </tr>`;
 
-const renderPreviews = (previews: readonly Supposed[]): Html =>
+const renderPreviews = (previews: readonly SimulatedRequest[]): Html =>
   previews.length === 0
     ? html`<p class="dim">
         ? Not everything could be read: nobody can say what a failover would meet.
@@ -109,7 +109,7 @@ const renderHistory = (mode: Mode, view: ValidatorView): Html => {
       execution: attempt.execution,
       atMs: attempt.startedMs,
       end: attempt.end?.name,
-      lines: attemptLines(attempt),
+      lines: formatAttempt(attempt),
     })),
     ...view.moves.map((move) => ({ ...move, end: undefined, lines: [] })),
   ];

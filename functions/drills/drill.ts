@@ -1,4 +1,4 @@
-import { drillsDue, type DrillSeen, type DrillStart } from '../../core/fleet/drills-due.ts';
+import { findDueDrills, type DrillSubject, type DrillStart } from '../../core/fleet/drills-due.ts';
 import { type EpochMs, durationMs } from '../../core/safety/time.ts';
 import { readFreeze } from '../queries/breaker.ts';
 import { readValidator, type Reading } from '../queries/reading.ts';
@@ -21,7 +21,7 @@ const maxCandidates = 20;
 /** Time reserved after the last poll for starting a drill. */
 const spareMs = durationMs(10_000);
 
-const toDrillInput = (reading: Reading, nowMs: EpochMs): DrillSeen[] => {
+const toDrillInput = (reading: Reading, nowMs: EpochMs): DrillSubject[] => {
   const { config, lease, verdict, history } = reading;
   const assessment = evaluateReading(reading, nowMs);
   return config && lease && assessment
@@ -67,7 +67,12 @@ export const drill: Task<typeof contract, SurveyDeps> = async (_, deps, signal, 
   );
   // Listed last, to include executions that started while the guards were being polled.
   const running = (await workflow.list({ running: true }, signal)).map(({ name }) => name);
-  const { starts, sentence } = drillsDue({ seen: observed, unseen: unobserved, running, nowMs });
+  const { starts, sentence } = findDueDrills({
+    seen: observed,
+    unseen: unobserved,
+    running,
+    nowMs,
+  });
   for (const planned of starts.slice(0, maxCandidates)) {
     if (await startDrill(deps, planned, signal)) {
       return {

@@ -1,14 +1,14 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { powerOf } from '../../core/config/power.ts';
-import { siteOf } from '../../core/config/site.ts';
+import { getPowerConfig } from '../../core/config/power.ts';
+import { findNodeSite } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
-  judgeStop,
-  recordOf,
-  wantedFences,
+  checkInspectOutput,
+  buildFenceTestRecord,
+  listRequiredFences,
   type FenceTestRecord,
   type FenceVerdict,
-  type WantedFence,
+  type RequiredFence,
 } from '../../core/fleet/fence-test.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -53,7 +53,7 @@ const testStopCommand = async ({
   signal,
 }: FenceTestContext): Promise<FenceVerdict> => {
   const { clock, inspectCommand } = deps;
-  const site = siteOf(config, node);
+  const site = findNodeSite(config, node);
   let nonce = '';
   const result = await runDocument({
     clock,
@@ -67,7 +67,7 @@ const testStopCommand = async ({
     signal,
   });
   if (result.outcome === 'done') {
-    return judgeStop({ validator: config.id, nonce, output: result.output });
+    return checkInspectOutput({ validator: config.id, nonce, output: result.output });
   }
   // A failed command did run on the machine. A command with an unknown result may never have run.
   if (result.outcome === 'failed') {
@@ -90,9 +90,9 @@ const testPowerSwitch = async ({
   signal,
 }: FenceTestContext): Promise<FenceVerdict> => {
   const nodeConfig = config.nodes.find(({ id }) => id === node);
-  const power = nodeConfig && powerOf(nodeConfig);
+  const power = nodeConfig && getPowerConfig(nodeConfig);
   if (!power) return { code: 'PowerUnusable', how: 'Its power cannot be switched.' };
-  const { works, code, how } = await getPowerSwitch(deps, power, siteOf(config, node)).test(
+  const { works, code, how } = await getPowerSwitch(deps, power, findNodeSite(config, node)).test(
     { validator: config.id, node, term: lease.term, power },
     signal,
   );
@@ -101,7 +101,7 @@ const testPowerSwitch = async ({
 
 const testFence = async (
   context: FenceTestContext,
-  { kind }: WantedFence,
+  { kind }: RequiredFence,
 ): Promise<FenceVerdict> => {
   try {
     return await (kind === 'stopped' ? testStopCommand(context) : testPowerSwitch(context));
@@ -134,7 +134,7 @@ export const testFences = async (
       fix: 'baton apply validators.yaml',
     });
   }
-  const configured = wantedFences(config);
+  const configured = listRequiredFences(config);
   const selected = configured.filter(
     ({ node }) =>
       only === undefined ||
@@ -156,12 +156,12 @@ export const testFences = async (
     if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
     throw error;
   });
-  const record = recordOf({
+  const record = buildFenceTestRecord({
     validator,
     id,
     by,
     atMs: deps.clock.epochMs(),
-    wanted: configured,
+    required: configured,
     tested,
     before: previous,
   });

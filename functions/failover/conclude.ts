@@ -1,10 +1,10 @@
-import { begun, brief, withAttempt } from '../../core/failover/attempts.ts';
+import { begun, truncateText, upsertAttempt } from '../../core/failover/attempts.ts';
 import { personOf } from '../../core/safety/approval.ts';
 import { oneLine } from '../../core/safety/text.ts';
-import { asksAgainMs, outlookOf } from '../../core/view/remarks.ts';
+import { getNextRequestMs, describeOutlook } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
-import { statusOf } from '../../core/view/status.ts';
-import { whyFailed, withNames } from '../../core/view/words.ts';
+import { buildValidatorStatus } from '../../core/view/status.ts';
+import { describeStateFailure, replaceIdsWithNames } from '../../core/view/words.ts';
 import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { conclude as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
@@ -38,16 +38,18 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
 ) => {
   const { validator, execution, thrown } = input;
   const snapshot = await readSnapshot(deps, validator, signal);
-  const failureReason = thrown ? whyFailed(thrown.state, thrown.error, thrown.cause) : '';
-  const summary = brief(
-    withNames(snapshot, `${input.what} ${oneLine(failureReason)}`.trim()),
+  const failureReason = thrown
+    ? describeStateFailure(thrown.state, thrown.error, thrown.cause)
+    : '';
+  const summary = truncateText(
+    replaceIdsWithNames(snapshot, `${input.what} ${oneLine(failureReason)}`.trim()),
     1_500,
   );
   const end = {
     name: input.end,
     atMs: snapshot.atMs,
-    what: brief(summary, 600),
-    next: withNames(snapshot, input.next),
+    what: truncateText(summary, 600),
+    next: replaceIdsWithNames(snapshot, input.next),
     answeredBy: input.answeredBy.map(personOf),
     downMs: getDowntimeMs(snapshot, execution),
   };
@@ -64,7 +66,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
   // The snapshot as it will be once this execution has ended.
   const finalSnapshot = {
     ...snapshot,
-    attempts: withAttempt(snapshot.attempts, attempt),
+    attempts: upsertAttempt(snapshot.attempts, attempt),
     running: snapshot.running.filter((name) => name !== execution),
     claimRunning: snapshot.claimRunning && snapshot.lease?.claim !== execution,
   };
@@ -72,7 +74,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
     signer,
     outage,
     remarks: [topFinding],
-  } = statusOf(finalSnapshot);
+  } = buildValidatorStatus(finalSnapshot);
   // Watch may not have seen the new signatures yet.
   const isSettled =
     finalSnapshot.lease?.claim === execution && finalSnapshot.lease.phase === 'HELD';
@@ -83,7 +85,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
     topFinding?.level === 'act' && topFinding.command?.startsWith('baton ')
       ? topFinding.command
       : end.next;
-  const outlook = asksAgainMs(finalSnapshot) === null ? null : outlookOf(finalSnapshot);
+  const outlook = getNextRequestMs(finalSnapshot) === null ? null : describeOutlook(finalSnapshot);
   return {
     sentence: [summary, outage, outlook].filter(Boolean).join(' '),
     who: signer,

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
-import { nonceOf } from '../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
 import { amber, fenceOutputOf, fencing, run } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import {
@@ -20,10 +20,10 @@ let world: World;
 let results: Record<string, CommandResult>;
 const timedOut: CommandResult = { outcome: 'unknown', reason: 'SSM says TimedOut' };
 const nonces = (count: number): string[] =>
-  Array.from({ length: count }, (_, attempt) => nonceOf(fencing(), attempt));
+  Array.from({ length: count }, (_, attempt) => deriveFenceNonce(fencing(), attempt));
 const done = (attempt: number): CommandResult => ({
   outcome: 'done',
-  output: fenceOutputOf({ nonce: nonceOf(fencing(), attempt) }),
+  output: fenceOutputOf({ nonce: deriveFenceNonce(fencing(), attempt) }),
 });
 
 /** One look, as an invocation that begins with it would have it. */
@@ -117,7 +117,7 @@ describe('never a storm', () => {
   test('a function that ends between the intent and the command sends the same command', async () => {
     world.down.add('ssm');
     await expect(look(2_000)).rejects.toThrow('ssm');
-    expect(world.intents).toEqual([{ nonce: nonceOf(fencing()) }]);
+    expect(world.intents).toEqual([{ nonce: deriveFenceNonce(fencing()) }]);
     world.down.delete('ssm');
     await look(60_000);
     await look(61_000);
@@ -143,7 +143,7 @@ describe('never a storm', () => {
     expect((await look(13_000)).outcome).toBe('proof');
   });
   test('in a term that another execution fences nothing is sent', async () => {
-    world.intents = [{ nonce: nonceOf(fencing({ claim: run('two') })), commandId: 'c-9' }];
+    world.intents = [{ nonce: deriveFenceNonce(fencing({ claim: run('two') })), commandId: 'c-9' }];
     results['c-9'] = timedOut;
     expect(await look(500_000)).toEqual({
       outcome: 'none',
@@ -154,12 +154,12 @@ describe('never a storm', () => {
 });
 
 test('what a release before this one has stored and sent goes on', async () => {
-  world.intents = [{ nonce: nonceOf(fencing()), commandId: 'old' }];
+  world.intents = [{ nonce: deriveFenceNonce(fencing()), commandId: 'old' }];
   results['old'] = timedOut;
   expect((await look(5_000)).outcome).toBe('none');
   expect(world.sent).toEqual([]);
   await look(12_000);
-  expect(sent()).toEqual([nonceOf(fencing(), 1)]);
+  expect(sent()).toEqual([deriveFenceNonce(fencing(), 1)]);
   results['old'] = done(0);
   expect(await look(13_000)).toMatchObject({
     outcome: 'proof',

@@ -1,7 +1,7 @@
 import type { FenceIntent } from '../../adapters/aws/failover-records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { siteOf } from '../../core/config/site.ts';
-import { nonceOf } from '../../core/failover/fence-nonce.ts';
+import { findNodeSite } from '../../core/config/site.ts';
+import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { proveStopped, type Proof } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
@@ -79,7 +79,7 @@ const send = async (
 ): Promise<void> => {
   const { deps, lease, waitedMs, signal } = context;
   const { records, fenceCommand } = deps;
-  const nonce = nonceOf(lease, attempt);
+  const nonce = deriveFenceNonce(lease, attempt);
   // The first command keeps the stored format that the first release reads.
   const intent = sent[attempt] ?? (attempt === 0 ? { nonce } : { nonce, waitedMs });
   if (!sent[attempt]) {
@@ -89,7 +89,7 @@ const send = async (
   const commandId = await fenceCommand.sendOnce(
     {
       node: lease.holder,
-      site: siteOf(context.config, lease.holder),
+      site: findNodeSite(context.config, lease.holder),
       validator: lease.validator,
       term: lease.term,
       nonce,
@@ -115,7 +115,7 @@ const checkCommand = async (
   const { nonce = '', commandId } = sent[attempt] ?? {};
   if (commandId === undefined) return noProof('the command is not sent yet');
   const result = await deps.fenceCommand.result(
-    { commandId, node: lease.holder, site: siteOf(context.config, lease.holder) },
+    { commandId, node: lease.holder, site: findNodeSite(context.config, lease.holder) },
     signal,
   );
   if (result.outcome === 'pending') return noProof('the command is on its way');
@@ -132,7 +132,7 @@ const checkCommand = async (
             report,
             atMs: deps.clock.epochMs(),
           },
-          nonceOf,
+          deriveFenceNonce,
         )
       : noProof(
           `the command ${result.outcome === 'failed' ? 'failed' : 'has an unknown result'}: ${result.reason}`,
@@ -159,7 +159,7 @@ export const stopByCommand = async (
 ): Promise<Proof> => {
   const { lease, waitedMs } = context;
   const { sent, ends } = commands;
-  if (sent.some(({ nonce }, attempt) => nonce !== nonceOf(lease, attempt))) {
+  if (sent.some(({ nonce }, attempt) => nonce !== deriveFenceNonce(lease, attempt))) {
     return noProof('another execution sent the command of this term');
   }
   const proofs = await Promise.all(

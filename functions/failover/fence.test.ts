@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { nonceOf } from '../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
   alex,
@@ -41,7 +41,7 @@ describe('fence', () => {
     return world;
   };
   const goodOutput = (of: Record<string, unknown> = {}) =>
-    fenceOutputOf({ nonce: nonceOf(fencing()), unit: 'x.service', ...of });
+    fenceOutputOf({ nonce: deriveFenceNonce(fencing()), unit: 'x.service', ...of });
   test('takes a relinquish at once, before anything is sent', async () => {
     const world = worldOf();
     world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
@@ -106,7 +106,7 @@ describe('fence', () => {
       state: 'pending',
       pass: 2,
     });
-    expect(world.sent).toEqual([`${amber}/${nonceOf(fencing())}`]);
+    expect(world.sent).toEqual([`${amber}/${deriveFenceNonce(fencing())}`]);
     expect(world.powerOffs).toBe(0);
     const second = await call(world, fence, { ...input, pass: 4, waitedMs: 9_000 });
     expect(second.state).toBe('pending');

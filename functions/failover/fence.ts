@@ -5,7 +5,7 @@ import { accepts } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { lapseMs, type Timing } from '../../core/safety/timing.ts';
-import { nameOf } from '../../core/view/words.ts';
+import { getNodeName } from '../../core/view/words.ts';
 import { isSameReport } from '../../core/watch/holder-word.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import { endAll } from '../../adapters/power/switch.ts';
@@ -105,7 +105,7 @@ const runPass: Task<
         state: 'fenced',
         kind,
         ...progress(),
-        sentence: `${nameOf({ config }, lease.holder)} is fenced already: ${lease.evidence?.how ?? ''}`,
+        sentence: `${getNodeName({ config }, lease.holder)} is fenced already: ${lease.evidence?.how ?? ''}`,
       };
     }
     // Treat an unreadable report as missing, so that it does not block the other kinds of evidence.
@@ -122,7 +122,7 @@ const runPass: Task<
       const attempt = attemptId.parse(`${input.claim}/RecordProof/${input.term}`);
       await deps.lease.mustWrite(recordProof(input, { evidence, attempt }), signal);
       deps.measure.split('FenceMs', evidence.kind, waitedMs());
-      const sentence = `${nameOf({ config }, lease.holder)} is fenced (${evidence.kind}): ${evidence.how}`;
+      const sentence = `${getNodeName({ config }, lease.holder)} is fenced (${evidence.kind}): ${evidence.how}`;
       return { state: 'fenced', kind: evidence.kind, ...progress(), sentence };
     }
     reason = proof.reason;

@@ -2,8 +2,8 @@ import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
-  loweringOf,
-  type LoweredFloor,
+  planLowering,
+  type LoweredWatermark,
   type LoweringOrder,
 } from '../../core/failover/lower-floor.ts';
 import type { Plan } from '../../core/failover/plan.ts';
@@ -30,7 +30,7 @@ export const getApprovedLowering = async (
   deps: Pick<Deps, 'approvals' | 'chains' | 'records'>,
   { config, lease, plan, approvalId }: LoweringRequest,
   signal: AbortSignal,
-): Promise<LoweredFloor | null> => {
+): Promise<LoweredWatermark | null> => {
   if (!plan?.lower) return null;
   const record = approvalId ? await deps.approvals.read(approvalId, signal) : undefined;
   const verdict = checkApproval({ record, plan, planHash: hashOf(plan) });
@@ -45,12 +45,16 @@ export const getApprovedLowering = async (
       fix: `baton status ${config.id}`,
     });
   }
-  const current = loweringOf(await readLoweringInput(deps, { config, lease }, signal));
+  const current = planLowering(await readLoweringInput(deps, { config, lease }, signal));
   return 'lower' in current && hashOf(current.lower) === hashOf(plan.lower) ? current.lower : null;
 };
 
 /** Attaches the order that lowers the guard's watermark to the sealed key. */
-export const withLowering = (sealed: Sealed, lease: Lease, { from, to }: LoweredFloor): Sealed => {
+export const withLowering = (
+  sealed: Sealed,
+  lease: Lease,
+  { from, to }: LoweredWatermark,
+): Sealed => {
   const order: LoweringOrder = { lowerFloor: { term: nextTerm(lease.term), from, to } };
   return { ...sealed, handover: Buffer.from(JSON.stringify(order)).toString('base64') };
 };

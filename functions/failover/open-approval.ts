@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { givesWay } from '../../core/failover/asking.ts';
+import { yieldsToPending } from '../../core/failover/asking.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { isPending } from '../../core/approvals/answer.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
@@ -36,7 +36,7 @@ const mustYield = async (
   if (!isLive || open.execution === plan.execution) return false;
   const attempts = await deps.records.journal.readAttempts(plan.validator, signal).catch(() => []);
   const other = attempts.find(({ execution }) => execution === open.execution);
-  if (other?.end || !givesWay(plan, open, other?.move)) return false;
+  if (other?.end || !yieldsToPending(plan, open, other?.move)) return false;
   return deps.workflow.isRunning(open.execution, signal).catch(() => true);
 };
 

@@ -1,11 +1,11 @@
 import type { z } from 'zod';
 import { createHash } from 'node:crypto';
-import { siteOf } from '../../core/config/site.ts';
+import { findNodeSite } from '../../core/config/site.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { encodeWatermark } from '../../core/safety/watermark.ts';
-import { nameOf } from '../../core/view/words.ts';
+import { getNodeName } from '../../core/view/words.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -70,7 +70,7 @@ export const rejoin: Task<
   const { config } = await requireConfig(deps, input.validator, signal);
   const node = config.nodes.find(({ id }) => id === input.node);
   if (!node) return quarantined('it is not a node of this validator any more');
-  const site = siteOf(config, input.node);
+  const site = findNodeSite(config, input.node);
   if (
     node.power === true &&
     downInstanceStates.includes(await deps.power.state(input.node, signal, site))
@@ -118,7 +118,10 @@ export const rejoin: Task<
     if (result.outcome === 'pending') return quarantined('no answer');
     if (result.outcome !== 'done') return quarantined(result.reason);
     await endQuarantine(deps, lease, input.node, signal);
-    return { state: 'rejoined', sentence: `${nameOf({ config }, input.node)} is a standby again.` };
+    return {
+      state: 'rejoined',
+      sentence: `${getNodeName({ config }, input.node)} is a standby again.`,
+    };
   } catch (error) {
     return quarantined((error as Error).message);
   }

@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import type { z } from 'zod';
 import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { riskOfLowering } from '../../core/failover/lower-floor.ts';
+import { describeLoweringRisk } from '../../core/failover/lower-floor.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { slackMessageOf } from '../../core/slack/message.ts';
-import { questionOf } from '../../core/view/question.ts';
-import { nameOf } from '../../core/view/words.ts';
+import { describePendingRequest } from '../../core/view/question.ts';
+import { getNodeName } from '../../core/view/words.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { requireConfig } from '../queries/validator.ts';
@@ -29,12 +29,12 @@ const describeRequest = (
   }
   const reason = `Why: ${plan.cause.reason}`;
   if (plan.lower) {
-    return `Let ${nameOf({ config }, plan.holder)} sign for ${plan.validator} from a lower floor. ${riskOfLowering(plan.lower)} ${reason}`;
+    return `Let ${getNodeName({ config }, plan.holder)} sign for ${plan.validator} from a lower floor. ${describeLoweringRisk(plan.lower)} ${reason}`;
   }
   if (plan.candidate === plan.holder) {
-    return `Give ${nameOf({ config }, plan.holder)} a new term for ${plan.validator}. ${reason}`;
+    return `Give ${getNodeName({ config }, plan.holder)} a new term for ${plan.validator}. ${reason}`;
   }
-  return `Stop ${nameOf({ config }, plan.holder)}, then let ${nameOf({ config }, plan.candidate)} sign for ${plan.validator}. ${reason}`;
+  return `Stop ${getNodeName({ config }, plan.holder)}, then let ${getNodeName({ config }, plan.candidate)} sign for ${plan.validator}. ${reason}`;
 };
 
 /**
@@ -86,7 +86,7 @@ export const requestApproval: Task<
   ]);
   if (!isOpen) return { approvalId: id, sentence: `This ${purpose} is closed already.` };
 
-  const { sentence, deadline, command, deny } = questionOf({ config }, record, nowMs);
+  const { sentence, deadline, command, deny } = describePendingRequest({ config }, record, nowMs);
   const lines = [
     status,
     sentence,

@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { powerOf, type PowerConfig } from '../../core/config/power.ts';
-import { type NamedSite, siteOf } from '../../core/config/site.ts';
+import { getPowerConfig, type PowerConfig } from '../../core/config/power.ts';
+import { type NamedSite, findNodeSite } from '../../core/config/site.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -81,11 +81,11 @@ const seekStop = async (search: ProofSearch): Promise<Proof> => {
 const seekPowerOff = async (search: ProofSearch): Promise<Proof> => {
   const { deps, config, lease, report, pass, signal } = search;
   const node = config.nodes.find(({ id }) => id === lease.holder);
-  const power = node && powerOf(node);
+  const power = node && getPowerConfig(node);
   if (!power) return noProof('its power cannot be switched');
   if (waitsForGuard(search, 'powerOffAfterMs')) return noProof('gentler fences are tried first');
   const request = { validator: lease.validator, node: lease.holder, term: lease.term, power };
-  const powerSwitch = getPowerSwitch(deps, power, siteOf(config, lease.holder));
+  const powerSwitch = getPowerSwitch(deps, power, findNodeSite(config, lease.holder));
   pass.ordered = pass.ordered || (await powerSwitch.off(request, signal));
   const { ordered } = pass;
   const powerState = await powerSwitch.state(request, signal);

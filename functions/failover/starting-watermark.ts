@@ -1,7 +1,7 @@
 import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { farAhead, reachOf } from '../../core/failover/far-mark.ts';
+import { maxLeadOverHead, getBlockedUntilHeight } from '../../core/failover/far-mark.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { findVotes, type RecordedVote } from '../../core/safety/recorded-votes.ts';
 import { type NodeReport, getHandover } from '../../core/safety/report.ts';
@@ -82,8 +82,14 @@ const verifyAgainstChain = async (
 const isNearHead = ({ config, mark, before, head }: ClaimedWatermark): boolean => {
   const duty = getDutyNumbering(config);
   const { maxLag, watermarkMargin } = config.policy;
-  const knownHeight = Math.max(head ?? 0, before === null ? 0 : reachOf(before, duty));
-  return reachOf(mark, duty) <= knownHeight + Math.max(farAhead, maxLag) + watermarkMargin;
+  const knownHeight = Math.max(
+    head ?? 0,
+    before === null ? 0 : getBlockedUntilHeight(before, duty),
+  );
+  return (
+    getBlockedUntilHeight(mark, duty) <=
+    knownHeight + Math.max(maxLeadOverHead, maxLag) + watermarkMargin
+  );
 };
 
 /**

@@ -1,7 +1,7 @@
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { fenceOnly } from '../../core/failover/breaker.ts';
+import { mayFenceWhileFrozen } from '../../core/failover/breaker.ts';
 import { holding } from '../../core/failover/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { checkApproval, personOf } from '../../core/safety/approval.ts';
@@ -9,7 +9,7 @@ import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { withNames } from '../../core/view/words.ts';
+import { replaceIdsWithNames } from '../../core/view/words.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { logVotes } from '../queries/recorded-votes.ts';
 import { requireSameTable } from '../queries/table-identity.ts';
@@ -131,7 +131,10 @@ export const takeTerm: Task<
   const isManual = plan.cause.kind === 'operator';
   await requireClosedBreaker(
     deps,
-    { allow: (frozen) => fenceOnly(frozen, { validator: plan.validator, byHand: isManual }) },
+    {
+      allow: (frozen) =>
+        mayFenceWhileFrozen(frozen, { validator: plan.validator, byHand: isManual }),
+    },
     signal,
   );
   if (!lease) {
@@ -155,7 +158,10 @@ export const takeTerm: Task<
   );
   const { validator, term, claim, holder, candidate } = await deps.lease.mustWrite(write, signal);
 
-  const nextSteps = withNames({ config }, describeNextSteps({ ...plan, holder, candidate }));
+  const nextSteps = replaceIdsWithNames(
+    { config },
+    describeNextSteps({ ...plan, holder, candidate }),
+  );
   const sentence = `Took term ${term} of ${validator}: ${nextSteps}.${quiet.sentence}`;
   return { state: 'taken', validator, term, claim, holder, candidate, sentence };
 };

@@ -1,9 +1,9 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { adviseFailBack, loweringOf } from '../../core/failover/lower-floor.ts';
+import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { covers, dutyOf, heightOf } from '../../core/safety/watermark.ts';
-import { nameOf } from '../../core/view/words.ts';
+import { getNodeName } from '../../core/view/words.ts';
 import { readLoweringInput } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { verify as contract } from '../contract.ts';
@@ -29,7 +29,7 @@ const explainWatermarkBlock = async (
   if (!awaited || awaited.kind !== watermark.kind || !covers(watermark, awaited)) return '';
   const explanation = `The chain waits for ${dutyOf(awaited)}, and the holder may sign nothing up to ${dutyOf(watermark)}.`;
   const input = await readLoweringInput(deps, { config, lease }, signal);
-  const lowering = loweringOf(input);
+  const lowering = planLowering(input);
   // The state machine takes the command in brackets as the operator's next step.
   if ('lower' in lowering) {
     return ` ${explanation} Two people can lower that floor (baton lower-floor ${config.id}).`;
@@ -77,7 +77,7 @@ export const verify: Task<
         pass: input.pass + 1,
         waitedMs: waitedMs(),
         baseline,
-        sentence: `${nameOf({ config }, input.holder)} signs: ${confirmations} vantages see its signatures above ${above}.`,
+        sentence: `${getNodeName({ config }, input.holder)} signs: ${confirmations} vantages see its signatures above ${above}.`,
       };
     }
     if (elapsedMs(startedMs, clock.steadyMs()) >= passMs) break;

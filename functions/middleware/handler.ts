@@ -2,7 +2,7 @@ import middy from '@middy/core';
 import type { Context } from 'aws-lambda';
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { parseWritten } from '../../core/other-builds.ts';
+import { parseCompatible } from '../../core/other-builds.ts';
 import { parseWith } from '../../core/parse.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
@@ -140,7 +140,7 @@ export const withContract =
   ): Promise<z.output<O>> => {
     // Parse leniently: an execution keeps the definition that it started with, even if the stack
     // has been rolled back since.
-    const input = parseWritten(spec.input, event, {
+    const input = parseCompatible(spec.input, event, {
       what: `input of ${spec.name}`,
       code: 'InputInvalid',
       fix: 'Start the failover again: baton failover VALIDATOR',

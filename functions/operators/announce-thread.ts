@@ -1,5 +1,5 @@
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
-import { validatorOf } from '../../core/failover/execution-names.ts';
+import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { isPending } from '../../core/approvals/answer.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { type SlackMessage, slackMessageOf } from '../../core/slack/message.ts';
@@ -67,7 +67,7 @@ export const refreshMessages = async (
   over = false,
 ): Promise<number> => {
   const { messages } = await deps.slackThreads.read(execution, signal);
-  const validator = validatorId.safeParse(validatorOf(execution)).data;
+  const validator = validatorId.safeParse(parseValidatorFromExecution(execution)).data;
   const needsStatus = validator && !over && messages.some(({ closed }) => !closed);
   const status = needsStatus
     ? await readStatusLine(deps, { validator, execution }, signal)
@@ -96,7 +96,7 @@ export const postMissing = async (
   deps: AnnounceDeps,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const validator = validatorId.safeParse(validatorOf(execution)).data;
+  const validator = validatorId.safeParse(parseValidatorFromExecution(execution)).data;
   const id = validator && (await deps.approvals.newest(validator, signal));
   const record = id === undefined ? undefined : await deps.approvals.shown(id, signal);
   const nowMs = deps.clock.epochMs();

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { answerRequest } from '../../core/approvals/answer.ts';
+import { decisionRequest } from '../../core/approvals/answer.ts';
 import { answer as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import { parseBody, getCaller, createHttpHandler } from '../middleware/http.ts';
@@ -25,7 +25,7 @@ const factories = {
 /** Checks the identity first, so that the body of an unauthenticated request is never parsed. */
 export const parseEvent = (event: unknown): z.input<typeof contract.input> => ({
   by: getCaller(event),
-  request: parseBody(event, answerRequest),
+  request: parseBody(event, decisionRequest),
 });
 
 export const handler = createHttpHandler(

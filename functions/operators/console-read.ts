@@ -4,9 +4,9 @@ import type { PageView } from '../console/page.ts';
 import { buildValidatorView } from '../console/validator-view.ts';
 import type { FleetFilter } from '../../core/view/failover.ts';
 import { BatonError } from '../../core/errors.ts';
-import { validatorOf } from '../../core/failover/execution-names.ts';
+import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
-import { statusOf } from '../../core/view/status.ts';
+import { buildValidatorStatus } from '../../core/view/status.ts';
 import { readSnapshot, readSnapshots } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { maxConcurrentValidators, type SurveyDeps } from '../watch/survey-read.ts';
@@ -33,8 +33,10 @@ export const readPage = async (
   if (request.page === 'failover') {
     const execution = await executions.find(request.execution, signal);
     const events = execution ? await executions.history(request.execution, signal) : [];
-    const validator = fleet.find((id) => id === validatorOf(request.execution));
-    const status = validator ? statusOf(await readSnapshot(deps, validator, signal)) : null;
+    const validator = fleet.find((id) => id === parseValidatorFromExecution(request.execution));
+    const status = validator
+      ? buildValidatorStatus(await readSnapshot(deps, validator, signal))
+      : null;
     return {
       page: 'failover',
       view: buildFailoverView(request.execution, execution, events, clock.epochMs(), status),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { unobservable } from '../../chains/probe.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { AnswerRequest } from '../../core/approvals/answer.ts';
+import type { DecisionRequest } from '../../core/approvals/answer.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { alex, amber, recordOf, robin, run, sam, t, v } from '../../test/support/core.ts';
@@ -12,7 +12,7 @@ import { recordDecision } from './record-decision.ts';
 const id = 'a'.repeat(32);
 const later = 2_000_000_000_000;
 const nowMs = 1_700_000_000_000;
-const yes: AnswerRequest = {
+const yes: DecisionRequest = {
   validator: v,
   purpose: 'approval',
   answer: 'approve',
@@ -23,7 +23,7 @@ const waiting = (of: Parameters<typeof recordOf>[0] = {}): World => {
   world.approvals.set(id, recordOf({ expiresAtMs: later, ...of }));
   return world;
 };
-const give = (world: World, by: string, of: Partial<AnswerRequest> = {}) =>
+const give = (world: World, by: string, of: Partial<DecisionRequest> = {}) =>
   recordDecision({ by, request: { ...yes, ...of } }, world.deps(), never);
 /** As RequestApproval writes it. */
 const attestation = {
@@ -120,7 +120,7 @@ describe('what does not count', () => {
     [
       string,
       string,
-      Partial<AnswerRequest>,
+      Partial<DecisionRequest>,
       Parameters<typeof recordOf>[0],
       Record<string, unknown>,
     ]
@@ -284,7 +284,7 @@ describe('people are told that somebody has answered', () => {
     const world = waiting(of);
     const notices: Notice[] = [];
     const send = async (notice: Notice): Promise<boolean> => notices.push(notice) > 0;
-    const giving = (by: string, request: Partial<AnswerRequest> = {}) =>
+    const giving = (by: string, request: Partial<DecisionRequest> = {}) =>
       recordDecision(
         { by, request: { ...yes, ...request } },
         { ...world.deps(), notify: { send } },
@@ -336,7 +336,7 @@ describe('an attestation is held against what the chain shows', () => {
     purpose: 'attestation',
     statement: 'I cut the power of amber at the PDU.',
   } as const;
-  const attest = (world: World, of: Partial<AnswerRequest> = {}) =>
+  const attest = (world: World, of: Partial<DecisionRequest> = {}) =>
     world.clock.run(give(world, alex, { ...asked, ...of }));
   const stake =
     'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { isPending, shownDigits, type AnswerRequest } from '../../core/approvals/answer.ts';
-import { decide, refusalOf } from '../../core/approvals/count-answer.ts';
+import { isPending, shownDigits, type DecisionRequest } from '../../core/approvals/answer.ts';
+import { countDecision, findDecisionRefusal } from '../../core/approvals/count-answer.ts';
 import { type ApprovalRecord, type Decision, personOf } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { answer } from '../contract.ts';
@@ -26,7 +26,7 @@ const defaultProbeMs = durationMs(10_000);
 
 const requireOpenRecord = async (
   { approvals, clock }: DecisionDeps,
-  request: AnswerRequest,
+  request: DecisionRequest,
   id: string | undefined,
   signal: AbortSignal,
 ): Promise<ApprovalRecord> => {
@@ -165,10 +165,10 @@ const validateAttestation = async (
 ): Promise<void> => {
   const { record, given: decision } = options;
   if (record.purpose !== 'attestation' || decision.answer !== 'approve') return;
-  const result = decide(record, decision);
+  const result = countDecision(record, decision);
   if (result.outcome === 'refused') {
     // If this approver may respond at all, a different statement may be accepted.
-    const next = refusalOf(record, decision) === null ? 'attest' : 'status';
+    const next = findDecisionRefusal(record, decision) === null ? 'attest' : 'status';
     throw new BatonError(result.code, result.reason, { fix: `baton ${next} ${record.validator}` });
   }
   await requireStopped(
@@ -184,7 +184,7 @@ const validateAttestation = async (
  * @param options.probeMs how long the chain may be probed before an attestation is accepted.
  */
 export const recordDecision = async (
-  options: { by: string; request: AnswerRequest; id?: string; probeMs?: DurationMs },
+  options: { by: string; request: DecisionRequest; id?: string; probeMs?: DurationMs },
   deps: DecisionDeps,
   signal: AbortSignal,
 ): Promise<DecisionResult> => {

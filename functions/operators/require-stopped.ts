@@ -1,7 +1,7 @@
 import { getRecheckDelay } from '../../chains/still-signing.ts';
 import { BatonError } from '../../core/errors.ts';
 import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
-import { saysUnseen, unseenWords } from '../../core/approvals/statement.ts';
+import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
@@ -85,14 +85,14 @@ export const requireStopped = async (
   // A vantage that had not responded yet might have shown signatures. Slack leaves no time to wait
   // for it, but the terminal does.
   const ranOutOfTime = probeSignal.aborted && options.probeMs <= singleProbeMs;
-  if (saysUnseen(options.statement) && !ranOutOfTime) return;
+  if (acknowledgesChainNotSeen(options.statement) && !ranOutOfTime) return;
   throw new BatonError(
     'ProbeFailed',
     `the chain cannot confirm that ${name} has stopped. ${signs.sentence} ${atStake}`,
     {
       fix: ranOutOfTime
         ? `Slack leaves too little time for this check. Answer at a terminal: ${command}`
-        : `Only if you have seen yourself that it is off: ${command}, and add the words "${unseenWords}" to what you did.`,
+        : `Only if you have seen yourself that it is off: ${command}, and add the words "${chainNotSeenPhrase}" to what you did.`,
     },
   );
 };

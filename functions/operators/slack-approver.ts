@@ -1,9 +1,9 @@
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
-import { slackEntryOf } from '../../core/config/slack-names.ts';
+import { findSlackApprover } from '../../core/config/slack-names.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { personOf, type ApprovalRecord } from '../../core/safety/approval.ts';
 import { escaped } from '../../core/slack/message.ts';
-import type { FromSlack } from '../../core/slack/request.ts';
+import type { SlackInteraction } from '../../core/slack/request.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /** Maps a Slack user to an approver, and formats failures for that user. */
@@ -41,7 +41,7 @@ export const requireBatonError = (error: unknown): BatonError => {
  * @throws BatonError ApprovalUnknown or ApproverNotAllowed.
  */
 export const identifyApprover = async (
-  request: FromSlack,
+  request: SlackInteraction,
   settings: SlackSettings,
   { approvals }: Pick<Deps, 'approvals'>,
   signal: AbortSignal,
@@ -53,7 +53,7 @@ export const identifyApprover = async (
   const by =
     request.guest || request.team !== settings.team
       ? undefined
-      : slackEntryOf(record.approvers, request);
+      : findSlackApprover(record.approvers, request);
   if (by !== undefined) return { record, by };
   throw new BatonError(
     'ApproverNotAllowed',

@@ -1,9 +1,9 @@
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
-import { refusalOf } from '../../core/approvals/count-answer.ts';
+import { findDecisionRefusal } from '../../core/approvals/count-answer.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { FromSlack, SlackClick } from '../../core/slack/request.ts';
+import type { SlackInteraction, SlackClick } from '../../core/slack/request.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { recordDecision } from './record-decision.ts';
 import { buildAttestDialog } from './slack-dialog.ts';
@@ -39,7 +39,7 @@ const recordClick = async (
   signal: AbortSignal,
 ): Promise<string> => {
   const { record, by } = await identifyApprover(click, settings, deps, signal);
-  const answer = click.asks === 'deny' ? 'deny' : 'approve';
+  const answer = click.action === 'deny' ? 'deny' : 'approve';
   // A denial applies to any kind of request. An approval without a statement does not count as an
   // attestation.
   const purpose = answer === 'deny' ? record.purpose : 'approval';
@@ -78,7 +78,7 @@ const requireMayAttest = (
       fix,
     });
   }
-  const refusal = refusalOf(record, { by, answer: 'approve', atMs: nowMs });
+  const refusal = findDecisionRefusal(record, { by, answer: 'approve', atMs: nowMs });
   if (refusal) throw new BatonError(refusal.code, refusal.reason, { fix });
 };
 
@@ -111,7 +111,7 @@ const openDialog = async (
  * the others.
  */
 export const updateAllMessages = async (
-  request: FromSlack,
+  request: SlackInteraction,
   execution: string | undefined,
   deps: SlackActionDeps,
   signal: AbortSignal,
@@ -127,7 +127,7 @@ export const updateAllMessages = async (
 
 /** Best effort, within the remaining time. */
 export const tryUpdateMessages = async (
-  request: FromSlack,
+  request: SlackInteraction,
   deps: SlackActionDeps,
   signal: AbortSignal,
 ): Promise<void> => {
@@ -156,7 +156,7 @@ export const handleClick = async (
   let sentence: string;
   let failure: BatonError | undefined;
   try {
-    sentence = await (click.asks === 'attest' ? openDialog : recordClick)(
+    sentence = await (click.action === 'attest' ? openDialog : recordClick)(
       click,
       settings,
       deps,
@@ -169,7 +169,7 @@ export const handleClick = async (
   const replySignal = withReplyTimeout(deps, signal);
   const changesNothing = failure
     ? failure.code === 'ApproverNotAllowed' || failure.code === 'ApprovalUnknown'
-    : click.asks === 'attest';
+    : click.action === 'attest';
   await Promise.all([
     ...(failure ? [deps.slack.reply(click.responseUrl, formatFailure(failure), replySignal)] : []),
     ...(changesNothing ? [] : [tryUpdateMessages(click, deps, replySignal)]),

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { isFromSlack, requestOf } from '../../core/slack/request.ts';
+import { isFromSlack, parseSlackRequest } from '../../core/slack/request.ts';
 import { slack as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import { readBodyBytes, createHttpHandler, unauthenticated } from '../middleware/http.ts';
@@ -37,7 +37,7 @@ export const slack: Task<
   const settings = await deps.slackSettings.read(signal);
   const verification = { secrets: settings?.signingSecrets ?? [], nowMs: deps.clock.epochMs() };
   if (settings === null || !isFromSlack(input, verification)) throw invalidSignature();
-  const request = requestOf(input.body);
+  const request = parseSlackRequest(input.body);
   const result =
     request.kind === 'click'
       ? { sentence: await handleClick(request, settings, deps, signal) }

@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import { carryOut } from '../../adapters/aws/carry-out.ts';
-import { personRequest } from '../../core/failover/request.ts';
+import { operatorRequest } from '../../core/failover/request.ts';
 import { takeRequest as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
 import { parseBody, getCaller, createHttpHandler } from '../middleware/http.ts';
@@ -20,7 +20,7 @@ export const takeRequest: Task<
 
 export const parseEvent = (event: unknown): z.input<typeof contract.input> => ({
   by: getCaller(event),
-  request: parseBody(event, personRequest),
+  request: parseBody(event, operatorRequest),
 });
 
 export const handler = createHttpHandler(

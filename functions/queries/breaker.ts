@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { frozenBy, unreadable, type Frozen } from '../../core/failover/breaker.ts';
+import { findFreeze, freezeAsUnreadable, type Frozen } from '../../core/failover/breaker.ts';
 import type { Sources } from './sources.ts';
 
 /**
@@ -11,10 +11,10 @@ export const readFreeze = async (
   signal?: AbortSignal,
 ): Promise<Frozen | null> => {
   try {
-    return frozenBy(await records.readBreaker(signal));
+    return findFreeze(await records.readBreaker(signal));
   } catch (error) {
     if (error instanceof BatonError && error.code === 'LeaseInvalid') {
-      return unreadable(error.message);
+      return freezeAsUnreadable(error.message);
     }
     throw error;
   }

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import { silentIn } from '../../core/fleet/survey.ts';
+import { findSilentNodes } from '../../core/fleet/survey.ts';
 import { longestReportMs } from '../../core/guard/pace.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
@@ -60,7 +60,7 @@ export const waitForNewReports = async (
   const startedMs = deps.clock.steadyMs();
   for (let poll = 1; ; poll += 1) {
     const reports = await readReports(deps, options.validator, options.nodes, signal);
-    const silent = silentIn(options.watched, [options.before, reports]);
+    const silent = findSilentNodes(options.watched, [options.before, reports]);
     if (
       silent.length === 0 ||
       poll * pollMs > options.withinMs ||

@@ -5,7 +5,7 @@ import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { isPending } from '../../core/approvals/answer.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
-import { standingOf } from '../../core/view/standing.ts';
+import { formatSigningStatus } from '../../core/view/standing.ts';
 import { homeVantage, watcherName } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { readFreeze } from './breaker.ts';
@@ -171,7 +171,7 @@ export const readStatusLine = (
     ([stored, lease, outage]) => {
       // Assess lets an execution request approval only if no other execution owns the term.
       const claimRunning = execution === undefined || execution === lease?.claim;
-      return standingOf(
+      return formatSigningStatus(
         { validator, config: stored?.config, lease, outage, claimRunning },
         clock.epochMs(),
       );

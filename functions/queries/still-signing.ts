@@ -1,7 +1,12 @@
 import { probeSigning, getRequiredSilence } from '../../chains/still-signing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
-import { signsBy, type Compared, type Sight, type Signs } from '../../core/watch/still-signing.ts';
+import {
+  checkStillSigning,
+  type Baselines,
+  type VantageView,
+  type SigningCheck,
+} from '../../core/watch/still-signing.ts';
 import type { Sources } from './sources.ts';
 
 /**
@@ -16,13 +21,13 @@ const maxBlindProbes = 2;
 /** The first signature may have been in flight when the node was stopped. */
 const minSignatures = 2;
 /** More probes would not change these states. */
-const finalStates: readonly Signs['state'][] = ['stopped', 'still'];
+const finalStates: readonly SigningCheck['state'][] = ['stopped', 'still'];
 
 const probeOnce = async (
   { chains, clock }: Pick<Sources, 'chains' | 'clock'>,
-  { config, compared }: { readonly config: ValidatorConfig; readonly compared: Compared },
+  { config, compared }: { readonly config: ValidatorConfig; readonly compared: Baselines },
   signal: AbortSignal,
-): Promise<{ signs: Signs; compared: Compared; signed: boolean }> => {
+): Promise<{ signs: SigningCheck; compared: Baselines; signed: boolean }> => {
   const probes = await Promise.all(
     config.vantages.map(async (vantage) => {
       const last = compared[vantage.name];
@@ -38,7 +43,7 @@ const probeOnce = async (
         before === null || result.head === null
           ? null
           : { blocks: result.head - before, ms: agoMs };
-      const sight: Sight = { vantage: vantage.name, ...result, since };
+      const sight: VantageView = { vantage: vantage.name, ...result, since };
       // The silence is measured from the latest signature, or else from the first successful probe.
       const signed =
         before !== null &&
@@ -50,7 +55,7 @@ const probeOnce = async (
     }),
   );
   return {
-    signs: signsBy(
+    signs: checkStillSigning(
       probes.map(({ sight }) => sight),
       getRequiredSilence(config),
     ),
@@ -72,11 +77,11 @@ export const probeForSignatures = async (
   deps: Pick<Sources, 'chains' | 'clock'>,
   options: {
     readonly config: ValidatorConfig;
-    readonly compared?: Compared | undefined;
+    readonly compared?: Baselines | undefined;
     readonly forMs: DurationMs;
   },
   signal: AbortSignal,
-): Promise<{ signs: Signs; compared: Compared; alive: boolean }> => {
+): Promise<{ signs: SigningCheck; compared: Baselines; alive: boolean }> => {
   const maxProbes = Math.floor(options.forMs / probeIntervalMs);
   const startedMs = deps.clock.steadyMs();
   const isOver = (): boolean => elapsedMs(startedMs, deps.clock.steadyMs()) >= options.forMs;

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { hashOf } from '../../core/canonical.ts';
 import { chainLabel } from '../../core/config/config.ts';
-import { stopBy, withSuspicion } from '../../core/failover/breaker.ts';
-import { hourMs, mostRefused } from '../../core/failover/hourly-limit.ts';
+import { createOperatorStop, addSuspicion } from '../../core/failover/breaker.ts';
+import { hourMs, maxRefused } from '../../core/failover/hourly-limit.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -301,7 +301,7 @@ test('refusals that call people end with the hour, and the message says so', asy
   const chain = chainOf(60);
   const { clock } = chain.world;
   const { limits } = chain.deps();
-  for (let index = 0; index < mostRefused; index += 1) {
+  for (let index = 0; index < maxRefused; index += 1) {
     const [execution, nowMs] = [run(`hub-${index}.t1.refused`), clock.epochMs()];
     await limits.count(hub, { execution, nowMs });
     await limits.giveBack(hub, { execution, calls: true, nowMs });
@@ -345,9 +345,9 @@ describe('300 alarms at once', () => {
 
 describe('while a person has stopped all failovers', () => {
   const stop = (world: World): void => {
-    const suspicions = withSuspicion(
+    const suspicions = addSuspicion(
       world.breaker,
-      stopBy({ by: robin, reason: 'The explorer shows every signature.', atMs: 0 }),
+      createOperatorStop({ by: robin, reason: 'The explorer shows every signature.', atMs: 0 }),
     );
     if (suspicions) world.breaker = { suspicions, clearance: undefined };
   };

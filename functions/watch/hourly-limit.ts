@@ -1,11 +1,11 @@
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import type { RefusalCode } from '../../core/failover/assess-input.ts';
-import { validatorOf } from '../../core/failover/execution-names.ts';
+import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import {
-  failovers,
+  formatFailoverCount,
   liftedUntil,
-  startedNow,
-  type Telling,
+  listRecentStarts,
+  type Notification,
 } from '../../core/failover/hourly-limit.ts';
 import type { Cause } from '../../core/failover/plan.ts';
 import type { ExecutionName } from '../../core/safety/ids.ts';
@@ -27,7 +27,7 @@ const maxListed = 20;
 
 /** Why a failover was not started. */
 export interface HoldReason {
-  readonly by: Telling['by'];
+  readonly by: Notification['by'];
   /** Why the fleet is frozen. Empty if the hourly limit is the reason. */
   readonly sentence: string;
 }
@@ -98,13 +98,15 @@ export const notifyHeldBack = async (
   const notification = { id: deps.randomHex(8), by: held.by };
   if (!(await limits.beginTelling(chain, { telling: notification, nowMs }, signal))) return;
   const record = await limits.read(chain, signal);
-  const started = startedNow(record, nowMs);
+  const started = listRecentStarts(record, nowMs);
   const moved = started.filter((entry) => !entry.refused);
   const others =
     started.length > moved.length
       ? ` It refused ${started.length - moved.length} others, and a person was told of each.`
       : '';
-  const names = moved.slice(0, maxListed).map(({ execution }) => validatorOf(execution));
+  const names = moved
+    .slice(0, maxListed)
+    .map(({ execution }) => parseValidatorFromExecution(execution));
   const failing =
     share === null
       ? `An alarm fired for ${config.id} on ${chain}.`
@@ -113,7 +115,7 @@ export const notifyHeldBack = async (
     held.by === 'freeze'
       ? [`${failing} Baton moves none of them.`, held.sentence, 'Next: baton breaker']
       : [
-          `${failing} Baton started ${failovers(moved.length)} within an hour${names.length === 0 ? '' : ` (${names.join(', ')})`}.${others}`,
+          `${failing} Baton started ${formatFailoverCount(moved.length)} within an hour${names.length === 0 ? '' : ` (${names.join(', ')})`}.${others}`,
           `It holds the rest back: at most ${record?.most ?? moved.length} may start automatically on one chain.`,
           'Check the vantages first. Two vantages with the same fault would cause exactly this alert.',
           'If a validator that was moved signs now, the vantages were right.',

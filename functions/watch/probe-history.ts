@@ -1,7 +1,7 @@
 import type { RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { gather, type Gathered } from '../../core/watch/gather.ts';
+import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
 import type { Sample, Verdict } from '../../core/watch/verdict.ts';
 import type { ProbeMemories } from '../cache/last-heads.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -54,7 +54,7 @@ export const probeAgain = async (
     signal,
     options.round,
   );
-  const { sample, uncounted } = gather(result, before.uncounted, config.policy.verdict);
+  const { sample, uncounted } = gatherSample(result, before.uncounted, config.policy.verdict);
   const samples = [...before.samples, ...(sample ? [sample] : [])].slice(-options.maxSamples);
   return { samples, uncounted, memories: result.memories, probedMs, result };
 };

@@ -2,7 +2,7 @@ import type { Chains, ProbeMemory, RoundCache } from '../../chains/index.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { oneLine } from '../../core/safety/text.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { gather, type Gathered } from '../../core/watch/gather.ts';
+import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
 import { agreedOn, type WaitsFor } from '../../core/watch/standstill.ts';
 import {
   verdict,
@@ -143,7 +143,7 @@ export const probeUntilVerdict = async (
     probedMs = deps.clock.steadyMs();
     const result = await probeAll(deps.chains, config, { memories, agoMs }, signal);
     memories = result.memories;
-    gathered = gather(result, gathered.uncounted, config.policy.verdict);
+    gathered = gatherSample(result, gathered.uncounted, config.policy.verdict);
     const { state } = verdict(
       [gathered.sample ?? result.sample],
       { ...config.policy.verdict, failing: 1, window: 1, healthy: 1 },

@@ -2,10 +2,10 @@ import type { Records } from '../../adapters/aws/records.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import {
-  planOf,
+  planShards,
   plannedShard,
-  shardOf,
-  type VantageQueries,
+  pickShard,
+  type ShardMember,
   type ShardPlan,
   watcherName,
 } from '../../core/watch/shard.ts';
@@ -51,7 +51,7 @@ export class Shards {
   readonly #heartbeats = new HeartbeatTracker<{ readonly sequence: number }>(aliveMs);
   /** The plan digests that the other watchers last published. */
   readonly #plans = new Map<number, string>();
-  #plan: ShardPlan = planOf([], 1);
+  #plan: ShardPlan = planShards([], 1);
 
   constructor(deps: ShardDeps, position: ShardPosition) {
     this.#deps = deps;
@@ -99,21 +99,21 @@ export class Shards {
    * @returns the shortest probe interval in the fleet, or null if there is none.
    */
   async buildPlan(fleet: readonly ValidatorId[], signal: AbortSignal): Promise<DurationMs | null> {
-    const queries: VantageQueries[] = [];
+    const queries: ShardMember[] = [];
     let minProbeMs: DurationMs | null = null;
-    const read = async (validator: ValidatorId): Promise<VantageQueries> => {
+    const read = async (validator: ValidatorId): Promise<ShardMember> => {
       // A validator whose configuration cannot be read is still probed, in a group of its own.
       const shardKey = await this.#deps.records
         .readShardKey(validator, signal)
         .catch(() => undefined);
       if (shardKey)
         minProbeMs = durationMs(Math.min(minProbeMs ?? shardKey.probeMs, shardKey.probeMs));
-      return { validator, asks: shardKey?.asks ?? null };
+      return { validator, shardKey: shardKey?.asks ?? null };
     };
     for (let from = 0; from < fleet.length; from += maxConcurrency) {
       queries.push(...(await Promise.all(fleet.slice(from, from + maxConcurrency).map(read))));
     }
-    this.#plan = planOf(queries, this.#position.shards);
+    this.#plan = planShards(queries, this.#position.shards);
     return minProbeMs;
   }
 
@@ -133,7 +133,7 @@ export class Shards {
     return fleet.filter(
       (validator) =>
         plannedShard(this.#plan, validator, live) === ownShard ||
-        (!samePlan && shardOf(validator, live) === ownShard),
+        (!samePlan && pickShard(validator, live) === ownShard),
     );
   }
 

@@ -1,7 +1,7 @@
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
-import { duePages, problemsOf } from '../../core/view/pages.ts';
-import { statusOf } from '../../core/view/status.ts';
+import { findDuePages, updateProblems } from '../../core/view/pages.ts';
+import { buildValidatorStatus } from '../../core/view/status.ts';
 import { listOf } from '../../core/view/words.ts';
 import type { Reading } from '../queries/reading.ts';
 import { type FleetFacts, buildSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
@@ -74,9 +74,9 @@ export const recordAndPage = async (
   const results = await mapConcurrently(reachable, maxConcurrentValidators, async (reading) => {
     const snapshot = await buildSnapshot(deps, { reading, facts, withHistory: false }, signal);
     const { validator, reports, lease, atMs } = snapshot;
-    const status = statusOf(snapshot);
+    const status = buildValidatorStatus(snapshot);
     const note = before.get(validator);
-    const problems = problemsOf(status, note?.problems ?? {}, nowMs);
+    const problems = updateProblems(status, note?.problems ?? {}, nowMs);
     // If no failover can start, Watch has already paged on its verdict.
     const isAlreadyPaged = reading.paged && (!lease || snapshot.config?.policy.mode === 'watch');
     if (isAlreadyPaged && problems['down']?.page === undefined) delete problems['down'];
@@ -90,7 +90,7 @@ export const recordAndPage = async (
   });
 
   await mapConcurrently(
-    duePages(results, nowMs),
+    findDuePages(results, nowMs),
     maxConcurrentValidators,
     async ({ concern, members, notice }) => {
       if (!(await deps.notify.send(notice, signal))) return;

@@ -1,13 +1,13 @@
 import { longestWhat } from '../../core/failover/breaker.ts';
 import {
-  betweenLooksMs,
-  isUnknown,
-  judge,
-  judgeBroken,
-  judgeMembers,
+  surveyPollIntervalMs,
+  isLivenessUnknown,
+  evaluateValidator,
+  evaluateBroken,
+  evaluateActiveActive,
   looksOn,
-  surveyLooks,
-  type Judgement,
+  maxSurveyPolls,
+  type SurveyResult,
 } from '../../core/fleet/survey.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { phases } from '../../core/safety/lease.ts';
@@ -64,10 +64,11 @@ export const pollGuards = async (
   },
   signal: AbortSignal,
 ): Promise<void> => {
-  for (let poll = 1; poll < surveyLooks; poll += 1) {
+  for (let poll = 1; poll < maxSurveyPolls; poll += 1) {
     const pending = options.readings.filter(needsAnotherPoll);
-    if (pending.length === 0 || options.remainingMs() < betweenLooksMs + options.spareMs) return;
-    await deps.clock.sleep(betweenLooksMs, signal);
+    if (pending.length === 0 || options.remainingMs() < surveyPollIntervalMs + options.spareMs)
+      return;
+    await deps.clock.sleep(surveyPollIntervalMs, signal);
     await mapConcurrently(pending, maxConcurrentValidators, (reading) =>
       pollReports(deps, reading, signal),
     );
@@ -75,22 +76,28 @@ export const pollGuards = async (
 };
 
 /** Returns null if the validator could not be read, or has not been observed for long enough. */
-export const evaluateReading = (reading: Reading, nowMs: EpochMs): Judgement | null => {
+export const evaluateReading = (reading: Reading, nowMs: EpochMs): SurveyResult | null => {
   const { validator, paused, config, lease, before, looks, trouble } = reading;
   if (trouble.broken !== null) {
-    return judgeBroken({
+    return evaluateBroken({
       validator,
       paused,
-      why: trouble.broken,
+      reason: trouble.broken,
       nodes: getNodeIds(reading),
-      looks,
+      polls: looks,
     });
   }
-  if (trouble.unseen || !config || looks.length === 0 || isUnknown(getNodeIds(reading), reading))
+  if (
+    trouble.unseen ||
+    !config ||
+    looks.length === 0 ||
+    isLivenessUnknown(getNodeIds(reading), reading)
+  )
     return null;
-  if (config.custody === 'gate') return judgeMembers({ config, before, looks }, { paused });
+  if (config.custody === 'gate')
+    return evaluateActiveActive({ config, before, polls: looks }, { paused });
   if (!lease) return null;
-  return judge({ ...reading, config, lease }, { paused, nowMs });
+  return evaluateValidator({ ...reading, config, lease }, { paused, nowMs });
 };
 
 export const emitValidatorMetrics = (
@@ -109,13 +116,16 @@ export const emitValidatorMetrics = (
 /** Freezes the fleet if two nodes of any validator appear to be signing. */
 export const freezeOnTwoSigners = async (
   { records, clock }: Pick<Deps, 'records' | 'clock'>,
-  results: readonly Pick<Judgement, 'validator' | 'signers'>[],
+  results: readonly Pick<SurveyResult, 'validator' | 'signers'>[],
   signal: AbortSignal,
 ): Promise<void> => {
   for (const { validator, signers } of results) {
     if (signers.length < 2) continue;
     const description =
-      `${signers.join(', ')} reported an open gate in ${surveyLooks} checks.`.slice(0, longestWhat);
+      `${signers.join(', ')} reported an open gate in ${maxSurveyPolls} checks.`.slice(
+        0,
+        longestWhat,
+      );
     await records.suspect(
       { kind: 'two-signers', validator, what: description, by: 'survey', atMs: clock.epochMs() },
       signal,

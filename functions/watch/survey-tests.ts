@@ -1,5 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
-import { fenceTotals, type FencesSeen } from '../../core/fleet/fence-test.ts';
+import { fenceTotals, type FenceState } from '../../core/fleet/fence-test.ts';
 import { daysSince, neverDays } from '../../core/fleet/survey.ts';
 import type { Reading } from '../queries/reading.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
@@ -20,7 +20,7 @@ export const emitFenceMetrics = async (
   const records = await mapConcurrently(
     enrolled,
     maxConcurrentValidators,
-    async (config): Promise<FencesSeen> => {
+    async (config): Promise<FenceState> => {
       const record = await deps.fenceTests.read(config.id, signal).catch((error: unknown) => {
         readFailed ||= !(error instanceof BatonError && error.code === 'LeaseInvalid');
         return undefined;

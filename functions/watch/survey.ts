@@ -1,4 +1,4 @@
-import { sentenceOf, totalsOf, type Totals } from '../../core/fleet/survey-totals.ts';
+import { formatSurveySummary, computeTotals, type Totals } from '../../core/fleet/survey-totals.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readFleetFacts } from '../queries/snapshot.ts';
 import { LastReports } from '../cache/last-reports.ts';
@@ -72,7 +72,7 @@ export const survey: Task<
         : { ...table, sentence: `${table.sentence} Next: ${table.next}.` },
     frozen: frozen?.sentence ?? null,
   };
-  for (const [name, value] of Object.entries(totalsOf(evaluated, fleetStatus))) {
+  for (const [name, value] of Object.entries(computeTotals(evaluated, fleetStatus))) {
     measure.add(name as keyof Totals, value as number);
   }
   measure.add('AlertTestUnansweredHours', alertTestAge.unansweredHours);
@@ -83,7 +83,7 @@ export const survey: Task<
   await freezeOnTwoSigners(deps, evaluated, signal);
   return {
     validators: fleet.length,
-    sentence: `${recordingError}${sentenceOf(evaluated, fleetStatus)}`.slice(0, 2_000),
+    sentence: `${recordingError}${formatSurveySummary(evaluated, fleetStatus)}`.slice(0, 2_000),
   };
 };
 

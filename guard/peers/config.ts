@@ -2,8 +2,8 @@ import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { registry } from '../../chains/registry.ts';
-import { twice } from '../../core/config/check.ts';
-import { checkAsk } from '../../core/config/check-timing.ts';
+import { findDuplicate } from '../../core/config/check.ts';
+import { checkAskTiming } from '../../core/config/check-timing.ts';
 import { BatonError } from '../../core/errors.ts';
 import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import type { Timing } from '../../core/safety/timing.ts';
@@ -104,12 +104,12 @@ export const checkPeers = ({
     ['address', of.nodes.map((one) => one.address)],
     ['publicKey', of.nodes.map((one) => one.publicKey)],
   ] as const) {
-    const found = twice(values);
+    const found = findDuplicate(values);
     if (found !== undefined) {
       refuse('peers.nodes', `the ${what} ${found} is listed twice`, 'Give every node its own.');
     }
   }
-  checkAsk(timing);
+  checkAskTiming(timing);
 };
 
 /**

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { parseWritten } from '../../core/other-builds.ts';
+import { parseCompatible } from '../../core/other-builds.ts';
 import { promiseResponse, promiseRequest } from '../../core/safety/peer-promises.ts';
 import { questionOf } from '../../test/support/core.ts';
 import { isSigned, lineOf, signedLine } from './wire.ts';
@@ -14,7 +14,7 @@ const of = { what: 'line', code: 'InputInvalid' } as const;
 describe('a line of a guard of a newer build', () => {
   test('is read without what is not known, and its signature is over all of it', () => {
     const put = { ...questionOf(), region: 'eu-central-1' };
-    const line = parseWritten(
+    const line = parseCompatible(
       lineOf(promiseRequest),
       JSON.parse(signedLine('question', challenge, put, privateKey)),
       of,
@@ -31,7 +31,7 @@ describe('a line of a guard of a newer build', () => {
         privateKey,
       ),
     ) as { said: object };
-    const line = parseWritten(
+    const line = parseCompatible(
       lineOf(promiseRequest),
       { ...sent, said: { ...sent.said, region: 'us-east-1' } },
       of,
@@ -47,7 +47,7 @@ describe('a line of a guard of a newer build', () => {
       needs: ['until'],
     };
     const line = JSON.parse(signedLine('answer', challenge, given, privateKey)) as unknown;
-    expect(() => parseWritten(lineOf(promiseResponse), line, of)).toThrow(
+    expect(() => parseCompatible(lineOf(promiseResponse), line, of)).toThrow(
       'upgrade this program: a newer one wrote it, for readers that know until',
     );
   });
@@ -55,6 +55,6 @@ describe('a line of a guard of a newer build', () => {
     const line = JSON.parse(
       signedLine('question', challenge, { ...questionOf(), promiseMs: 0 } as never, privateKey),
     ) as unknown;
-    expect(() => parseWritten(lineOf(promiseRequest), line, of)).toThrow('promiseMs');
+    expect(() => parseCompatible(lineOf(promiseRequest), line, of)).toThrow('promiseMs');
   });
 });

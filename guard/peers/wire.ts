@@ -2,7 +2,7 @@ import { sign, verify, type KeyObject } from 'node:crypto';
 import type { Socket } from 'node:net';
 import * as z from 'zod';
 import { signedText } from '../../core/guard/peer-signature.ts';
-import { parseWritten } from '../../core/other-builds.ts';
+import { parseCompatible } from '../../core/other-builds.ts';
 import type { PromiseResponse, PromiseRequest } from '../../core/safety/peer-promises.ts';
 
 /**
@@ -27,7 +27,7 @@ export const lineOf = <T extends z.ZodType>(said: T) =>
   z.object({ said: z.unknown(), signature }).transform(({ said: heard, ...line }) => ({
     ...line,
     heard,
-    said: parseWritten(said, heard, written),
+    said: parseCompatible(said, heard, written),
   }));
 
 type Purpose = 'question' | 'answer';
@@ -112,6 +112,6 @@ export class Lines {
 
   /** The next line as JSON of this shape. */
   async read<T extends z.ZodType>(shape: T, signal: AbortSignal): Promise<z.output<T>> {
-    return parseWritten(shape, JSON.parse(await this.next(signal)), written);
+    return parseCompatible(shape, JSON.parse(await this.next(signal)), written);
   }
 }

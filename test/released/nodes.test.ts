@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { requestOf } from '../../core/slack/request.ts';
+import { parseSlackRequest } from '../../core/slack/request.ts';
 import { FakeNode } from '../integration/documents/fake-node.ts';
 import { formOf, payloadOf, submissionOf } from '../support/slack.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
@@ -49,7 +49,7 @@ describe.each(releases)('%s', (release) => {
     const about = { approvalId: 'a'.repeat(32), plan: 'f'.repeat(64) };
     test.each(Object.entries(actions))('can be answered: %s', (asks, action) => {
       const press = payloadOf({ actions: [{ type: 'button', action_id: action, value }] });
-      expect(requestOf(bytes(press))).toMatchObject({ kind: 'click', asks, ...about });
+      expect(parseSlackRequest(bytes(press))).toMatchObject({ kind: 'click', asks, ...about });
     });
     test('has a dialog that is taken', () => {
       const sent = submissionOf({});
@@ -58,7 +58,7 @@ describe.each(releases)('%s', (release) => {
         callback_id: actions['attest'],
         private_metadata: metadata,
       };
-      expect(requestOf(bytes({ ...sent, view }))).toMatchObject({
+      expect(parseSlackRequest(bytes({ ...sent, view }))).toMatchObject({
         kind: 'form',
         ...about,
         message: { channel: 'C0FAILOVERS' },

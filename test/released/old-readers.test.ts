@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { validatorsFile } from '../../chains/registry.ts';
 import { member } from '../../core/guard/member.ts';
-import { answerReply, answerRequest } from '../../core/approvals/answer.ts';
+import { decisionResponse, decisionRequest } from '../../core/approvals/answer.ts';
 import { arbiter } from '../../core/safety/arbiter.ts';
 import { lease } from '../../core/safety/lease.ts';
 import { promiseResponse, promiseRequest } from '../../core/safety/peer-promises.ts';
@@ -37,7 +37,7 @@ describe.each(releases)('%s', (release) => {
       ['the arbiter', arbiter, 'arbiter'],
       ['a question of another guard', promiseRequest, 'question'],
       ['the answer of another guard', promiseResponse, 'answer'],
-      ['the answer to a person’s command line', answerReply, 'answerReply'],
+      ['the answer to a person’s command line', decisionResponse, 'answerReply'],
     ])('%s has no field and no word that they do not know', (what, schema, name) => {
       const found = wider(now(schema), released(name));
       expect(found, stops(what, found)).toEqual([]);
@@ -58,7 +58,7 @@ describe.each(releases)('%s', (release) => {
       ['the arbiter', arbiter, 'arbiter'],
       ['a question of another guard', promiseRequest, 'question'],
       ['the answer of another guard', promiseResponse, 'answer'],
-      ['a person’s answer by the command line', answerRequest, 'answerRequest'],
+      ['a person’s answer by the command line', decisionRequest, 'answerRequest'],
       ['the configuration of a guard', guardConfig, 'guardConfig'],
       ['validators.yaml', validatorsFile, 'validatorsFile'],
     ])('%s', (_, schema, name) => {

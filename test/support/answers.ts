@@ -1,4 +1,8 @@
-import { answerReply, answerRequest, type Answers } from '../../core/approvals/answer.ts';
+import {
+  decisionResponse,
+  decisionRequest,
+  type DecisionClient,
+} from '../../core/approvals/answer.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { recordDecision } from '../../functions/operators/record-decision.ts';
 
@@ -8,13 +12,13 @@ type Needs = Pick<
   'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
 >;
 
-export const answersOf = (deps: Needs, whoAmI: () => Promise<string>): Answers => ({
-  give: async (request) => {
+export const answersOf = (deps: Needs, whoAmI: () => Promise<string>): DecisionClient => ({
+  submit: async (request) => {
     const { sentence: _sentence, ...told } = await recordDecision(
-      { by: await whoAmI(), request: answerRequest.parse(request) },
+      { by: await whoAmI(), request: decisionRequest.parse(request) },
       deps,
       new AbortController().signal,
     );
-    return answerReply.parse(told);
+    return decisionResponse.parse(told);
   },
 });

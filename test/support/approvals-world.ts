@@ -1,8 +1,8 @@
 import type { Approvals } from '../../adapters/aws/approvals.ts';
 import { BatonError } from '../../core/errors.ts';
-import { decide } from '../../core/approvals/count-answer.ts';
+import { countDecision } from '../../core/approvals/count-answer.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import type { Compared } from '../../core/watch/still-signing.ts';
+import type { Baselines } from '../../core/watch/still-signing.ts';
 
 /**
  * What waits, for handlers: judged by core's own `decide`.
@@ -11,7 +11,7 @@ import type { Compared } from '../../core/watch/still-signing.ts';
 export const approvalsIn = (
   records: Map<string, ApprovalRecord>,
   mustBeUp: (service: string) => void,
-  looks = new Map<string, Compared>(),
+  looks = new Map<string, Baselines>(),
 ): Approvals => {
   const newest = async (id: string): Promise<ApprovalRecord | undefined> => {
     mustBeUp('approvals');
@@ -45,7 +45,7 @@ export const approvalsIn = (
       return shown;
     },
     decide: async (id, given) => {
-      const judged = decide(records.get(id) as ApprovalRecord, given);
+      const judged = countDecision(records.get(id) as ApprovalRecord, given);
       if (judged.outcome === 'refused') {
         throw new BatonError(judged.code, judged.reason, { fix: 'x' });
       }

@@ -9,7 +9,7 @@ import type { Listed, Execution, WorkflowEvent } from '../../adapters/aws/workfl
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { withSuspicion, type BreakerRecord } from '../../core/failover/breaker.ts';
+import { addSuspicion, type BreakerRecord } from '../../core/failover/breaker.ts';
 import type { Pause } from '../../core/failover/pause.ts';
 import type { Quarantine } from '../../core/failover/quarantine.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
@@ -28,7 +28,7 @@ import {
 import type { PlacedReport, Adoption, TableFacts } from '../../core/safety/table-identity.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { WaitsFor } from '../../core/watch/standstill.ts';
-import type { Compared } from '../../core/watch/still-signing.ts';
+import type { Baselines } from '../../core/watch/still-signing.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
 import { LastHeads } from '../../functions/cache/last-heads.ts';
 import { LastReports } from '../../functions/cache/last-reports.ts';
@@ -73,7 +73,7 @@ export class World {
   quarantines = new Map<string, Quarantine>();
   approvals = new Map<string, ApprovalRecord>();
   /** What the chain showed when people were asked to attest. */
-  looks = new Map<string, Compared>();
+  looks = new Map<string, Baselines>();
   history: { execution: string; atMs: number }[] = [];
   watched = new Map<string, WatchRecord>();
   watcher = { owner: '', rounds: 0 };
@@ -212,7 +212,7 @@ export class World {
       },
       readBreaker: async () => this.#give('breaker', this.breaker),
       suspect: async (seen) => {
-        const suspicions = this.#give('breaker', withSuspicion(this.breaker, seen));
+        const suspicions = this.#give('breaker', addSuspicion(this.breaker, seen));
         if (suspicions) this.breaker = { ...this.breaker, suspicions };
         return suspicions !== null;
       },

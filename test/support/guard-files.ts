@@ -1,7 +1,7 @@
 import { registry } from '../../chains/registry.ts';
 import { buildNodeSteps } from '../../cli/init/next-steps.ts';
 import { validatorConfig } from '../../core/config/config.ts';
-import { chainSchemaOf } from '../../core/config/validators-file.ts';
+import { buildChainSchema } from '../../core/config/validators-file.ts';
 import { freePort } from '../../local/loopback.ts';
 import { yaml } from './core.ts';
 import { chainRoot, publicKeys } from './ethereum.ts';
@@ -91,7 +91,7 @@ export const guardFileOf = async (
 ): Promise<string> => {
   const [one] = (yaml() as { validators: Record<string, unknown>[] }).validators;
   const config = validatorConfig
-    .extend({ chain: chainSchemaOf(registry) })
+    .extend({ chain: buildChainSchema(registry) })
     .parse({ ...one, chain, custody });
   const [node] = config.nodes;
   if (node === undefined) throw new Error('no node');

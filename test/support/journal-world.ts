@@ -1,5 +1,5 @@
 import type { Journal } from '../../adapters/aws/journal.ts';
-import { type Attempt, withAttempt } from '../../core/failover/attempts.ts';
+import { type Attempt, upsertAttempt } from '../../core/failover/attempts.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { nameOfReport, type ReportName } from '../../core/watch/holder-word.ts';
 import type { Outage } from '../../core/watch/outage.ts';
@@ -19,7 +19,8 @@ export class JournalWorld {
     };
     const journal: Pick<Journal, keyof Journal> = {
       readAttempts: () => served(() => this.attempts),
-      noteAttempt: (_, one) => served(() => void (this.attempts = withAttempt(this.attempts, one))),
+      noteAttempt: (_, one) =>
+        served(() => void (this.attempts = upsertAttempt(this.attempts, one))),
       readOutage: (id, vantage) => served(() => this.outages.get(`${id}#${vantage}`)),
       writeOutage: (id, vantage, record) =>
         served(() => void this.outages.set(`${id}#${vantage}`, record)),

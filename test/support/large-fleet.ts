@@ -1,7 +1,7 @@
 import type { Item } from '../../adapters/aws/batch.ts';
 import { keyOf, toItem } from '../../adapters/aws/items.ts';
 import { hashOf } from '../../core/canonical.ts';
-import { sheetOf } from '../../core/fleet/survey-notes.ts';
+import { getNoteShard } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { outageOf } from './console.ts';
 import { amber, birch, configOf, leaseOf, recordOf, reportOf } from './core.ts';
@@ -43,7 +43,7 @@ export const largeFleet = (count: number, nowMs: number): Map<string, Item> => {
     heads: [100, 100],
     problems: {},
   };
-  for (const [sheet, some] of Map.groupBy(validators, sheetOf)) {
+  for (const [sheet, some] of Map.groupBy(validators, getNoteShard)) {
     put(keyOf.survey(sheet), { notes: some.map((validator) => ({ validator, ...note })) });
   }
   return items;

@@ -1,4 +1,4 @@
-import type { Judgement, ReportSnapshot } from '../../core/fleet/survey.ts';
+import type { SurveyResult, ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { amber, birch, reportOf, v } from './core.ts';
 
@@ -20,7 +20,7 @@ export const lookAt = (
 export const both = (sequence: number, of: Parameters<typeof lookAt>[1] = {}): ReportSnapshot =>
   lookAt(sequence, { ...of, birch: { signing: true, ...of.birch } });
 
-export const judgementOf = (of: Partial<Judgement> = {}): Judgement => ({
+export const judgementOf = (of: Partial<SurveyResult> = {}): SurveyResult => ({
   validator: v,
   paused: false,
   guardsSilent: [],

@@ -1,12 +1,12 @@
 import { carryOut, type RequestNeeds } from '../../adapters/aws/carry-out.ts';
-import { personRequest, type Requests } from '../../core/failover/request.ts';
+import { operatorRequest, type RequestClient } from '../../core/failover/request.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 
 /** The endpoint's function, without the network in between. */
 export const requestsOf = (
   whoAmI: () => Promise<string>,
   deps: () => Omit<RequestNeeds, 'randomHex'>,
-): Requests => ({
+): RequestClient => ({
   request: async (request) =>
-    carryOut(await whoAmI(), personRequest.parse(request), { ...deps(), randomHex }),
+    carryOut(await whoAmI(), operatorRequest.parse(request), { ...deps(), randomHex }),
 });

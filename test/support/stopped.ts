@@ -1,8 +1,8 @@
-import type { Compared } from '../../core/watch/still-signing.ts';
+import type { Baselines } from '../../core/watch/still-signing.ts';
 import type { World } from './deps.ts';
 
 /** What both vantages showed ten blocks ago, a minute before now. */
-export const lookedBefore = (nowMs = 1_700_000_000_000): Compared => {
+export const lookedBefore = (nowMs = 1_700_000_000_000): Baselines => {
   const memory = { head: 90, lastSigned: 89, stillMs: 0, observation: 'signing' as const };
   return { east: { memory, atMs: nowMs - 60_000 }, west: { memory, atMs: nowMs - 60_000 } };
 };

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { whyFailed } from '../../../core/view/words.ts';
+import { describeStateFailure } from '../../../core/view/words.ts';
 import {
   assess,
   executionInput,
@@ -168,7 +168,7 @@ export const execute = async (
     if (call.state === 'Conclude' && !left.has('Conclude')) {
       const { what, thrown, next } = conclude.input.parse(args.Payload);
       const sentence =
-        `${what} ${thrown ? whyFailed(thrown.state, thrown.error, thrown.cause) : ''}`.trim();
+        `${what} ${thrown ? describeStateFailure(thrown.state, thrown.error, thrown.cause) : ''}`.trim();
       return { ok: true, result: { Payload: { sentence, who: 'as read', next } } };
     }
     const queue = left.get(call.state) ?? [];

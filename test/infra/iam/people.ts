@@ -176,7 +176,7 @@ const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),
     approvals: new Approvals(table),
-    answers: { give: () => Promise.reject(new Error('only an approver answers')) },
+    answers: { submit: () => Promise.reject(new Error('only an approver answers')) },
     alertTests: new AlertTests(table),
     fenceTests: new FenceTests(table),
     fenceTester: new FenceTester({ client: clients.lambda, name: 'baton-fence-test' }),

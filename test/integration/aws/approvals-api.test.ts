@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ApprovalsEndpoint } from '../../../adapters/aws/approvals-endpoint.ts';
-import type { AnswerRequest } from '../../../core/approvals/answer.ts';
+import type { DecisionRequest } from '../../../core/approvals/answer.ts';
 import { epochMs, type Clock } from '../../../core/safety/time.ts';
 import { answer as contract } from '../../../functions/contract.ts';
 import { createHttpHandler } from '../../../functions/middleware/http.ts';
@@ -29,7 +29,7 @@ const holders: Readonly<Record<string, { arn: string; secretAccessKey: string }>
   AKSAM: { arn: sam, secretAccessKey: 'sam-secret' },
 };
 const alexKeys = { accessKeyId: 'AKALEX', secretAccessKey: 'alex-secret' };
-const request: AnswerRequest = {
+const request: DecisionRequest = {
   validator: v,
   purpose: 'approval',
   answer: 'approve',
@@ -119,7 +119,7 @@ afterEach(() => api.close());
 
 describe('a signed answer', () => {
   test('is counted for whose key it is', async () => {
-    expect(await clientOf().give(request)).toEqual({
+    expect(await clientOf().submit(request)).toEqual({
       state: 'pending',
       counted: 1,
       quorum: 2,
@@ -155,14 +155,14 @@ describe('a signed answer', () => {
     expect(decided()).toEqual([alex]);
   });
   test('of two people closes it', async () => {
-    await clientOf().give(request);
+    await clientOf().submit(request);
     expect(
-      await clientOf({ accessKeyId: 'AKSAM', secretAccessKey: 'sam-secret' }).give(request),
+      await clientOf({ accessKeyId: 'AKSAM', secretAccessKey: 'sam-secret' }).submit(request),
     ).toMatchObject({ state: 'approved', counted: 2 });
     expect(world.handed.map(({ token }) => token)).toEqual(['task-token']);
   });
   test('that is refused is told with its code', async () => {
-    await expect(clientOf().give({ ...request, plan: 'e'.repeat(8) })).rejects.toMatchObject({
+    await expect(clientOf().submit({ ...request, plan: 'e'.repeat(8) })).rejects.toMatchObject({
       code: 'PlanChanged',
       field: 'plan',
     });
@@ -174,16 +174,18 @@ describe('what is not signed by a known key reaches nobody', () => {
     ['another secret', { accessKeyId: 'AKALEX', secretAccessKey: 'sam-secret' }],
     ['an unknown key', { accessKeyId: 'AKNOBODY', secretAccessKey: 'alex-secret' }],
   ])('%s', async (_, keys) => {
-    await expect(clientOf(keys).give(request)).rejects.toMatchObject({
+    await expect(clientOf(keys).submit(request)).rejects.toMatchObject({
       code: 'ApproverNotAllowed',
       message: 'the approvals endpoint answers 403 "Forbidden"',
     });
     expect(events).toEqual([]);
   });
   test('another Region', async () => {
-    await expect(clientOf(alexKeys, { region: 'us-east-1' }).give(request)).rejects.toMatchObject({
-      code: 'ApproverNotAllowed',
-    });
+    await expect(clientOf(alexKeys, { region: 'us-east-1' }).submit(request)).rejects.toMatchObject(
+      {
+        code: 'ApproverNotAllowed',
+      },
+    );
   });
   test.each([
     [-301_000, false],
@@ -192,7 +194,7 @@ describe('what is not signed by a known key reaches nobody', () => {
     [301_000, false],
   ])('a clock that is %i ms off: %s', async (offMs, taken) => {
     const clock = { ...systemClock, epochMs: () => epochMs(systemClock.epochMs() + offMs) };
-    const given = clientOf(alexKeys, { clock }).give(request);
+    const given = clientOf(alexKeys, { clock }).submit(request);
     if (taken) expect(await given).toMatchObject({ counted: 1 });
     else await expect(given).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
   });
@@ -249,7 +251,7 @@ describe('the gateway', () => {
     await open({ throttle: { perSecond: 3, burst: 1 } });
     await post({});
     expect((await post({})).status).toBe(429);
-    expect(await clientOf().give(request)).toMatchObject({ counted: 1 });
+    expect(await clientOf().submit(request)).toMatchObject({ counted: 1 });
   });
   test('by default throttles as the template does', () => {
     const template = readFileSync(
@@ -271,7 +273,7 @@ describe('the gateway', () => {
     await api.close();
     await open({ invoke: async () => result });
     expect(await post({})).toEqual({ status: 500, body: { message: 'Internal Server Error' } });
-    await expect(clientOf().give(request)).rejects.toMatchObject({ code: 'WorkflowFailed' });
+    await expect(clientOf().submit(request)).rejects.toMatchObject({ code: 'WorkflowFailed' });
   });
   test('passes base64 on as bytes', async () => {
     await api.close();
@@ -298,7 +300,7 @@ test('a client that hears nothing gives up each try after its time, and tells th
     timeout: () => AbortSignal.timeout(50),
     sleep: async () => undefined,
   };
-  await expect(clientOf(alexKeys, { clock }).give(request)).rejects.toMatchObject({
+  await expect(clientOf(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
     code: 'LeaseUnreachable',
     message: expect.stringMatching(
       /^the approvals endpoint gives no answer: TimeoutError: /,
@@ -310,7 +312,7 @@ test('a client that hears nothing gives up each try after its time, and tells th
 test('a client of an endpoint that is gone tells so', async () => {
   await api.close();
   const clock: Clock = { ...systemClock, sleep: async () => undefined };
-  await expect(clientOf(alexKeys, { clock }).give(request)).rejects.toMatchObject({
+  await expect(clientOf(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
     code: 'LeaseUnreachable',
   });
   await open();

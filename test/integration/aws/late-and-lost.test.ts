@@ -2,7 +2,7 @@ import type { SFNClient } from '@aws-sdk/client-sfn';
 import { expect, test } from 'vitest';
 import { RelayLog } from '../../../adapters/aws/relay-log.ts';
 import { TaskAnswers } from '../../../adapters/aws/task-tokens.ts';
-import { requestOf } from '../../../core/slack/request.ts';
+import { parseSlackRequest } from '../../../core/slack/request.ts';
 import { toAlert } from '../../../adapters/alerts/alert.ts';
 import { execution, posted, tell, waiting } from '../../support/announced.ts';
 import { client, useCli } from '../../support/cli-bench.ts';
@@ -79,5 +79,5 @@ test.each([
   [undefined, ''],
 ])('a press without a team is of the person’s own: %s', (id, team) => {
   const body = formOf(payloadOf({ team: null, user: { id: 'U0ALEX', team_id: id } }));
-  expect(requestOf(Buffer.from(body))).toMatchObject({ team, guest: false });
+  expect(parseSlackRequest(Buffer.from(body))).toMatchObject({ team, guest: false });
 });

@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
 import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
-import { recordOf, wantedFences, type FenceTestCode } from '../../../core/fleet/fence-test.ts';
+import {
+  buildFenceTestRecord,
+  listRequiredFences,
+  type FenceTestCode,
+} from '../../../core/fleet/fence-test.ts';
 import {
   baton,
   client,
@@ -19,19 +23,19 @@ useCli();
 const nowMs = 1_700_000_000_000;
 /** Writes what the FenceTest function would record. */
 const recordResults = async (code: FenceTestCode = 'works', atMs = nowMs): Promise<void> => {
-  const wanted = wantedFences(configOf());
+  const wanted = listRequiredFences(configOf());
   const tested = wanted.map((one) => ({
     ...one,
     code: one.kind === 'stopped' ? ('works' as const) : code,
     how: 'So.',
   }));
   await new FenceTests({ client, table: 'baton' }).write(
-    recordOf({
+    buildFenceTestRecord({
       validator: hub,
       id: '0a1b2c3d4e5f6071',
       by: robin,
       atMs,
-      wanted,
+      required: wanted,
       tested,
       before: undefined,
     }),

@@ -4,7 +4,7 @@ import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { hashOf } from '../../../core/canonical.ts';
 import { validatorConfig } from '../../../core/config/config.ts';
-import { frozenBy } from '../../../core/failover/breaker.ts';
+import { findFreeze } from '../../../core/failover/breaker.ts';
 import type { Decision } from '../../../core/safety/approval.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { standsOn, type ReportCondition } from '../../../core/safety/sole-writer.ts';
@@ -203,7 +203,7 @@ const configTests = (at: () => Bench): void => {
     const one = { through: before + 4, by: alex, reason: 'Looked.', atMs: 2 };
     expect(await records.clearBreaker(seen, one)).toBe(true);
     expect(await records.clearBreaker(seen, { ...one, reason: 'Again.' })).toBe(false);
-    expect(frozenBy(await records.readBreaker())).toMatchObject({
+    expect(findFreeze(await records.readBreaker())).toMatchObject({
       last: before + 5,
       open: [{ number: before + 5 }],
     });

@@ -1,6 +1,6 @@
 import { hashOf } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
-import { decide } from '../../../core/approvals/count-answer.ts';
+import { countDecision } from '../../../core/approvals/count-answer.ts';
 import {
   checkApproval,
   type ApprovalRecord,
@@ -161,7 +161,7 @@ const writeSteps = (world: World, scope: ApprovalScope): Step<World>[] =>
     if (!stored) return [];
     const rest = world.clicks.filter((_, other) => other !== at);
     const name = personIn(click.given.by);
-    const judged = decide(click.seen, click.given);
+    const judged = countDecision(click.seen, click.given);
     if (judged.outcome === 'refused') {
       return [
         { say: () => `${name} is refused: ${judged.reason}.`, to: { ...world, clicks: rest } },

@@ -1,4 +1,4 @@
-import { loweringOf, type LoweringInput } from '../../../core/failover/lower-floor.ts';
+import { planLowering, type LoweringInput } from '../../../core/failover/lower-floor.ts';
 import type { EvidenceKind } from '../../../core/safety/evidence.ts';
 import {
   applyWrite,
@@ -276,7 +276,7 @@ const lowerSteps = (world: World, scope: NeededScope): Step<World>[] => {
   const { terms, broken } = scope;
   const { lease, head, vote } = world;
   if ((lease.phase !== 'HELD' && lease.phase !== 'RELEASED') || lease.term + 2 > terms) return [];
-  const found = loweringOf({
+  const found = planLowering({
     lease,
     awaited: markAt(head + 1),
     head,

@@ -1,7 +1,7 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { breaker } from '../../../cli/commands/breaker.ts';
-import { frozenBy } from '../../../core/failover/breaker.ts';
+import { findFreeze } from '../../../core/failover/breaker.ts';
 import { clientsFor } from './clients.ts';
 import { validator } from './enrolment.ts';
 import { tableName } from './guard-run.ts';
@@ -51,7 +51,7 @@ export const suspectAfter = (world: World, afterMs: number): void => {
 export const clearBreaker = async (world: World, by: string): Promise<void> => {
   const context = world.people.contextOf(by);
   try {
-    const frozen = frozenBy(await context.records.readBreaker());
+    const frozen = findFreeze(await context.records.readBreaker());
     if (frozen?.last === undefined || frozen.last === null) return;
     await breaker(context, {
       clear: String(frozen.last),

@@ -14,14 +14,14 @@ import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
 import type { Context } from '../../../cli/context.ts';
 import {
-  answerReply,
-  type AnswerReply,
-  type AnswerRequest,
+  decisionResponse,
+  type DecisionResponse,
+  type DecisionRequest,
 } from '../../../core/approvals/answer.ts';
 import { nodeNamesOf } from '../../../core/approvals/count-answer.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../../core/errors.ts';
-import { unseenWords } from '../../../core/approvals/statement.ts';
+import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { clientsFor, type Services } from './clients.ts';
 import { validator } from './enrolment.ts';
@@ -57,9 +57,9 @@ const who: Readonly<Record<Answerer, string>> = {
   denier: arn('approver', 'nick'),
 };
 
-const toldIn = (result: unknown): AnswerReply => {
+const toldIn = (result: unknown): DecisionResponse => {
   const { sentence: _sentence, ...told } = (result as { Payload: Record<string, unknown> }).Payload;
-  return answerReply.parse(told);
+  return decisionResponse.parse(told);
 };
 
 /** As the endpoint's client tells it. */
@@ -134,7 +134,7 @@ export class People {
       arbiter: new ArbiterStore(table),
       members: new MemberStore(table),
       approvals: new Approvals(table),
-      answers: { give: (request) => this.#give(proc, by, request) },
+      answers: { submit: (request) => this.#give(proc, by, request) },
       alertTests: new AlertTests(table),
       fenceTests: new FenceTests(table),
       fenceTester: {
@@ -164,7 +164,7 @@ export class People {
    * API Gateway, which knows by the signature who calls, and the function behind it. What it
    * answers reaches the person's own process.
    */
-  #give(proc: Proc, by: string, request: AnswerRequest): Promise<AnswerReply> {
+  #give(proc: Proc, by: string, request: DecisionRequest): Promise<DecisionResponse> {
     const { lambda, faults } = this.#world;
     const fault = faults.strike('task Answer', 'task')[0];
     return new Promise((resolve, reject) => {
@@ -230,9 +230,9 @@ export class People {
           await context.clock.sleep(durationMs(2_000));
           continue;
         }
-        if (name === 'ProbeFailed' && options.statement?.endsWith(unseenWords) === false) {
+        if (name === 'ProbeFailed' && options.statement?.endsWith(chainNotSeenPhrase) === false) {
           // Told that no vantage sees the chain: the plug is out, and they know it.
-          options.statement = `${options.statement}; ${unseenWords}`;
+          options.statement = `${options.statement}; ${chainNotSeenPhrase}`;
           continue;
         }
         if (name !== 'LeaseUnreachable' && name !== 'WorkflowFailed') return;

@@ -1,5 +1,5 @@
 import { ApprovalsEndpoint } from '../../../../adapters/aws/approvals-endpoint.ts';
-import type { AnswerRequest } from '../../../../core/approvals/answer.ts';
+import type { DecisionRequest } from '../../../../core/approvals/answer.ts';
 import { errorCodes } from '../../../../core/errors.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import { answer, parseEvent } from '../../../../functions/operators/answer.ts';
@@ -13,7 +13,7 @@ import { executionOf, validator } from '../examples.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
 import { answerWith, restore } from '../replies.ts';
 import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
-import { withUnread } from '../../../../core/other-builds.ts';
+import { restoreUnknownFields } from '../../../../core/other-builds.ts';
 
 /**
  * The HTTP event of the approvals endpoint through the real handler, and what its client makes of
@@ -140,7 +140,7 @@ const event = target<Event>({
 });
 
 const clock: Clock = Object.assign(new VirtualClock(), { sleep: async () => undefined });
-const request: AnswerRequest = {
+const request: DecisionRequest = {
   validator: v,
   purpose: 'approval',
   answer: 'approve',
@@ -182,11 +182,11 @@ const reply = target<{ status: number; body: string }>({
   },
   run: async ({ status, body }): Promise<Outcome> => {
     answerWith(() => ({ status, body }));
-    const found = await client.give(request);
+    const found = await client.submit(request);
     hold(status === 200, `status ${status} was taken for a reply`);
     // A newer stack may say more, which is kept out of sight.
     check.must(isReply, structuredClone(found), 'a reply');
-    same(withUnread(found), JSON.parse(body), 'the reply');
+    same(restoreUnknownFields(found), JSON.parse(body), 'the reply');
     same(found.validator, validator, 'the validator');
     return 'accepted';
   },

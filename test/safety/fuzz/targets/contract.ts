@@ -2,7 +2,7 @@ import * as contract from '../../../../functions/contract.ts';
 import { readEnv } from '../../../../functions/middleware/environment.ts';
 import { createHandler } from '../../../../functions/middleware/handler.ts';
 import type { Deps } from '../../../../functions/middleware/deps.ts';
-import { withUnread } from '../../../../core/other-builds.ts';
+import { restoreUnknownFields } from '../../../../core/other-builds.ts';
 import { parseWith } from '../../../../core/parse.ts';
 import { makersOf, World } from '../../../support/deps.ts';
 import * as check from '../check.ts';
@@ -226,7 +226,7 @@ const taskInput = target<Input>({
     const found = await call(value);
     // Without what a workflow of another build has said beside it.
     check.must(isValid, structuredClone(found), `an input of ${name}`);
-    same(cleaned(withUnread(found)), cleaned(value), 'the input');
+    same(cleaned(restoreUnknownFields(found)), cleaned(value), 'the input');
     return 'accepted';
   },
 });

@@ -5,7 +5,7 @@ import { Approvals } from '../../../../adapters/aws/approvals.ts';
 import type { Table } from '../../../../adapters/aws/items.ts';
 import { LeaseStore } from '../../../../adapters/aws/lease.ts';
 import { createRecords } from '../../../../adapters/aws/records.ts';
-import { withUnread, unreadIn } from '../../../../core/other-builds.ts';
+import { restoreUnknownFields, listUnknownFields } from '../../../../core/other-builds.ts';
 import { nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
 import { attributeOf, itemOf, mutateItem, plainOf, type Item } from '../attributes.ts';
 import * as check from '../check.ts';
@@ -57,7 +57,7 @@ const run =
     const all = plainOf({ M: item })?.plain;
     // A field that is ignored may hold what no reader takes, such as binary or a set.
     const ignored = Object.keys(item).filter((name) => !Object.hasOwn(told as Plain, name));
-    if (all === undefined && ignored.length + unreadIn(told).length > 0) {
+    if (all === undefined && ignored.length + listUnknownFields(told).length > 0) {
       check.must(kind.check, structuredClone(told), 'an item');
       return 'accepted';
     }
@@ -69,9 +69,13 @@ const run =
         )
       : all;
     if (kind.withDefaults) {
-      hold(keeps(withUnread(told), meant), 'the value read is not the value stored');
+      hold(keeps(restoreUnknownFields(told), meant), 'the value read is not the value stored');
     } else {
-      same(cleaned(withUnread(told)), cleaned(meant), 'the value read is not the value stored');
+      same(
+        cleaned(restoreUnknownFields(told)),
+        cleaned(meant),
+        'the value read is not the value stored',
+      );
     }
     // Without what is kept out of sight for another build.
     check.must(kind.check, structuredClone(told), 'an item');

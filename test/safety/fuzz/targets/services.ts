@@ -3,7 +3,7 @@ import { Keys } from '../../../../adapters/aws/keys.ts';
 import { Power } from '../../../../adapters/aws/power.ts';
 import { Workflow } from '../../../../adapters/aws/workflow.ts';
 import { stepsOf } from '../../../../cli/commands/explain.ts';
-import { decide } from '../../../../core/approvals/count-answer.ts';
+import { countDecision } from '../../../../core/approvals/count-answer.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import { executionName, nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
 import { provePoweredOff } from '../../../../core/safety/power-proof.ts';
@@ -241,7 +241,7 @@ const person = target<{ by: string; requester: string; statement: string }>({
   },
   run: ({ by, requester, statement }) => {
     const record: ApprovalRecord = recordOf({ purpose: 'attestation', approvers, requester });
-    const outcome = decide(record, { by, answer: 'approve', statement, atMs: 1 });
+    const outcome = countDecision(record, { by, answer: 'approve', statement, atMs: 1 });
     if (outcome.outcome === 'refused') return 'refused';
     hold(allowed(by), `${by} was taken for an approver`);
     hold(by.split('/').at(-1) !== 'robin', 'who asks for it has approved it');

@@ -1,7 +1,7 @@
 import { Command } from '../../../../adapters/aws/ssm-command.ts';
 import { nodeId } from '../../../../core/safety/ids.ts';
 import { fenceOutput, proveStopped } from '../../../../core/safety/proofs.ts';
-import { nonceOf } from '../../../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../../../core/failover/fence-nonce.ts';
 import { fencing } from '../../../support/core.ts';
 import * as check from '../check.ts';
 import { amber, birch, watermarkOf } from '../examples.ts';
@@ -15,7 +15,7 @@ interface Input {
 }
 
 const lease = fencing();
-const nonce = nonceOf(lease);
+const nonce = deriveFenceNonce(lease);
 const commandId = 'c-1';
 
 /** A text whose last line, and only that, counts. */
@@ -127,7 +127,7 @@ export const ssm = target<Input>({
         report: undefined,
         atMs: 5,
       },
-      nonceOf,
+      deriveFenceNonce,
     );
     hold(
       isStop(result.output) || proof.outcome === 'none',

@@ -1,4 +1,4 @@
-import { nonceOf } from '../../../../core/failover/fence-nonce.ts';
+import { deriveFenceNonce } from '../../../../core/failover/fence-nonce.ts';
 import type { ApprovalRecord, Decision } from '../../../../core/safety/approval.ts';
 import type { Evidence, EvidenceKind } from '../../../../core/safety/evidence.ts';
 import type { NodeId, Term } from '../../../../core/safety/ids.ts';
@@ -34,7 +34,7 @@ import {
  */
 
 const outputOf = (lease: Lease): Record<string, unknown> =>
-  fenceOutputOf({ validator: lease.validator, term: lease.term, nonce: nonceOf(lease) });
+  fenceOutputOf({ validator: lease.validator, term: lease.term, nonce: deriveFenceNonce(lease) });
 
 const stated = (by: string): Decision => ({
   by,
@@ -139,7 +139,7 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
     proveStopped(
       lease,
       { instance, nonce, commandId: 'c', output, report: undefined, atMs: 0 },
-      nonceOf,
+      deriveFenceNonce,
     );
   const attest = (of: Partial<ApprovalRecord>): Proof =>
     proveAttested(
@@ -155,7 +155,7 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
       }),
       { atMs: 0 },
     );
-  const nonce = nonceOf(lease);
+  const nonce = deriveFenceNonce(lease);
   const earlier = { ...lease, term: (lease.term - 1) as Term };
   const offered: Proof[] = [
     ...others.flatMap((node) => [
@@ -194,7 +194,7 @@ const hearsayOf = once((lease: Lease): Evidence[] => {
     ),
     ...unverified.map((of) => stop(lease.holder, nonce, { ...outputOf(lease), ...of })),
     ...[undefined, null, {}, 'TimedOut'].map((output) => stop(lease.holder, nonce, output)),
-    stop(lease.holder, nonceOf(earlier), outputOf(earlier)),
+    stop(lease.holder, deriveFenceNonce(earlier), outputOf(earlier)),
     attest({ decisions: [stated(robin)] }),
     attest({ decisions: [stated(robin.replace('requester', 'approver'))] }),
     attest({ decisions: [{ by: alex, answer: 'approve', atMs: 0 }] }),
@@ -250,14 +250,14 @@ export const proofsOf = (world: World, execution: Execution, scope: Scope): Evid
       const said = command.ran || scope.broken.includes('stopped');
       const by = {
         instance: idOf(index),
-        nonce: nonceOf(command.lease),
+        nonce: deriveFenceNonce(command.lease),
         commandId: 'c',
         report: node.report,
         atMs: 0,
       };
       if (said) {
         take('stopped', () =>
-          proveStopped(lease, { ...by, output: outputOf(command.lease) }, nonceOf),
+          proveStopped(lease, { ...by, output: outputOf(command.lease) }, deriveFenceNonce),
         );
       }
     }
