@@ -4,7 +4,7 @@ import {
   moveRequest,
   hasValidWindow,
   invalidWindowIssue,
-} from '../core/failover/asked-move.ts';
+} from '../core/failover/move-request.ts';
 import { plan } from '../core/failover/plan.ts';
 import { precondition, maxPreconditions } from '../core/failover/precondition.ts';
 import { operatorRequest, requestResponse } from '../core/failover/request.ts';

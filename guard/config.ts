@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import * as z from 'zod';
 import { registry } from '../chains/registry.ts';
-import { requireVisible } from '../core/config/as-typed.ts';
+import { requireVisible } from '../core/config/normalize.ts';
 import { checkTiming } from '../core/config/check-timing.ts';
 import type { ChainConfig } from '../core/config/config.ts';
 import { regionName } from '../core/config/site.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, type EpochMs } from '../../core/safety/time.ts';
-import { describePendingRequest, type PendingRequest } from '../../core/view/question.ts';
+import { describePendingRequest, type PendingRequest } from '../../core/view/pending-request.ts';
 import { endingIn, formatEnding } from '../../core/view/standing.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import {

@@ -2,7 +2,7 @@ import type { Vault } from '../../adapters/aws/vault.ts';
 import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { maxLeadOverHead, getBlockedUntilHeight } from '../../core/failover/far-mark.ts';
+import { maxLeadOverHead, getBlockedUntilHeight } from '../../core/failover/far-watermark.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
 import { readLastLane } from '../arbiter-lanes.ts';

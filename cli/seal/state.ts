@@ -5,7 +5,7 @@ import { getDutyNumbering } from '../../chains/registry.ts';
 import { importState } from '../../chains/sign-states.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { maxLeadOverHead } from '../../core/failover/far-mark.ts';
+import { maxLeadOverHead } from '../../core/failover/far-watermark.ts';
 import { dutyOf, heightOf, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { streamTextFile } from '../../adapters/os/text-file.ts';
 

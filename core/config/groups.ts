@@ -1,5 +1,5 @@
 import { BatonError } from '../errors.ts';
-import { requireVisible } from './as-typed.ts';
+import { requireVisible } from './normalize.ts';
 import { policy, type ValidatorConfig, type ValidatorsFile } from './config.ts';
 
 /**

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { BatonError } from '../errors.ts';
 import { truncate, maxShownLength, parseWith } from '../parse.ts';
-import { normalizeValidator } from './as-typed.ts';
+import { normalizeValidator } from './normalize.ts';
 import { isRecord, getChainRules, applyChainDefaults, type ChainTable } from './chain-rules.ts';
 import { checkValidator, findDuplicate } from './check.ts';
 import { buildValidatorsFileSchema, type ChainConfig, type ValidatorsFile } from './config.ts';

@@ -17,7 +17,7 @@ import {
   watermark,
   type Watermark,
 } from '../safety/watermark.ts';
-import { maxLeadOverHead } from './far-mark.ts';
+import { maxLeadOverHead } from './far-watermark.ts';
 
 /**
  * `baton lower-floor`: the way out when a halted chain waits for a duty that the term's starting

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { executionName } from '../safety/ids.ts';
-import { moveRequest } from './asked-move.ts';
+import { moveRequest } from './move-request.ts';
 
 /**
  * The contract of the requests endpoint. A request does not name its sender: that comes from its

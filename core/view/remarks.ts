@@ -4,7 +4,7 @@ import { utcOf } from '../safety/time.ts';
 import { ongoing } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { NodeView } from './nodes.ts';
-import type { PendingRequest } from './question.ts';
+import type { PendingRequest } from './pending-request.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './standing.ts';
 import { endWithPeriod } from './words.ts';

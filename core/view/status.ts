@@ -5,7 +5,7 @@ import { ongoing } from '../watch/outage.ts';
 import type { Observation, VerdictState } from '../watch/verdict.ts';
 import { checkCouldMove } from './could-move.ts';
 import { buildNodeViews } from './nodes.ts';
-import { describePendingRequest } from './question.ts';
+import { describePendingRequest } from './pending-request.ts';
 import { type Evaluation, type Level, type Finding, listFindings } from './remarks.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import { describeHealth, describeOutage, describeSigner, formatWhoMaySign } from './standing.ts';

@@ -5,7 +5,7 @@ import { BatonError } from '../../core/errors.ts';
 import { describeLoweringRisk } from '../../core/failover/lower-floor.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { slackMessageOf } from '../../core/slack/message.ts';
-import { describePendingRequest } from '../../core/view/question.ts';
+import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { getNodeName } from '../../core/view/words.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { readStatusLine } from '../queries/snapshot.ts';

@@ -1,7 +1,7 @@
 import { getDutyNumbering } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { maxLeadOverHead, getBlockedUntilHeight } from '../../core/failover/far-mark.ts';
+import { maxLeadOverHead, getBlockedUntilHeight } from '../../core/failover/far-watermark.ts';
 import type { Lease, Sealed } from '../../core/safety/lease.ts';
 import { findVotes, type RecordedVote } from '../../core/safety/recorded-votes.ts';
 import { type NodeReport, getHandover } from '../../core/safety/report.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
 import { hubKey, yaml } from '../../test/support/core.ts';
-import { normalizeValidator, requireVisible } from './as-typed.ts';
+import { normalizeValidator, requireVisible } from './normalize.ts';
 import { parseValidatorsFile } from './validators-file.ts';
 
 const parsed = (fields: object) =>
