@@ -7,17 +7,17 @@ import { registerEject } from './eject/command.ts';
 import { registerLocal } from './local/command.ts';
 import { version } from '../adapters/os/installation.ts';
 import type { Context } from './context.ts';
-import type { GlobalOptions } from './global-options.ts';
+import type { GlobalOptions } from './shared/global-options.ts';
 import { createOutput, type Output } from './output.ts';
 import type { Program, Run, RunOffline } from './program/action.ts';
 import { registerCompletion } from './program/completion.ts';
 import { registerControls } from './program/controls.ts';
 import { addExamples } from './program/examples.ts';
 import { groupCommands } from './program/help.ts';
-import { registerInspection } from './program/looks.ts';
+import { registerInspection } from './program/inspection.ts';
 import { registerMoves } from './program/moves.ts';
 import { registerInit, registerSetup } from './program/setup.ts';
-import { registerMaintenance } from './program/upkeep.ts';
+import { registerMaintenance } from './program/maintenance.ts';
 
 type ContextFactory = (output: Output, options: GlobalOptions) => Context | Promise<Context>;
 

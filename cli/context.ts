@@ -33,10 +33,10 @@ import { systemClock, randomHex } from '../adapters/os/clock.ts';
 import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
 import type { StackReader } from './doctor/stack-reader.ts';
 import { createStackReader } from './doctor/stack-reader-aws.ts';
-import type { GlobalOptions } from './global-options.ts';
+import type { GlobalOptions } from './shared/global-options.ts';
 import type { Output } from './output.ts';
-import { loadSettings, readStackVariables } from './settings.ts';
-import { promptAtTerminal, confirmAtTerminal } from './terminal.ts';
+import { loadSettings, readStackVariables } from './shared/settings.ts';
+import { promptAtTerminal, confirmAtTerminal } from './shared/terminal.ts';
 
 /** The dependencies of every command. Tests build their own. */
 export interface Context {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { clientCheck as cometbft } from '../chains/cometbft/client-check.ts';
 import { clientCheck as ethereum } from '../chains/ethereum/client-check.ts';
-import { checkClients } from '../cli/doctor/judge-client.ts';
+import { checkClients } from '../cli/doctor/check-client.ts';
 import type { ClientSeen } from '../core/guard/client.ts';
 import { amber, configOf } from '../test/support/core.ts';
 import { launchOf, watchClient } from './client-watch.ts';

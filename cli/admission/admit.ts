@@ -6,8 +6,8 @@ import { BatonError } from '../../core/errors.ts';
 import { toRecordedVotes } from '../../core/safety/recorded-votes.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Context } from '../context.ts';
-import { requireSilence } from '../require-silence.ts';
-import { HeldClaims } from './claims.ts';
+import { requireSilence } from '../shared/admission/silence.ts';
+import { HeldClaims } from '../shared/admission/claims.ts';
 import {
   isDaemon,
   listKeys,
@@ -15,7 +15,7 @@ import {
   withoutKeys,
   withoutPublicKeys,
   type ChainKey,
-} from './keys.ts';
+} from '../shared/admission/keys.ts';
 import {
   indexKeys,
   readClaims,
@@ -23,8 +23,8 @@ import {
   type KeyIndex,
   type OwnerQuery,
 } from './owners.ts';
-import { isMatch, selectKey, type SelectedKey } from './select-key.ts';
-import { requireSafeTable } from './table.ts';
+import { isMatch, selectKey, type SelectedKey } from '../shared/admission/select-key.ts';
+import { requireSafeTable } from '../shared/admission/table.ts';
 
 /**
  * The admission check. Every command that can lead a key to a node, revive a lease or take a key out

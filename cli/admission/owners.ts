@@ -10,8 +10,8 @@ import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { readAllVotes } from '../../functions/queries/recorded-votes.ts';
 import { mapAll } from '../../adapters/os/map-concurrently.ts';
-import { requireAdoptedTable } from '../adopted-table.ts';
-import { closeLanes, readArbiter } from '../arbiter-lanes.ts';
+import { requireAdoptedTable } from '../shared/adopted-table.ts';
+import { closeLanes, readArbiter } from '../shared/arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import {
   describeKeys,
@@ -21,7 +21,7 @@ import {
   narrowToKeys,
   withoutPublicKeys,
   type ChainKey,
-} from './keys.ts';
+} from '../shared/admission/keys.ts';
 
 /**
  * Which other validators of this stack have a key, and whether they can still sign with it. Silence

@@ -14,7 +14,7 @@ import { durationMs } from '../../core/safety/time.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { loadConfig, parseValidator, parseFreeText, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { isYes } from '../terminal.ts';
+import { isYes } from '../shared/terminal.ts';
 
 export interface DecisionOptions {
   readonly answer: 'approve' | 'deny';

@@ -7,7 +7,7 @@ import { utcOf } from '../../core/safety/time.ts';
 import { endingIn, formatEnding } from '../../core/view/standing.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
-import { formatPreconditions, findPreconditions } from './explain-preconditions.ts';
+import { formatPreconditions, findPreconditions } from '../explain/preconditions.ts';
 
 export { stepsOf, type ShownStep };
 

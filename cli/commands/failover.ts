@@ -23,10 +23,10 @@ import {
   type Context,
 } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { parseAt, parseWindow, type MoveWindow } from '../move-window.ts';
+import { parseAt, parseWindow, type MoveWindow } from '../failover/move-window.ts';
 import type { CommandResult } from '../output.ts';
 import { formatStep, stepsOf } from './explain.ts';
-import { planMove, resolveTarget } from './planned.ts';
+import { planMove, resolveTarget } from '../failover/planned-move.ts';
 
 export interface FailoverOptions {
   readonly kind: 'failover' | 'switchover';

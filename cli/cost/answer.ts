@@ -1,6 +1,6 @@
 import { registry } from '../../chains/registry.ts';
 import type { CommandResult } from '../output.ts';
-import { readValidatorsText, parseYaml } from '../plan/text.ts';
+import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { countMinute } from './minute.ts';

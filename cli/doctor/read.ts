@@ -7,10 +7,10 @@ import type { ClientSeen } from '../../core/guard/client.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
-import { getExpectedPublicKey } from '../kms-key.ts';
-import { parseYaml } from '../plan/text.ts';
+import { getExpectedPublicKey } from '../shared/kms-key.ts';
+import { parseYaml } from '../shared/yaml.ts';
 import type { Observed } from './finding.ts';
-import type { KmsKeyFacts } from './judge-kms.ts';
+import type { KmsKeyFacts } from './check-kms.ts';
 import type { DocumentFacts, StackFacts, ValidatorFacts, StackReader } from './stack-reader.ts';
 
 /** Reads the facts that check-stack.ts checks. */

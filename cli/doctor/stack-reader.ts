@@ -2,7 +2,7 @@ import type { SecretsSeen } from '../../adapters/aws/secrets.ts';
 import type { NamedSite } from '../../core/config/site.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Observed } from './finding.ts';
-import type { KmsKeyFacts } from './judge-kms.ts';
+import type { KmsKeyFacts } from './check-kms.ts';
 
 /**
  * The read-only AWS queries of `baton doctor`. Each rejects with a BatonError if it gets no

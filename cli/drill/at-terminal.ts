@@ -1,9 +1,9 @@
 import { once } from 'node:events';
-import { drillReal } from '../commands/drill-real.ts';
+import { drillReal } from './real.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import type { CommandResult, Output } from '../output.ts';
-import { openPrompt } from '../terminal.ts';
+import { openPrompt } from '../shared/terminal.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';

@@ -1,4 +1,4 @@
-import { recover } from '../commands/recover.ts';
+import { recover } from '../recover/recover.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { BatonError } from '../../core/errors.ts';

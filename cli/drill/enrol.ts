@@ -1,8 +1,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { apply } from '../commands/apply.ts';
-import { seal } from '../commands/seal.ts';
+import { apply } from '../apply/apply.ts';
+import { seal } from '../seal/seal.ts';
 import type { Context } from '../context.ts';
 import type { Output } from '../output.ts';
 import { nodeId } from '../../core/safety/ids.ts';

@@ -8,7 +8,7 @@ import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
-import { parseYamlDocument, parseYaml } from '../plan/text.ts';
+import { parseYamlDocument, parseYaml } from '../shared/yaml.ts';
 import type { InitAnswers } from './answers.ts';
 
 /** Builds the text of validators.yaml from the answers, and writes files atomically. */

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { firstIssue } from '../../core/parse.ts';
-import { openPrompt } from '../terminal.ts';
+import { openPrompt } from '../shared/terminal.ts';
 
 /** Line-based prompts at a terminal. */
 

@@ -1,5 +1,5 @@
 import { registry } from '../../chains/registry.ts';
-import { readValidatorsText, parseYaml } from '../plan/text.ts';
+import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 import type { Policy } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';

@@ -8,11 +8,11 @@ import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { listUnknownFields } from '../../core/other-builds.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { readLastLane } from '../arbiter-lanes.ts';
+import { readLastLane } from '../shared/arbiter-lanes.ts';
 import type { Context } from '../context.ts';
 import { findConsequence, type Consequence } from './consequence.ts';
 import { diffFields, formatFieldChange, diffFromDefaults, type FieldChange } from './fields.ts';
-import { readValidatorsText, parseYaml } from './text.ts';
+import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 
 /**
  * Compares validators.yaml with what is stored, for `baton plan` and `baton apply`. Writes nothing.

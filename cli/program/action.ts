@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { Context } from '../context.ts';
-import type { GlobalOptions } from '../global-options.ts';
+import type { GlobalOptions } from '../shared/global-options.ts';
 import type { CommandResult, Output } from '../output.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { Argument, type CommandUnknownOpts, type Option } from 'commander';
-import type { GlobalOptions } from '../global-options.ts';
+import type { GlobalOptions } from '../shared/global-options.ts';
 import type { CommandResult } from '../output.ts';
 import type { Program, RunOffline } from './action.ts';
 
@@ -130,7 +130,7 @@ export const registerCompletion = (program: Program, runOffline: RunOffline): vo
       runOffline(async (_output, shell, words) => {
         const script = scripts[shell];
         const listNames: NameLister = async (...query) =>
-          (await import('../known-names.ts')).listKnownNames(...query);
+          (await import('./known-names.ts')).listKnownNames(...query);
         const lines =
           words.length === 0
             ? [script.trimEnd()]

@@ -13,7 +13,7 @@ const registerPauses = (program: Program, run: Run): void => {
     .option('--for <length>', 'how long, such as 15m or 2h, at most 30d (default: until resume)')
     .action(
       run(async (context, validator, options) => {
-        const { pause } = await import('../commands/pause.ts');
+        const { pause } = await import('../pause.ts');
         return pause(context, validator, options);
       }),
     );
@@ -22,7 +22,7 @@ const registerPauses = (program: Program, run: Run): void => {
     .description('end a pause')
     .action(
       run(async (context, name) => {
-        const { resume } = await import('../commands/pause.ts');
+        const { resume } = await import('../pause.ts');
         return resume(context, name);
       }),
     );
@@ -43,7 +43,7 @@ const registerBreaker = (program: Program, run: Run): void => {
     .option('--reason <text>', 'the reason to record; required with --clear and --lift')
     .action(
       run(async (context, options) => {
-        const { breaker } = await import('../commands/breaker.ts');
+        const { breaker } = await import('../breaker/breaker.ts');
         return breaker(context, options);
       }),
     );
@@ -58,7 +58,7 @@ const registerGate = (program: Program, run: Run): void => {
     .option('--yes', 'do not ask for confirmation')
     .action(
       run(async (context, subcommand, validator, node, options) => {
-        const { gate } = await import('../commands/gate.ts');
+        const { gate } = await import('../gate.ts');
         return gate(context, { verb: subcommand, validator, node }, options);
       }),
     );

@@ -18,7 +18,7 @@ const registerRecover = (program: Program, run: Run): void => {
     .option('--wait', 'wait up to ten minutes for the node, then follow the failover')
     .action(
       run(async (context, validator, options) => {
-        const { recover } = await import('../commands/recover.ts');
+        const { recover } = await import('../recover/recover.ts');
         return recover(context, validator, options);
       }),
     );
@@ -72,7 +72,7 @@ export const registerMoves = (program: Program, run: Run): void => {
     .description('cancel a planned move that has not started')
     .action(
       run(async (context, execution) => {
-        const { cancel } = await import('../commands/planned.ts');
+        const { cancel } = await import('../failover/planned-move.ts');
         return cancel(context, execution);
       }),
     );
@@ -82,7 +82,7 @@ export const registerMoves = (program: Program, run: Run): void => {
     .option('--reason <text>', 'what you fixed', 'readmitted by hand')
     .action(
       run(async (context, validator, node, options) => {
-        const { readmit } = await import('../commands/readmit.ts');
+        const { readmit } = await import('../readmit.ts');
         return readmit(context, validator, node, options);
       }),
     );

@@ -1,4 +1,4 @@
-import type { GlobalOptions } from '../global-options.ts';
+import type { GlobalOptions } from '../shared/global-options.ts';
 import type { GuardStack } from '../init/next-steps.ts';
 import type { Program, Run, RunOffline } from './action.ts';
 
@@ -11,7 +11,7 @@ const registerPlan = (program: Program, run: Run): void => {
     .option('--detailed-exitcode', 'exit with 9 if anything would change')
     .action(
       run(async (context, file, options) => {
-        const { plan } = await import('../commands/plan.ts');
+        const { plan } = await import('../plan/plan.ts');
         return plan(context, file, options);
       }),
     );
@@ -37,7 +37,7 @@ const registerApply = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, file, options) => {
-        const { apply } = await import('../commands/apply.ts');
+        const { apply } = await import('../apply/apply.ts');
         return apply(context, file, options);
       }),
     );
@@ -97,7 +97,7 @@ const registerSeal = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, validator, { keyFile, ...options }) => {
-        const { seal } = await import('../commands/seal.ts');
+        const { seal } = await import('../seal/seal.ts');
         return seal(context, validator, keyFile, options);
       }),
     );
@@ -115,7 +115,7 @@ const registerExport = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, validator, options) => {
-        const { exportState: exportStateOf } = await import('../commands/export-state.ts');
+        const { exportState: exportStateOf } = await import('../export-state.ts');
         return exportStateOf(context, validator, options);
       }),
     );
@@ -130,7 +130,7 @@ const registerLockSecrets = (program: Program, run: Run): void => {
     .option('--yes', 'do not ask for confirmation')
     .action(
       run(async (context, options) => {
-        const { lockSecrets } = await import('../commands/lock-secrets.ts');
+        const { lockSecrets } = await import('../lock-secrets.ts');
         return lockSecrets(context, options);
       }),
     );
@@ -147,7 +147,7 @@ export const registerSetup = (program: Program, run: Run): void => {
 
 const loadGuardStack = async (options: GlobalOptions): Promise<GuardStack | undefined> => {
   if ((options.stack ?? options.settings) === undefined) return undefined;
-  const { loadSettings } = await import('../settings.ts');
+  const { loadSettings } = await import('../shared/settings.ts');
   await loadSettings(options);
   const {
     AWS_REGION: region = '',
@@ -171,7 +171,7 @@ export const registerInit = (program: Program, runOffline: RunOffline): void => 
     .option('--yes', 'do not ask for confirmation')
     .action(
       runOffline(async (_output, options) => {
-        const { init } = await import('../commands/init.ts');
+        const { init } = await import('../init/init.ts');
         const { openTerminal: terminalHere } = await import('../init/terminal.ts');
         const stack = await loadGuardStack(program.opts());
         return init({ ...options, stack, terminal: terminalHere });

@@ -7,7 +7,7 @@ import { jsonBy } from '../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { loadAssessState } from '../commands/explain-policy.ts';
+import { loadAssessState } from '../explain/policy.ts';
 import type { Context } from '../context.ts';
 import { observedValue } from '../doctor/finding.ts';
 import { suggestPolicyChanges, predictEvidence } from '../doctor/proof-outlook.ts';

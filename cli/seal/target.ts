@@ -7,7 +7,7 @@ import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Context } from '../context.ts';
-import { readValidatorsText, parseYaml } from '../plan/text.ts';
+import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 import { requireNetwork, requireOwnKey, type KeyIdentity } from './compare-key.ts';
 
 /** The validator that a key is sealed for, and whether the key may go straight into its vault. */

@@ -1,20 +1,20 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { notReady } from '../../core/failover/standby.ts';
 import { mayAsk } from '../../core/guard/member.ts';
-import { loadAssessState } from '../commands/explain-policy.ts';
+import { loadAssessState } from '../explain/policy.ts';
 import { failover, followExecution } from '../commands/failover.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import type { Admin } from '../nodes/admin.ts';
-import { entryLabel } from '../nodes/entries.ts';
+import type { Admin } from '../node/admin.ts';
+import { entryLabel } from '../node/entries.ts';
 import {
   buildGuardJob,
   type Installed,
   uploadFile,
   requireAgent,
   runJob,
-} from '../nodes/installer.ts';
-import { pollUntil, runStep } from '../nodes/step.ts';
+} from '../node/installer.ts';
+import { pollUntil, runStep } from '../node/step.ts';
 import type { ClientTarget } from './client.ts';
 import { type RollActions, upgradeStopped } from './roll.ts';
 

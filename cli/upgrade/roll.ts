@@ -2,8 +2,8 @@ import { getChain } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
-import { rerunHint } from '../nodes/step.ts';
-import { isOlder } from '../nodes/versions.ts';
+import { rerunHint } from '../node/step.ts';
+import { isOlder } from '../node/versions.ts';
 
 /** The order in which one validator's nodes are upgraded. */
 

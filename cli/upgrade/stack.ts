@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { LambdaClient } from '@aws-sdk/client-lambda';
 import { limits } from '../../adapters/aws/clients.ts';
 import { pinStable } from '../../adapters/aws/stable-alias.ts';
-import type { Admin } from '../nodes/admin.ts';
-import { setupFailed, runStep } from '../nodes/step.ts';
+import type { Admin } from '../node/admin.ts';
+import { setupFailed, runStep } from '../node/step.ts';
 
 export const canaryParameter = 'CanaryValidators';
 

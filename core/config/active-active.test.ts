@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { registry } from '../../chains/registry.ts';
-import { checkValidatorReading } from '../../cli/doctor/judge-validator.ts';
+import { checkValidatorReading } from '../../cli/doctor/check-validator.ts';
 import {
   amber,
   birch,

@@ -1,5 +1,5 @@
-import { loadTemplate } from '../../../cli/nodes/ejected.ts';
-import { maxHomeStackName } from '../../../cli/nodes/sites.ts';
+import { loadTemplate } from '../../../cli/node/ejected.ts';
+import { maxHomeStackName } from '../../../cli/node/sites.ts';
 import { type Resolved, resolveTemplate, type Template } from '../../../local/template/index.ts';
 import { root } from '../../../adapters/os/installation.ts';
 import { execute } from '../asl/bench.ts';

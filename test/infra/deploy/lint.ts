@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { loadTemplate } from '../../../cli/nodes/ejected.ts';
+import { loadTemplate } from '../../../cli/node/ejected.ts';
 import type { Resolved, Template } from '../../../local/template/index.ts';
 import { readYaml } from '../../../local/template/read.ts';
 import { checkovFindings, checkovReport, lintIgnoreFindings } from './checkov.ts';

@@ -1,4 +1,4 @@
-import { loadTemplate, type TemplateName } from '../../../cli/nodes/ejected.ts';
+import { loadTemplate, type TemplateName } from '../../../cli/node/ejected.ts';
 import type { Site } from '../../../core/config/site.ts';
 import { namedIn } from '../../../local/aws/sites.ts';
 import { type Resolved, resolveTemplate } from '../../../local/template/index.ts';

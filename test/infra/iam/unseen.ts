@@ -29,7 +29,7 @@ export const unseen: Readonly<Record<string, string>> = {
   'DeployerServicesPolicy ': cloudFormation,
   ...(Object.fromEntries(clientItems) as Record<string, string>),
   'DoctorPolicy FindStack ':
-    'asked before a command has its context; test/integration/cli/first-mistakes.test.ts makes the call',
+    'asked before a command has its context; test/integration/cli/settings.test.ts makes the call',
   ...Object.fromEntries(
     ['FenceRole', 'RejoinRole', 'FenceTestRole', 'DoctorPolicy'].map((holder) => [
       `${holder} Reach `,

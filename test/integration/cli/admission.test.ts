@@ -4,10 +4,10 @@ import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { keyOf, putItem } from '../../../adapters/aws/items.ts';
 import { KeyClaims } from '../../../adapters/aws/key-claims.ts';
 import { hashKeySet } from '../../../chains/ethereum/key-set.ts';
-import { listKeys } from '../../../cli/admission/keys.ts';
-import { apply } from '../../../cli/commands/apply.ts';
-import { gate } from '../../../cli/commands/gate.ts';
-import { undo } from '../../../cli/commands/undo.ts';
+import { listKeys } from '../../../cli/shared/admission/keys.ts';
+import { apply } from '../../../cli/apply/apply.ts';
+import { gate } from '../../../cli/gate.ts';
+import { undo } from '../../../cli/undo.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { silent } from '../../../cli/drill/enrol.ts';
 import {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { buildProgram } from '../../../cli/baton.ts';
-import { listKnownNames } from '../../../cli/known-names.ts';
+import { listKnownNames } from '../../../cli/program/known-names.ts';
 import { listCompletions } from '../../../cli/program/completion.ts';
 import { yaml } from '../../support/core.ts';
 

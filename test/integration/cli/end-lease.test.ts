@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { keyOf, putItem } from '../../../adapters/aws/items.ts';
 import { endLease } from '../../../cli/end-lease.ts';
-import { fenceByCommand } from '../../../cli/nodes/fence.ts';
+import { fenceByCommand } from '../../../cli/node/fence.ts';
 import { isEnded, release } from '../../../core/safety/lease.ts';
 import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs } from '../../../core/safety/time.ts';

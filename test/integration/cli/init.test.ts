@@ -2,9 +2,9 @@ import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
-import { init, type InitOptions } from '../../../cli/commands/init.ts';
+import { init, type InitOptions } from '../../../cli/init/init.ts';
 import type { Terminal } from '../../../cli/init/terminal.ts';
-import { parseYaml } from '../../../cli/plan/text.ts';
+import { parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { guardConfigOf } from '../../../guard/config.ts';
 import { baton, dir, file, inWords, text, told, useCli } from '../../support/cli-bench.ts';

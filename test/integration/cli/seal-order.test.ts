@@ -2,7 +2,7 @@ import { GetItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { base58 } from '../../../chains/base58.ts';
-import { seal as sealCommand } from '../../../cli/commands/seal.ts';
+import { seal as sealCommand } from '../../../cli/seal/seal.ts';
 import { silent } from '../../../cli/drill/enrol.ts';
 import {
   baton,

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { chains } from '../../../chains/index.ts';
 import { createOutput } from '../../../cli/output.ts';
-import { requireSilence } from '../../../cli/require-silence.ts';
+import { requireSilence } from '../../../cli/shared/admission/silence.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import type { DurationMs, EpochMs } from '../../../core/safety/time.ts';
 import { PolkadotStandIn, sessionKeysOf } from '../../system/chains/fakes/polkadot/server.ts';

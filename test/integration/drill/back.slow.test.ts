@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { checkClaims } from '../../../cli/bundle/claims.ts';
+import { checkClaims } from '../../../cli/verify-bundle/claims.ts';
 import { checkBundle } from '../../../cli/bundle/format.ts';
 import { answer } from '../../../cli/commands/approve.ts';
-import { bundle } from '../../../cli/commands/bundle.ts';
+import { bundle } from '../../../cli/bundle/bundle.ts';
 import { failover } from '../../../cli/commands/failover.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { scenarios } from '../../../cli/drill/scenarios.ts';

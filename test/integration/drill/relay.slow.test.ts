@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { cloudContext } from '../../../cli/local/context.ts';
-import { alertTest } from '../../../cli/commands/alert-test.ts';
+import { alertTest } from '../../../cli/alert-test.ts';
 import { createOutput } from '../../../cli/output.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { everySecret, hookSecret, oldHookSecret, Receivers } from '../../support/relay.ts';

@@ -3,22 +3,22 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { registry } from '../../../chains/registry.ts';
 import { healthStates } from '../../../cli/doctor/finding.ts';
-import { checkClients } from '../../../cli/doctor/judge-client.ts';
+import { checkClients } from '../../../cli/doctor/check-client.ts';
 import {
   checkDeployment,
   checkMachines,
   silentAlarmMs,
   skewMs,
-} from '../../../cli/doctor/judge-stack.ts';
+} from '../../../cli/doctor/check-stack.ts';
 import {
   checkFleet,
   checkValidatorReading,
   overdueDays,
   type ValidatorReading,
-} from '../../../cli/doctor/judge-validator.ts';
-import { checkSharedKeys } from '../../../cli/doctor/shared-keys.ts';
+} from '../../../cli/doctor/check-validator.ts';
+import { checkSharedKeys } from '../../../cli/doctor/check-shared-keys.ts';
 import type { StackFacts, ValidatorFacts } from '../../../cli/doctor/stack-reader.ts';
-import { checkWatchers } from '../../../cli/doctor/watchers.ts';
+import { checkWatchers } from '../../../cli/doctor/check-watchers.ts';
 import { exitCodes } from '../../../cli/exit-codes.ts';
 import { noProofPrefix } from '../../../core/guard/client.ts';
 import { epochMs } from '../../../core/safety/time.ts';

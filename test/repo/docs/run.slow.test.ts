@@ -132,7 +132,7 @@ const commands = [
 });
 /**
  * Each needs a world of its own: test/infra/package, test/system/rig/lifecycle.rig.test.ts and
- * test/integration/cli/carry-key.test.ts type them.
+ * test/integration/cli/export-key.test.ts type them.
  */
 const apart = ['drill', 'local', 'eject', '--help', 'node', 'upgrade', 'import-key'];
 /** What asks at a terminal: test/integration/cli/init.test.ts and adopt-table.test.ts answer there. */

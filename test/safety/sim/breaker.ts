@@ -1,6 +1,6 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { createRecords } from '../../../adapters/aws/records.ts';
-import { breaker } from '../../../cli/commands/breaker.ts';
+import { breaker } from '../../../cli/breaker/breaker.ts';
 import { findFreeze } from '../../../core/failover/breaker.ts';
 import { clientsFor } from './clients.ts';
 import { validator } from './enrolment.ts';

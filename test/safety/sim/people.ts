@@ -1,6 +1,6 @@
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { answer } from '../../../cli/commands/approve.ts';
-import { readmit } from '../../../cli/commands/readmit.ts';
+import { readmit } from '../../../cli/readmit.ts';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
 import { Approvals } from '../../../adapters/aws/approvals.ts';

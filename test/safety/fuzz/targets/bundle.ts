@@ -1,4 +1,4 @@
-import { checkClaims } from '../../../../cli/bundle/claims.ts';
+import { checkClaims } from '../../../../cli/verify-bundle/claims.ts';
 import {
   formatBundle,
   checkBundle,
@@ -46,7 +46,7 @@ const brackets = (random: Random): string =>
 
 export const bundle = target<{ text: string }>({
   name: 'bundle',
-  about: 'cli/bundle/format.ts checkBundle, cli/bundle/claims.ts',
+  about: 'cli/bundle/format.ts checkBundle, cli/verify-bundle/claims.ts',
   make: (random, valid) => {
     const records = Array.from({ length: random.between(1, 6) }, () => recordOf(random));
     const { text } = formatBundle(records);

@@ -275,38 +275,38 @@ export const approvalBugs: readonly Bug[] = [
       "Enrolment trusts the custodian's statement, and does not check that the key is silent on the chain.",
     edits: [
       edit(
-        'cli/commands/apply.ts',
+        'cli/apply/apply.ts',
         '(await requireSilentKeys(context, admissions))',
         '(admissions.length >= 0)',
       ),
     ],
-    catchers: [test('test/integration/cli/stated.test.ts')],
+    catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
   },
   {
     name: 'enrolled-at-a-stale-head',
     story:
       'The starting watermark is read before the old signer has stopped, so its last blocks are signed again.',
     edits: [
-      edit('cli/commands/apply.ts', '  const floors = await readFloors(context, newKeys);\n', ''),
+      edit('cli/apply/apply.ts', '  const floors = await readFloors(context, newKeys);\n', ''),
       edit(
-        'cli/commands/apply.ts',
+        'cli/apply/apply.ts',
         '  const silence = await confirmSilence(',
         '  const floors = await readFloors(context, newKeys);\n  const silence = await confirmSilence(',
       ),
     ],
-    catchers: [test('test/integration/cli/stated.test.ts')],
+    catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
   },
   {
     name: 'recovered-while-signing',
     story: 'recover does not check that the validator is silent, and takes a healthy one down.',
     edits: [
       edit(
-        'cli/commands/recover.ts',
+        'cli/recover/recover.ts',
         "  if (next.step === 'start') { await requireLost(",
         "  if (next.step === 'done') { await requireLost(",
       ),
     ],
-    catchers: [test('test/integration/cli/stated.test.ts')],
+    catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
   },
   {
     name: 'watermark-of-another-chain',
@@ -314,18 +314,18 @@ export const approvalBugs: readonly Bug[] = [
       'An imported sign state is accepted at any height, so one from another chain keeps the validator silent for years.',
     edits: [
       edit(
-        'cli/plan/floors.ts',
+        'cli/plan/watermarks.ts',
         '  if (height <= head + farAhead) return null;',
         '  if (height >= 0) return null;',
       ),
     ],
-    catchers: [test('test/integration/cli/stated.test.ts')],
+    catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
   },
   {
     name: 'relaunch-keeps-the-old-watermark',
     story:
       "A changed chain id is applied like any other change, and keeps the old chain's watermark.",
-    edits: [edit('cli/plan/floors.ts', '(await ofAnotherChain(context, change)) ?? ', '')],
-    catchers: [test('test/integration/cli/stated.test.ts')],
+    edits: [edit('cli/plan/watermarks.ts', '(await ofAnotherChain(context, change)) ?? ', '')],
+    catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
   },
 ];

@@ -248,7 +248,7 @@ export const functionBugs: readonly Bug[] = [
     story: "Enrolment continues when the table's settings cannot be read.",
     edits: [
       edit(
-        'cli/admission/table.ts',
+        'cli/shared/admission/table.ts',
         "if (state === 'unknown')",
         "if (state === ('never' as string))",
       ),

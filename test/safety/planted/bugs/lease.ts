@@ -167,7 +167,7 @@ export const leaseBugs: readonly Bug[] = [
       'export-key accepts silence on the chain as a fence, although the holder can boot with its lease still held.',
     edits: [
       edit(
-        'cli/commands/carry-key.ts',
+        'cli/export-key.ts',
         'await endLease(context, retired);',
         'await context.lease.read(config.id);',
       ),

@@ -1,0 +1,298 @@
+import { describe, expect, test } from 'vitest';
+import { epochMs } from '../../core/safety/time.ts';
+import { amber, birch, cedar, configOf } from '../../test/support/core.ts';
+import type { Finding } from './finding.ts';
+import { checkDeployment, checkMachines } from './check-stack.ts';
+import type { AlarmFacts, StackFacts, ValidatorFacts } from './stack-reader.ts';
+
+const nowMs = epochMs(1_700_000_000_000);
+const alarm = (name: string, of: Partial<AlarmFacts> = {}): AlarmFacts => ({
+  name: `baton-${name}`,
+  state: 'OK',
+  actionsEnabled: true,
+  actions: 1,
+  sinceMs: 0,
+  ...of,
+});
+const facts = (of: Partial<StackFacts> = {}): StackFacts => ({
+  stack: 'baton',
+  documents: {
+    value: [
+      { name: 'baton-fence', same: true },
+      { name: 'baton-rejoin', same: true },
+    ],
+  },
+  keyState: { value: 'Enabled' },
+  secrets: { value: { locked: [], open: [], stranded: [] } },
+  alarms: { value: [alarm('One'), alarm('Two', { actions: 0 })] },
+  runbooks: ['One', 'Two'],
+  subscriptions: { value: { confirmed: 2, pending: 0 } },
+  schedules: { value: [{ name: 'baton-WatchSchedule-1', state: 'ENABLED' }] },
+  clockAheadMs: { value: 9_999 },
+  concurrency: { value: 1_000 },
+  ...of,
+});
+const summarize = (check: string, findings: readonly Finding[]): string[] =>
+  findings
+    .filter((one) => one.check === check)
+    .map(({ state, sentence }) => `${state}: ${sentence}`);
+const checkStack = (check: string, of: Partial<StackFacts> = {}): string | undefined =>
+  summarize(check, checkDeployment(facts(of), nowMs))[0];
+
+describe('the stack', () => {
+  test('passes when it is healthy', () => {
+    expect(
+      checkDeployment(facts(), nowMs).map(({ check, sentence }) => `${check}: ${sentence}`),
+    ).toEqual([
+      'documents: baton-fence, baton-rejoin match this version of Baton.',
+      'custody-key: The custody key is enabled. Only a key release can test its grants.',
+      'secrets: No Slack, relay or power secret is exposed.',
+      'alarms: 2 alarms are enabled; 1 of them send notifications.',
+      'subscriptions: 2 are subscribed.',
+      'schedules: 1 schedules are enabled.',
+      'clock: This machine’s clock agrees with AWS’s.',
+      'concurrency: Lambda runs 1000 functions at once here.',
+    ]);
+    expect(
+      checkDeployment(facts(), nowMs).every(({ state, next }) => state === 'ok' && next === null),
+    ).toBe(true);
+  });
+  test('is unknown, and never ok, if AWS does not respond', () => {
+    const unknown = { unknown: 'Not known: no answer.' };
+    const nothing = {
+      documents: unknown,
+      keyState: unknown,
+      secrets: unknown,
+      alarms: unknown,
+      subscriptions: unknown,
+      schedules: unknown,
+      clockAheadMs: unknown,
+    };
+    const found = checkDeployment(facts({ ...nothing, concurrency: unknown }), nowMs);
+    expect(found.pop()).toMatchObject({ check: 'concurrency', state: 'unchecked' });
+    expect(found.map(({ state }) => state)).toEqual(Array.from({ length: 7 }, () => 'unknown'));
+    expect(found.every(({ next }) => next?.includes('docs/permissions.md'))).toBe(true);
+  });
+  test.each<[string, Partial<StackFacts>, string]>([
+    [
+      'documents',
+      { documents: { value: [{ name: 'baton-fence', same: false }] } },
+      'warn: Different from this version of Baton: baton-fence.',
+    ],
+    [
+      'custody-key',
+      { keyState: { value: 'PendingDeletion' } },
+      'fail: The custody key is PendingDeletion: no key can be released.',
+    ],
+    ['alarms', { alarms: { value: [] } }, 'fail: No alarm sends notifications.'],
+    [
+      'alarms',
+      { alarms: { value: [alarm('One', { actions: 0 }), alarm('Two', { actions: 0 })] } },
+      'fail: No alarm sends notifications.',
+    ],
+    [
+      'alarms',
+      { alarms: { value: [alarm('One'), alarm('Two', { actionsEnabled: false })] } },
+      'fail: Switched off: baton-Two.',
+    ],
+    ['alarms', { alarms: { value: [alarm('One')] } }, 'warn: Missing: Two.'],
+    [
+      'alarms',
+      { alarms: { value: [alarm('One'), alarm('Two', { state: 'ALARM' })] } },
+      'warn: Firing now: baton-Two.',
+    ],
+    [
+      'alarms',
+      {
+        alarms: {
+          value: [
+            alarm('One'),
+            alarm('Two', { state: 'INSUFFICIENT_DATA', sinceMs: nowMs - 3_600_001 }),
+          ],
+        },
+      },
+      'warn: Without data for an hour or more: baton-Two.',
+    ],
+    [
+      'alarms',
+      {
+        alarms: {
+          value: [
+            alarm('One'),
+            alarm('Two', { state: 'INSUFFICIENT_DATA', sinceMs: nowMs - 3_600_000 }),
+          ],
+        },
+      },
+      'ok: 2 alarms are enabled; 2 of them send notifications.',
+    ],
+    [
+      'subscriptions',
+      { subscriptions: { value: { confirmed: 0, pending: 1 } } },
+      'fail: Nobody is subscribed; 1 have not confirmed.',
+    ],
+    [
+      'subscriptions',
+      { subscriptions: { value: { confirmed: 1, pending: 1 } } },
+      'warn: 1 are subscribed, 1 have not confirmed.',
+    ],
+    [
+      'subscriptions',
+      { subscriptions: { value: null } },
+      'unchecked: Not checked: BATON_TOPIC is not set.',
+    ],
+    ['schedules', { schedules: { value: [] } }, 'fail: There is no schedule, so Watch never runs.'],
+    [
+      'schedules',
+      { schedules: { value: [{ name: 'baton-W', state: 'DISABLED' }] } },
+      'fail: Switched off: baton-W.',
+    ],
+    ['clock', { clockAheadMs: { value: 10_000 } }, 'ok: This machine’s clock agrees with AWS’s.'],
+    [
+      'clock',
+      { clockAheadMs: { value: -10_001 } },
+      'warn: This machine’s clock is -10 s ahead of AWS’s.',
+    ],
+    [
+      'clock',
+      { clockAheadMs: { value: 240_000 } },
+      'warn: This machine’s clock is 240 s ahead of AWS’s.',
+    ],
+    [
+      'clock',
+      { clockAheadMs: { value: 240_001 } },
+      'fail: This machine’s clock is 240 s ahead of AWS’s.',
+    ],
+  ])('%s with %o', (check, of, expected) => {
+    expect(checkStack(check, of)).toBe(expected);
+  });
+});
+
+describe('the machines', () => {
+  const machine = (
+    of: Partial<{ state: string; tag: string | null; hibernates: boolean }> = {},
+  ) => ({ state: 'running', tag: 'baton', ...of });
+  const seen = (of: Partial<ValidatorFacts> = {}): ValidatorFacts => ({
+    stack: 'baton',
+    agents: { value: { [amber]: 'Online', [birch]: 'Online' } },
+    machines: { value: { [amber]: machine(), [birch]: machine() } },
+    watched: { value: undefined },
+    head: { value: 100 },
+    kmsKey: null,
+    ...of,
+  });
+  const about = (check: string, of: Partial<ValidatorFacts>, config = configOf()): string[] =>
+    summarize(check, checkMachines(seen(of), config));
+  test('pass when they are healthy', () => {
+    expect(
+      checkMachines(seen(), configOf()).map(
+        ({ check, node, sentence }) => `${check} ${node ?? '-'}: ${sentence}`,
+      ),
+    ).toEqual([
+      'chain -: The vantages show height 100 from here too.',
+      'agent amber: SSM reaches it.',
+      'agent birch: SSM reaches it.',
+      'machine amber: Running, and tagged so that EC2 may stop it. Only a real fence tests the stop itself.',
+      'machine birch: Running, and tagged so that EC2 may stop it. Only a real fence tests the stop itself.',
+    ]);
+  });
+  test.each<[string, Partial<ValidatorFacts>, string]>([
+    [
+      'chain',
+      { watched: { value: 'unobservable' } },
+      'fail: The watch cannot see the chain from enough vantages.',
+    ],
+    ['chain', { watched: { value: 'suspect' } }, 'ok: The vantages show height 100 from here too.'],
+    ['chain', { watched: { unknown: 'x' } }, 'unknown: x'],
+    ['chain', { head: { unknown: 'x' } }, 'unknown: x'],
+    [
+      'chain',
+      { head: { value: null } },
+      'unchecked: Not checked: too few vantages answer from here, which may be intended. The watch can see the chain.',
+    ],
+    ['agent', { agents: { value: { [birch]: 'Online' } } }, 'fail: It is not registered with SSM.'],
+    [
+      'agent',
+      { agents: { value: { [amber]: 'ConnectionLost' } } },
+      'fail: SSM does not reach it: ConnectionLost.',
+    ],
+    ['agent', { agents: { unknown: 'x' } }, 'unknown: x'],
+    ['machine', { machines: { value: {} } }, 'fail: EC2 cannot find it.'],
+    [
+      'machine',
+      { machines: { value: { [amber]: machine({ tag: null }) } } },
+      'fail: It lacks the tag baton=baton: no fence reaches it.',
+    ],
+    [
+      'machine',
+      { machines: { value: { [amber]: machine({ tag: 'other' }) } } },
+      'fail: It lacks the tag baton=baton: no fence reaches it.',
+    ],
+    [
+      'machine',
+      { machines: { value: { [amber]: machine({ state: 'stopped' }) } } },
+      'warn: It is stopped.',
+    ],
+    [
+      'machine',
+      { machines: { value: { [amber]: machine({ hibernates: true }) } } },
+      'fail: Hibernation is enabled: the guard will not start, and a power-off proves nothing.',
+    ],
+    ['machine', { machines: { unknown: 'x' } }, 'unknown: x'],
+  ])('%s with %o', (check, of, expected) => {
+    expect(about(check, of)[0]).toBe(expected);
+  });
+  test('with a KMS key, checks that it is the right key and who may sign with it', () => {
+    const key = { spec: 'ECC_NIST_EDWARDS25519', usage: 'SIGN_VERIFY', publicKey: 'AAAA' };
+    const kmsKey = { key: { value: key }, policy: { value: {} }, publicKey: 'AAAA' };
+    expect(about('kms-key', { kmsKey })).toEqual([
+      'ok: The key in KMS is usable and belongs to this validator.',
+    ]);
+    expect(about('kms-signers', { kmsKey })[0]).toMatch(
+      /^warn: Its key policy does not deny kms:Sign to all but the nodes/,
+    );
+    expect(about('kms-key', {})).toEqual([]);
+  });
+  test('an unreachable SSM agent fails only if the policy accepts its proof', () => {
+    const config = configOf(
+      (of) => (of['policy'] = { approvers: ['role/a'], evidence: ['relinquished'] }),
+    );
+    expect(about('agent', { agents: { value: {} } }, config)).toEqual([
+      'warn: It is not registered with SSM.',
+      'warn: It is not registered with SSM.',
+    ]);
+  });
+  test('EC2 is not queried for bare metal, and a machine without a power fence is reported as such', () => {
+    const config = configOf((of) => {
+      const [first = {}] = of['nodes'] as Record<string, unknown>[];
+      of['nodes'] = [
+        { ...first, power: false },
+        { name: 'cedar', id: cedar, principal: 'arn:aws:iam::123456789012:role/cedar' },
+      ];
+    });
+    expect(about('machine', {}, config)).toEqual(['ok: Running, and tagged.']);
+    expect(about('agent', {}, config)).toEqual([
+      'ok: SSM reaches it.',
+      'fail: It is not registered with SSM.',
+    ]);
+  });
+  test('Slack is reported as not checked if an approver uses it', () => {
+    const config = configOf(
+      (of) => (of['policy'] = { approvers: ['slack/T01/U01/robin', 'role/a'] }),
+    );
+    expect(about('slack', {}, config)).toEqual([
+      'unchecked: Not checked: only the functions may read the Slack token.',
+    ]);
+    expect(about('slack', {})).toEqual([]);
+  });
+});
+
+test('the low concurrency limit of a new account, and a half-done upgrade, are warnings', () => {
+  expect(checkStack('concurrency', { concurrency: { value: 10 } })).toMatch(
+    /^warn: Lambda runs only 10 /,
+  );
+  expect(
+    checkStack('schedules', {
+      schedules: { value: [{ name: 'baton-CanarySchedule-1', state: 'ENABLED' }] },
+    }),
+  ).toMatch(/^warn: An upgrade is half done/);
+});

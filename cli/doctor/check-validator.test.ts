@@ -1,0 +1,524 @@
+import { describe, expect, test } from 'vitest';
+import { registry } from '../../chains/registry.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { epochMs } from '../../core/safety/time.ts';
+import {
+  amber,
+  birch,
+  configOf,
+  leaseOf,
+  reportOf,
+  robin,
+  run,
+  t,
+  v,
+} from '../../test/support/core.ts';
+import type { Finding } from './finding.ts';
+import {
+  checkFleet,
+  checkValidatorReading,
+  overdueDays,
+  type FleetReading,
+  type ValidatorReading,
+} from './check-validator.ts';
+
+const dayMs = 86_400_000;
+const now = epochMs(1_700_000_000_000);
+const ago = (days: number): number => now - days * dayMs;
+
+const stack = (of: Partial<FleetReading> = {}) =>
+  checkFleet(
+    {
+      table: { state: 'safe', sentence: 'One Region.' },
+      caller: { value: robin },
+      fleet: { value: [v] },
+      frozen: { value: null },
+      acknowledgedMs: { value: ago(3) },
+      ...of,
+    },
+    now,
+  );
+
+const reportSnapshot = (
+  sequence: number,
+  of: { amber?: Partial<NodeReport> | null; birch?: Partial<NodeReport> | null } = {},
+) => ({
+  ...(of.amber === null ? {} : { [amber]: reportOf({ sequence, ...of.amber }) }),
+  ...(of.birch === null
+    ? {}
+    : { [birch]: reportOf({ node: birch, sequence, signing: false, height: 99, ...of.birch }) }),
+});
+const reportPair = (of: Parameters<typeof reportSnapshot>[1] = {}) => ({
+  value: { before: reportSnapshot(1), after: reportSnapshot(2, of) },
+});
+
+const validatorReading = (of: Partial<ValidatorReading> = {}): ValidatorReading => ({
+  validator: v,
+  caller: { value: robin },
+  config: { value: configOf() },
+  lease: { value: leaseOf() },
+  claimRunning: { value: true },
+  pause: { value: undefined },
+  history: { value: [{ atMs: ago(20) }, { atMs: ago(10) }] },
+  fenceTest: { value: undefined },
+  vault: { value: true },
+  quarantined: { value: [] },
+  reports: reportPair(),
+  ...of,
+});
+const runValidatorChecks = (of: Partial<ValidatorReading> = {}): Finding[] =>
+  checkValidatorReading(validatorReading(of), { nowMs: now, chains: registry });
+const findDiagnosis = (findings: readonly Finding[], check: string, node: string | null = null) => {
+  const [one, ...more] = findings.filter(
+    (finding) => finding.check === check && finding.node === node,
+  );
+  expect([check, one === undefined, more]).toEqual([check, false, []]);
+  return [one?.state, one?.sentence, one?.next];
+};
+const diagnosisFor = (of: Partial<ValidatorReading>, check: string, node: string | null = null) =>
+  findDiagnosis(runValidatorChecks(of), check, node);
+const login = 'Log in (for example: aws sso login) and run it again.';
+const restart = 'On that machine: sudo systemctl restart baton-guard@hub-1.service';
+
+test('a failed fence test is a failure, and a missing one is a warning', () => {
+  const results = [
+    {
+      node: amber,
+      kind: 'stopped' as const,
+      code: 'UnitMissing' as const,
+      how: 'No unit.',
+      atMs: now,
+    },
+  ];
+  const record = { validator: v, id: 'a'.repeat(16), by: robin, atMs: now, results };
+  expect(diagnosisFor({ fenceTest: { value: record } }, 'fences')).toMatchObject({
+    0: 'fail',
+    2: 'baton fence-test hub-1',
+  });
+});
+
+describe('the stack', () => {
+  test('passes when it is healthy', () => {
+    expect(stack()).toStrictEqual([
+      {
+        check: 'table',
+        validator: null,
+        node: null,
+        state: 'ok',
+        sentence: 'One Region.',
+        next: null,
+      },
+      {
+        check: 'caller',
+        validator: null,
+        node: null,
+        state: 'ok',
+        sentence: `You are ${robin}.`,
+        next: null,
+      },
+      {
+        check: 'fleet',
+        validator: null,
+        node: null,
+        state: 'ok',
+        sentence: 'Validators configured: 1.',
+        next: null,
+      },
+      {
+        check: 'breaker',
+        validator: null,
+        node: null,
+        state: 'ok',
+        sentence: 'The breaker is closed.',
+        next: null,
+      },
+      {
+        check: 'alert-test',
+        validator: null,
+        node: null,
+        state: 'ok',
+        sentence: 'An alert test was acknowledged 3 days ago.',
+        next: null,
+      },
+    ]);
+  });
+  test.each([
+    ['unsafe', 'fail'],
+    ['unknown', 'unknown'],
+  ] as const)('a table that is %s', (state, expected) => {
+    const next =
+      'Use a single-Region or strongly consistent table, and a role that may call dynamodb:DescribeTable on it.';
+    expect(findDiagnosis(stack({ table: { state, sentence: 'So.' } }), 'table')).toEqual([
+      expected,
+      'So.',
+      next,
+    ]);
+  });
+  test('passes no check whose data could not be read', () => {
+    const dark = stack({
+      caller: { unknown: 'Who?' },
+      fleet: { unknown: 'What?' },
+      acknowledgedMs: { broken: 'Why?' },
+    });
+    expect(findDiagnosis(dark, 'caller')).toEqual(['unknown', 'Who?', login]);
+    expect(findDiagnosis(dark, 'fleet')).toEqual(['unknown', 'What?', 'baton status']);
+    expect(findDiagnosis(dark, 'alert-test')).toEqual(['fail', 'Why?', 'baton alert-test']);
+  });
+  test('fails when it is frozen', () => {
+    expect(
+      findDiagnosis(
+        stack({ frozen: { value: { sentence: 'The fleet is frozen: 1.' } } }),
+        'breaker',
+      ),
+    ).toEqual(['fail', 'The fleet is frozen: 1.', 'baton breaker']);
+    expect(findDiagnosis(stack({ frozen: { unknown: 'No answer.' } }), 'breaker')).toEqual([
+      'unknown',
+      'No answer.',
+      'baton breaker',
+    ]);
+  });
+  test('fails without a validator', () => {
+    expect(findDiagnosis(stack({ fleet: { value: [] } }), 'fleet')).toEqual([
+      'fail',
+      'No validator is configured.',
+      'baton apply validators.yaml',
+    ]);
+  });
+  test('warns if the last alert test is too old', () => {
+    const days = overdueDays.alertTest;
+    const next = 'baton alert-test';
+    expect(findDiagnosis(stack({ acknowledgedMs: { value: null } }), 'alert-test')).toEqual([
+      'warn',
+      'Nobody has ever acknowledged an alert test.',
+      next,
+    ]);
+    expect(findDiagnosis(stack({ acknowledgedMs: { value: ago(days) } }), 'alert-test')).toEqual([
+      'warn',
+      `An alert test was acknowledged ${days} days ago.`,
+      next,
+    ]);
+    expect(
+      findDiagnosis(stack({ acknowledgedMs: { value: ago(days) + 1 } }), 'alert-test')[0],
+    ).toBe('ok');
+  });
+});
+
+describe('a validator', () => {
+  test('passes when it is healthy', () => {
+    const finding = (check: string, node: string | null, sentence: string): Finding => ({
+      check,
+      validator: v,
+      node,
+      state: 'ok',
+      sentence,
+      next: null,
+    });
+    expect(runValidatorChecks()).toStrictEqual([
+      finding('configuration', null, 'Mode approve; evidence relinquished, stopped, powered-off.'),
+      finding('lease', null, 'Who may sign now: amber, in term 1.'),
+      finding('pause', null, 'Not paused.'),
+      finding('principals', null, 'Each node has a principal of its own.'),
+      finding('vantages', null, 'Independent vantages: 2.'),
+      finding('approvers', null, '1 approval needed, from 0 people or 1 role.'),
+      finding('timing', null, expect.stringContaining('= 10000 ms < lease 15000 ms') as string),
+      finding('key', null, 'The key is sealed.'),
+      finding('drill', null, 'It was moved 10 days ago.'),
+      {
+        ...finding('fences', null, 'At least one of its 4 fences has never passed a test.'),
+        state: 'warn',
+        next: 'baton fence-test hub-1',
+      },
+      finding('guard', 'amber', 'Its guard is alive.'),
+      finding('ready', 'amber', 'Synced, at height 100.'),
+      finding('guard', 'birch', 'Its guard is alive.'),
+      finding('ready', 'birch', 'Synced, at height 99.'),
+      finding('armed', 'amber', 'It stops by itself 15000 ms after it last read the lease.'),
+      finding('builds', null, 'Every guard is build b1.'),
+    ]);
+  });
+  test.each<[ValidatorReading['config'], string, string, string]>([
+    [{ value: undefined }, 'fail', 'It is not configured.', 'baton apply validators.yaml'],
+    [{ unknown: 'No answer.' }, 'unknown', 'No answer.', 'baton status hub-1'],
+    [{ broken: 'No hash.' }, 'fail', 'No hash.', 'baton status hub-1'],
+  ])('whose configuration is %j', (config, state, sentence, next) => {
+    expect(runValidatorChecks({ config })).toStrictEqual([
+      { check: 'configuration', validator: v, node: null, state, sentence, next },
+    ]);
+  });
+  test('passes no check whose data could not be read', () => {
+    const unknown = { unknown: 'No answer.' };
+    const dark = runValidatorChecks({
+      caller: unknown,
+      lease: unknown,
+      pause: unknown,
+      history: unknown,
+      fenceTest: unknown,
+      vault: unknown,
+      reports: unknown,
+    });
+    for (const check of ['lease', 'pause', 'guards']) {
+      expect(findDiagnosis(dark, check)).toEqual(['unknown', 'No answer.', 'baton status hub-1']);
+    }
+    expect(findDiagnosis(dark, 'approvers')).toEqual(['unknown', 'No answer.', login]);
+    expect(findDiagnosis(dark, 'drill')).toEqual([
+      'unknown',
+      'No answer.',
+      'baton switchover hub-1 --reason drill',
+    ]);
+    expect(findDiagnosis(dark, 'fences')).toEqual([
+      'unknown',
+      'No answer.',
+      'baton fence-test hub-1',
+    ]);
+    expect(findDiagnosis(dark, 'key')).toEqual([
+      'unknown',
+      'No answer.',
+      'baton doctor hub-1 --vault   (as custodian)',
+    ]);
+    expect(
+      dark.filter(({ check }) => ['guard', 'ready', 'armed', 'builds'].includes(check)),
+    ).toEqual([]);
+  });
+  test('warns when it is paused', () => {
+    expect(diagnosisFor({ pause: { value: { by: 'robin', reason: 'Upgrade' } } }, 'pause')).toEqual(
+      ['warn', 'Paused by robin: Upgrade. No failover starts.', 'baton resume hub-1'],
+    );
+  });
+});
+
+describe('the lease', () => {
+  const moving = { value: leaseOf({ phase: 'FENCED', term: t(2), claim: run('one') }) };
+  test.each<[string, Partial<ValidatorReading>, unknown[]]>([
+    [
+      'is not there',
+      { lease: { value: undefined } },
+      ['fail', 'Who may sign now: nobody; it is not enrolled.', 'baton apply validators.yaml'],
+    ],
+    [
+      'names another machine',
+      { lease: { value: leaseOf({ holder: 'i-0ceda00000000003' as typeof amber }) } },
+      [
+        'fail',
+        'The recorded active i-0ceda00000000003 is not among the nodes.',
+        'Put it back into validators.yaml, then: baton apply validators.yaml',
+      ],
+    ],
+    [
+      'is moving',
+      { lease: moving },
+      ['warn', 'Term 2 is FENCED; one is running.', 'baton explain one'],
+    ],
+    [
+      'stands still',
+      { lease: moving, claimRunning: { value: false } },
+      [
+        'fail',
+        'Term 2 is FENCED and one has ended. Baton will not continue automatically.',
+        'baton failover hub-1',
+      ],
+    ],
+    [
+      'moves or stands still',
+      { lease: moving, claimRunning: { unknown: 'Who knows.' } },
+      ['unknown', 'Who knows.', 'baton explain one'],
+    ],
+    [
+      'is held, whatever became of its claim',
+      { claimRunning: { unknown: 'Who knows.' } },
+      ['ok', 'Who may sign now: amber, in term 1.', null],
+    ],
+  ])('%s', (_, of, expected) => {
+    expect(diagnosisFor(of, 'lease')).toEqual(expected);
+  });
+});
+
+describe('the key', () => {
+  test('is not checked without --vault', () => {
+    const next = 'baton doctor hub-1 --vault   (as custodian)';
+    expect(diagnosisFor({ vault: null }, 'key')).toEqual([
+      'unchecked',
+      'Not checked: only a custodian may see whether the key is sealed.',
+      next,
+    ]);
+  });
+  test('fails if it is missing', () => {
+    expect(diagnosisFor({ vault: { value: false } }, 'key')).toEqual([
+      'fail',
+      'No key is sealed: none can be released.',
+      'baton seal hub-1 --key-file FILE',
+    ]);
+  });
+});
+
+describe('the last drill', () => {
+  const next = 'baton switchover hub-1 --reason drill';
+  const days = overdueDays.drill;
+  test.each<[number[], unknown[]]>([
+    [[], ['warn', 'It has never been moved.', next]],
+    [
+      [ago(days + 5), ago(days)],
+      ['warn', `It was moved ${days} days ago.`, next],
+    ],
+    [
+      [ago(days + 5), ago(days) + 1],
+      ['ok', `It was moved ${days - 1} days ago.`, null],
+    ],
+  ])('%j', (failovers, expected) => {
+    expect(
+      diagnosisFor({ history: { value: failovers.map((atMs) => ({ atMs })) } }, 'drill'),
+    ).toEqual(expected);
+  });
+  test('warns about a single node, which has no standby', () => {
+    const one = configOf((of) => (of['nodes'] = (of['nodes'] as unknown[]).slice(0, 1)));
+    expect(diagnosisFor({ config: { value: one } }, 'drill')).toEqual([
+      'warn',
+      'It has one node only: there is nowhere to move to.',
+      'Add a node to validators.yaml, then: baton apply validators.yaml',
+    ]);
+  });
+});
+
+describe('a guard', () => {
+  const silent = { value: { before: reportSnapshot(2), after: reportSnapshot(2) } };
+  test('that writes no new report is silent, and its last report is ignored', () => {
+    for (const name of ['amber', 'birch']) {
+      expect(diagnosisFor({ reports: silent }, 'guard', name)).toEqual([
+        'fail',
+        'Its guard has stopped reporting.',
+        restart,
+      ]);
+      expect(diagnosisFor({ reports: silent }, 'ready', name)).toEqual([
+        'unknown',
+        'Unknown: there is no recent report.',
+        restart,
+      ]);
+    }
+    expect(
+      diagnosisFor({ reports: reportPair({ amber: { asks: [birch] } }) }, 'armed', 'amber')[1],
+    ).toBe(
+      'It stops by itself 15000 ms after it last read the lease, unless every other guard promises.',
+    );
+    expect(diagnosisFor({ reports: silent }, 'armed', 'amber')).toEqual([
+      'unknown',
+      'Unknown: its guard is silent.',
+      restart,
+    ]);
+    expect(diagnosisFor({ reports: silent }, 'builds')).toEqual([
+      'unknown',
+      'No guard reports its build.',
+      'baton status hub-1',
+    ]);
+  });
+  test('that never reported', () => {
+    expect(
+      diagnosisFor(
+        { reports: { value: { before: {}, after: reportSnapshot(1, { birch: null }) } } },
+        'guard',
+        'birch',
+      ),
+    ).toEqual(['fail', 'Its guard has never reported.', restart]);
+  });
+  test('that lags behind the highest other node', () => {
+    expect(diagnosisFor({ quarantined: { value: [birch] } }, 'ready', 'birch')).toEqual([
+      'fail',
+      'Not ready: it was fenced and has not been readmitted.',
+      'baton readmit hub-1 birch',
+    ]);
+    expect(diagnosisFor({ quarantined: { value: [birch] } }, 'ready', 'amber')[0]).toBe('ok');
+    expect(
+      diagnosisFor({ quarantined: { unknown: 'Not known: no answer.' } }, 'ready', 'birch'),
+    ).toEqual(['unknown', 'Not known: no answer.', 'baton status hub-1']);
+    expect(
+      diagnosisFor({ reports: reportPair({ birch: { height: 94 } }) }, 'ready', 'birch'),
+    ).toEqual([
+      'fail',
+      'Not ready: it is 6 behind the head, at most 5 allowed.',
+      'baton status hub-1',
+    ]);
+    expect(
+      diagnosisFor({ reports: reportPair({ amber: { height: 106 } }) }, 'ready', 'birch')[0],
+    ).toBe('fail');
+    expect(
+      diagnosisFor({ reports: reportPair({ birch: { height: 110 } }) }, 'ready', 'amber')[0],
+    ).toBe('fail');
+    expect(
+      diagnosisFor({ reports: reportPair({ amber: { height: null } }) }, 'ready', 'birch')[0],
+    ).toBe('ok');
+    expect(
+      diagnosisFor(
+        { reports: reportPair({ amber: { height: 300, sequence: 1 } }) },
+        'ready',
+        'birch',
+      )[0],
+    ).toBe('ok');
+  });
+  test('of another build gives one finding for all nodes', () => {
+    const withBuild = (build: string) =>
+      runValidatorChecks({ reports: reportPair({ birch: { build } }) });
+    expect(findDiagnosis(withBuild('b2 (protocols 1-2)'), 'builds')[0]).toBe('ok');
+    const two = withBuild('b3 (protocols 2-3)');
+    expect(findDiagnosis(two, 'builds')).toEqual([
+      'fail',
+      'The guards run builds b1, b3 (protocols 2-3), which share no protocol.',
+      'baton upgrade hub-1',
+    ]);
+    expect(findDiagnosis(two, 'ready', 'birch')[0]).toBe('ok');
+  });
+  test.each<[string, Partial<ValidatorReading>, unknown[]]>([
+    [
+      'is not armed',
+      { reports: reportPair({ amber: { armed: false } }) },
+      [
+        'fail',
+        'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
+        "Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover hub-1",
+      ],
+    ],
+    [
+      'is armed for another term',
+      { reports: reportPair({ amber: { armedTerm: t(2) } }) },
+      [
+        'fail',
+        'Its guard is not armed for term 1: a lapsed lease will not count as proof.',
+        "Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover hub-1",
+      ],
+    ],
+    [
+      'is armed for a term that moves',
+      { lease: { value: leaseOf({ phase: 'FENCING', term: t(2) }) } },
+      ['unknown', 'Nobody holds term 2 yet.', 'baton status hub-1'],
+    ],
+    [
+      'holds by policy',
+      {
+        config: { value: configOf((one) => (one['policy'] = { onControlPlaneLoss: 'hold' })) },
+        reports: reportPair({ amber: { armed: false } }),
+      },
+      ['ok', 'By policy it keeps signing when it cannot read the lease.', null],
+    ],
+  ])('%s', (_, of, expected) => {
+    expect(diagnosisFor(of, 'armed', 'amber')).toEqual(expected);
+  });
+  test('is not checked for being armed if there is no lease', () => {
+    const checks = (of: Partial<ValidatorReading>): string[] =>
+      runValidatorChecks(of).map(({ check, node }) =>
+        check === 'armed' ? `armed ${String(node)}` : check,
+      );
+    const others = checks({}).filter((check) => check !== 'armed amber');
+    expect(others.length).toBe(checks({}).length - 1);
+    expect(checks({ lease: { value: undefined } })).toEqual(others);
+    expect(
+      checks({ lease: { value: leaseOf({ holder: 'i-0ceda00000000003' as typeof amber }) } }),
+    ).toEqual(others);
+  });
+  test('must be armed only on the holder', () => {
+    const birchHolds = { value: leaseOf({ holder: birch }) };
+    expect(diagnosisFor({ lease: birchHolds }, 'armed', 'birch')[0]).toBe('ok');
+    expect(diagnosisFor({ lease: birchHolds }, 'lease')[1]).toBe(
+      'Who may sign now: birch, in term 1.',
+    );
+    expect(
+      runValidatorChecks({ lease: birchHolds }).filter(({ check }) => check === 'armed').length,
+    ).toBe(1);
+  });
+});

@@ -1,0 +1,414 @@
+import type { ChainTable } from '../../core/config/chain-rules.ts';
+import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
+import { notReady } from '../../core/failover/standby.ts';
+import {
+  listFailedFences,
+  describeFences,
+  listRequiredFences,
+  type FenceTestRecord,
+} from '../../core/fleet/fence-test.ts';
+import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
+import { workTogether } from '../../core/guard/builds.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
+import type { Lease } from '../../core/safety/lease.ts';
+import type { EpochMs } from '../../core/safety/time.ts';
+import { formatWhoMaySign } from '../../core/view/standing.ts';
+import {
+  fail,
+  diagnose,
+  ok,
+  checkObserved,
+  diagnoseUnobserved,
+  observedValue,
+  type Finding,
+  type Observed,
+  type Diagnosis,
+} from './finding.ts';
+import {
+  checkApprovers,
+  checkConfig,
+  checkPrincipals,
+  checkTiming,
+  checkVantages,
+} from './check-config.ts';
+
+/** Checks whether a failover could succeed now. Pure: doctor.ts does the I/O. */
+
+/** The state that all validators share. */
+export interface FleetReading {
+  readonly table: {
+    readonly state: 'safe' | 'unsafe' | 'unknown';
+    readonly sentence: string;
+    readonly next?: string;
+  };
+  /** Why the breaker is open, or null. */
+  readonly frozen: Observed<{ readonly sentence: string } | null>;
+  /** The caller's ARN. */
+  readonly caller: Observed<string>;
+  readonly fleet: Observed<readonly ValidatorId[]>;
+  /** When an alert test was last acknowledged, or null if none ever was. */
+  readonly acknowledgedMs: Observed<number | null>;
+}
+
+export interface ValidatorReading {
+  readonly validator: ValidatorId;
+  readonly caller: Observed<string>;
+  readonly config: Observed<ValidatorConfig | undefined>;
+  readonly lease: Observed<Lease | undefined>;
+  readonly claimRunning: Observed<boolean>;
+  /** The pause that is in effect. */
+  readonly pause: Observed<{ readonly by: string; readonly reason: string } | undefined>;
+  readonly history: Observed<readonly { readonly atMs: number }[]>;
+  /** The result of the last fence test. */
+  readonly fenceTest: Observed<FenceTestRecord | undefined>;
+  /** Whether the vault holds a sealed key. Null without `--vault`. */
+  readonly vault: Observed<boolean> | null;
+  /** Nodes that were fenced and have not been readmitted. */
+  readonly quarantined: Observed<readonly NodeId[]>;
+  /** The nodes' reports, read twice, some seconds apart. */
+  readonly reports: Observed<{ readonly before: ReportSnapshot; readonly after: ReportSnapshot }>;
+}
+
+/** Days until a drill or an alert test is overdue. The stack's alarms have the same defaults. */
+export const overdueDays = { drill: 90, alertTest: 30 } as const;
+
+const tableStates = { safe: 'ok', unsafe: 'fail', unknown: 'unknown' } as const;
+
+export const checkFleet = (reading: FleetReading, nowMs: EpochMs): Finding[] => {
+  const { table, fleet } = reading;
+  const safe = table.state === 'safe';
+  const tableNext =
+    'Use a single-Region or strongly consistent table, and a role that may call dynamodb:DescribeTable on it.';
+  const diagnoses: [string, Diagnosis][] = [
+    [
+      'table',
+      {
+        state: tableStates[table.state],
+        sentence: table.sentence,
+        next: safe ? null : (table.next ?? tableNext),
+      },
+    ],
+    [
+      'caller',
+      checkObserved(
+        reading.caller,
+        'Log in (for example: aws sso login) and run it again.',
+        (arn) => ok(`You are ${arn}.`),
+      ),
+    ],
+    [
+      'fleet',
+      checkObserved(fleet, 'baton status', ({ length }) =>
+        length === 0
+          ? fail('No validator is configured.', 'baton apply validators.yaml')
+          : ok(`Validators configured: ${length}.`),
+      ),
+    ],
+    [
+      'breaker',
+      checkObserved(reading.frozen, 'baton breaker', (frozen) =>
+        frozen === null ? ok('The breaker is closed.') : fail(frozen.sentence, 'baton breaker'),
+      ),
+    ],
+    [
+      'alert-test',
+      checkObserved(reading.acknowledgedMs, 'baton alert-test', (atMs) => {
+        if (atMs === null) {
+          return diagnose(
+            'warn',
+            'Nobody has ever acknowledged an alert test.',
+            'baton alert-test',
+          );
+        }
+        const days = daysSince(atMs, nowMs);
+        const sentence = `An alert test was acknowledged ${days} days ago.`;
+        return days >= overdueDays.alertTest
+          ? diagnose('warn', sentence, 'baton alert-test')
+          : ok(sentence);
+      }),
+    ],
+  ];
+  return diagnoses.map(([check, diagnosis]) => ({
+    check,
+    validator: null,
+    node: null,
+    ...diagnosis,
+  }));
+};
+
+const checkLease = (
+  { validator, lease, claimRunning }: ValidatorReading,
+  config: ValidatorConfig,
+): Diagnosis =>
+  checkObserved(lease, `baton status ${validator}`, (found) => {
+    const signer = formatWhoMaySign({ config, lease: found });
+    if (config.custody === 'gate') return ok(signer);
+    if (!found) return fail(signer, 'baton apply validators.yaml');
+    const holder = config.nodes.find(({ id }) => id === found.holder);
+    if (!holder) {
+      return fail(
+        `The recorded active ${found.holder} is not among the nodes.`,
+        'Put it back into validators.yaml, then: baton apply validators.yaml',
+      );
+    }
+    if (found.phase === 'HELD') return ok(signer);
+    const termPhase = `Term ${found.term} is ${found.phase}`;
+    return checkObserved(claimRunning, `baton explain ${found.claim}`, (running) =>
+      running
+        ? diagnose(
+            'warn',
+            `${termPhase}; ${found.claim} is running.`,
+            `baton explain ${found.claim}`,
+          )
+        : fail(
+            `${termPhase} and ${found.claim} has ended. Baton will not continue automatically.`,
+            `baton failover ${validator}`,
+          ),
+    );
+  });
+
+const checkDrill = (
+  { validator, history }: ValidatorReading,
+  { nodes, custody }: ValidatorConfig,
+  nowMs: EpochMs,
+): Diagnosis => {
+  if (custody === 'gate') return ok('Custody gate: there is nothing to move.');
+  const next = `baton switchover ${validator} --reason drill`;
+  if (nodes.length < 2) {
+    return diagnose(
+      'warn',
+      'It has one node only: there is nowhere to move to.',
+      'Add a node to validators.yaml, then: baton apply validators.yaml',
+    );
+  }
+  return checkObserved(history, next, (failovers) => {
+    if (failovers.length === 0) return diagnose('warn', 'It has never been moved.', next);
+    const days = daysSince(Math.max(...failovers.map(({ atMs }) => atMs)), nowMs);
+    return days >= overdueDays.drill
+      ? diagnose('warn', `It was moved ${days} days ago.`, next)
+      : ok(`It was moved ${days} days ago.`);
+  });
+};
+
+const checkFences = (
+  { validator, fenceTest }: ValidatorReading,
+  config: ValidatorConfig,
+  nowMs: EpochMs,
+): Diagnosis => {
+  if (config.custody === 'gate') {
+    return ok('Custody gate: nobody is fenced; closing the arbiter ends all signing.');
+  }
+  const next = `baton fence-test ${validator}`;
+  return checkObserved(fenceTest, next, (record) => {
+    const { ok: passed, sentence } = describeFences({ config, record }, nowMs);
+    return passed
+      ? ok(sentence)
+      : diagnose(
+          listFailedFences(listRequiredFences(config), record).length > 0 ? 'fail' : 'warn',
+          sentence,
+          next,
+        );
+  });
+};
+
+const checkSealedKey = (
+  { validator, vault }: ValidatorReading,
+  { kmsKey }: ValidatorConfig,
+): Diagnosis => {
+  if (kmsKey !== undefined) {
+    if (vault !== null && observedValue(vault) === true) {
+      return diagnose(
+        'warn',
+        'The key is in KMS, but the vault also holds a sealed key. Baton cannot tell whether they are the same.',
+        `baton gate show ${validator}`,
+      );
+    }
+    return ok('The key is in KMS, so none is sealed.');
+  }
+  const next = `baton doctor ${validator} --vault   (as custodian)`;
+  if (vault === null) {
+    return diagnose(
+      'unchecked',
+      'Not checked: only a custodian may see whether the key is sealed.',
+      next,
+    );
+  }
+  return checkObserved(vault, next, (sealed) =>
+    sealed
+      ? ok('The key is sealed.')
+      : fail('No key is sealed: none can be released.', `baton seal ${validator} --key-file FILE`),
+  );
+};
+
+const restartHint = (validator: ValidatorId): string =>
+  `On that machine: sudo systemctl restart baton-guard@${validator}.service`;
+
+type NamedDiagnosis = [check: string, node: string | null, diagnosis: Diagnosis];
+
+/** The reports that were rewritten while doctor watched. The others are stale, and are ignored. */
+type FreshReports = ReportSnapshot;
+
+const checkArmed = (config: ValidatorConfig, lease: Lease, fresh: FreshReports): Diagnosis => {
+  const report = fresh[lease.holder];
+  if (config.policy.onControlPlaneLoss === 'hold') {
+    return ok('By policy it keeps signing when it cannot read the lease.');
+  }
+  if (lease.phase !== 'HELD') {
+    return diagnose('unknown', `Nobody holds term ${lease.term} yet.`, `baton status ${config.id}`);
+  }
+  if (!report) return diagnose('unknown', 'Unknown: its guard is silent.', restartHint(config.id));
+  return report.armed && report.armedTerm === lease.releasedTerm
+    ? ok(
+        `It stops by itself ${report.leaseMs} ms after it last read the lease${report.asks ? ', unless every other guard promises' : ''}.`,
+      )
+    : fail(
+        `Its guard is not armed for term ${lease.releasedTerm}: a lapsed lease will not count as proof.`,
+        `Only a new term arms a guard. Check onControlPlaneLoss in the standbys' files, then: baton switchover ${config.id}`,
+      );
+};
+
+const checkBuilds = (config: ValidatorConfig, fresh: FreshReports): Diagnosis => {
+  const builds = [...new Set(config.nodes.flatMap(({ id }) => fresh[id]?.build ?? []))];
+  if (builds.length === 0) {
+    return diagnose('unknown', 'No guard reports its build.', `baton status ${config.id}`);
+  }
+  if (builds.length === 1) return ok(`Every guard is build ${builds.join()}.`);
+  const mixed = `The guards run builds ${builds.join(', ')}`;
+  return workTogether(builds)
+    ? ok(`${mixed}, which work together.`)
+    : fail(`${mixed}, which share no protocol.`, `baton upgrade ${config.id}`);
+};
+
+const checkNode = (
+  config: ValidatorConfig,
+  { id, name }: NodeConfig,
+  input: {
+    fresh: FreshReports;
+    known: boolean;
+    head: number;
+    quarantined: Observed<readonly NodeId[]>;
+  },
+): NamedDiagnosis[] => {
+  const next = restartHint(config.id);
+  const report = input.fresh[id];
+  if (!report) {
+    const reason = input.known
+      ? 'Its guard has stopped reporting.'
+      : 'Its guard has never reported.';
+    return [
+      ['guard', name, fail(reason, next)],
+      ['ready', name, diagnose('unknown', 'Unknown: there is no recent report.', next)],
+    ];
+  }
+  const status = `baton status ${config.id}`;
+  const ready = checkObserved(input.quarantined, status, (quarantined): Diagnosis => {
+    if (quarantined.includes(id)) {
+      return fail(
+        'Not ready: it was fenced and has not been readmitted.',
+        `baton readmit ${config.id} ${name}`,
+      );
+    }
+    const reason = notReady({ config, node: id, report, head: input.head, build: undefined });
+    return reason === null
+      ? ok(`Synced, at height ${String(report.height)}.`)
+      : fail(`Not ready: ${reason}.`, status);
+  });
+  return [
+    ['guard', name, ok('Its guard is alive.')],
+    ['ready', name, ready],
+  ];
+};
+
+const checkGuards = (
+  config: ValidatorConfig,
+  { lease, quarantined }: { lease: Lease | undefined; quarantined: Observed<readonly NodeId[]> },
+  { before, after }: { before: ReportSnapshot; after: ReportSnapshot },
+): NamedDiagnosis[] => {
+  const ids = config.nodes.map(({ id }) => id);
+  const silent = findSilentNodes(ids, [before, after]);
+  const fresh: FreshReports = Object.fromEntries(
+    ids.filter((id) => !silent.includes(id)).map((id) => [id, after[id]]),
+  );
+  const head = Math.max(...ids.map((id) => fresh[id]?.height ?? 0));
+  const holders = config.nodes.filter(({ id }) => id === lease?.holder);
+  return [
+    ...config.nodes.flatMap((node) =>
+      checkNode(config, node, { fresh, known: after[node.id] !== undefined, head, quarantined }),
+    ),
+    ...holders.map(({ name }): NamedDiagnosis => [
+      'armed',
+      name,
+      checkArmed(config, lease as Lease, fresh),
+    ]),
+    ['builds', null, checkBuilds(config, fresh)],
+  ];
+};
+
+const checkPause = ({ validator, pause }: ValidatorReading): Diagnosis =>
+  checkObserved(pause, `baton status ${validator}`, (found) =>
+    found
+      ? diagnose(
+          'warn',
+          `Paused by ${found.by}: ${found.reason}. No failover starts.`,
+          `baton resume ${validator}`,
+        )
+      : ok('Not paused.'),
+  );
+
+interface DoctorContext {
+  readonly nowMs: EpochMs;
+  readonly chains: ChainTable;
+}
+
+const runValidatorChecks = (
+  reading: ValidatorReading,
+  config: ValidatorConfig,
+  { nowMs, chains }: DoctorContext,
+): NamedDiagnosis[] => {
+  const { reports } = reading;
+  return [
+    ['configuration', null, checkConfig(config, chains)],
+    ['lease', null, checkLease(reading, config)],
+    ['pause', null, checkPause(reading)],
+    ['principals', null, checkPrincipals(config)],
+    ['vantages', null, checkVantages(config)],
+    ['approvers', null, checkApprovers(config, reading.caller)],
+    ['timing', null, checkTiming(config)],
+    ['key', null, checkSealedKey(reading, config)],
+    ['drill', null, checkDrill(reading, config, nowMs)],
+    ['fences', null, checkFences(reading, config, nowMs)],
+    ...('value' in reports
+      ? checkGuards(
+          config,
+          { lease: observedValue(reading.lease), quarantined: reading.quarantined },
+          reports.value,
+        )
+      : [
+          [
+            'guards',
+            null,
+            diagnoseUnobserved(reports, `baton status ${config.id}`),
+          ] as NamedDiagnosis,
+        ]),
+  ];
+};
+
+/** If the validator's configuration cannot be read, that is the only finding. */
+export const checkValidatorReading = (
+  reading: ValidatorReading,
+  context: DoctorContext,
+): Finding[] => {
+  const { validator } = reading;
+  const config = observedValue(reading.config);
+  const missing = (): Diagnosis => fail('It is not configured.', 'baton apply validators.yaml');
+  const diagnoses = config
+    ? runValidatorChecks(reading, config, context)
+    : [
+        [
+          'configuration',
+          null,
+          checkObserved(reading.config, `baton status ${validator}`, missing),
+        ] as const,
+      ];
+  return diagnoses.map(([check, node, diagnosis]) => ({ check, validator, node, ...diagnosis }));
+};

@@ -1,0 +1,328 @@
+import { getChain } from '../../chains/registry.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
+import type { AssessInput } from '../../core/failover/assess-input.ts';
+import { failoverName } from '../../core/failover/execution-names.ts';
+import { holding, type Pause } from '../../core/failover/pause.ts';
+import { listCountedFailovers } from '../../core/failover/preconditions.ts';
+import { notReady } from '../../core/failover/standby.ts';
+import type { Term } from '../../core/safety/ids.ts';
+import { accepts } from '../../core/safety/proofs.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import type { VerdictState } from '../../core/watch/verdict.ts';
+import { readFreeze } from '../../functions/queries/breaker.ts';
+import { findQuarantined } from '../../functions/queries/quarantine.ts';
+import {
+  readReports,
+  idleReportTimeoutMs,
+  waitForNewReports,
+} from '../../functions/queries/reports.ts';
+import { lookHere } from '../../functions/queries/table-identity.ts';
+import { isClaimActive } from '../../functions/queries/validator.ts';
+import { loadConfig, nodeLabel, parseValidator, type Context } from '../context.ts';
+import type { CommandResult } from '../output.ts';
+import { explain } from '../commands/explain.ts';
+import { formatPrecondition, verdictLabels } from './preconditions.ts';
+
+const readMs = durationMs(idleReportTimeoutMs + 10_000);
+
+export type AssessState = Omit<AssessInput, 'request' | 'verdict'>;
+
+/**
+ * Reads what Assess would read, except the chain: often only the functions can reach the vantages.
+ */
+export const readAssessState = async (
+  context: Context,
+  { config, hash }: { config: ValidatorConfig; hash: string },
+): Promise<{ state: AssessState & { readonly paused: Pause | null }; verdict: VerdictState }> => {
+  const { records, clock } = context;
+  const signal = clock.timeout(readMs);
+  const nodes = config.nodes.map(({ id }) => id);
+  const before = await readReports(context, config.id, nodes, signal);
+  const [frozen, lease, pause, history, watched, observed] = await Promise.all([
+    readFreeze(context, signal),
+    context.lease.read(config.id, signal),
+    records.readPause(config.id, signal),
+    records.readHistory(config.id, signal),
+    records.readWatch(config.id, 'home', signal),
+    waitForNewReports(
+      context,
+      { validator: config.id, nodes, watched: nodes, before, withinMs: idleReportTimeoutMs },
+      signal,
+    ),
+  ]);
+  const heights = nodes.flatMap((id) =>
+    observed.silent.includes(id) ? [] : (observed.reports[id]?.height ?? []),
+  );
+  return {
+    // Watch stores no verdict while a validator is healthy.
+    verdict: watched?.state ?? 'healthy',
+    state: {
+      config,
+      configHash: hash,
+      lease,
+      reports: observed.reports,
+      silent: observed.silent,
+      quarantined: await findQuarantined(context, config.id, nodes, signal),
+      head: heights.length === 0 ? null : Math.max(...heights),
+      window: null,
+      paused: holding(pause, clock.epochMs()) ?? null,
+      frozen,
+      history,
+      here:
+        lease && config.custody === 'release'
+          ? await lookHere(
+              context,
+              { config, lease, relinquishes: accepts(config.policy, 'relinquished') },
+              signal,
+            )
+          : null,
+      nowMs: clock.epochMs(),
+      claimRunning:
+        lease !== undefined &&
+        lease.phase !== 'HELD' &&
+        (await isClaimActive(context, lease, signal)),
+      dryRun: false,
+      approvalAlways: false,
+    },
+  };
+};
+
+export const loadAssessState = async (
+  context: Context,
+  name: string,
+): ReturnType<typeof readAssessState> =>
+  readAssessState(context, await loadConfig(context, parseValidator(name)));
+
+export const scenarios = [
+  {
+    when: 'the watch finds it failing',
+    kind: 'failover',
+    cause: { kind: 'verdict', by: 'watch', reason: 'supposed' },
+  },
+  {
+    when: 'a person asks for a failover',
+    kind: 'failover',
+    cause: { kind: 'operator', by: 'you', reason: 'supposed' },
+  },
+  {
+    when: 'a person asks for a switchover',
+    kind: 'switchover',
+    cause: { kind: 'operator', by: 'you', reason: 'supposed' },
+  },
+] as const;
+
+/** Runs the same decision function as the Assess state. */
+export const assessScenario = (
+  state: AssessState,
+  { kind, cause }: (typeof scenarios)[number],
+): Assessment => {
+  const term = state.lease?.term ?? (1 as Term);
+  const execution = failoverName({ validator: state.config.id, term, episode: 'supposed' });
+  // A switchover is requested while the validator is healthy.
+  const verdict: VerdictState = kind === 'switchover' ? 'healthy' : 'failing';
+  return assessRequest({ ...state, verdict, request: { execution, kind, cause } });
+};
+
+const describeOutcome = (state: AssessState, scenario: (typeof scenarios)[number]) => {
+  const { when } = scenario;
+  const assessment = assessScenario(state, scenario);
+  return assessment.decision === 'proceed'
+    ? {
+        when,
+        decision: assessment.decision,
+        code: null,
+        sentence: assessment.sentence.replace(/ Reason: supposed$/, ''),
+        next: null,
+        asksPeople: assessment.approvalRequired,
+      }
+    : {
+        when,
+        decision: assessment.decision,
+        code: assessment.code,
+        sentence: assessment.sentence,
+        next: assessment.next,
+        asksPeople: false,
+      };
+};
+
+const formatPolicy = ({ policy, timing }: ValidatorConfig): string[] => {
+  const { lapsed, attested, slack } = policy.assumptions;
+  return [
+    `  mode ${policy.mode}; ${policy.quorum} of ${policy.approvers.join(', ') || 'nobody'} must approve within ${policy.approvalMs / 1_000} s`,
+    `  evidence that is accepted: ${policy.evidence.join(', ')}`,
+    ...(lapsed === undefined ? [] : [`    lapsed assumes: ${lapsed}`]),
+    ...(attested === undefined ? [] : [`    attested assumes: ${attested}`]),
+    ...(slack === undefined ? [] : [`    attested in Slack assumes: ${slack}`]),
+    `  at most ${policy.maxPerDay} automatic failovers a day, ${timing.coolDownMs / 1_000} s apart`,
+  ];
+};
+
+const describeRisk = (config: ValidatorConfig) => {
+  const { kind, risk, guardSigns } = getChain(config);
+  const { downtime, equivocation, sources } = risk;
+  return { chain: kind, downtime, equivocation, sources, guardSigns: guardSigns(config.chain) };
+};
+
+const formatRisk = ({
+  chain,
+  downtime,
+  equivocation,
+  sources,
+  guardSigns,
+}: ReturnType<typeof describeRisk>): string[] => [
+  `  at stake on ${chain}, when it does not sign: ${downtime}`,
+  `    when it signs twice: ${equivocation}`,
+  ...(sources.length === 0 ? [] : [`    written in ${sources.join(' and ')}`]),
+  guardSigns
+    ? '  the guard is the signer: lapsed could be a proof'
+    : '  the client signs, and the guard stops it: lapsed is never a proof',
+];
+
+const describeNodes = ({ config, lease, reports, silent, quarantined, head }: AssessState) => {
+  const build = lease && reports[lease.holder]?.build;
+  return config.nodes.map(({ id, name }) => ({
+    name,
+    id,
+    holder: id === lease?.holder,
+    notReady: notReady({
+      config,
+      node: id,
+      report: reports[id],
+      head,
+      build,
+      silent: silent.includes(id),
+      quarantined: quarantined.includes(id),
+    }),
+  }));
+};
+
+/**
+ * `baton explain policy`: shows a validator's policy, its current state, and what Assess would
+ * decide now. Changes nothing.
+ */
+export const explainPolicy = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<'explain'>> => {
+  const { state, verdict } = await loadAssessState(context, name);
+  const { config, lease, paused, history, nowMs } = state;
+  const risk = describeRisk(config);
+  const nodes = describeNodes(state);
+  const outcomes = scenarios.map((scenario) => describeOutcome(state, scenario));
+  const recent = listCountedFailovers(history, nowMs).length;
+  return {
+    lines: [
+      `${config.id}`,
+      ...formatRisk(risk),
+      ...formatPolicy(config),
+      `  lease: ${lease ? `term ${lease.term} is ${lease.phase}, ${nodeLabel(config, lease.holder)} is the recorded active` : 'none'}`,
+      `  pause: ${paused ? `by ${paused.by}: ${paused.reason}` : 'none'}; verdict of the watch: ${verdict}; failovers within a day: ${recent}`,
+      ...nodes.map(
+        (node) =>
+          `  ${node.name}: ${node.notReady === null ? 'ready' : `not ready, ${node.notReady}`}${node.holder ? ' (the recorded active)' : ''}`,
+      ),
+      ...outcomes.flatMap(({ when, code, sentence, next, asksPeople }) => {
+        const continuation = asksPeople ? 'people are asked' : 'it proceeds automatically';
+        return [
+          `If ${when}: ${code ?? continuation}. ${sentence}`,
+          ...(next === null ? [] : [`  next: ${next}`]),
+        ];
+      }),
+      'This does not check the chain, or the stack’s DryRun and ApprovalRequired.',
+    ],
+    json: {
+      validator: config.id,
+      risk,
+      policy: config.policy,
+      lease: lease
+        ? { term: lease.term, phase: lease.phase, holder: lease.holder, claim: lease.claim }
+        : null,
+      paused,
+      verdict,
+      failoversWithinADay: recent,
+      nodes,
+      outcomes,
+    },
+  };
+};
+
+/**
+ * `baton explain gates`: shows every precondition of Assess for each kind of request. Changes
+ * nothing.
+ */
+const explainPreconditions = async (
+  context: Context,
+  name: string,
+): Promise<CommandResult<'explain'>> => {
+  const { state, verdict } = await loadAssessState(context, name);
+  const assessments = scenarios.map((scenario) => assessScenario(state, scenario));
+  // Every request has the same preconditions in the same order. `required` explains why one was
+  // waived.
+  const gates = (assessments[0]?.gates ?? []).map((precondition, index) => ({
+    gate: precondition.gate,
+    node: precondition.node,
+    seen: precondition.seen,
+    required: precondition.required,
+    verdicts: assessments.map(({ gates: all }) => all[index]?.verdict ?? precondition.verdict),
+  }));
+  const nodeName = (node: string | null): string =>
+    node === null ? '' : (state.config.nodes.find(({ id }) => id === node)?.name ?? node);
+  return {
+    lines: [
+      `${state.config.id}: what Assess would see now, and what each kind of request requires`,
+      `  ${'watch'.padEnd(8)}${'failover'.padEnd(10)}${'switchover'.padEnd(12)}gate`,
+      ...gates.map(({ verdicts, node, ...precondition }) => {
+        const [watch = 'open', failover = 'open', switchover = 'open'] = verdicts.map(
+          (result) => verdictLabels[result],
+        );
+        return `  ${watch.padEnd(8)}${failover.padEnd(10)}${switchover.padEnd(12)}${formatPrecondition(precondition, nodeName(node))}`;
+      }),
+      `The verdict is assumed; the watch says ${verdict}. This does not check the chain, or the stack’s DryRun and ApprovalRequired.`,
+    ],
+    json: {
+      validator: state.config.id,
+      verdict,
+      requests: scenarios.map(({ when, kind }, index) => {
+        const assessment = assessments[index];
+        return {
+          when,
+          kind,
+          decision: assessment?.decision ?? 'refused',
+          code: assessment?.decision === 'refused' ? assessment.code : null,
+        };
+      }),
+      gates,
+    },
+  };
+};
+
+const subcommands: Readonly<Record<string, typeof explainPolicy | undefined>> = {
+  policy: explainPolicy,
+  gates: explainPreconditions,
+};
+
+/**
+ * Dispatches `explain EXECUTION`, `explain policy VALIDATOR` and `explain gates VALIDATOR`. No
+ * execution can be named `policy` or `gates`.
+ */
+export const runExplain = (
+  context: Context,
+  name: string,
+  validator: string | undefined,
+): Promise<CommandResult<'explain'>> => {
+  const subcommand = subcommands[name];
+  if (!subcommand && validator === undefined) return explain(context, name);
+  if (subcommand && validator !== undefined) return subcommand(context, validator);
+  throw new BatonError(
+    'InputInvalid',
+    subcommand
+      ? `explain ${name} needs a validator`
+      : `explain takes one execution, not ${validator?.slice(0, 80)} too`,
+    {
+      field: 'VALIDATOR',
+      fix: 'Type `baton explain EXECUTION`, `baton explain policy VALIDATOR` or `baton explain gates VALIDATOR`.',
+    },
+  );
+};

@@ -1,0 +1,98 @@
+import { getChain } from '../chains/registry.ts';
+import { getStateWriter } from '../chains/sign-states.ts';
+import { hashOf } from '../core/canonical.ts';
+import type { ValidatorConfig } from '../core/config/config.ts';
+import { BatonError } from '../core/errors.ts';
+import { isEnded } from '../core/safety/lease.ts';
+import { durationMs } from '../core/safety/time.ts';
+import type { Watermark } from '../core/safety/watermark.ts';
+import { nodeLabel, type Context, loadConfig, parseValidator } from './context.ts';
+import type { CommandResult } from './output.ts';
+import { estimateWatermark } from './recover/next-step.ts';
+import { readAssessState } from './explain/policy.ts';
+
+const headMs = durationMs(10_000);
+
+/**
+ * An upper bound on what may have been signed: the head plus a margin, and never below the lease's
+ * watermark.
+ * @throws BatonError HolderSigns while the holder's guard reports that it signs, because later
+ * signatures would be missing.
+ */
+export const readFinalWatermark = async (
+  context: Context,
+  config: ValidatorConfig,
+): Promise<Watermark> => {
+  const { lease, reports, silent } = (
+    await readAssessState(context, { config, hash: hashOf(config) })
+  ).state;
+  if (!lease) {
+    throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {
+      fix: `baton status ${config.id}`,
+    });
+  }
+  const report = reports[lease.holder];
+  if (report?.signing === true && !silent.includes(lease.holder)) {
+    throw new BatonError(
+      'HolderSigns',
+      `${nodeLabel(config, lease.holder)} is still signing, so the file would miss its later signatures`,
+      {
+        fix: 'Stop its guard with systemctl stop on that node, which also stops the validator. Then run this again.',
+      },
+    );
+  }
+  const head = await context.chains.getHead(config, context.clock.timeout(headMs));
+  const nodes = {
+    heights: config.nodes.map(({ id }) => reports[id]?.height),
+    maxLag: config.policy.maxLag,
+  };
+  const watermark = estimateWatermark({
+    lease,
+    duty: getChain(config).duty(config.chain),
+    head,
+    margin: config.policy.watermarkMargin,
+    nodes,
+  });
+  if (!watermark) {
+    throw new BatonError(
+      'WatermarkUnknown',
+      `${config.id}: too few vantages show the head of the chain`,
+      {
+        field: 'vantages',
+        fix: 'Check the vantage URLs, then run it again.',
+      },
+    );
+  }
+  return watermark;
+};
+
+/**
+ * `baton export-state`: prints the final watermark as another signer's state file, for leaving
+ * Baton or running a signer beside it.
+ */
+export const exportState = async (
+  context: Context,
+  name: string,
+  options: { readonly format: string },
+): Promise<CommandResult<'export-state'>> => {
+  const validator = parseValidator(name);
+  const retired = await context.records.past.retirement(validator);
+  const { config } = retired ?? (await loadConfig(context, validator));
+  const formatState = getStateWriter(config, options.format);
+  const watermark = await readFinalWatermark(context, config);
+  if (retired && !isEnded(await context.lease.read(validator))) {
+    context.output.progress(
+      `! The holder of ${validator} signs again when its guard starts. Before you start another signer, end the lease: baton retire ${validator} --stop`,
+    );
+  }
+  const text = formatState(watermark);
+  return {
+    lines: text.split('\n'),
+    json: {
+      validator: config.id,
+      format: options.format,
+      watermark,
+      state: JSON.parse(text) as unknown,
+    },
+  };
+};

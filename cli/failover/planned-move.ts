@@ -1,0 +1,177 @@
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import { getUpcomingMove, type PlannedMove } from '../../core/failover/planned-move.ts';
+import { parseWith } from '../../core/parse.ts';
+import {
+  executionName,
+  validatorId,
+  type ExecutionName,
+  type NodeId,
+  type ValidatorId,
+} from '../../core/safety/ids.ts';
+import { utcOf } from '../../core/safety/time.ts';
+import { loadConfig, nodeLabel, type Context } from '../context.ts';
+import { exitCodes } from '../exit-codes.ts';
+import { formatInstant, type MoveWindow } from './move-window.ts';
+import type { CommandResult } from '../output.ts';
+
+/** Planned moves are requested now, and assessed and approved when their window opens. */
+
+const formatWindow = ({
+  notBeforeMs,
+  notAfterMs,
+}: Pick<PlannedMove, 'notBeforeMs' | 'notAfterMs'>): string =>
+  `between ${utcOf(notBeforeMs)} and ${utcOf(notAfterMs)}`;
+
+/** For `baton status`. */
+export const formatPlannedMove = (
+  config: ValidatorConfig,
+  move: PlannedMove | undefined,
+): string[] =>
+  move === undefined
+    ? []
+    : [
+        `  planned: to ${nodeLabel(config, move.to)} ${formatWindow(move)}, by ${move.by}: ${move.reason}   or: baton cancel ${move.execution}`,
+      ];
+
+/**
+ * The target node, which may be left out if there is only one standby. It is fixed now, so that a
+ * failover in between does not reverse the move's direction.
+ */
+export const resolveTarget = (
+  config: ValidatorConfig,
+  holder: NodeId,
+  to: NodeId | undefined,
+): NodeId => {
+  const standbys = config.nodes.filter(({ id }) => id !== holder);
+  const [only] = standbys;
+  if (to !== undefined) return to;
+  if (only && standbys.length === 1) return only.id;
+  throw new BatonError(
+    'InputInvalid',
+    `a planned move needs a target node: ${config.id} has ${standbys.length} standbys`,
+    {
+      field: '--to',
+      fix: `Type it again with --to ${only?.name ?? 'NAME'}.`,
+    },
+  );
+};
+
+const alreadyPlanned = (validator: ValidatorId, move: PlannedMove | undefined): BatonError =>
+  new BatonError(
+    'MovePlanned',
+    `${validator} has a planned move already${move ? `, ${formatWindow(move)}` : ''}; nothing was changed`,
+    {
+      fix: move ? `baton cancel ${move.execution}` : `baton status ${validator}`,
+    },
+  );
+
+/**
+ * Records the move, then starts the execution that waits for its window.
+ * @throws BatonError MovePlanned if another move is already planned.
+ */
+export const planMove = async (
+  context: Context,
+  config: ValidatorConfig,
+  move: PlannedMove & MoveWindow,
+): Promise<CommandResult<'failover'>> => {
+  const before = await context.records.readPlanned(config.id);
+  const upcoming = getUpcomingMove(before, context.clock.epochMs());
+  if (upcoming || !(await context.records.writePlanned(config.id, move, before?.execution))) {
+    throw alreadyPlanned(config.id, upcoming);
+  }
+  const { execution, reason, to, notBeforeMs, notAfterMs } = move;
+  const window = { notBefore: formatInstant(notBeforeMs), notAfter: formatInstant(notAfterMs) };
+  try {
+    await context.requests.request({
+      want: 'move',
+      execution,
+      reason,
+      move: { validator: config.id, kind: 'switchover', to, ...window },
+    });
+  } catch (error) {
+    // The execution may or may not have started. Once its record is cancelled, it moves nothing.
+    await context.records.writePlanned(
+      config.id,
+      { ...move, cancelledBy: move.by },
+      move.execution,
+    );
+    throw error;
+  }
+
+  return {
+    lines: [
+      `Planned: ${config.id} to ${nodeLabel(config, move.to)} ${formatWindow(move)}. Baton assesses it at that time, and asks for approval if the policy requires it.`,
+      `  next: baton status ${config.id}   or: baton cancel ${execution}`,
+    ],
+    json: {
+      validator: config.id,
+      execution,
+      status: 'RUNNING',
+      planned: { to: move.to, notBeforeMs, notAfterMs },
+    },
+  };
+};
+
+const parseValidatorFromExecution = (execution: ExecutionName): ValidatorId =>
+  parseWith(validatorId, execution.split('.')[0], {
+    what: 'EXECUTION',
+    code: 'InputInvalid',
+    fix: 'baton status shows the planned moves.',
+  });
+
+/**
+ * Whether the execution has finished waiting. From then on it is an ordinary failover, and cannot
+ * be cancelled.
+ */
+const hasBegun = async (context: Context, execution: ExecutionName): Promise<boolean> => {
+  const events = await context.workflow.history(execution);
+  return events.some(({ type, state }) => type.endsWith('StateEntered') && state === 'Assess');
+};
+
+/**
+ * `baton cancel`: cancels a planned move that is still waiting. The execution is not stopped: it
+ * sees the cancellation when its window opens, and ends.
+ */
+export const cancel = async (context: Context, name: string): Promise<CommandResult<'cancel'>> => {
+  const execution = parseWith(executionName, name, {
+    what: 'EXECUTION',
+    code: 'InputInvalid',
+    fix: 'baton status shows the planned moves.',
+  });
+  const { config } = await loadConfig(context, parseValidatorFromExecution(execution));
+  const move = await context.records.readPlanned(config.id);
+  if (move?.execution !== execution) {
+    throw new BatonError('MoveUnknown', `${execution} is not a planned move of ${config.id}`, {
+      field: 'EXECUTION',
+      fix: `baton status ${config.id}`,
+    });
+  }
+  const by = move.cancelledBy ?? (await context.whoAmI());
+  if (
+    move.cancelledBy === undefined &&
+    !(await context.records.writePlanned(config.id, { ...move, cancelledBy: by }, execution))
+  ) {
+    throw new BatonError(
+      'MovePlanned',
+      `another move of ${config.id} was planned in the meantime`,
+      {
+        fix: `baton status ${config.id}`,
+      },
+    );
+  }
+  const begun = await hasBegun(context, execution);
+  return {
+    lines: begun
+      ? [
+          'It has already started and may continue. Baton never stops a move half-way.',
+          `  next: baton explain ${execution}   (baton deny ${config.id} while it waits for approval)`,
+        ]
+      : [
+          `Cancelled by ${by}: ${config.id} stays as it is. The execution ends by itself when its time comes.`,
+          `  next: baton status ${config.id}`,
+        ],
+    json: { validator: config.id, execution, cancelled: !begun, by },
+    exitCode: begun ? exitCodes.refused : exitCodes.done,
+  };
+};

@@ -1,0 +1,40 @@
+import { secretsAlias } from '../adapters/aws/secrets.ts';
+import { BatonError } from '../core/errors.ts';
+import type { Context } from './context.ts';
+import type { CommandResult } from './output.ts';
+
+/**
+ * `baton lock-secrets`: re-encrypts the stack's exposed secrets under the key that only its
+ * functions may use.
+ */
+export const lockSecrets = async (
+  context: Context,
+  { yes }: { readonly yes?: boolean },
+): Promise<CommandResult<'lock-secrets'>> => {
+  const { secrets, output } = context;
+  const key = secretsAlias(context.stackReader.stack);
+  const { open, stranded } = await secrets.look();
+  if (open.length > 0) {
+    const question = `No person can read ${open.join(', ')} afterwards, and their earlier versions are deleted. Lock them?`;
+    if (!yes && !(await context.confirm(question))) {
+      throw new BatonError('ApprovalInvalid', 'nothing was locked: it was not confirmed', {
+        fix: 'baton lock-secrets --yes',
+      });
+    }
+    output.progress('This takes a minute or more. The secrets keep working meanwhile.');
+  }
+  await secrets.lock();
+  return {
+    lines: [
+      ...open.map((name) => `Locked ${name}.`),
+      ...stranded.map(
+        (name) =>
+          `${name} is locked and works from its copy ${name}.moving. Put it again when you next change it.`,
+      ),
+      open.length === 0
+        ? 'No secret is exposed.'
+        : `Other machines could read these until now. Replace them, and put the new ones with --key-id ${key}.`,
+    ],
+    json: { key, locked: open, stranded },
+  };
+};

@@ -1,0 +1,267 @@
+import { sha256Of } from '../../adapters/aws/install-bucket.ts';
+import type { HybridActivation, FoundMachine } from '../../adapters/aws/machine-setup.ts';
+import { hasId } from '../../core/config/draft.ts';
+import { siteName } from '../../core/config/site.ts';
+import { BatonError } from '../../core/errors.ts';
+import { type Context, requireYes } from '../context.ts';
+import { exitCodes } from '../exit-codes.ts';
+import {
+  parseAccount,
+  type Admin,
+  type AdminOptions,
+  connectAdmin,
+  requireInstalls,
+} from './admin.ts';
+import { listChainDifferences } from './chain-differences.ts';
+import { chooseNodes, entryLabel, type NodeChoice, type NodeEntry, writeField } from './entries.ts';
+import { type GuardFile, readGuardFile } from './guard-file.ts';
+import { buildGuardJob, type Installed, uploadFile, requireAgent, runJob } from './installer.ts';
+import { addToRole, hasOwnRole, getPolicyArns, getNodeRole } from './node-role.ts';
+import { deploySite, machineRole, describeSite, listSites } from './sites.ts';
+import { setupFailed, pollUntil, runStep } from './step.ts';
+import type { JsonOutput } from '../json/index.ts';
+import type { CommandResult } from '../output.ts';
+
+export interface AddOptions extends AdminOptions, NodeChoice {
+  /** Allow stopping the validator on a node where it signs. */
+  readonly stop?: boolean;
+}
+
+type NewNode = NodeEntry & { readonly guard: GuardFile };
+
+/** An SSM agent takes some minutes to notice a new role. */
+const agentMs = 600_000;
+/** A new role takes a while to propagate, and a standby reports only twice a minute. */
+const reportMs = 120_000;
+
+/** @throws BatonError ConfigInvalid. */
+const findMachine = async (admin: Admin, entry: NodeEntry): Promise<FoundMachine> => {
+  const { node } = entry;
+  const site = admin.at(node);
+  const invalid = (message: string, fix: string): BatonError =>
+    new BatonError('ConfigInvalid', `${entryLabel(entry)}: ${message}`, { field: 'nodes', fix });
+  const machine = await site.machines.find(node.id);
+  if (!machine) {
+    throw invalid(
+      `${siteName(site)} has no machine ${node.id}`,
+      'Correct its id, account or region in validators.yaml.',
+    );
+  }
+  if ((machine.stack ?? admin.home.stack) !== admin.home.stack) {
+    throw invalid(
+      `its baton tag assigns it to stack ${machine.stack}`,
+      'Remove the node from that stack first.',
+    );
+  }
+  if (hasOwnRole(admin, node) && parseAccount(node.principal) !== admin.home.account) {
+    throw invalid(
+      'its principal is not in the stack’s account, so it cannot receive a key',
+      'Delete its line "principal": Baton then makes the role.',
+    );
+  }
+  return machine;
+};
+
+const describePlan = async (admin: Admin, entry: NodeEntry): Promise<string> => {
+  const { config, node } = entry;
+  getPolicyArns(admin, config);
+  const remainingSteps = `deploy ${admin.ejected.folder}/templates/node.yaml at home, tag the machine, install its guard`;
+  if (!hasId(node))
+    return `${entryLabel(entry)}: register it by a hybrid activation, ${remainingSteps}`;
+  const { role } = await runStep(admin, `${entryLabel(entry)}: looking for ${node.id}`, () =>
+    findMachine(admin, entry),
+  );
+  if (hasOwnRole(admin, node)) {
+    return `${entryLabel(entry)}: keep the role that you made, tag the machine, install its guard`;
+  }
+  return `${entryLabel(entry)}: ${role === undefined ? 'give it an instance profile' : `let its role ${role} assume the node’s`}, ${remainingSteps}`;
+};
+
+const grantIdentity = async (admin: Admin, entry: NodeEntry, file: string): Promise<void> => {
+  const { node } = entry;
+  const site = admin.at(node);
+  const { role } = await findMachine(admin, entry);
+  await site.machines.tag(node.id, admin.home.stack);
+  if (hasOwnRole(admin, node)) return;
+  const shared = machineRole(admin, site);
+  if (role === undefined) await site.machines.giveProfile(node.id, shared);
+  else if (role !== shared) {
+    await site.machines.attachPolicy(
+      role,
+      `arn:${admin.home.partition}:iam::${site.account}:policy/${shared}`,
+    );
+  }
+  await addToRole(admin, entry);
+  await writeField(file, entry, 'principal', getNodeRole(admin, node).principal);
+};
+
+/** The installer stops the validator. Only a CometBFT node that has no guard yet keeps running. */
+const requireIdle = async (admin: Admin, entry: NodeEntry, installed: Installed): Promise<void> => {
+  const { config, node } = entry;
+  const lease = await admin.lease.read(config.id);
+  if (lease?.holder === node.id && installed.guard === 'active') {
+    throw new BatonError(
+      'StillInUse',
+      `${entryLabel(entry)} is the holder, and a new guard interrupts its signing`,
+      { fix: `baton switchover ${config.id}, or add --stop` },
+    );
+  }
+  if (
+    !lease &&
+    config.holder === node.name &&
+    installed.release === '' &&
+    installed.unit === 'active' &&
+    config.chain.kind !== 'cometbft'
+  ) {
+    throw new BatonError(
+      'StillInUse',
+      `${entryLabel(entry)} runs the validator, which its guard stops until you seal and apply`,
+      { fix: 'When you are ready for that, add --stop.' },
+    );
+  }
+};
+
+const installGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promise<void> => {
+  const { node, guard } = entry;
+  const { ejected } = admin;
+  const stackSettings = {
+    node: node.id,
+    region: admin.home.region,
+    table: admin.table.table,
+    keyId: admin.stack.outputs['CustodyKeyArn'],
+    build: ejected.build,
+  };
+  const role = hasOwnRole(admin, node) ? {} : { role: getNodeRole(admin, node).role };
+  const config = Buffer.from(
+    `${JSON.stringify({ ...guard, ...stackSettings, ...role }, null, 2)}\n`,
+  );
+  const installed = await runJob(admin, entry, { act: 'look', unit: guard.unit });
+  if (
+    installed.release === ejected.release &&
+    installed.config === sha256Of(config) &&
+    installed.guard === 'active'
+  ) {
+    return;
+  }
+  if (!stop) await requireIdle(admin, entry, installed);
+  const mayStop = stop || installed.guard !== 'active';
+  await runJob(admin, entry, {
+    ...(await buildGuardJob(admin, installed)),
+    ...(await uploadFile(admin, 'config', config)),
+    unit: guard.unit,
+    stop: mayStop ? 'yes' : 'no',
+  });
+};
+
+const addNode = async (
+  admin: Admin,
+  entry: NewNode,
+  { file, stop = false }: AddOptions,
+): Promise<void> => {
+  const { config, node } = entry;
+  const label = entryLabel(entry);
+  const readReport = () => admin.records.readReport(config.id, node.id);
+  await runStep(admin, `${label}: 1/4 role and tag`, () => grantIdentity(admin, entry, file));
+  await runStep(admin, `${label}: 2/4 waiting for its SSM agent`, () =>
+    requireAgent(admin, entry, agentMs),
+  );
+  const earlier = await readReport();
+  await runStep(admin, `${label}: 3/4 installing the guard`, () =>
+    installGuard(admin, entry, stop),
+  );
+  const before = await readReport();
+  const isNew = (report: typeof before): boolean =>
+    report?.writer !== earlier?.writer || report?.sequence !== before?.sequence;
+  if (
+    isNew(
+      await runStep(admin, `${label}: 4/4 waiting for its report`, () =>
+        pollUntil(admin, reportMs, readReport, isNew),
+      ),
+    )
+  ) {
+    return;
+  }
+  throw setupFailed(
+    `${label}: its guard runs, but no report arrives`,
+    `The node must reach STS, DynamoDB and KMS in ${admin.home.region}. On the node, run: journalctl -u baton-guard@${config.id}.`,
+  );
+};
+
+const registerCommand = ({ id, code }: HybridActivation, region: string): string =>
+  `sudo ssm-setup-cli -register -activation-code '${code}' -activation-id ${id} -region ${region}`;
+
+/**
+ * `baton node add`: gives machines a role, a tag and a guard. They get no key: a custodian seals
+ * and applies afterwards.
+ */
+export const addNodes = async (
+  context: Context,
+  names: readonly string[],
+  options: AddOptions,
+): Promise<CommandResult<'node'>> => {
+  const { file } = options;
+  const entries = (await chooseNodes(names, options)).map((entry) => ({
+    ...entry,
+    guard: readGuardFile(file, entry),
+  }));
+  const admin = await connectAdmin(context, options);
+  requireInstalls(admin);
+  const sites = listSites(
+    admin,
+    entries.map(({ node }) => node),
+  );
+  const plan = sites.map((site) => describeSite(admin, site));
+  for (const entry of entries) plan.push(await describePlan(admin, entry));
+  for (const line of plan) context.output.progress(`+ ${line}`);
+  for (const entry of entries) {
+    const fields = listChainDifferences(entry.config, entry.guard['chain']);
+    if (fields.length === 0) continue;
+    context.output.progress(
+      `! ${entryLabel(entry)}: its guard's file differs from ${file} in ${fields.join(', ')}. ` +
+        'The guard accepts only the key that its own file names. Correct that file, unless this node still holds the key from before a key change.',
+    );
+  }
+  await requireYes(context, options.yes, 'Go on?');
+
+  for (const site of sites) await deploySite(admin, site);
+  const nodes: JsonOutput<'node'>['nodes'][number][] = [];
+  for (const entry of entries) {
+    const { config, node } = entry;
+    const site = admin.at(node);
+    const register = () =>
+      site.machines.register(`${admin.home.stack}/${entryLabel(entry)}`, machineRole(admin, site));
+    const id = hasId(node)
+      ? node.id
+      : await runStep(admin, `${entryLabel(entry)}: looking for its registration`, register);
+    if (typeof id !== 'string') {
+      nodes.push({
+        validator: config.id,
+        name: node.name,
+        id: null,
+        register: registerCommand(id, site.region),
+      });
+      continue;
+    }
+    await writeField(file, entry, 'id', id);
+    await addNode(admin, { ...entry, node: { ...node, id } }, options);
+    nodes.push({ validator: config.id, name: node.name, id, register: null });
+  }
+  const needsRegistration = nodes.some(({ register }) => register !== null);
+  return {
+    lines: [
+      ...nodes.flatMap(({ validator, name, register }) =>
+        register === null
+          ? [`${validator}/${name}: its guard runs and reports.`]
+          : [
+              `${validator}/${name}: it is not registered with AWS yet. Within a day, run on that machine:`,
+              `    ${register}`,
+            ],
+      ),
+      needsRegistration
+        ? '  next: run the same command again'
+        : `  next, as custodian: seal the key if it is new, then baton apply ${file}`,
+    ],
+    json: { nodes },
+    exitCode: needsRegistration ? exitCodes.handedOver : exitCodes.done,
+  };
+};

@@ -1,0 +1,186 @@
+import { registry } from '../../chains/registry.ts';
+import { hashOf } from '../../core/canonical.ts';
+import { checkValidator } from '../../core/config/check.ts';
+import { hasId } from '../../core/config/draft.ts';
+import { BatonError } from '../../core/errors.ts';
+import { mayAsk } from '../../core/guard/member.ts';
+import type { NodeId } from '../../core/safety/ids.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import { type Context, requireYes } from '../context.ts';
+import { endLease } from '../end-lease.ts';
+import { type Admin, type AdminOptions, connectAdmin, requireInstalls } from './admin.ts';
+import { chooseNodes, dropEntry, entryLabel, type NodeChoice, type NodeEntry } from './entries.ts';
+import { fenceByCommand } from './fence.ts';
+import { requireAgent, runJob } from './installer.ts';
+import { hasOwnRole, removeFromRole } from './node-role.ts';
+import { deploySite, machineRole, listSites } from './sites.ts';
+import { runStep } from './step.ts';
+import type { CommandResult } from '../output.ts';
+import { diffValidator } from '../plan/changes.ts';
+import { replaceConfig } from '../apply/write.ts';
+
+export interface RemoveOptions extends AdminOptions, NodeChoice {
+  /** The machine is lost, so nothing is run on it. */
+  readonly gone?: boolean;
+}
+
+const maxConcurrency = 20;
+
+/** A node that may sign must stay within reach of a fence. @throws BatonError StillInUse. */
+const requireStandby = async (context: Context, entry: NodeEntry): Promise<void> => {
+  const {
+    config: { id },
+    node,
+  } = entry;
+  if (await context.records.past.retirement(id)) return;
+  const inUse = (reason: string, fix: string): BatonError =>
+    new BatonError('StillInUse', `${entryLabel(entry)} ${reason}`, { fix });
+  const lease = await context.lease.read(id);
+  if (lease?.holder === node.id) {
+    throw inUse('is the holder', `baton switchover ${id}, or for good: baton retire ${id}`);
+  }
+  if (lease?.candidate === node.id && lease.phase !== 'HELD') {
+    throw inUse('is about to take over', `baton status ${id}`);
+  }
+  if (mayAsk(await context.members.read(id, node.id))) {
+    throw inUse('is a member', `baton gate remove ${id} ${node.name}`);
+  }
+};
+
+/** Changes only the stored configuration, so other edits of the file wait for their own apply. */
+export const removeFromConfig = async (context: Context, entry: NodeEntry): Promise<void> => {
+  const stored = await context.records.readConfig(entry.config.id);
+  const nodes = stored?.config.nodes.filter(({ id }) => id !== entry.node.id) ?? [];
+  if (!stored || nodes.length === stored.config.nodes.length) return;
+  const holder = (nodes.find(({ name }) => name === stored.config.holder) ?? nodes[0])?.name ?? '';
+  const config = checkValidator({ ...stored.config, nodes, holder }, registry);
+  await replaceConfig(context, {
+    ...(await diffValidator(context, config)).change,
+    storedHash: stored.hash,
+  });
+  try {
+    await requireStandby(context, entry);
+  } catch (error) {
+    // A failover chose this node just before the write.
+    await context.records.writeConfig(stored.config, { over: hashOf(config) });
+    throw error;
+  }
+};
+
+const isListed = async ({ records }: Context, node: NodeId): Promise<boolean> => {
+  const configs = await mapConcurrently(await records.readFleet(), maxConcurrency, (validator) =>
+    records.readConfig(validator),
+  );
+  return configs.some((stored) => stored?.config.nodes.some(({ id }) => id === node));
+};
+
+/** @returns false if nothing could be run on the machine. */
+const uninstall = async (admin: Admin, entry: NodeEntry): Promise<boolean> => {
+  const machine = await admin.at(entry.node).machines.find(entry.node.id);
+  // If the role and the tag are gone, an earlier run has completed this step.
+  if ((machine?.role ?? machine?.stack) === undefined) return false;
+  await requireAgent(admin, entry);
+  await runJob(admin, entry, {
+    act: 'uninstall',
+    stop: (await admin.records.past.retirement(entry.config.id)) ? 'yes' : 'no',
+  });
+  return true;
+};
+
+/**
+ * Ends the lease of a retired holder while its guard and its role can still give a proof. The node is
+ * removed without one too, but then the key stays bound to this validator.
+ * @returns a warning if there is no proof.
+ */
+const fenceRetiredHolder = async (
+  admin: Admin,
+  { config, node }: NodeEntry,
+  gone: boolean,
+): Promise<string[]> => {
+  const retired = await admin.records.past.retirement(config.id);
+  if (!retired || (await admin.lease.read(config.id))?.holder !== node.id) return [];
+  try {
+    await endLease(admin, retired, gone ? {} : { stop: fenceByCommand(admin, node) });
+    return [];
+  } catch (error) {
+    const codes = ['HolderNotFenced', 'HolderSigns', 'TableReplaced'];
+    if (!(error instanceof BatonError) || !codes.includes(error.code)) throw error;
+    return [
+      `  Its key cannot be exported or enrolled again yet: ${error.message}`,
+      `  ${error.fix}`,
+    ];
+  }
+};
+
+const revokeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => {
+  const { node } = entry;
+  const site = admin.at(node);
+  if ((await removeFromRole(admin, entry)).length > 0 || (await isListed(admin, node.id))) return;
+  const machine = await site.machines.find(node.id);
+  if (machine?.stack === admin.home.stack) await site.machines.untag(node.id);
+  if (machine?.role === machineRole(admin, site)) await site.machines.takeRole(node.id);
+};
+
+const removeNode = async (
+  admin: Admin,
+  entry: NodeEntry,
+  { file, gone }: RemoveOptions,
+): Promise<string[]> => {
+  const { config, node } = entry;
+  const label = entryLabel(entry);
+  await runStep(admin, `${label}: 1/3 taking it out of the stored configuration`, () =>
+    removeFromConfig(admin, entry),
+  );
+  const warnings = await fenceRetiredHolder(admin, entry, gone === true);
+  const uninstalled =
+    !gone &&
+    hasId(node) &&
+    (await runStep(admin, `${label}: 2/3 uninstalling the guard`, () => uninstall(admin, entry)));
+  if (hasId(node)) {
+    await runStep(admin, `${label}: 3/3 role and tag`, () => revokeIdentity(admin, entry));
+  }
+  const stored = await admin.records.readConfig(config.id);
+  const dropped = stored !== undefined && (await dropEntry(file, entry, stored.config.holder));
+  return [
+    `${label} is removed. ${uninstalled ? 'Its validator unit stays stopped and masked.' : 'Nothing was run on the machine.'}`,
+    ...warnings,
+    ...(dropped ? [] : [`  Take it out of ${file}.`]),
+    ...(hasOwnRole(admin, node) ? [`  The role that you made stays: ${node.principal}`] : []),
+  ];
+};
+
+/** `baton node remove`: reverses `node add`. A site's stacks stay, because other nodes use them. */
+export const removeNodes = async (
+  context: Context,
+  names: readonly string[],
+  options: RemoveOptions,
+): Promise<CommandResult<'node'>> => {
+  const entries = await chooseNodes(names, options);
+  for (const entry of entries) await requireStandby(context, entry);
+  const admin = await connectAdmin(context, options);
+  requireInstalls(admin);
+  const sites = listSites(
+    admin,
+    entries.map(({ node }) => node),
+  );
+  await requireYes(
+    context,
+    options.yes,
+    `Stop and mask the validator on ${entries.map(entryLabel).join(', ')}, and take guard, role and tag away?`,
+  );
+  // A site that was set up by hand does not have the install document yet.
+  for (const site of options.gone ? [] : sites) await deploySite(admin, site);
+  const lines: string[] = [];
+  for (const entry of entries) lines.push(...(await removeNode(admin, entry, options)));
+  return {
+    lines,
+    json: {
+      nodes: entries.map(({ config, node }) => ({
+        validator: config.id,
+        name: node.name,
+        id: hasId(node) ? node.id : null,
+        register: null,
+      })),
+    },
+  };
+};

@@ -1,0 +1,52 @@
+import { parseDuration, type Pause } from '../core/failover/pause.ts';
+import { utcOf } from '../core/safety/time.ts';
+import { loadConfig, parseValidator, parseFreeText, type Context } from './context.ts';
+import type { CommandResult } from './output.ts';
+
+export interface PauseOptions {
+  readonly reason: string;
+  /** The duration, as typed. Without it, the pause lasts until `resume`. */
+  readonly for?: string;
+}
+
+export const formatPauseEnd = ({ untilMs }: Pick<Pause, 'untilMs'>): string =>
+  untilMs === undefined ? 'until resume' : `until ${utcOf(untilMs)}`;
+
+/**
+ * `baton pause`: Baton keeps watching but starts no failover until `resume` or the given time.
+ * Guards are not affected.
+ */
+export const pause = async (
+  context: Context,
+  name: string,
+  options: PauseOptions,
+): Promise<CommandResult<'pause'>> => {
+  const { config } = await loadConfig(context, parseValidator(name));
+  const reason = parseFreeText(options.reason, '--reason');
+  const lengthMs = options.for === undefined ? undefined : parseDuration(options.for, '--for');
+  const by = await context.whoAmI();
+  const atMs = context.clock.epochMs();
+  const record: Pause = {
+    by,
+    reason,
+    atMs,
+    ...(lengthMs === undefined ? {} : { untilMs: atMs + lengthMs }),
+  };
+  await context.records.pause(config.id, record);
+  return {
+    lines: [
+      `${config.id} is paused ${formatPauseEnd(record)}: no failover will start. Its guards keep running.`,
+      `  next: baton resume ${config.id}`,
+    ],
+    json: { validator: config.id, paused: true, by, reason, untilMs: record.untilMs ?? null },
+  };
+};
+
+export const resume = async (context: Context, name: string): Promise<CommandResult<'resume'>> => {
+  const { config } = await loadConfig(context, parseValidator(name));
+  await context.records.resume(config.id);
+  return {
+    lines: [`${config.id} is watched and may be failed over again.`],
+    json: { validator: config.id, paused: false },
+  };
+};

@@ -1,0 +1,63 @@
+import * as z from 'zod';
+import { validatorId } from '../../core/safety/ids.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { systemClock } from '../../adapters/os/clock.ts';
+import { isStackSpecified, type GlobalOptions } from '../shared/global-options.ts';
+import { createOutput } from '../output.ts';
+import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
+
+/**
+ * Names for shell completion: from the stack if one is specified, or else from ./validators.yaml.
+ */
+
+const timeoutMs = durationMs(3_000);
+/** If no validator has been typed yet, the nodes of this many validators are offered. */
+const maxValidators = 20;
+
+// Only plain names reach the shell.
+const namesSchema = z.object({ id: validatorId, nodes: z.array(z.object({ name: validatorId })) });
+
+interface NameSource {
+  readonly ids: readonly string[];
+  readonly readConfig: (id: string) => Promise<unknown>;
+}
+
+const fromFile = async (): Promise<NameSource> => {
+  const file = 'validators.yaml';
+  const { validators } = z
+    .object({ validators: z.array(namesSchema) })
+    .parse(parseYaml(await readValidatorsText(file), file));
+  return {
+    ids: validators.map(({ id }) => id),
+    readConfig: async (id) => validators.find((validator) => validator.id === id),
+  };
+};
+
+const fromStack = async (options: GlobalOptions): Promise<NameSource> => {
+  const { connect } = await import('../context.ts');
+  const { records } = await connect(createOutput(options), options);
+  return {
+    ids: await records.readFleet(),
+    readConfig: async (id) => (await records.readConfig(validatorId.parse(id)))?.config,
+  };
+};
+
+/** Never fails and never waits long, because it runs when the user presses Tab. */
+export const listKnownNames = async (
+  kind: 'validator' | 'node',
+  typed: readonly string[],
+  options: GlobalOptions,
+): Promise<readonly string[]> => {
+  const read = async (): Promise<readonly string[]> => {
+    const { ids, readConfig: configOf } = await (isStackSpecified(options)
+      ? fromStack(options)
+      : fromFile());
+    if (kind === 'validator') return ids;
+    const typedIds = ids.filter((id) => typed.includes(id));
+    const configs = await Promise.all(
+      (typedIds.length > 0 ? typedIds : ids.slice(0, maxValidators)).map(configOf),
+    );
+    return configs.flatMap((config) => namesSchema.parse(config).nodes.map(({ name }) => name));
+  };
+  return (await Promise.race([read().catch(() => []), systemClock.sleep(timeoutMs)])) ?? [];
+};

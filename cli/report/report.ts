@@ -1,0 +1,242 @@
+import { z } from 'zod';
+import type { Listed } from '../../adapters/aws/workflow.ts';
+import { BatonError } from '../../core/errors.ts';
+import { isDrill } from '../../core/failover/execution-names.ts';
+import { daysSince } from '../../core/fleet/survey.ts';
+import { parseWith } from '../../core/parse.ts';
+import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
+import { dayMs, utcOf } from '../../core/safety/time.ts';
+import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
+import { loadConfig, parseValidator, type Context } from '../context.ts';
+import { overdueDays } from '../doctor/check-validator.ts';
+import type { CommandResult } from '../output.ts';
+import {
+  computeFigures,
+  sparkline,
+  computeTrend,
+  type Figures,
+  type FailoverRun,
+} from './figures.ts';
+import { computeTimings } from './timings.ts';
+
+export interface ReportOptions {
+  /** Both as typed. */
+  readonly days: string;
+  readonly objective: string;
+}
+
+const maxConcurrency = 4;
+/** Older executions beyond this limit are counted as unread. */
+const maxRuns = 300;
+/** How long Step Functions keeps finished executions. */
+const retentionDays = 90;
+const daysSchema = z.coerce.number().int().min(1).max(365);
+const objectiveSchema = z.coerce.number().min(1).max(86_400);
+
+const classifyRun = (name: string): FailoverRun['kind'] => {
+  if (isDrill(name)) return 'drill';
+  return /^[a-z0-9-]+\.t\d+\.by-hand-/.test(name) ? 'by-hand' : 'failover';
+};
+
+const readRun = async (context: Context, execution: Listed): Promise<FailoverRun> => {
+  const name = executionName.parse(execution.name);
+  const found = await context.workflow.find(name);
+  const { termTakenMs, signedMs, askedMs } = computeTimings(
+    found ? await context.workflow.history(name) : [],
+  );
+  const end = found?.error ?? found?.status ?? execution.status;
+  return {
+    execution: name,
+    kind: classifyRun(name),
+    startedMs: execution.startedMs,
+    end,
+    tookTerm: termTakenMs !== null,
+    toSignatureMs: signedMs,
+    askedMs,
+  };
+};
+
+interface ValidatorReport {
+  readonly validator: ValidatorId | null;
+  readonly now: Figures;
+  readonly before: Figures;
+  readonly trend: ReturnType<typeof computeTrend>;
+  /** Days since the last move, or null if it never moved. */
+  readonly movedDays: number | null;
+  readonly drillOverdue: boolean;
+  /** Moves in this period whose history Step Functions no longer has. */
+  readonly forgotten: number;
+}
+
+const formatSeconds = (ms: number | null): string =>
+  ms === null ? 'none' : `${(ms / 1_000).toFixed(1)} s`;
+
+const formatReport = (
+  summary: ValidatorReport,
+  runs: readonly FailoverRun[],
+  objectiveMs: number,
+): string[] => {
+  const { now, before, trend } = summary;
+  const ends = Object.entries(now.ends).map(([end, count]) => `${end} ${count}`);
+  const share = `${now.within} of ${now.recoveries} within ${formatSeconds(objectiveMs)} (${((now.share ?? 0) * 100).toFixed(0)} %)`;
+  const times = `median ${formatSeconds(now.medianMs)}, longest ${formatSeconds(now.longestMs)}`;
+  const recovered =
+    now.share === null ? 'no recovery' : `${now.recoveries} recoveries: ${times}, ${share}`;
+  const moved = summary.movedDays === null ? 'never moved' : `moved ${summary.movedDays} days ago`;
+  return [
+    `${summary.validator ?? 'fleet'}: ${now.runs} executions, ${now.drills} of them drills${ends.length === 0 ? '' : ` (${ends.join(', ')})`}`,
+    `  ${recovered}`,
+    ...(now.recoveries === 0 ? [] : [`  ${sparkline(runs)}`]),
+    `  the period before: ${before.recoveries} recoveries, median ${formatSeconds(before.medianMs)}${trend === null ? '' : `: now ${trend}`}`,
+    ...(summary.forgotten === 0
+      ? []
+      : [
+          `  ${summary.forgotten} moves have no details: Step Functions no longer has their history`,
+        ]),
+    ...(summary.drillOverdue
+      ? [
+          `  a drill is overdue: ${moved}   next: baton drill --real --validator ${String(summary.validator)}`,
+        ]
+      : []),
+  ];
+};
+
+interface Period {
+  readonly nowMs: number;
+  readonly lengthMs: number;
+  readonly objectiveMs: number;
+}
+
+const comparePeriods = (
+  runs: readonly FailoverRun[],
+  { nowMs, lengthMs, objectiveMs }: Period,
+): Pick<ValidatorReport, 'now' | 'before' | 'trend'> => {
+  const fromMs = nowMs - lengthMs;
+  const now = computeFigures(
+    runs.filter(({ startedMs }) => startedMs >= fromMs),
+    objectiveMs,
+  );
+  const before = computeFigures(
+    runs.filter(({ startedMs }) => startedMs < fromMs),
+    objectiveMs,
+  );
+  return { now, before, trend: computeTrend(now, before) };
+};
+
+const buildValidatorReport = async (
+  context: Context,
+  validator: ValidatorId,
+  runs: readonly FailoverRun[],
+  period: Period,
+): Promise<ValidatorReport> => {
+  const { config } = await loadConfig(context, validator);
+  const history = await context.records.readHistory(validator);
+  const { nowMs, lengthMs } = period;
+  const known = new Set<string>(runs.map(({ execution }) => execution));
+  const forgotten = history.filter(
+    ({ execution, atMs }) => atMs >= nowMs - lengthMs && !known.has(execution),
+  ).length;
+  const lastMs = Math.max(-Infinity, ...history.map(({ atMs }) => atMs));
+  const movedDays = lastMs === -Infinity ? null : daysSince(lastMs, context.clock.epochMs());
+  const due = config.policy.drill?.everyDays ?? overdueDays.drill;
+  return {
+    validator,
+    ...comparePeriods(runs, period),
+    movedDays,
+    drillOverdue: config.nodes.length > 1 && (movedDays ?? Infinity) >= due,
+    forgotten,
+  };
+};
+
+const listExecutions = async (
+  context: Context,
+  fleet: readonly ValidatorId[],
+  sinceMs: number,
+): Promise<Listed[]> => {
+  const all = await context.workflow.list({ sinceMs });
+  return all.filter(
+    ({ name }) =>
+      fleet.some((validator) => name.startsWith(`${validator}.t`)) &&
+      executionName.safeParse(name).success,
+  );
+};
+
+/**
+ * `baton report`: the time until a new holder signed, for each validator and for the fleet, in this
+ * period and the previous one. Changes nothing.
+ * @throws BatonError InputInvalid.
+ */
+export const report = async (
+  context: Context,
+  name: string | undefined,
+  options: ReportOptions,
+): Promise<CommandResult<'report'>> => {
+  const days = parseWith(daysSchema, options.days, {
+    what: '--days',
+    code: 'InputInvalid',
+    fix: 'Give a whole number from 1 to 365.',
+  });
+  const objectiveSeconds = parseWith(objectiveSchema, options.objective, {
+    what: '--objective',
+    code: 'InputInvalid',
+    fix: 'Give seconds from 1 to 86400.',
+  });
+  const fleet = name === undefined ? await context.records.readFleet() : [parseValidator(name)];
+  if (fleet.length === 0) {
+    throw new BatonError('ValidatorUnknown', 'no validator is configured', {
+      fix: 'baton apply validators.yaml',
+    });
+  }
+  const period = {
+    nowMs: context.clock.epochMs(),
+    lengthMs: days * dayMs,
+    objectiveMs: objectiveSeconds * 1_000,
+  };
+  const executions = await listExecutions(context, fleet, period.nowMs - 2 * period.lengthMs);
+  const runs = await mapConcurrently(executions.slice(0, maxRuns), maxConcurrency, (execution) =>
+    readRun(context, execution),
+  );
+  const validatorRuns = (validator: ValidatorId): FailoverRun[] =>
+    runs.filter(({ execution }) => execution.startsWith(`${validator}.t`));
+  const reports = await mapConcurrently(fleet, maxConcurrency, (validator) =>
+    buildValidatorReport(context, validator, validatorRuns(validator), period),
+  );
+  const forgotten = reports.reduce((sum, summary) => sum + summary.forgotten, 0);
+  const fleetReport: ValidatorReport = {
+    validator: null,
+    ...comparePeriods(runs, period),
+    movedDays: null,
+    drillOverdue: false,
+    forgotten,
+  };
+  const unread = executions.length - Math.min(executions.length, maxRuns);
+  const inPeriod = (list: readonly FailoverRun[]): FailoverRun[] =>
+    list.filter(({ startedMs }) => startedMs >= period.nowMs - period.lengthMs);
+  const knownSinceMs = period.nowMs - Math.min(2 * days, retentionDays) * dayMs;
+  return {
+    lines: [
+      `The last ${days} days, and the ${days} before.`,
+      `Step Functions keeps executions for ${retentionDays} days, so this report starts at ${utcOf(knownSinceMs)}.`,
+      ...reports.flatMap((summary) =>
+        formatReport(
+          summary,
+          inPeriod(validatorRuns(summary.validator as ValidatorId)),
+          period.objectiveMs,
+        ),
+      ),
+      ...(reports.length > 1 ? formatReport(fleetReport, inPeriod(runs), period.objectiveMs) : []),
+      ...(unread === 0
+        ? []
+        : [`${unread} older executions were not read: ask for fewer days, or for one validator.`]),
+    ],
+    json: {
+      days,
+      objectiveSeconds,
+      knownSinceMs,
+      unread,
+      validators: reports,
+      fleet: fleetReport,
+      runs,
+    },
+  };
+};

@@ -1,0 +1,64 @@
+import { readEpochSilence, type EpochSilence } from '../../../chains/ethereum/epoch-silence.ts';
+import { RoundCache } from '../../../chains/round-cache.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import type { SigningCheck } from '../../../core/watch/still-signing.ts';
+import type { Context } from '../../context.ts';
+
+/** Checks through every vantage that all keys of an Ethereum validator were silent for an epoch. */
+
+/** Time to read up to two epochs of blocks from one vantage. */
+const readMs = durationMs(300_000);
+const slotMs = durationMs(12_000);
+/** At the start of an epoch, the last duties of the previous one are due two slots later. */
+const maxAttempts = 4;
+const blocksPerProgressLine = 16;
+
+type SilenceContext = Pick<Context, 'clock' | 'output'>;
+type VantageResult = EpochSilence & { readonly vantage: string };
+
+const readVantages = (
+  { clock, output }: SilenceContext,
+  config: ValidatorConfig,
+  cache: RoundCache,
+): Promise<VantageResult[]> =>
+  Promise.all(
+    config.vantages.map(async ({ name: vantage, url }) => {
+      const answers = cache.forVantage({ kind: config.chain.kind, vantage, url });
+      const at = { url, answers, signal: clock.timeout(readMs) };
+      const result = await readEpochSilence(config, at, (read, blocks) => {
+        if (read % blocksPerProgressLine !== 0 && read !== blocks) return;
+        output.progress(`${config.id}: read ${read} of ${blocks} slots from ${vantage}.`);
+      });
+      return { ...result, vantage };
+    }),
+  );
+
+/** One signature outweighs any silence, and silence needs a majority of the vantages. */
+const combine = (results: readonly VantageResult[]): SigningCheck => {
+  const signing = results.find(({ state }) => state === 'signs');
+  if (signing) {
+    const sentence = `${signing.vantage}: ${signing.reason} Every key must miss an attestation first, which takes up to two epochs.`;
+    return { state: 'signs', sentence };
+  }
+  const sentence = results.map(({ vantage, reason }) => `${vantage}: ${reason}`).join(' ');
+  const isMajority = (...states: EpochSilence['state'][]): boolean =>
+    2 * results.filter(({ state }) => states.includes(state)).length > results.length;
+  if (isMajority('silent')) return { state: 'stopped', sentence };
+  return { state: isMajority('silent', 'pending') ? 'open' : 'unseen', sentence };
+};
+
+/** @param shared lets the validators of one command read each block once. */
+export const checkEpochSilence = async (
+  context: SilenceContext,
+  config: ValidatorConfig,
+  shared: RoundCache,
+): Promise<SigningCheck> => {
+  let signs = combine(await readVantages(context, config, shared));
+  for (let attempt = 1; attempt < maxAttempts && signs.state === 'open'; attempt += 1) {
+    context.output.progress(`${config.id}: waiting for the next slot. ${signs.sentence}`);
+    await context.clock.sleep(slotMs);
+    signs = combine(await readVantages(context, config, new RoundCache()));
+  }
+  return signs;
+};

@@ -1,0 +1,137 @@
+import { RoundCache } from '../../../chains/round-cache.ts';
+import { dutyPeriods } from '../../../chains/still-signing.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { durationMs, type DurationMs } from '../../../core/safety/time.ts';
+import { atStake, type Baselines, type SigningCheck } from '../../../core/watch/still-signing.ts';
+import { probeForSignatures } from '../../../functions/queries/still-signing.ts';
+import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
+import type { Context } from '../../context.ts';
+import { checkEpochSilence } from './epoch-silence.ts';
+
+/**
+ * Checks the chain for the validator's signatures before Baton trusts an operator's statement that
+ * a key is unused or a machine is lost.
+ */
+
+const maxConcurrency = 20;
+/** Enough for a few blocks. If they hold no signature, waiting longer adds nothing. */
+const blocksMs = durationMs(30_000);
+/** Probe a little longer than it takes for a stalled head to count as a halt. */
+const spareMs = 5_000;
+const maxProbeMs = 120_000;
+const requestMs = durationMs(10_000);
+
+const haltMs = ({ policy }: ValidatorConfig): DurationMs =>
+  durationMs(Math.min(policy.haltAfterMs + spareMs, maxProbeMs));
+
+type SilenceContext = Pick<Context, 'chains' | 'clock' | 'output'>;
+
+const probeSignatures = async (
+  context: SilenceContext,
+  config: ValidatorConfig,
+): Promise<SigningCheck> => {
+  const probe = (forMs: DurationMs, compared?: Baselines) =>
+    probeForSignatures(
+      context,
+      { config, compared, forMs },
+      context.clock.timeout(durationMs(2 * forMs)),
+    );
+  const first = await probe(durationMs(Math.min(blocksMs, haltMs(config))));
+  // A signature in the newest block may be the last one before the chain halted.
+  if (first.signs.state !== 'signs' || first.alive) return first.signs;
+  const { signs } = await probe(haltMs(config), first.compared);
+  // Only missed duties or a halt outweigh that signature. On Polkadot the next duty is far away.
+  return signs.state === 'unseen' ? first.signs : signs;
+};
+
+/** The probes watch a few seconds. A vote earlier in the duty period counts too. */
+const checkDutyPeriod = async (
+  { chains, clock }: SilenceContext,
+  config: ValidatorConfig,
+  probed: SigningCheck,
+): Promise<SigningCheck> => {
+  const period = dutyPeriods[config.chain.kind];
+  // On a halted chain the period would never pass.
+  if (period === undefined || probed.state === 'signs' || probed.state === 'still') return probed;
+  const head = await chains.getHead(config, clock.timeout(requestMs));
+  const signed =
+    head === null
+      ? null
+      : await chains.hasSignedAbove(config, Math.max(0, head - period), clock.timeout(requestMs));
+  if (signed === true) {
+    return { state: 'signs', sentence: `The chain shows a vote in its last ${period} slots.` };
+  }
+  if (signed === false || probed.state !== 'stopped') return probed;
+  return { state: 'unseen', sentence: `Too few vantages show its last ${period} slots.` };
+};
+
+/** For keys that Baton does not hold yet: each must be silent for a full duty period. */
+const checkKeys = async (
+  context: SilenceContext,
+  config: ValidatorConfig,
+  cache: RoundCache,
+): Promise<SigningCheck> =>
+  config.chain.kind === 'ethereum'
+    ? checkEpochSilence(context, config, cache)
+    : checkDutyPeriod(context, config, await probeSignatures(context, config));
+
+const warnIfUnconfirmed = ({ output }: SilenceContext, id: string, signs: SigningCheck): void => {
+  if (signs.state === 'signs' || signs.state === 'stopped') return;
+  output.progress(
+    `! ${id}: the chain cannot confirm that nobody signs with this key. ${signs.sentence} ${atStake}`,
+  );
+};
+
+/**
+ * @returns false, after a warning, if the chain cannot confirm the silence of every validator.
+ * @throws BatonError HolderSigns if something signs with a key that is about to be given to a node.
+ */
+export const requireSilence = async (
+  context: SilenceContext,
+  enrolling: readonly ValidatorConfig[],
+): Promise<boolean> => {
+  if (enrolling.length > 0) {
+    context.output.progress(
+      `Checking whether anybody signs for ${enrolling.map(({ id }) => id).join(', ')} now.`,
+    );
+  }
+  const cache = new RoundCache();
+  const results = await mapConcurrently(enrolling, maxConcurrency, async (config) => ({
+    id: config.id,
+    signs: await checkKeys(context, config, cache),
+  }));
+  for (const { id, signs } of results) warnIfUnconfirmed(context, id, signs);
+  const signing = results.filter(({ signs: { state } }) => state === 'signs');
+  const [first] = signing;
+  if (!first) return results.every(({ signs: { state } }) => state === 'stopped');
+  const names = signing.map(({ id }) => id).join(', ');
+  throw new BatonError(
+    'HolderSigns',
+    `somebody signs for ${names} now; nothing was written. ${first.signs.sentence} ${atStake}`,
+    {
+      fix: 'Stop the old signer and take its key away, then run the same command again.',
+    },
+  );
+};
+
+/**
+ * @throws BatonError HolderSigns, because a node that signs is not lost. Use a switchover for it.
+ */
+export const requireLost = async (
+  context: SilenceContext,
+  config: ValidatorConfig,
+  nodes: { readonly holder: string; readonly to: string },
+): Promise<void> => {
+  const signs = await probeSignatures(context, config);
+  warnIfUnconfirmed(context, config.id, signs);
+  const { state, sentence } = signs;
+  if (state !== 'signs') return;
+  throw new BatonError(
+    'HolderSigns',
+    `${config.id} signs now, so ${nodes.holder} is not lost; nothing was started. ${sentence} ${atStake}`,
+    {
+      fix: `Move it while it works: baton switchover ${config.id} --to ${nodes.to}. Or stop ${nodes.holder} first, and type this again.`,
+    },
+  );
+};

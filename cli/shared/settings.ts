@@ -1,0 +1,202 @@
+import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
+import { parseEnv } from 'node:util';
+import { defaultProvider } from '@aws-sdk/credential-provider-node';
+import { limits } from '../../adapters/aws/clients.ts';
+import type { AwsCredentials } from '../../adapters/aws/reach.ts';
+import { BatonError } from '../../core/errors.ts';
+import { readTextFile } from '../../adapters/os/text-file.ts';
+import type { GlobalOptions } from './global-options.ts';
+import { promptAtTerminal } from './terminal.ts';
+
+/**
+ * Determines which stack a command uses, and stores the result in the environment, where the SDK
+ * reads its own settings too.
+ */
+
+const defaultStack = 'baton';
+const requiredVariables = ['BATON_KMS_KEY', 'BATON_STATE_MACHINE'] as const;
+const isSetting = (name: string): boolean => /^(BATON|AWS)_/.test(name);
+
+const loadVariables = ({ settings, profile, region }: GlobalOptions): void => {
+  const { env } = process;
+  if (settings !== undefined) {
+    const text = readTextFile(settings, {
+      field: '--settings',
+      maxBytes: 1_000_000,
+      fix: 'Give a file of NAME=value lines.',
+    });
+    for (const [name, value] of Object.entries(parseEnv(text)))
+      if (isSetting(name)) env[name] = value;
+  }
+  // A shell keeps the line ends of a file from Windows, and `docker --env-file` keeps quotes.
+  for (const name of Object.keys(env).filter(isSetting)) {
+    env[name] = env[name]?.trim().replace(/^(["'])(.*)\1$/, '$2');
+    if (env[name] === '') delete env[name];
+  }
+  if (profile !== undefined) {
+    env['AWS_PROFILE'] = profile;
+    for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN']) {
+      delete env[name];
+    }
+  }
+  if (region !== undefined) env['AWS_REGION'] = region;
+};
+
+const newClient = (): CloudFormationClient => new CloudFormationClient(limits(5_000));
+
+/**
+ * The SDK's own Region comes first. Unlike the AWS CLI, the SDK does not read AWS_DEFAULT_REGION.
+ */
+const findRegion = async (): Promise<string | undefined> => {
+  try {
+    return await newClient().config.region();
+  } catch {
+    return process.env['AWS_DEFAULT_REGION'] ?? process.env['BATON_STATE_MACHINE']?.split(':')[3];
+  }
+};
+
+/** If the profile requires MFA, the operator is prompted for the code. */
+export const profileCredentials = (profile: string): (() => Promise<AwsCredentials>) =>
+  defaultProvider({
+    profile,
+    mfaCodeProvider: async (serial) => (await promptAtTerminal(`Code of ${serial}:`)) ?? '',
+  });
+
+/** An MFA code works only once, so all clients share the session that it opens. */
+const loadCredentials = async (): Promise<void> => {
+  const { env } = process;
+  try {
+    await newClient().config.credentials();
+  } catch (error) {
+    if (!(error as Error).message.includes('multi-factor') || !process.stdin.isTTY) throw error;
+    const session = await profileCredentials(env['AWS_PROFILE'] ?? 'default')();
+    delete env['AWS_PROFILE'];
+    env['AWS_ACCESS_KEY_ID'] = session.accessKeyId;
+    env['AWS_SECRET_ACCESS_KEY'] = session.secretAccessKey;
+    env['AWS_SESSION_TOKEN'] = session.sessionToken;
+  }
+};
+
+const findCredentialsProblem = async (): Promise<string | null> => {
+  try {
+    await loadCredentials();
+    return null;
+  } catch (error) {
+    const { AWS_PROFILE: profile } = process.env;
+    if (/multi-?factor/i.test((error as Error).message)) {
+      return `profile ${profile ?? 'default'} needs a new MFA code, typed at a terminal`;
+    }
+    const state = /expired/i.test((error as Error).message) ? 'have expired' : 'are missing';
+    return `AWS credentials${profile === undefined ? '' : ` of profile ${profile}`} ${state}`;
+  }
+};
+
+const describeStackError = (stack: string, cause: unknown): BatonError => {
+  const { name } = cause as Error;
+  const where = `${stack} in ${process.env['AWS_REGION']}`;
+  const invalid = (message: string, fix: string): BatonError =>
+    new BatonError('InputInvalid', message, { cause, field: '--stack', fix });
+  if (name === 'ValidationError') {
+    return invalid(
+      `there is no stack ${where}`,
+      'Name yours with --stack and --region, deploy one (baton eject), or try without AWS: baton local',
+    );
+  }
+  if (name === 'AccessDenied') {
+    return invalid(
+      `you may not read the outputs of stack ${where} (cloudformation:DescribeStacks)`,
+      'Use one of the stack’s roles for people, or export the variables of its output NextCommand.',
+    );
+  }
+  if (/Token|Signature|UnrecognizedClient/.test(name)) {
+    return invalid(`AWS refuses your credentials (${name})`, 'aws sso login');
+  }
+  const fallbackFix =
+    'Run it again, or export the variables of the stack’s output NextCommand: they need no CloudFormation.';
+  const isLocal = process.env['BATON_LOCAL'] !== undefined;
+  return new BatonError('LeaseUnreachable', `CloudFormation did not answer for stack ${where}`, {
+    cause,
+    fix: isLocal
+      ? 'This terminal points at a local cloud. See whether it still runs: baton local status'
+      : fallbackFix,
+  });
+};
+
+export const readStackVariables = async (
+  stack: string,
+): Promise<Record<string, string | undefined>> => {
+  const { Stacks: [described] = [] } = await newClient()
+    .send(new DescribeStacksCommand({ StackName: stack }))
+    .catch((cause: unknown) => {
+      throw describeStackError(stack, cause);
+    });
+  const output = (key: string): string => {
+    const value = described?.Outputs?.find(({ OutputKey }) => OutputKey === key)?.OutputValue;
+    if (value !== undefined) return value;
+    throw new BatonError(
+      'InputInvalid',
+      `stack ${stack} (${described?.StackStatus}) has no output ${key}`,
+      {
+        field: '--stack',
+        fix: 'Name Baton’s home stack with --stack, or wait until its deployment has ended.',
+      },
+    );
+  };
+  return {
+    BATON_TABLE: output('LeaseTableArn').split('/').at(-1),
+    BATON_KMS_KEY: output('CustodyKeyArn'),
+    BATON_STATE_MACHINE: output('StateMachineArn'),
+    BATON_TOPIC: output('TopicArn'),
+    BATON_APPROVALS_URL: output('ApprovalsUrl'),
+  };
+};
+
+/**
+ * `--stack` comes first, then the variables, then BATON_STACK, then the stack `baton`. Two sources
+ * are never mixed.
+ * @throws BatonError InputInvalid, which names everything that is missing.
+ */
+export const loadSettings = async (options: GlobalOptions): Promise<void> => {
+  const { env } = process;
+  loadVariables(options);
+  const region = await findRegion();
+  if (region) env['AWS_REGION'] = region;
+  const usesVariables =
+    options.stack === undefined &&
+    ['BATON_TABLE', ...requiredVariables].some((name) => env[name] !== undefined);
+
+  const missing: { field: string; cause: string; fix: string }[] = [];
+  for (const field of usesVariables
+    ? requiredVariables.filter((name) => env[name] === undefined)
+    : []) {
+    missing.push({
+      field,
+      cause: `${field} is not set`,
+      fix: 'add --stack NAME, which finds all variables',
+    });
+  }
+  const credentialsProblem = await findCredentialsProblem();
+  if (credentialsProblem !== null) {
+    missing.push({
+      field: '--profile',
+      cause: credentialsProblem,
+      fix: 'aws sso login (or add --profile NAME)',
+    });
+  }
+  if (!region) {
+    missing.push({ field: '--region', cause: 'no AWS Region is set', fix: 'add --region NAME' });
+  }
+  if (missing.length > 0) {
+    const fixes = [...new Set(missing.map(({ fix }) => fix))];
+    throw new BatonError('InputInvalid', missing.map(({ cause }) => cause).join('; '), {
+      field: missing[0]?.field,
+      fix: `${fixes.join('; ')}. To try Baton without AWS: baton local`,
+    });
+  }
+  if (!usesVariables) {
+    Object.assign(
+      env,
+      await readStackVariables(options.stack ?? env['BATON_STACK'] ?? defaultStack),
+    );
+  }
+};

@@ -1,0 +1,38 @@
+import { describe, expect, test } from 'vitest';
+import { parseYaml } from './yaml.ts';
+
+const refused = (reason: string) =>
+  expect.objectContaining({
+    code: 'ConfigInvalid',
+    message: expect.stringContaining(reason) as string,
+  }) as Error;
+
+describe('the text of validators.yaml', () => {
+  test('complex keys are refused immediately, because nested ones take the library minutes', () => {
+    expect(() => parseYaml('{'.repeat(300) + '}'.repeat(300), 'f')).toThrow(
+      refused('a key is not plain text'),
+    );
+    expect(() => parseYaml('? [a]\n: b', 'f')).toThrow(refused('a key is not plain text'));
+  });
+  test('a map with very many keys is refused, because each is compared with all before it', () => {
+    const keys = Array.from({ length: 4_000 }, (_, index) => `k${index}: 1`).join('\n');
+    expect(() => parseYaml(keys, 'f')).toThrow(refused('a map has too many keys'));
+  });
+  test('a duplicate key and a second document are refused', () => {
+    expect(() => parseYaml('a: 1\na: 2', 'f')).toThrow(refused('unique'));
+    expect(() => parseYaml('a: 1\n---\na: 2', 'f')).toThrow(refused('multiple documents'));
+  });
+  test('aliases are read, but alias bombs are refused', () => {
+    expect(parseYaml('a: &x [1]\nb: *x', 'f')).toEqual({ a: [1], b: [1] });
+    const bomb = Array.from(
+      { length: 20 },
+      (_, index) => `l${index + 1}: &l${index + 1} [*l${index}, *l${index}]`,
+    ).join('\n');
+    expect(() => parseYaml(`l0: &l0 [x]\n${bomb}`, 'f')).toThrow(refused('alias'));
+  });
+  test('the error message is short', () => {
+    expect(() => parseYaml(`a: ${'!'.repeat(10_000)}`, 'f')).toThrow(
+      expect.objectContaining({ message: expect.stringMatching(/^.{1,400}$/) as string }) as Error,
+    );
+  });
+});

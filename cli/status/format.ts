@@ -1,0 +1,107 @@
+import { join } from 'node:path';
+import type { PlannedMove } from '../../core/failover/planned-move.ts';
+import {
+  type Card,
+  buildCards,
+  fleetHeadline,
+  needsAttention,
+  worstFirst,
+} from '../../core/view/fleet.ts';
+import { runbookByConcern } from '../../core/view/remarks.ts';
+import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import type { ValidatorStatus } from '../../core/view/status.ts';
+import { listOf } from '../../core/view/words.ts';
+import { root } from '../../adapters/os/installation.ts';
+import { formatPlannedMove } from '../failover/planned-move.ts';
+
+/** Formats the status of validators for a terminal. */
+
+export interface StatusEntry {
+  readonly snapshot: ValidatorSnapshot;
+  readonly view: ValidatorStatus;
+  readonly planned: PlannedMove | undefined;
+  /** The result of the last fence test, or null if it cannot be read. */
+  readonly fences: { readonly ok: boolean; readonly sentence: string } | null;
+}
+
+const checkSymbols = { signing: '+', failing: 'x', halted: '=', unobservable: '?' } as const;
+/** Up to this fleet size, every validator is shown in full. */
+const maxDetailed = 5;
+const maxCards = 20;
+
+const formatSummary = ({
+  headline,
+  outage,
+  checks,
+  remarks,
+  waits,
+  level,
+}: ValidatorStatus): string[] => [
+  headline,
+  ...(outage === null ? [] : [`  ${outage}`]),
+  ...(checks.length === 0
+    ? []
+    : [
+        `  last checks: ${checks.map((check) => checkSymbols[check]).join('')}   (+ signed, x missed)`,
+      ]),
+  ...remarks.flatMap(({ text, command, concern }, index) => [
+    `  ${text}`,
+    ...(command === null
+      ? []
+      : [`    next: ${command}${command === waits?.command ? `   (or: ${waits.deny})` : ''}`]),
+    ...(index === 0 && level !== 'note'
+      ? [`    runbook: ${join(root, 'docs', 'runbooks', `${runbookByConcern[concern]}.md`)}`]
+      : []),
+  ]),
+];
+
+const formatDetails = ({ snapshot: seen, view, planned, fences }: StatusEntry): string[] => [
+  ...formatSummary(view),
+  ...(seen.config ? formatPlannedMove(seen.config, planned) : []),
+  ...view.nodes.map(({ name, id, text }) => `  ${name} (${id}): ${text}`),
+  ...(view.execution === null ? [] : [`  execution: ${view.execution}`]),
+  `  ${fences?.sentence ?? 'What the last test of its fences found cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`,
+];
+
+const formatCard = ({ title, members }: Card): string[] => {
+  const first = formatSummary(members[0]);
+  if (title === null) return ['', ...first];
+  return [
+    '',
+    `${title}: ${listOf(members.map(({ validator }) => validator))}. The first:`,
+    ...first,
+  ];
+};
+
+/**
+ * Worst first. A large fleet shows only the validators that need attention, unless `all` is set.
+ */
+export const formatStatus = (entries: readonly StatusEntry[], all: boolean): string[] => {
+  if (entries.length === 1) return entries.flatMap(formatDetails);
+  const views = entries.map(({ view }) => view);
+  const headline = fleetHeadline(views);
+  if (entries.length === 0) return [headline, '  next: baton apply validators.yaml'];
+  if (all || entries.length <= maxDetailed) {
+    const sorted = entries.toSorted((a, b) => worstFirst(a.view, b.view));
+    return [headline, ...sorted.flatMap((entry) => ['', ...formatDetails(entry)])];
+  }
+
+  const cards = buildCards(views);
+  const selectViews = (predicate: (entry: StatusEntry) => unknown): ValidatorStatus[] =>
+    entries.filter(predicate).map(({ view }) => view);
+  const groups = {
+    'Also in need of attention': cards.slice(maxCards).flatMap(({ members }) => members),
+    Paused: selectViews(({ view }) => view.paused && !needsAttention(view)),
+    'With a planned move': selectViews(({ planned }) => planned),
+    'Without a passed fence test': selectViews(({ fences }) => !fences?.ok),
+  };
+  return [
+    headline,
+    ...cards.slice(0, maxCards).flatMap(formatCard),
+    '',
+    ...Object.entries(groups).flatMap(([title, group]) =>
+      group.length === 0 ? [] : [`${title}: ${listOf(group.map(({ validator }) => validator))}.`],
+    ),
+    'One of them: baton status VALIDATOR. All of them: baton status --all',
+  ];
+};

@@ -1,0 +1,163 @@
+import { setMaxListeners } from 'node:events';
+import { Approvals } from '../../adapters/aws/approvals.ts';
+import { BatchReads } from '../../adapters/aws/batch.ts';
+import { FenceTests } from '../../adapters/aws/fence-tests.ts';
+import { LeaseStore } from '../../adapters/aws/lease.ts';
+import { Records } from '../../adapters/aws/records.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { getUpcomingMove } from '../../core/failover/planned-move.ts';
+import { describeFences } from '../../core/fleet/fence-test.ts';
+import { durationMs } from '../../core/safety/time.ts';
+import { runbookByConcern } from '../../core/view/remarks.ts';
+import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
+import { downSince, countMissed } from '../../core/view/standing.ts';
+import { buildValidatorStatus } from '../../core/view/status.ts';
+import { readSnapshots } from '../../functions/queries/snapshot.ts';
+import { loadConfig, type Context, parseValidator } from '../context.ts';
+import { toExitCode } from '../exit-codes.ts';
+import type { JsonOutput } from '../json/index.ts';
+import type { CommandResult } from '../output.ts';
+import { formatFrozen } from '../breaker/breaker.ts';
+import { describeHeldBack } from '../breaker/hourly-limit.ts';
+import { type StatusEntry, formatStatus } from './format.ts';
+
+type ValidatorJson = Extract<JsonOutput<'status'>, { validators: unknown }>['validators'][number];
+
+const readMs = durationMs(60_000);
+const maxConcurrency = 500;
+/** The maximum that the template allows. Health is known while any shard runs. */
+const watchShards = 10;
+
+const withBatchedReads = (context: Context): Context => {
+  const table = { ...context.table, batch: new BatchReads(context.table) };
+  return {
+    ...context,
+    records: new Records(table),
+    lease: new LeaseStore(table),
+    approvals: new Approvals(table),
+    fenceTests: new FenceTests(table),
+  };
+};
+
+const readEntry = async (
+  { records, fenceTests, clock }: Context,
+  snapshot: ValidatorSnapshot,
+): Promise<StatusEntry> => {
+  const { validator, config } = snapshot;
+  const [planned, fences] = await Promise.all([
+    records.readPlanned(validator),
+    fenceTests.read(validator).then(
+      (record) => (config ? describeFences({ config, record }, clock.epochMs()) : null),
+      () => null,
+    ),
+  ]);
+  return {
+    snapshot,
+    view: buildValidatorStatus(snapshot),
+    planned: getUpcomingMove(planned, clock.epochMs()),
+    fences,
+  };
+};
+
+const toJson = (
+  { snapshot, view, planned, fences }: StatusEntry,
+  config: ValidatorConfig,
+): ValidatorJson => {
+  const { validator, lease, open } = snapshot;
+  const { health, level, signer, execution } = view;
+  return {
+    validator,
+    health,
+    level,
+    signer,
+    execution,
+    downSinceMs: view.outage === null ? null : downSince(snapshot.outage),
+    missed: view.outage === null ? null : countMissed(snapshot.outage),
+    remarks: view.remarks.map(({ concern, ...rest }) => ({
+      ...rest,
+      runbook: runbookByConcern[concern],
+    })),
+    lease: lease
+      ? {
+          term: lease.term,
+          phase: lease.phase,
+          holder: lease.holder,
+          candidate: lease.candidate,
+          claim: lease.claim,
+          evidence: lease.evidence?.kind ?? null,
+        }
+      : null,
+    paused: snapshot.pause ?? null,
+    planned: planned ?? null,
+    mode: config.policy.mode,
+    fences,
+    nodes: view.nodes.map(({ name, id, quarantined, guard }) => ({
+      name,
+      id,
+      quarantined,
+      guard,
+      report: snapshot.reports[id] ?? null,
+    })),
+    waiting:
+      view.waits && open
+        ? {
+            purpose: open.purpose,
+            plan: open.planHash,
+            sentence: open.sentence,
+            expiresAtMs: open.expiresAtMs,
+          }
+        : null,
+  };
+};
+
+/** `baton status`: what is broken, who may sign, and what to do next. */
+export const status = async (
+  baseContext: Context,
+  name: string | undefined,
+  all = false,
+): Promise<CommandResult<'status' | 'error'>> => {
+  const validators =
+    name === undefined
+      ? await baseContext.records.readFleet()
+      : [(await loadConfig(baseContext, parseValidator(name))).config.id];
+  const context = name === undefined ? withBatchedReads(baseContext) : baseContext;
+  const signal = context.clock.timeout(readMs);
+  setMaxListeners(0, signal);
+  const {
+    frozen,
+    table,
+    all: snapshots,
+  } = await readSnapshots(
+    { ...context, watchShards },
+    { validators, concurrency: maxConcurrency },
+    signal,
+  );
+  // The fleet lists this validator, but its configuration is missing.
+  const unconfigured = snapshots.find(({ config, trouble }) => !config && !trouble.error);
+  if (unconfigured) await loadConfig(context, unconfigured.validator);
+  const [entries, held] = await Promise.all([
+    Promise.all(snapshots.map((snapshot) => readEntry(context, snapshot))),
+    name === undefined
+      ? describeHeldBack(
+          context,
+          snapshots.flatMap(({ config }) => config ?? []),
+        )
+      : [],
+  ]);
+  const restored = table.next === undefined ? [] : [table.sentence, `  next: ${table.next}`];
+  const lines = [...restored, ...formatFrozen(frozen), ...held, ...formatStatus(entries, all)];
+
+  // The text shows everything that could be read. JSON gets only the error, never a partial result.
+  const [error] = snapshots.flatMap(({ trouble }) => trouble.error ?? []);
+  if (!error) {
+    const configured = entries.flatMap((entry) =>
+      entry.snapshot.config ? [toJson(entry, entry.snapshot.config)] : [],
+    );
+    return { lines, json: { frozen: frozen?.sentence ?? null, validators: configured } };
+  }
+  return {
+    lines: [...lines, `${error.code}: ${error.message}`, `  next: ${error.fix}`],
+    json: { error: error.toJSON() },
+    exitCode: toExitCode(error.code),
+  };
+};

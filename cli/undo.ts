@@ -1,0 +1,132 @@
+import { isExported, type Retirement } from '../adapters/aws/past-configs.ts';
+import { registry } from '../chains/registry.ts';
+import { checkValidator } from '../core/config/check.ts';
+import { BatonError } from '../core/errors.ts';
+import { endClaim } from '../core/safety/lease.ts';
+import {
+  checkAdmission,
+  checkExistingKeys,
+  requireSilentKeys,
+  withClaims,
+  type Admission,
+} from './admission/admit.ts';
+import { raiseStartingWatermark } from './shared/admission/watermark.ts';
+import { isSigningHere } from './shared/admission/own-signer.ts';
+import { loadConfig, type Context, parseValidator, requireYes } from './context.ts';
+import type { CommandResult } from './output.ts';
+import { formatChange, diffValidator } from './plan/changes.ts';
+import { checkImportedState } from './plan/watermarks.ts';
+import { readStartingWatermark, writeChange } from './apply/write.ts';
+
+/** A watermark never falls, and `undo` has no option to accept one that is far ahead. */
+const requireNearState = async (
+  context: Context,
+  admission: Admission | undefined,
+): Promise<void> => {
+  const far = admission && (await checkImportedState(context, admission.config, admission.staged));
+  if (far) throw new BatonError('InputInvalid', far.sentence, { fix: far.fix });
+};
+
+const restoreRetired = async (
+  context: Context,
+  retired: Retirement,
+  yes: boolean,
+): Promise<CommandResult<'undo'>> => {
+  const { config, carriedTo } = retired;
+  const { id } = config;
+  if (carriedTo !== undefined) {
+    const owner = isExported(retired) ? 'another stack' : carriedTo;
+    throw new BatonError('ValidatorRetired', `the key of ${id} went to ${owner}`, {
+      fix: 'Run it there. To come back, see docs/retire.md.',
+    });
+  }
+  const lease = await context.lease.read(id);
+  const commit = async (): Promise<void> => {
+    // Write the fleet list first, so that running the command again completes a failed second
+    // write.
+    await context.records.writeFleet([id]);
+    if (await context.records.past.bringBack(retired)) return;
+    if (await context.records.past.retirement(id)) await context.records.dropFromFleet(id);
+    throw new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
+      fix: `baton status ${id}`,
+    });
+  };
+  // Without a lease nothing is revived: a retired arbiter is closed permanently.
+  const admission =
+    lease &&
+    (await checkExistingKeys(context, {
+      config,
+      purpose: 'restore',
+      maySignHere: await isSigningHere(context, config),
+    }));
+  await requireNearState(context, admission);
+  await requireYes(
+    context,
+    yes,
+    `Baton may release the key of ${id} again. Is it true that no signer outside this stack has used it since?`,
+  );
+  if (admission) {
+    const isSilent = await requireSilentKeys(context, [admission]);
+    await withClaims(context, admission, {
+      prepare: (signedBefore) =>
+        raiseStartingWatermark(context, admission, { signedBefore, isSilent }),
+      commit,
+    });
+  } else {
+    await commit();
+  }
+  const next =
+    lease?.claim === endClaim
+      ? `  Its lease was ended, so nobody signs until a new term begins: baton failover ${id}`
+      : `  next: baton doctor ${id}`;
+  return { lines: [`${id} is watched again.`, next], json: { validator: id, undone: 'retire' } };
+};
+
+/**
+ * `baton undo`: restores the previous configuration, with the checks of `apply`. A second undo
+ * restores the change.
+ */
+export const undo = async (
+  context: Context,
+  name: string,
+  { yes = false }: { readonly yes?: boolean },
+): Promise<CommandResult<'undo'>> => {
+  const validator = parseValidator(name);
+  const { past } = context.records;
+  const retired = await past.retirement(validator);
+  if (retired) return restoreRetired(context, retired, yes);
+  const { hash } = await loadConfig(context, validator);
+  const before = await past.before(validator, hash);
+  if (!before) {
+    throw new BatonError('NothingToUndo', `no earlier configuration of ${validator} is kept`, {
+      fix: 'Edit the file, then: baton apply validators.yaml',
+    });
+  }
+  const { change } = await diffValidator(context, checkValidator(before, registry));
+  const admissions = await checkAdmission(context, [
+    { config: change.config, purpose: 'change', stored: change.before },
+  ]);
+  const [admission] = admissions;
+  await requireNearState(context, admission);
+  for (const line of formatChange({ ...change, staged: admission?.staged }))
+    context.output.progress(line);
+  await requireYes(context, yes, 'Write this?');
+  if (!(await requireSilentKeys(context, admissions))) {
+    throw new BatonError(
+      'InputInvalid',
+      `giving ${validator} its earlier key needs your statement that no other copy of it can sign`,
+      { fix: 'Change the file back, then: baton apply validators.yaml --attest STATEMENT' },
+    );
+  }
+  const floor = admission?.mustBeSilent
+    ? (await readStartingWatermark(context, admission)).floor
+    : undefined;
+  await writeChange(context, { ...change, storedHash: hash }, admission, { floor, isSilent: true });
+  return {
+    lines: [
+      `${validator} has its earlier configuration again.`,
+      '  Change validators.yaml back too, or the next apply repeats the change.',
+    ],
+    json: { validator, undone: 'apply' },
+  };
+};

@@ -1,0 +1,189 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { keyOf, putItem } from '../../../adapters/aws/items.ts';
+import { removeFromConfig } from '../../../cli/node/remove.ts';
+import { chooseNodes, dropEntry, type NodeEntry, writeField } from '../../../cli/node/entries.ts';
+import { findHealthProblem } from '../../../cli/upgrade/actions.ts';
+import { silent } from '../../../cli/drill/enrol.ts';
+import {
+  alive,
+  baton,
+  client,
+  contextFor,
+  enrolled,
+  executions,
+  file,
+  hub,
+  records,
+  text,
+  told,
+  useCli,
+} from '../../support/cli-bench.ts';
+import { amber, birch, fencing, yaml } from '../../support/core.ts';
+
+useCli();
+
+const context = () => contextFor(silent(() => undefined));
+const stored = async () => (await records().readConfig(hub))?.config;
+const refusal = async (...args: string[]) => [
+  await baton(...args),
+  (told['error'] as { code: string } | undefined)?.code,
+];
+const withGroup = (members: string[], approvers = ['group/on-call', 'user/kim']) =>
+  file(
+    'groups.yaml',
+    stringify({
+      ...(yaml((one) => (one['policy'] = { approvers })) as object),
+      groups: { 'on-call': members },
+    }),
+  );
+const moving = () => putItem({ client, table: 'baton' }, keyOf.lease(hub), fencing(), null);
+const findEntry = async (path: string, name: string) =>
+  (await chooseNodes([name], { file: path, validator: 'hub-1' }))[0] as NodeEntry;
+
+test('a group is changed in one place; undo reverts that, and a second undo restores it', async () => {
+  await enrolled();
+  expect(await refusal('undo', 'hub-1', '--yes')).toEqual([4, 'NothingToUndo']);
+  await baton('apply', withGroup(['user/alex', 'user/kim']), '--yes');
+  await baton('apply', withGroup(['permission-set/ops']), '--yes');
+  expect(await refusal('undo', 'hub-1')).toEqual([4, 'ApprovalInvalid']);
+  expect(text).toContain('user/alex may approve');
+  await baton('undo', 'hub-1', '--yes');
+  expect((await stored())?.policy.approvers).toEqual(['user/alex', 'user/kim']);
+  await baton('undo', 'hub-1', '--yes');
+  expect((await stored())?.policy.approvers).toEqual(['permission-set/ops', 'user/kim']);
+});
+
+test.each([
+  [['user/a'], ['group/constructor']],
+  [['group/on-call'], undefined],
+  [['user/a\u200B'], undefined],
+  [[], undefined],
+  [Array.from({ length: 50 }, (_, index) => `user/u${index}`), undefined],
+])('wrong group %# is refused', async (members, approvers) => {
+  expect(await refusal('plan', withGroup(members, approvers))).toEqual([2, 'ConfigInvalid']);
+});
+
+test('undo never drops the holder', async () => {
+  await enrolled((one) => (one['nodes'] as unknown[]).pop());
+  await baton('apply', file('two.yaml', stringify(yaml())), '--yes');
+  await putItem(
+    { client, table: 'baton' },
+    keyOf.lease(hub),
+    fencing({ holder: birch, candidate: amber }),
+    null,
+  );
+  expect(await refusal('undo', 'hub-1', '--yes')).toEqual([2, 'HolderUnknown']);
+});
+
+test('a retired validator keeps its lease and key, cannot move, and returns only through undo', async () => {
+  const path = await enrolled();
+  const kept = () => Promise.all([context().lease.read(hub), records().readVault(hub)]);
+  const before = await kept();
+  expect(await refusal('retire', 'hub-1')).toEqual([4, 'ApprovalInvalid']);
+  expect([
+    await baton('retire', 'hub-1', '--yes'),
+    await baton('retire', 'hub-1', '--yes'),
+    await records().readFleet(),
+  ]).toEqual([0, 0, []]);
+  expect(await refusal('failover', 'hub-1')).toEqual([2, 'ValidatorUnknown']);
+  expect(await refusal('apply', path, '--yes')).toEqual([4, 'ValidatorRetired']);
+  expect(await baton('export-state', 'hub-1', '--format', 'tmkms')).toBe(0);
+  expect(await baton('undo', 'hub-1', '--yes')).toBe(0);
+  expect([
+    await records().readFleet(),
+    await kept(),
+    await baton('plan', path, '--detailed-exitcode'),
+  ]).toEqual([[hub], before, 0]);
+});
+
+test('nothing is removed during a failover, even one that begins in the meantime', async () => {
+  const path = await enrolled();
+  await moving();
+  executions.set(fencing().claim, { found: { status: 'RUNNING' }, events: [] });
+  expect(await refusal('retire', 'hub-1', '--yes')).toEqual([4, 'StillInUse']);
+  expect(await refusal('node', 'remove', 'birch', '--file', path, '--yes')).toEqual([
+    4,
+    'StillInUse',
+  ]);
+  await expect(removeFromConfig(context(), await findEntry(path, 'birch'))).rejects.toThrow(
+    'about to take over',
+  );
+  expect((await stored())?.nodes).toHaveLength(2);
+});
+
+test('an active-active member cannot be removed, and the arbiter must be closed first', async () => {
+  const path = await enrolled((one) => (one['custody'] = 'gate'));
+  await baton('gate', 'add', 'hub-1', 'amber');
+  alive([amber, birch]);
+  expect(await findHealthProblem(context(), hub)).toBe('fewer than two members sign');
+  expect(await refusal('node', 'remove', 'amber', '--file', path, '--yes')).toEqual([
+    4,
+    'StillInUse',
+  ]);
+  expect(await refusal('retire', 'hub-1', '--yes')).toEqual([4, 'StillInUse']);
+  await baton('gate', 'close', 'hub-1', '--yes');
+  expect(await baton('retire', 'hub-1', '--yes')).toBe(0);
+});
+
+test('an upgrade waits for an unhealthy validator', async () => {
+  await enrolled();
+  const why = () => findHealthProblem(context(), hub);
+  alive([amber, birch]);
+  expect(await why()).toBeNull();
+  await records().writeWatch(hub, 'home', {
+    samples: [],
+    state: 'failing',
+    episode: 'e',
+    paged: false,
+  });
+  expect(await why()).toBe('the vantages show it as failing');
+  alive([amber]);
+  expect(await why()).toBe('birch is not ready: its guard is silent');
+  await moving();
+  expect(await why()).toBe('its lease is FENCING');
+  await baton('pause', 'hub-1', '--reason', 'Work.');
+  expect(await why()).toBe('it is paused');
+});
+
+test.each([
+  'upgrade --client-path /bin/gaiad',
+  'upgrade hub-1 --client-package gaiad=1',
+  'upgrade hub-1 --client-path /bin/gaiad --client-package gaiad',
+  'upgrade hub-1 --client-path /bin/x\nstop=yes',
+  'upgrade hub-1 --client-path /bin/gaiad --client-binary nowhere',
+  'upgrade --wait ever',
+  'upgrade --from nowhere',
+  'node add',
+  'node add amber --all',
+])('baton %j is bad input', async (line) => {
+  await enrolled();
+  expect(await refusal(...line.split(' '))).toEqual([2, 'InputInvalid']);
+});
+
+test('nodes that two validators share through an anchor are written once, and never dropped for both', async () => {
+  const [one] = (yaml() as { validators: [{ chain: object }] }).validators;
+  const nodes = [{ name: 'amber', account: 'ACCOUNT' }, { name: 'birch' }];
+  const validators = [
+    { ...one, nodes, id: 'hub-0', chain: { ...one.chain, chainId: 'other' } },
+    { ...one, nodes },
+  ];
+  const path = file(
+    'shared.yaml',
+    stringify({ version: 1, validators }).replace('ACCOUNT', '012345678901 # ours'),
+  );
+  await expect(chooseNodes(['birch'], { file: path })).rejects.toThrow(
+    'hub-0/birch or hub-1/birch',
+  );
+  await writeField(path, await findEntry(path, 'birch'), 'id', birch);
+  expect(await dropEntry(path, await findEntry(path, 'birch'), 'amber')).toBe(false);
+  const [first, second] = [{ node: { account: '012345678901' } }, { node: { id: birch } }];
+  expect(await chooseNodes([], { file: path, all: true })).toMatchObject([
+    first,
+    second,
+    first,
+    second,
+  ]);
+  expect(readFileSync(path, 'utf8')).toContain('# ours');
+});
