@@ -70,7 +70,7 @@ const lockStep = (fleet: readonly ValidatorId[]) => {
       validator,
       vantage: homeVantage,
       before: known.get(validator) ?? initialWatchState,
-      by: new RoundCache(),
+      source: new RoundCache(),
     };
     known.set(
       validator,
@@ -83,8 +83,8 @@ const lockStep = (fleet: readonly ValidatorId[]) => {
         await Promise.all(fleet.slice(from, from + abreast).map(one));
       }
     },
-    all: (): WatchState[] => [...known.values()],
-    end: async (): Promise<void> => undefined,
+    getStates: (): WatchState[] => [...known.values()],
+    stop: async (): Promise<void> => undefined,
   };
 };
 

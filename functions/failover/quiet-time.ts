@@ -68,11 +68,11 @@ export const waitForNextBlock = async (
  * Only a switchover waits, and only while its plan still matches the lease. Otherwise the
  * conditional write reports what happened.
  */
-const mayWait = ({ plan, lease: seen }: QuietInput): boolean =>
+const mayWait = ({ plan, lease }: QuietInput): boolean =>
   plan.kind === 'switchover' &&
   plan.phase === 'HELD' &&
-  seen.term === plan.term &&
-  seen.phase === plan.phase;
+  lease.term === plan.term &&
+  lease.phase === plan.phase;
 
 /**
  * Decides whether to wait, and for how long before checking again. The total wait is bounded by the

@@ -29,35 +29,32 @@ interface PageBatch {
 /** The batches that are still open, per notifier. */
 const pendingBatches = new WeakMap<Deps['notify'], Map<string, PageBatch>>();
 
-const buildSingleNotice = ({
-  config,
-  state,
-  details: why,
-  status: standing,
-}: PageReason): Notice => {
+const buildSingleNotice = ({ config, state, details, status }: PageReason): Notice => {
   const { id, custody } = config;
   const move = custody === 'gate' ? `baton gate show ${id}` : `baton failover ${id}`;
   const next = state === 'failing' ? move : `baton status ${id}`;
   return {
     kind: 'trouble',
     subject: `Baton: ${id} is ${state}`,
-    message: `${standing ?? `${id} is ${state}.`} ${why} Next: ${next}`,
+    message: `${status ?? `${id} is ${state}.`} ${details} Next: ${next}`,
     validator: id,
   };
 };
 
 const buildGroupNotice = (
   all: readonly PageReason[],
-  { config, state, details: why }: PageReason,
+  { config, state, details }: PageReason,
 ): Notice => {
   const summary = `${all.length} validators of ${chainLabel(config.chain)} are ${state}`;
   const names = listOf(all.map((reason) => reason.config.id));
   return {
     kind: 'trouble',
     subject: `Baton: ${summary}`,
-    message: [`${summary}: ${names}.`, `Seen of ${config.id}: ${why}`, 'Next: baton status'].join(
-      '\n',
-    ),
+    message: [
+      `${summary}: ${names}.`,
+      `Seen of ${config.id}: ${details}`,
+      'Next: baton status',
+    ].join('\n'),
   };
 };
 

@@ -68,7 +68,7 @@ test('a look that ends after the watch does has no effect', async () => {
   await world.clock.run(over);
   expect(world.clock.steadyMs()).toBe(60_000);
   expect([...world.watched.keys()]).toEqual([]);
-  expect(watching.getStates()).toMatchObject([{ unseen: true }]);
+  expect(watching.getStates()).toMatchObject([{ probeFailed: true }]);
 });
 
 test('of many that fail at once, ten are looked at more closely at a time', async () => {

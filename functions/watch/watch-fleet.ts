@@ -21,10 +21,10 @@ const wakeUpPollMs = 250;
  */
 const maxFastProbes = 10;
 
-const missedLastDuty = ({ state, samples, cachedConfig: kept }: WatchState): boolean => {
+const missedLastDuty = ({ state, samples, cachedConfig }: WatchState): boolean => {
   const last = samples.at(-1);
-  if (state !== 'suspect' || !last || !kept) return false;
-  return judgeSample(last, kept.config.policy.verdict) === 'failing';
+  if (state !== 'suspect' || !last || !cachedConfig) return false;
+  return judgeSample(last, cachedConfig.config.policy.verdict) === 'failing';
 };
 
 interface FleetWatcherOptions {

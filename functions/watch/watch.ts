@@ -52,8 +52,10 @@ const notifyHeldChains = async (
   watched: readonly WatchState[],
   signal: AbortSignal,
 ): Promise<void> => {
-  const entries = watched.flatMap(({ cachedConfig: kept, state, held }) =>
-    kept ? [{ config: kept.config, chain: chainLabel(kept.config.chain), state, held }] : [],
+  const entries = watched.flatMap(({ cachedConfig, state, held }) =>
+    cachedConfig
+      ? [{ config: cachedConfig.config, chain: chainLabel(cachedConfig.config.chain), state, held }]
+      : [],
   );
   for (const chain of new Set(entries.flatMap((entry) => (entry.held ? [entry.chain] : [])))) {
     const onChain = entries.filter((entry) => entry.chain === chain);
