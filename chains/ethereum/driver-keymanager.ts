@@ -12,7 +12,7 @@ import {
   type Health,
 } from '../driver.ts';
 import { bringDown, pollUntil } from '../node.ts';
-import { UnitTrouble } from '../unit-trouble.ts';
+import { UnitTrouble } from '../unit-monitor.ts';
 import type { EthereumNode } from './config.ts';
 import { join } from './eip3076.ts';
 import { reachOf } from './floor.ts';

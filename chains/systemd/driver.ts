@@ -13,7 +13,7 @@ import {
   type Health,
 } from '../driver.ts';
 import { bringDown, StartupDelay } from '../node.ts';
-import { UnitTrouble } from '../unit-trouble.ts';
+import { UnitTrouble } from '../unit-monitor.ts';
 import type { SystemdNode } from './config.ts';
 
 /**

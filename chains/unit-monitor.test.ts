@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { steadyMs } from '../core/safety/time.ts';
 import { readProperties } from '../adapters/os/commands.ts';
-import { UnitTrouble } from './unit-trouble.ts';
+import { UnitTrouble } from './unit-monitor.ts';
 
 const loops = 'keeps restarting';
 
