@@ -1,4 +1,5 @@
 import type { ChainConfig } from '../core/config/config.ts';
+import type { Distress } from '../core/guard/distress.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
 import type { Timing } from '../core/safety/timing.ts';
@@ -9,8 +10,7 @@ import type { StateFile } from './watermark-file.ts';
 export interface Health {
   readonly synced: boolean;
   readonly height: number | null;
-  /** A stable code followed by a message, or null. */
-  readonly distress: string | null;
+  readonly distress: Distress | null;
   /** The node holds the term but has stopped signing. It must be demoted and activated again. */
   readonly stalled?: boolean;
   /** The result of `declare` has changed, so the guard should report now. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { steadyMs } from '../core/safety/time.ts';
 import { readProperties } from '../adapters/os/commands.ts';
-import { UnitTrouble } from './unit-monitor.ts';
+import { UnitMonitor } from './unit-monitor.ts';
 
 const loops = 'keeps restarting';
 
@@ -15,16 +15,43 @@ test.each<[string, (number | string)[], (string | null)[]]>([
   ['a start by hand has reset the count', [9, 0, 2], [null, null, loops]],
   ['it is down', ['ActiveState=failed\nNRestarts=5'], ['is failed']],
   ['systemd gives no answer', ['', 4], ['is unknown', null]],
-])('%s', async (_, looks, expected) => {
+])('findDistress: %s', async (_, looks, expected) => {
   let told = '';
   let nowMs = 0;
   const systemctl = { properties: async () => readProperties(told) };
-  const trouble = new UnitTrouble(systemctl, 'a.service', { steadyMs: () => steadyMs(nowMs) });
+  const monitor = new UnitMonitor(systemctl, 'a.service', { steadyMs: () => steadyMs(nowMs) });
   const found = [];
   for (const look of looks) {
     told = typeof look === 'string' ? look : `ActiveState=active\nNRestarts=${look}`;
     nowMs += 5_000;
-    found.push(await trouble.check());
+    found.push(await monitor.findDistress());
   }
-  expect(found).toEqual(expected.map((why) => why && `ValidatorDown: a.service ${why}.`));
+  expect(found).toEqual(
+    expected.map((why) => why && { code: 'ValidatorDown', message: `a.service ${why}.` }),
+  );
+});
+
+const unit = (active: string, sub: string, restarts: number): string =>
+  `ActiveState=${active}\nSubState=${sub}\nNRestarts=${restarts}`;
+const waits = (restarts: number): string => unit('activating', 'auto-restart', restarts);
+const runs = (restarts: number): string => unit('active', 'running', restarts);
+
+test.each<[string, (string | null)[], boolean[]]>([
+  ['systemd has given up', [unit('failed', 'failed', 0), runs(0), null], [true, true, false]],
+  ['it dies again', [waits(7), runs(8), waits(8)], [false, false, true]],
+  ['it dies faster than it is looked at', [runs(1), runs(3)], [false, true]],
+  ['it starts slowly', [waits(7), runs(8), runs(8)], [false, false, false]],
+  ['it came back in between', [waits(0), null, waits(1)], [false, false, false]],
+  ['a person stopped it', [unit('inactive', 'dead', 0)], [false]],
+  ['systemd gives no answer', ['', waits(4), ''], [false, false, false]],
+])('isDead: %s', async (_, looks, expected) => {
+  let told = '';
+  const systemctl = { properties: async () => readProperties(told) };
+  const monitor = new UnitMonitor(systemctl, 'a.service', { steadyMs: () => steadyMs(0) });
+  const found = [];
+  for (const look of looks) {
+    told = look ?? '';
+    found.push(await monitor.isDead(look !== null));
+  }
+  expect(found).toEqual(expected);
 });

@@ -1,40 +1,76 @@
-import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { Systemctl } from '../adapters/os/commands.ts';
+import type { Distress } from '../core/guard/distress.ts';
+import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 const windowMs = 15_000;
-const minRestarts = 2;
+const minCrashes = 2;
 
-/**
- * Explains why the holder's unit is not running. A unit in a crash loop is `active` most of the
- * time, so restarts count too.
- */
-export class UnitTrouble {
-  readonly #readProperties: () => Promise<ReadonlyMap<string, string>>;
+interface UnitStatus {
+  readonly state: string;
+  /** NaN if systemd did not respond. */
+  readonly restarts: number;
+  readonly isRestartPending: boolean;
+}
+
+/** Follows the state and the restart count of the validator's systemd unit. */
+export class UnitMonitor {
+  readonly #systemctl: Pick<Systemctl, 'properties'>;
   readonly #unit: string;
   readonly #clock: Pick<Clock, 'steadyMs'>;
   #samples: readonly { readonly atMs: SteadyMs; readonly restarts: number }[] = [];
+  #restartsWhenLost: number | null = null;
+  #isDead = false;
 
   constructor(
     systemctl: Pick<Systemctl, 'properties'>,
     unit: string,
     clock: Pick<Clock, 'steadyMs'>,
   ) {
-    this.#readProperties = () => systemctl.properties(unit, ['ActiveState', 'NRestarts']);
+    this.#systemctl = systemctl;
     this.#unit = unit;
     this.#clock = clock;
   }
 
-  /** Returns the `distress` to report, or null. */
-  async check(): Promise<string | null> {
-    const properties = await this.#readProperties();
+  async #read(): Promise<UnitStatus> {
+    const names = ['ActiveState', 'SubState', 'NRestarts'];
+    const properties = await this.#systemctl.properties(this.#unit, names);
+    return {
+      state: properties.get('ActiveState') ?? 'unknown',
+      restarts: Number.parseInt(properties.get('NRestarts') ?? '', 10),
+      isRestartPending: properties.get('SubState')?.startsWith('auto-restart') === true,
+    };
+  }
+
+  /**
+   * Why the unit is not running, or null. A unit in a crash loop is `active` most of the time, so
+   * recent restarts count too.
+   */
+  async findDistress(): Promise<Distress | null> {
+    const { state, restarts } = await this.#read();
     const nowMs = this.#clock.steadyMs();
-    const restarts = Number.parseInt(properties.get('NRestarts') ?? '', 10);
     const recent = this.#samples.filter(({ atMs }) => elapsedMs(atMs, nowMs) <= windowMs);
     this.#samples = [...recent, { atMs: nowMs, restarts }];
 
-    const state = properties.get('ActiveState') ?? 'unknown';
-    if (state !== 'active') return `ValidatorDown: ${this.#unit} is ${state}.`;
-    const isCrashLooping = recent.some((sample) => restarts - sample.restarts >= minRestarts);
-    return isCrashLooping ? `ValidatorDown: ${this.#unit} keeps restarting.` : null;
+    const code = 'ValidatorDown';
+    if (state !== 'active') return { code, message: `${this.#unit} is ${state}.` };
+    const isCrashLooping = recent.some((sample) => restarts - sample.restarts >= minCrashes);
+    return isCrashLooping ? { code, message: `${this.#unit} keeps restarting.` } : null;
+  }
+
+  /**
+   * Whether an unreachable validator is down permanently: systemd has given up on it, or it has
+   * crashed again after a restart. A unit that an operator stopped, or that is starting, is not dead.
+   */
+  async isDead(isUnreachable: boolean): Promise<boolean> {
+    if (!isUnreachable) {
+      this.#restartsWhenLost = null;
+      this.#isDead = false;
+    } else if (!this.#isDead) {
+      const { state, restarts, isRestartPending } = await this.#read();
+      if (!Number.isNaN(restarts)) this.#restartsWhenLost ??= restarts;
+      const crashes = restarts - (this.#restartsWhenLost ?? restarts) + (isRestartPending ? 1 : 0);
+      this.#isDead = state === 'failed' || crashes >= minCrashes;
+    }
+    return this.#isDead;
   }
 }

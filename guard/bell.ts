@@ -11,7 +11,7 @@ const againMs = 1_000;
 
 /** Why the watch should look, in one word; null for no reason. */
 export const worryOf = ({ distress, doubts }: Health, isActive: boolean): string | null => {
-  if (isActive && distress !== null) return distress.split(':', 1).join();
+  if (isActive && distress !== null) return distress.code ?? distress.message;
   return doubts === true ? 'doubt' : null;
 };
 

@@ -1,4 +1,5 @@
 import type { Driver, Health } from '../chains/driver.ts';
+import { formatDistress, healthUnknown, type DistressCode } from '../core/guard/distress.ts';
 import type { Term } from '../core/safety/ids.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import {
@@ -12,7 +13,6 @@ import {
   type HoldState,
   type HoldStep,
 } from '../core/safety/right-to-sign.ts';
-import { recordLostCode } from '../core/safety/sole-writer.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
@@ -292,7 +292,7 @@ export class Guard {
     } catch (error) {
       this.#letGo(term);
       await this.#close().catch(() => undefined);
-      reporter.distress = (error as Error).message.slice(0, 500);
+      reporter.distress = { code: null, message: (error as Error).message };
       throw error;
     }
   }
@@ -343,9 +343,11 @@ export class Guard {
       lease?.holder === config.node &&
       lease.phase === 'HELD' &&
       lease.term === word?.armedTerm;
+    const code: DistressCode = 'RecordLost';
     if (isMine) {
-      reporter.distress = `${recordLostCode}: this node gave up its term, for its record misses signatures. Next: baton failover ${config.validator}`;
-    } else if (reporter.distress?.startsWith(recordLostCode) === true) reporter.distress = null;
+      const message = `this node gave up its term, for its record misses signatures. Next: baton failover ${config.validator}`;
+      reporter.distress = { code, message };
+    } else if (reporter.distress?.code === code) reporter.distress = null;
   }
 
   async #report(word: Partial<Word>, signal?: AbortSignal): Promise<void> {
@@ -380,7 +382,7 @@ export class Guard {
     while (!signal.aborted) {
       const health: Health = await this.#driver
         .health(this.#active, AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
-        .catch(() => ({ synced: false, height: null, distress: 'HealthUnknown: no answer.' }));
+        .catch(() => ({ synced: false, height: null, distress: healthUnknown }));
       reporter.health = health;
       if (health.stalled === true) this.#reopen();
       const worry = worryOf(health, this.#active);
@@ -390,7 +392,7 @@ export class Guard {
       const unproven =
         (reporter.waits || this.#pacer.isAwake(holds)) && reporter.whyUnproven() !== null;
       this.#tellLostTerm();
-      const now = `${health.synced} ${health.distress ?? ''} ${reporter.distress ?? ''}`;
+      const now = `${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
       const everyMs = this.#pacer.reportEveryMs(holds, failed);
       const isDue = health.wantsReport === true || elapsedMs(lastMs, clock.steadyMs()) >= everyMs;
       if (this.#pacer.takeWanted() || unproven || now !== told || isDue) {

@@ -3,6 +3,7 @@ import type { Health } from '../chains/driver.ts';
 import type { MemberDriver, MemberKey } from '../chains/member-driver.ts';
 import { kmsKeyArn } from '../core/config/kms-key.ts';
 import { BatonError } from '../core/errors.ts';
+import { formatDistress, type Distress } from '../core/guard/distress.ts';
 import type { Member } from '../core/guard/member.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { timing } from '../core/safety/timing.ts';
@@ -18,7 +19,7 @@ class TestDriver implements MemberDriver {
   open = false;
   failActivate = false;
   stalled = false;
-  distress: string | null = null;
+  distress: Distress | null = null;
   readonly log: string[] = [];
   run(signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
@@ -69,7 +70,7 @@ interface Bench {
   openMs: number;
   readonly keys: Buffer[];
   readonly words: Partial<Word>[];
-  readonly reporter: { health: Health; distress: string | null };
+  readonly reporter: { health: Health; distress: Distress | null };
   readonly said: string[];
   readonly loops: Set<Loop>;
   maySign: () => boolean;
@@ -82,7 +83,7 @@ const withGuard = async (act: (bench: Bench) => Promise<void>): Promise<Bench> =
   const words: Partial<Word>[] = [];
   const reporter = {
     health: { synced: false, height: null, distress: null } as Health,
-    distress: null as string | null,
+    distress: null as Distress | null,
     start: async () => undefined,
     write: async (word: Partial<Word>) => {
       if (!bench.reachable) throw new Error('no table');
@@ -174,7 +175,9 @@ describe('a member', () => {
       await bench.during(4_000);
       expect(signs(bench)).toBe(false);
       expect(bench.driver.log.at(-1)).toBe('demote');
-      expect(bench.reporter.distress).toBe('TableReplaced: it is void. Next: baton gate add');
+      expect(formatDistress(bench.reporter.distress)).toBe(
+        'TableReplaced: it is void. Next: baton gate add',
+      );
       bench.refusal = undefined;
       await bench.during(4_000);
       expect(signs(bench)).toBe(true);
@@ -243,7 +246,9 @@ describe('a member', () => {
     await withGuard(async (bench) => {
       bench.failOpen = true;
       await bench.during(3_000);
-      expect(bench.reporter.distress).toBe('KeyServiceFailed: KMS did not open the sealed key');
+      expect(formatDistress(bench.reporter.distress)).toBe(
+        'KeyServiceFailed: KMS did not open the sealed key',
+      );
       expect(signs(bench)).toBe(false);
       bench.failOpen = false;
       await bench.during(2_000);
@@ -257,7 +262,9 @@ describe('a member', () => {
       await bench.during(500);
       expect(bench.driver.log).toEqual(['demote', 'ready', 'demote']);
       expect(bench.keys[0]?.toString('hex')).toBe('0000');
-      expect(bench.reporter.distress).toBe('StateBroken: the watermark cannot be read');
+      expect(formatDistress(bench.reporter.distress)).toBe(
+        'StateBroken: the watermark cannot be read',
+      );
     });
   });
   test('whose signer stopped by itself is opened anew', async () => {
@@ -273,10 +280,10 @@ describe('a member', () => {
     await withGuard(async (bench) => {
       await bench.during(2_600);
       const before = bench.words.length;
-      bench.driver.distress = 'ArbiterSilent: x';
+      bench.driver.distress = { code: 'ArbiterSilent', message: 'x' };
       await bench.during(600);
       expect(bench.words.length).toBe(before + 1);
-      expect(bench.reporter.health.distress).toBe('ArbiterSilent: x');
+      expect(formatDistress(bench.reporter.health.distress)).toBe('ArbiterSilent: x');
     });
   });
 });

@@ -1,6 +1,7 @@
 import type { Health } from '../chains/driver.ts';
 import type { MemberDriver, MemberKey } from '../chains/member-driver.ts';
 import { BatonError } from '../core/errors.ts';
+import { formatDistress, healthUnknown, type Distress } from '../core/guard/distress.ts';
 import { mayAsk, type Member } from '../core/guard/member.ts';
 import { reportEveryMs } from '../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
@@ -48,7 +49,7 @@ export class MemberGuard {
   /** The version of the membership whose key is loaded. */
   #held: number | null = null;
   /** Why the last refused read gave no membership. */
-  #refusal: string | null = null;
+  #refusal: Distress | null = null;
   #said = '';
 
   constructor(options: MemberGuardOptions) {
@@ -112,9 +113,9 @@ export class MemberGuard {
     }
     this.#member = null;
     if (this.#held !== null) this.#drop();
-    this.#refusal = `${error.code}: ${error.message} Next: ${error.fix}`.slice(0, 500);
+    this.#refusal = { code: error.code, message: `${error.message} Next: ${error.fix}` };
     this.#options.reporter.distress = this.#refusal;
-    this.#say(this.#refusal);
+    this.#say(formatDistress(this.#refusal));
   }
 
   #take(found: Member | undefined, signal: AbortSignal): void {
@@ -168,7 +169,7 @@ export class MemberGuard {
       reporter.distress = null;
       this.#say('This node signs, and the arbiter decides each signature.');
     } catch (error) {
-      reporter.distress = (error as Error).message.slice(0, 500);
+      reporter.distress = { code: null, message: (error as Error).message };
       await this.#close().catch(() => undefined);
       throw error;
     }
@@ -200,11 +201,11 @@ export class MemberGuard {
     while (!signal.aborted) {
       const health: Health = await this.#driver
         .health(this.#held !== null, AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
-        .catch(() => ({ synced: false, height: null, distress: 'HealthUnknown: no answer.' }));
+        .catch(() => ({ synced: false, height: null, distress: healthUnknown }));
       reporter.health = health;
       // The next read opens it anew, from what the disk holds.
       if (health.stalled === true && this.#held !== null) this.#drop();
-      const now = `${this.#held ?? ''} ${health.synced} ${health.distress ?? ''} ${reporter.distress ?? ''}`;
+      const now = `${this.#held ?? ''} ${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
       if (
         now !== last ||
         elapsedMs(lastMs, clock.steadyMs()) >=

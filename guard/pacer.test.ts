@@ -112,10 +112,10 @@ describe('the bell', () => {
   test('a holder reports its distress first, rings until it is called, and signs on', async () => {
     await withGuard(async (bench) => {
       await bench.during(40_000);
-      bench.driver.worry = { distress: 'ValidatorDown: 4 s' };
+      bench.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
       await bench.during(600);
       bench.lease = leaseOf({ call: '0123456789abcdef' });
-      bench.driver.worry = { distress: 'ValidatorDown: 5 s' };
+      bench.driver.worry = { distress: { code: 'ValidatorDown', message: '5 s' } };
       await bench.during(10_000);
       expect([bench.rings, signs(bench)]).toEqual([['ValidatorDown: 4 s'], true]);
     });
@@ -123,7 +123,7 @@ describe('the bell', () => {
   test('the distress of a standby rings nobody', async () => {
     await withGuard(async (bench) => {
       bench.lease = leaseOf({ holder: birch });
-      bench.driver.worry = { distress: 'ValidatorDown: 4 s' };
+      bench.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
       await bench.during(10_000);
       expect(bench.rings).toEqual([]);
     });

@@ -1,6 +1,7 @@
 import type { Health } from '../chains/driver.ts';
 import { BatonError } from '../core/errors.ts';
 import { withProtocols } from '../core/guard/builds.ts';
+import { formatDistress, type Distress } from '../core/guard/distress.ts';
 import { longestReportMs } from '../core/guard/pace.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import {
@@ -111,7 +112,7 @@ export class Reporter {
   #past = 0;
   health: Health = { synced: false, height: null, distress: null };
   /** A refusal of the guard itself; goes away with the next time it opens. */
-  distress: string | null = null;
+  distress: Distress | null = null;
   /** The lease as it was read last: it may prove that an earlier term of this node is over. */
   lease: Lease | undefined;
 
@@ -282,11 +283,14 @@ export class Reporter {
     throw this.#closed(this.#whyNotWrite() ?? 'another guard has written in the name of this node');
   }
 
-  #distress(): string | null {
+  #distress(): Distress | null {
     const { clock } = this.#options;
     const rival = this.#rival;
     if (rival !== null && elapsedMs(rival.atMs, clock.steadyMs()) < rivalShownMs) {
-      return `NodeCloned: another guard with this node's identity wants to write here (${rival.id}): find the copied machine and take it down.`;
+      return {
+        code: 'NodeCloned',
+        message: `another guard with this node's identity wants to write here (${rival.id}): find the copied machine and take it down.`,
+      };
     }
     return this.distress ?? this.health.distress;
   }
@@ -320,7 +324,7 @@ export class Reporter {
       synced: this.health.synced,
       height: this.health.height,
       build: withProtocols(config.build),
-      distress: this.#distress(),
+      distress: formatDistress(this.#distress()),
       diskFreeBytes: diskFreeBytes(),
     };
   }

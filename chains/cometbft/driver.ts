@@ -1,10 +1,10 @@
+import { unitDead } from '../../core/guard/distress.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
-import { deadForGood } from '../../core/watch/holder-word.ts';
-import { Death } from '../death.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import { TermRecordFile } from '../term-record.ts';
+import { UnitMonitor } from '../unit-monitor.ts';
 import type { StateFile } from '../watermark-file.ts';
 import { parseNode, type CometbftNode } from './config.ts';
 import { MissDetector } from './miss-detector.ts';
@@ -33,7 +33,7 @@ export interface CometbftOptions extends Pick<
   /** Restarts the node if it is running. Without this option, it is never restarted. */
   readonly restart?: () => Promise<unknown>;
   /** Without it, the guard never concludes that its node is dead. */
-  readonly death?: Pick<Death, 'check'>;
+  readonly monitor?: Pick<UnitMonitor, 'isDead'>;
   /**
    * Persists the term. Without it, the last vote is not handed over after a restart of the guard.
    */
@@ -140,8 +140,9 @@ export class CometbftDriver implements Driver {
     const connected = this.#connection?.connected === true;
     const health = await this.#node.check(connected, signal);
     const isUnreachable = isHolder && !connected && health.height === null;
-    if (await this.#options.death?.check(isUnreachable))
-      return { ...health, distress: deadForGood };
+    if (await this.#options.monitor?.isDead(isUnreachable)) {
+      return { ...health, distress: unitDead };
+    }
     const isMissing =
       health.synced &&
       health.height !== null &&
@@ -157,7 +158,10 @@ export class CometbftDriver implements Driver {
       return {
         ...health,
         stalled: true,
-        distress: 'SignerStopped: the watermark could not be written, so nothing more is signed.',
+        distress: {
+          code: 'SignerStopped',
+          message: 'the watermark could not be written, so nothing more is signed.',
+        },
       };
     }
     return {
@@ -169,13 +173,13 @@ export class CometbftDriver implements Driver {
 
 /** Builds the driver with the guard's real dependencies. */
 export const createDriver = (options: DriverOptions): CometbftDriver => {
-  const { config, systemctl, state } = options;
+  const { config, systemctl, state, clock } = options;
   const { stateDir } = config.paths;
   return new CometbftDriver({
     ...options,
     config: { ...config, chain: parseNode(config.chain) },
     restart: () => systemctl.restart(config.unit),
-    death: new Death(systemctl, config.unit),
+    monitor: new UnitMonitor(systemctl, config.unit, clock),
     record: new TermRecordFile(stateDir),
     ownVote: new OwnVote({ stateDir, state }),
   });

@@ -55,7 +55,7 @@ test('dials the socket, signs while it is active, and tells when the arbiter is 
   await driver.activate(Buffer.from(seed));
   expect(await driver.health(true, never)).toEqual({ synced: true, height: 7, distress: null });
   expect(await sign(5n)).toMatchObject({ ok: false, code: 5 });
-  expect((await driver.health(true, never)).distress).toMatch(/^ArbiterSilent: /);
+  expect((await driver.health(true, never)).distress?.code).toBe('ArbiterSilent');
   expect((await driver.health(false, never)).distress).toBe(null);
   driver.closeGate();
   expect(await sign(6n)).toMatchObject({ ok: false, code: 1 });
@@ -72,7 +72,7 @@ test('a disk that fails is told as a signer that has stopped, and opens anew', a
   expect(await dialled[0]?.signer.sign(vote(), 'c')).toMatchObject({ ok: false, code: 4 });
   expect(await driver.health(true, never)).toMatchObject({
     stalled: true,
-    distress: expect.stringMatching(/^SignerStopped: /) as string,
+    distress: { code: 'SignerStopped' },
   });
   state.save = save;
   await driver.activate(Buffer.from(seed));

@@ -110,7 +110,10 @@ export class CometbftMemberDriver implements MemberDriver {
       return {
         ...health,
         stalled: true,
-        distress: 'SignerStopped: the watermark could not be written, so nothing more is signed.',
+        distress: {
+          code: 'SignerStopped',
+          message: 'the watermark could not be written, so nothing more is signed.',
+        },
       };
     }
     // A duty is refused when the arbiter does not respond, and the node never requests it again, so

@@ -59,7 +59,10 @@ export class NodeHealth {
       this.horizon.recordHead(toHorizonHead(sync.latest_block_height));
       const distress =
         disconnectedMs > maxDisconnectedMs
-          ? `SignerNotDialled: the node has not listened for ${Math.round(disconnectedMs / 1_000)} s.`
+          ? {
+              code: 'SignerNotDialled',
+              message: `the node has not listened for ${Math.round(disconnectedMs / 1_000)} s.`,
+            }
           : null;
       return { synced: !sync.catching_up, height: sync.latest_block_height, distress };
     } catch (error) {
@@ -71,8 +74,10 @@ export class NodeHealth {
         return {
           synced: false,
           height: null,
-          distress:
-            'NodeUnreadable: chain.rpc answers, but not with the /status of a CometBFT node.',
+          distress: {
+            code: 'NodeUnreadable',
+            message: 'chain.rpc answers, but not with the /status of a CometBFT node.',
+          },
         };
       }
       return {
@@ -80,7 +85,10 @@ export class NodeHealth {
         height: null,
         distress:
           disconnectedMs > maxDisconnectedMs
-            ? `ValidatorDown: no answer from the node for ${Math.round(disconnectedMs / 1_000)} s.`
+            ? {
+                code: 'ValidatorDown',
+                message: `no answer from the node for ${Math.round(disconnectedMs / 1_000)} s.`,
+              }
             : null,
       };
     }

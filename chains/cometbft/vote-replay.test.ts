@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import type { Distress } from '../../core/guard/distress.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import {
@@ -49,7 +50,7 @@ const watched = async (of: {
     },
     restart: async () => starts.push(clock.steadyMs()),
   });
-  let said: string | null = null;
+  let said: Distress | null = null;
   const run = async (): Promise<void> => {
     while (clock.steadyMs() < (of.forMs ?? 30_000)) {
       reminder.recordHeight(of.head?.(clock.steadyMs()) ?? 15);
@@ -98,11 +99,13 @@ describe('a node whose vote a standing round lacks', () => {
 });
 
 describe('a floor that forbids what the chain waits for', () => {
-  const sentence = (last: string): string =>
-    [
-      "FloorHolds: the chain waits for this validator's vote of height 16, round 0, step 2,",
+  const sentence = (last: string): Distress => ({
+    code: 'FloorHolds',
+    message: [
+      "the chain waits for this validator's vote of height 16, round 0, step 2,",
       `and this node signs nothing up to ${last}. Next: baton status VALIDATOR`,
-    ].join(' ');
+    ].join(' '),
+  });
   test('is told, and the node is left alone', async () => {
     expect(await watched({ round: () => prevote, last: at(18, 2_147_483_647, 3) })).toEqual({
       starts: [],

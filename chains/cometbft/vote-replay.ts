@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import type { Distress, DistressCode } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import { covers, dutyOf, encodeWatermark, type Watermark } from '../../core/safety/watermark.ts';
-import { floorHolds } from '../../core/watch/standstill.ts';
 import type { getJson } from '../http.ts';
 import { rpcReply } from './reply.ts';
 import { lacksVoteFrom, parseAwaitedRound, type AwaitedRound } from './round.ts';
@@ -76,7 +76,7 @@ export class VoteReplay {
    * @param last this node's watermark, below which it signs nothing.
    * @returns why this validator cannot give the vote that the chain needs, or null.
    */
-  async check(last: Watermark | null, signal: AbortSignal): Promise<string | null> {
+  async check(last: Watermark | null, signal: AbortSignal): Promise<Distress | null> {
     const { clock, restart } = this.#options;
     const head = this.#head;
     if (head === null || elapsedMs(head.sinceMs, clock.steadyMs()) < stalledMs) return null;
@@ -95,10 +95,11 @@ export class VoteReplay {
     // The last duty itself is worth one restart: if it is requested with identical content, its
     // signature is repeated.
     if (refused && (wasRestarted || encodeWatermark(last) !== duty)) {
-      return [
-        `${floorHolds}: the chain waits for this validator's vote of ${dutyOf(round.duty)},`,
+      const message = [
+        `the chain waits for this validator's vote of ${dutyOf(round.duty)},`,
         `and this node signs nothing up to ${dutyOf(last)}. Next: baton status VALIDATOR`,
       ].join(' ');
+      return { code: 'FloorHolds' satisfies DistressCode, message };
     }
     if (!wasRestarted || missingForMs >= retryMs) {
       this.#restartedFor = duty;

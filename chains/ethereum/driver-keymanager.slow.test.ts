@@ -1,6 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { formatDistress } from '../../core/guard/distress.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
@@ -88,7 +89,7 @@ describe('what the keys carry with them', () => {
   const distressAfterImport = async (): Promise<string | null> => {
     const beacon = await serveBeacon(beaconWorld());
     const driver = await opened({ proposers, beacon: beacon.url });
-    return (await driver.health(true, signal).finally(beacon.close)).distress;
+    return formatDistress((await driver.health(true, signal).finally(beacon.close)).distress);
   };
 
   test("is set after the import, a key's own value over the default", async () => {
@@ -298,7 +299,7 @@ describe('a client that does not do as it says', () => {
       expect(client.up).toBe(false);
       expect(readdirSync(client.keystoreDir)).toEqual([]);
       expect(await driver.watermark()).toBe(null);
-      expect((await driver.health(false, signal)).distress).toContain('ClientWiped');
+      expect((await driver.health(false, signal)).distress?.code).toBe('ClientWiped');
       Object.assign(client.faults, { doesNotStart: false });
       await client.unit.start();
       expect(client.signsWith).toEqual([]);
@@ -397,7 +398,7 @@ describe('health', () => {
     await client.unit.start();
     client.plant(first);
     const health = await driverOf().health(false, signal);
-    expect(health.distress).toContain('KeysPresent');
+    expect(health.distress?.code).toBe('KeysPresent');
     expect(client.up).toBe(false);
   });
   test('keys on a standby whose client does not stop are told as what they are', async () => {
@@ -405,15 +406,17 @@ describe('health', () => {
     client.plant(first);
     Object.assign(client.unit, { kill: async () => undefined });
     const health = await driverOf().health(false, signal);
-    expect(health.distress).toContain('client.service does not stop, so it can sign');
+    expect(formatDistress(health.distress)).toContain(
+      'client.service does not stop, so it can sign',
+    );
   });
   test('a holder whose client is down says so', async () => {
     const driver = await opened();
-    expect((await driver.health(true, signal)).distress).toContain(
+    expect(formatDistress((await driver.health(true, signal)).distress)).toContain(
       'no answer from the beacon node',
     );
     await client.unit.kill();
-    expect((await driver.health(true, signal)).distress).toBe(
+    expect(formatDistress((await driver.health(true, signal)).distress)).toBe(
       'ValidatorDown: client.service is inactive.',
     );
   });

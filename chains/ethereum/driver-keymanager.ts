@@ -12,7 +12,7 @@ import {
   type Health,
 } from '../driver.ts';
 import { bringDown, pollUntil } from '../node.ts';
-import { UnitTrouble } from '../unit-monitor.ts';
+import { UnitMonitor } from '../unit-monitor.ts';
 import type { EthereumNode } from './config.ts';
 import { join } from './eip3076.ts';
 import { reachOf } from './floor.ts';
@@ -53,7 +53,7 @@ export class KeymanagerDriver implements Driver {
   readonly #keymanager: Keymanager;
   readonly #settings: NonNullable<EthereumNode['keymanager']>;
   readonly #floorFile: string;
-  readonly #trouble: UnitTrouble;
+  readonly #monitor: UnitMonitor;
   #closing = false;
   #activating = false;
   /** Ends the setting of `proposers`: a demotion must not wait for it. */
@@ -75,7 +75,7 @@ export class KeymanagerDriver implements Driver {
     const { chain, paths, timing } = options.config;
     if (chain.keymanager === undefined) throw new Error('keymanager is not set');
     this.#settings = chain.keymanager;
-    this.#trouble = new UnitTrouble(options.systemctl, options.config.unit, options.clock);
+    this.#monitor = new UnitMonitor(options.systemctl, options.config.unit, options.clock);
     this.#floorFile = pathOf(paths.stateDir, 'given-floor.json');
     this.#keymanager = new Keymanager({
       ...chain.keymanager,
@@ -305,7 +305,10 @@ export class KeymanagerDriver implements Driver {
         return {
           synced,
           height,
-          distress: `KeysPresent: the client has ${has.length} keys that it was not given; ${end}.`,
+          distress: {
+            code: 'KeysPresent',
+            message: `the client has ${has.length} keys that it was not given; ${end}.`,
+          },
         };
       }
     }
@@ -313,19 +316,28 @@ export class KeymanagerDriver implements Driver {
       return {
         synced,
         height,
-        distress: `ClientWiped: it gave no clear answer, so it was stopped and its keystores wiped: ${this.#wiped}`,
+        distress: {
+          code: 'ClientWiped',
+          message: `it gave no clear answer, so it was stopped and its keystores wiped: ${this.#wiped}`,
+        },
       };
     }
-    const down = active ? await this.#trouble.check() : null;
+    const down = active ? await this.#monitor.findDistress() : null;
     if (down !== null) return { synced, height, distress: down };
     if (active && answers && this.#unset !== null) {
       const next = 'Mend the client or chain.keymanager.proposers, then restart the guard.';
-      return { synced, height, distress: `ProposerNotSet: ${this.#unset.slice(0, 350)}. ${next}` };
+      return {
+        synced,
+        height,
+        distress: { code: 'ProposerNotSet', message: `${this.#unset.slice(0, 350)}. ${next}` },
+      };
     }
     return {
       synced,
       height,
-      distress: answers ? null : 'ValidatorDown: no answer from the beacon node.',
+      distress: answers
+        ? null
+        : { code: 'ValidatorDown', message: 'no answer from the beacon node.' },
     };
   }
 }

@@ -199,7 +199,7 @@ describe('health', () => {
     expect(await driver.health(false, never)).toEqual({
       synced: false,
       height: null,
-      distress: 'ValidatorDown: no answer from the beacon node.',
+      distress: { code: 'ValidatorDown', message: 'no answer from the beacon node.' },
     });
   });
 });

@@ -161,7 +161,7 @@ describe('an arbiter that does not answer', () => {
       status: 500,
       reason: 'the arbiter does not answer',
     });
-    expect((await one.health(true, never)).distress).toContain('SignerDown');
+    expect((await one.health(true, never)).distress?.code).toBe('SignerDown');
     expect(await ask(one, voteOf(1, 3))).toBe(200);
   });
   test('a lost reply is found again by the same claim', async () => {

@@ -1,4 +1,5 @@
 import { BatonError } from '../../core/errors.ts';
+import type { Distress } from '../../core/guard/distress.ts';
 import { buildClaim } from '../../core/safety/arbiter.ts';
 import { ArbiterVersions } from '../arbiter-versions.ts';
 import { ArbiterClient } from '../arbiter-client.ts';
@@ -24,7 +25,7 @@ export class EthereumMemberDriver implements MemberDriver {
   readonly #host: SignerHost;
   readonly #arbiter: ArbiterClient;
   #gate = false;
-  #trouble: string | null = null;
+  #trouble: Distress | null = null;
 
   constructor(options: MemberDriverOptions<EthereumNode>) {
     this.#options = options;
@@ -74,7 +75,10 @@ export class EthereumMemberDriver implements MemberDriver {
     this.#trouble = null;
     if (outcome.outcome === 'unknown') {
       const why = (outcome.cause as Error).name;
-      this.#trouble = `${why === 'ArbiterWentBack' ? why : 'ArbiterSilent'}: no answer to the claim of a ${kind} (${why}), so nothing is signed.`;
+      this.#trouble = {
+        code: why === 'ArbiterWentBack' ? why : 'ArbiterSilent',
+        message: `no answer to the claim of a ${kind} (${why}), so nothing is signed.`,
+      };
       return refused(500, 'the arbiter does not answer');
     }
     if (outcome.outcome === 'refused') {
@@ -83,7 +87,10 @@ export class EthereumMemberDriver implements MemberDriver {
       // time.
       if (found?.phase === 'open') this.#host.signer.bar(key, kind);
       if (found?.phase !== 'open') {
-        this.#trouble = `ArbiterClosed: ${found === undefined ? 'a key has no arbiter' : 'the arbiter is closed'}.`;
+        this.#trouble = {
+          code: 'ArbiterClosed',
+          message: `${found === undefined ? 'a key has no arbiter' : 'the arbiter is closed'}.`,
+        };
       }
       return refused(
         412,

@@ -234,7 +234,10 @@ export class NearDriver implements Driver {
         return {
           ...seen,
           stalled: true,
-          distress: 'ValidatorLost: neard does not say any more that it is the validator.',
+          distress: {
+            code: 'ValidatorLost',
+            message: 'neard does not say any more that it is the validator.',
+          },
         };
       }
       if (
@@ -248,14 +251,18 @@ export class NearDriver implements Driver {
       await this.demote(signal).catch(() => undefined);
       return {
         ...seen,
-        distress:
-          'ValidatorUnasked: neard said that it is a validator, and nobody gave it the key.',
+        distress: {
+          code: 'ValidatorUnasked',
+          message: 'neard said that it is a validator, and nobody gave it the key.',
+        },
       };
     } catch (error) {
       return {
         synced: false,
         height: null,
-        distress: active ? `ValidatorDown: ${(error as Error).message.slice(0, 200)}` : null,
+        distress: active
+          ? { code: 'ValidatorDown', message: (error as Error).message.slice(0, 200) }
+          : null,
       };
     }
   }

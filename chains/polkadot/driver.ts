@@ -1,4 +1,5 @@
 import { mkdirSync, readdirSync } from 'node:fs';
+import type { Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../adapters/os/key-files.ts';
@@ -366,14 +367,20 @@ export class PolkadotDriver implements Driver {
           synced: seen.synced && hasKeys,
           distress: hasKeys
             ? null
-            : 'SessionKeysMissing: the keystore has not the keys of this node.',
+            : {
+                code: 'SessionKeysMissing',
+                message: 'the keystore has not the keys of this node.',
+              },
         };
       }
       if (active && !hasKeys) {
         return {
           ...seen,
           stalled: true,
-          distress: 'KeysLost: the node shows no session keys; it has started anew.',
+          distress: {
+            code: 'KeysLost',
+            message: 'the node shows no session keys; it has started anew.',
+          },
         };
       }
       if (active || this.#standing.isActivationRequested || !hasKeys)
@@ -382,25 +389,29 @@ export class PolkadotDriver implements Driver {
       await this.demote(signal).catch(() => undefined);
       return {
         ...seen,
-        distress: 'KeysUnasked: the node showed the session keys, and nobody gave it them.',
+        distress: {
+          code: 'KeysUnasked',
+          message: 'the node showed the session keys, and nobody gave it them.',
+        },
       };
     } catch (error) {
       return {
         synced: false,
         height: null,
         distress: active
-          ? `ValidatorDown: ${(error as Error).message.slice(0, 200)}`
+          ? { code: 'ValidatorDown', message: (error as Error).message.slice(0, 200) }
           : this.#whyDown(),
       };
     }
   }
 
-  #whyDown(): string | null {
+  #whyDown(): Distress | null {
     const { unit, chain } = this.#options;
     if (!this.#keepDown || chain.mode !== 'distinct-keys') return null;
-    const why =
-      'NodeKeptDown: the chain names the keys of this node, or nobody can tell, so it would sign.';
-    return `${why} When the stash has set other keys: systemctl start ${unit}`;
+    return {
+      code: 'NodeKeptDown',
+      message: `the chain names the keys of this node, or nobody can tell, so it would sign. When the stash has set other keys: systemctl start ${unit}`,
+    };
   }
 }
 

@@ -329,7 +329,10 @@ export class SolanaDriver implements Driver {
           synced,
           height,
           stalled: true,
-          distress: `IdentityLost: the validator shows ${identity}; it has started anew.`,
+          distress: {
+            code: 'IdentityLost',
+            message: `the validator shows ${identity}; it has started anew.`,
+          },
         };
       }
       if (active || this.#standing.isActivationRequested || identity !== chain.identity) {
@@ -342,14 +345,18 @@ export class SolanaDriver implements Driver {
       return {
         synced,
         height,
-        distress:
-          'IdentityUnasked: the validator showed the staked identity, and nobody gave it that.',
+        distress: {
+          code: 'IdentityUnasked',
+          message: 'the validator showed the staked identity, and nobody gave it that.',
+        },
       };
     } catch (error) {
       return {
         synced: false,
         height: null,
-        distress: active ? `ValidatorDown: ${(error as Error).message.slice(0, 200)}` : null,
+        distress: active
+          ? { code: 'ValidatorDown', message: (error as Error).message.slice(0, 200) }
+          : null,
       };
     }
   }

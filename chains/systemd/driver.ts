@@ -13,7 +13,7 @@ import {
   type Health,
 } from '../driver.ts';
 import { bringDown, StartupDelay } from '../node.ts';
-import { UnitTrouble } from '../unit-monitor.ts';
+import { UnitMonitor } from '../unit-monitor.ts';
 import type { SystemdNode } from './config.ts';
 
 /**
@@ -49,13 +49,13 @@ export class SystemdDriver implements Driver {
   #closing = false;
   #activating = false;
   readonly #rest: StartupDelay;
-  readonly #trouble: UnitTrouble;
+  readonly #monitor: UnitMonitor;
 
   constructor(options: SystemdOptions) {
     this.#options = options;
     this.#run = options.run ?? runCommand;
     this.#rest = new StartupDelay(options.clock, durationMs(options.config.chain.restMs));
-    this.#trouble = new UnitTrouble(options.systemctl, options.config.unit, options.clock);
+    this.#monitor = new UnitMonitor(options.systemctl, options.config.unit, options.clock);
     mkdirSync(options.config.paths.keyDir, { recursive: true, mode: 0o700 });
   }
 
@@ -170,8 +170,11 @@ export class SystemdDriver implements Driver {
       timeoutMs: config.timing.stopMs,
     });
     const told = exitCode === 0 ? readHealth(stdout) : null;
-    const down = active ? await this.#trouble.check() : null;
-    const unknown = told === null ? 'HealthUnknown: the health command gave no answer.' : null;
+    const down = active ? await this.#monitor.findDistress() : null;
+    const unknown =
+      told === null
+        ? { code: 'HealthUnknown', message: 'the health command gave no answer.' }
+        : null;
     return {
       synced: told?.synced ?? false,
       height: told?.height ?? null,

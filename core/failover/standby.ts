@@ -1,8 +1,8 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { workTogether } from '../guard/builds.ts';
+import { reportsDistress } from '../legacy-text.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
-import { recordLostCode } from '../safety/sole-writer.ts';
 
 /** Whether a node is ready to take over. */
 
@@ -50,8 +50,7 @@ export const judgeStandby = ({
   const { maxLag, minDiskFreeBytes } = config.policy;
   const { synced, height, diskFreeBytes } = report;
   // A new term is what it asks for.
-  const distress =
-    anew && report.distress?.startsWith(`${recordLostCode}:`) === true ? null : report.distress;
+  const distress = anew && reportsDistress(report, 'RecordLost') ? null : report.distress;
   // Nobody is behind a head that is not known.
   const behind = height === null ? null : (head ?? height) - height;
   const full = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { reportsUnitDead } from '../legacy-text.ts';
 import { nodeId, validatorId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Timing } from '../safety/timing.ts';
@@ -13,9 +14,6 @@ import { holderIsDown, isHeldByFloor } from './standstill.ts';
  *     silent   it has not answered the call: the same, and the fence does not wait for it
  */
 export type HolderWord = 'well' | 'dead' | 'down' | 'silent' | 'unknown';
-
-/** The distress of a guard that is sure. */
-export const deadForGood = 'ValidatorDown: systemd cannot keep the node running.';
 
 /** Names one report. The bell holds one, and so does the watch's note of a silent holder. */
 export const reportName = z.object({
@@ -47,7 +45,7 @@ export const holderWord = (
 ): HolderWord => {
   const { before, now } = of;
   if (isHeldByFloor(now)) return 'well';
-  if (now.distress === deadForGood) return 'dead';
+  if (reportsUnitDead(now)) return 'dead';
   const hasAnswered = now.sequence > before.sequence;
   if (!hasAnswered && of.sinceCallMs >= pollMs + answerMs) return 'silent';
   if (holderIsDown({ before: undefined, now })) return 'down';

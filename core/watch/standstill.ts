@@ -1,3 +1,4 @@
+import { reportsDistress } from '../legacy-text.ts';
 import type { NodeReport } from '../safety/report.ts';
 
 /** A chain that stands still, and whether moving the right to sign can bring it back. */
@@ -17,15 +18,9 @@ export const agreedOn = (told: readonly WaitsFor[], needed: number): WaitsFor =>
   return others >= needed && validator === 0 ? 'others' : null;
 };
 
-/**
- * The guard's code for a chain that waits for what the floor of the term forbids: another holder
- * would be forbidden the same.
- */
-export const floorHolds = 'FloorHolds';
-
 /** Whether the floor of its term is what keeps the holder silent. */
 export const isHeldByFloor = (report: NodeReport | undefined): boolean =>
-  report?.distress?.startsWith(`${floorHolds}:`) === true;
+  reportsDistress(report, 'FloorHolds');
 
 /**
  * Whether the holder's own guard shows that the validator does not sign: it says so, or is silent.

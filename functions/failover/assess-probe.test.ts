@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { deadForGood } from '../../core/watch/holder-word.ts';
 import { amber, reportOf, robin, run } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
@@ -69,7 +69,7 @@ test.each(['failover', 'switchover'] as const)(
 
 describe('a first look', () => {
   const dead = (world: World): void => {
-    world.reports.set(amber, reportOf({ distress: deadForGood }));
+    world.reports.set(amber, reportOf({ distress: formatDistress(unitDead) }));
   };
   const quickly = (change: (world: World) => void) => (world: World) => {
     // The chain has no new block for a minute.

@@ -4,10 +4,10 @@ import type { AssessInput } from '../../core/failover/assess-input.ts';
 import { basisOf, begun } from '../../core/failover/attempts.ts';
 import { holding } from '../../core/failover/pause.ts';
 import { stillStands } from '../../core/failover/planned-move.ts';
+import { reportsUnitDead } from '../../core/legacy-text.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { accepts } from '../../core/safety/proofs.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';
-import { deadForGood } from '../../core/watch/holder-word.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import { readFreeze } from '../queries/breaker.ts';
@@ -50,7 +50,7 @@ const getConfirmingStates = async (
 ): Promise<VerdictState[]> => {
   if (cause.kind !== 'verdict' || onward || lease?.phase !== 'HELD') return [];
   const report = await records.readReport(lease.validator, lease.holder, signal);
-  return report?.distress === deadForGood ? ['failing', 'healthy'] : ['failing'];
+  return reportsUnitDead(report) ? ['failing', 'healthy'] : ['failing'];
 };
 
 /**

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { deadForGood } from '../../core/watch/holder-word.ts';
 import { amber, birch, configOf, fencing, reportOf } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
 import { watch } from './watch.ts';
@@ -43,7 +43,12 @@ const reports = (report: Partial<NodeReport>) => (world: World) => {
 
 test.each<[string, (world: World) => void, number, string]>([
   ['is silent', () => undefined, 3_450, 'does not answer'],
-  ['knows its node dead', reports({ distress: deadForGood }), 250, 'systemd cannot keep'],
+  [
+    'knows its node dead',
+    reports({ distress: formatDistress(unitDead) }),
+    250,
+    'systemd cannot keep',
+  ],
   ['reports distress', reports({ distress: 'DiskFull: x' }), 1_150, 'reports: DiskFull'],
   ['does not sign', reports({ signing: false }), 1_150, 'it does not sign'],
   ['is well', reports({}), 14_900, '3 of the last 4'],
@@ -62,7 +67,7 @@ test.each<[string, (world: World) => void, number, string]>([
 
 test('a dead holder is failing before the commit that lacks it is final', async () => {
   const { afterMs, states } = await failing((world) => {
-    reports({ distress: deadForGood })(world);
+    reports({ distress: formatDistress(unitDead) })(world);
     world.observe = () => (world.clock.steadyMs() < faultMs + 11_000 ? 'signing' : 'failing');
   });
   expect(afterMs).toBe(250);
@@ -107,7 +112,7 @@ test.each<[string, (world: World) => void]>([
   ['another watcher has taken over', (world) => (world.watcher.owner = 'next')],
 ])('a ring and a dead holder start nothing when %s', async (name, change) => {
   const { world } = await failing((own) => {
-    reports({ distress: deadForGood })(own);
+    reports({ distress: formatDistress(unitDead) })(own);
     change(own);
   });
   expect([name, world.started]).toEqual([name, []]);

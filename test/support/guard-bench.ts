@@ -96,7 +96,7 @@ class TestDriver implements Driver {
     return {
       synced: true,
       height: 60,
-      distress: this.stalled ? 'SignerStopped: x' : null,
+      distress: this.stalled ? { code: 'SignerStopped', message: 'x' } : null,
       stalled: this.stalled,
       ...this.worry,
     };

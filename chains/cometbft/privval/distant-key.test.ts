@@ -115,9 +115,10 @@ describe('a key that does not sign', () => {
       code: 6,
       reason: 'the key does not sign',
     });
-    expect(signer.fault).toBe(
-      'KeyServiceFailed: height 5, round 0, step 3 is not signed: KMS did not sign: TimeoutError.',
-    );
+    expect(signer.fault).toEqual({
+      code: 'KeyServiceFailed',
+      message: 'height 5, round 0, step 3 is not signed: KMS did not sign: TimeoutError.',
+    });
     expect(claims).toEqual([]);
     expect(existsSync(file)).toBe(false);
     expect(signer.loaded).toBe(true);
@@ -129,9 +130,10 @@ describe('a key that does not sign', () => {
     const { signer, key, claims } = bench();
     key.meanwhile = () => (key.asked.length === 2 ? Promise.reject(new TypeError('x')) : undefined);
     expect(await signer.sign(vote(), 'c')).toMatchObject({ ok: false, code: 6 });
-    expect(signer.fault).toBe(
-      'KeyServiceFailed: height 5, round 0, step 3 is not signed: TypeError.',
-    );
+    expect(signer.fault).toEqual({
+      code: 'KeyServiceFailed',
+      message: 'height 5, round 0, step 3 is not signed: TypeError.',
+    });
     expect(claims).toEqual([]);
   });
 });

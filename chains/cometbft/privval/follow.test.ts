@@ -173,7 +173,10 @@ describe('who was not first', () => {
     const ended = applyClose(item, { validator: v, attempt: attempt('close') });
     if (ended.outcome === 'done') item = ended.item;
     expect(await signatureOf(second, vote(6n))).toBe('the arbiter of this validator is closed');
-    expect(second.fault).toBe('ArbiterClosed: the arbiter of this validator is closed.');
+    expect(second.fault).toEqual({
+      code: 'ArbiterClosed',
+      message: 'the arbiter of this validator is closed.',
+    });
   });
   test('lets no signature leave that is none of this message', async () => {
     const { first, second } = await raced();

@@ -158,13 +158,19 @@ describe('what leaves', () => {
     expect(signer.fault).toBe(null);
     table.close();
     expect(await refused(signer, vote())).toEqual([5, 'the arbiter of this validator is closed']);
-    expect(signer.fault).toBe('ArbiterClosed: the arbiter of this validator is closed.');
+    expect(signer.fault).toEqual({
+      code: 'ArbiterClosed',
+      message: 'the arbiter of this validator is closed.',
+    });
     table.item = undefined;
     expect(await refused(signer, vote({ height: 6n }))).toEqual([
       5,
       'there is no arbiter of this validator',
     ]);
-    expect(signer.fault).toBe('ArbiterClosed: there is no arbiter of this validator.');
+    expect(signer.fault).toEqual({
+      code: 'ArbiterClosed',
+      message: 'there is no arbiter of this validator.',
+    });
   });
   test.each<[string, (outcome: ClaimOutcome) => ClaimOutcome]>([
     [
@@ -217,9 +223,11 @@ describe('without an answer', () => {
     });
     expect(await refused(signer, vote())).toEqual([5, 'the arbiter does not answer']);
     expect(signals).toEqual([400, 400]);
-    expect(signer.fault).toBe(
-      'ArbiterSilent: no answer to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.',
-    );
+    expect(signer.fault).toEqual({
+      code: 'ArbiterSilent',
+      message:
+        'no answer to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.',
+    });
     table.bend = (one) => one;
     must(await signer.sign(vote({ height: 6n }), 'c'));
     expect(signer.fault).toBe(null);

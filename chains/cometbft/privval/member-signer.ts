@@ -1,5 +1,6 @@
 import { sign, verify, type KeyObject } from 'node:crypto';
 import { BatonError } from '../../../core/errors.ts';
+import type { Distress } from '../../../core/guard/distress.ts';
 import {
   buildClaim,
   type ClaimedSignature,
@@ -100,7 +101,7 @@ export class MemberSigner {
   #last: SignState | null = null;
   readonly #arbiter: ArbiterClient;
   #queue: Promise<unknown> = Promise.resolve();
-  #fault: string | null = null;
+  #fault: Distress | null = null;
 
   constructor(options: MemberSignerOptions) {
     this.#options = options;
@@ -149,7 +150,7 @@ export class MemberSigner {
    * Why the last request released nothing: the KMS key failed, or the arbiter was unresponsive,
    * missing or closed.
    */
-  get fault(): string | null {
+  get fault(): Distress | null {
     return this.#fault;
   }
 
@@ -301,7 +302,7 @@ export class MemberSigner {
         error instanceof BatonError
           ? [error.code, error.message]
           : ['KeyServiceFailed', (error as Error).name];
-      this.#fault = `${code}: ${dutyOf(toWatermark(duty))} is not signed: ${reason}.`;
+      this.#fault = { code, message: `${dutyOf(toWatermark(duty))} is not signed: ${reason}.` };
       return refuse(refusalCodes.key, 'the key does not sign');
     }
   }
@@ -324,7 +325,10 @@ export class MemberSigner {
     if (outcome.outcome === 'unknown') {
       const reason = (outcome.cause as Error).name;
       const code = reason === 'ArbiterWentBack' ? reason : 'ArbiterSilent';
-      this.#fault = `${code}: no answer to the claim of ${dutyOf(claim.duty)} (${reason}), so nothing is signed.`;
+      this.#fault = {
+        code,
+        message: `no answer to the claim of ${dutyOf(claim.duty)} (${reason}), so nothing is signed.`,
+      };
       return null;
     }
     this.#recordOutcome(outcome, claim.duty);
@@ -340,7 +344,9 @@ export class MemberSigner {
       this.#save({ watermark: duty, detail: null });
     }
     const isClosed = outcome.outcome === 'refused' && outcome.found?.phase !== 'open';
-    this.#fault = isClosed ? `ArbiterClosed: ${explainRefusal(outcome, duty).reason}.` : null;
+    this.#fault = isClosed
+      ? { code: 'ArbiterClosed', message: `${explainRefusal(outcome, duty).reason}.` }
+      : null;
   }
 
   /**

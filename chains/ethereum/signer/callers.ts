@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { Distress } from '../../../core/guard/distress.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../../../core/safety/time.ts';
 import { ownerOf } from '../../../adapters/os/socket-owner.ts';
 import type { DriverOptions } from '../../driver.ts';
@@ -73,13 +74,20 @@ export class Callers {
   }
 
   /** Why the client may get no signature. A standby shows this before it is needed. */
-  get trouble(): string | null {
+  get trouble(): Distress | null {
     if (this.#clientCame) return null;
     if (this.#stranger !== null) {
-      return `CallerRefused: uid ${this.#stranger} asks for signatures, and is not the user of the unit. If that is the client, set chain.clientUid.`;
+      return {
+        code: 'CallerRefused',
+        message: `uid ${this.#stranger} asks for signatures, and is not the user of the unit. If that is the client, set chain.clientUid.`,
+      };
     }
     return this.#containerUid === null
-      ? "ClientUnknown: the guard cannot find the user of the client's container. Start the client, or set chain.clientUid."
+      ? {
+          code: 'ClientUnknown',
+          message:
+            "the guard cannot find the user of the client's container. Start the client, or set chain.clientUid.",
+        }
       : null;
   }
 }

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { formatDistress } from '../../../core/guard/distress.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { ownersIn } from '../../../adapters/os/socket-owner.ts';
@@ -87,7 +88,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     return {
       signerPort,
       sign,
-      distress: async () => (await driver.health(true, stop.signal)).distress,
+      distress: async () => formatDistress((await driver.health(true, stop.signal)).distress),
     };
   };
 

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import type { Distress } from '../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { untilAborted, type Health, type DriverOptions } from '../../driver.ts';
 import { Horizon } from '../../horizon.ts';
@@ -149,7 +150,7 @@ export class SignerHost {
    * @param of.trouble what else keeps it from signing; told where nothing worse is.
    */
   async health(
-    of: { readonly isOpened: boolean; readonly trouble: string | null },
+    of: { readonly isOpened: boolean; readonly trouble: Distress | null },
     signal: AbortSignal,
   ): Promise<Health> {
     this.#callers.refresh();
@@ -160,12 +161,18 @@ export class SignerHost {
         synced,
         height,
         stalled: true,
-        distress:
-          'SignerStopped: the record of what was signed could not be written, so nothing more is signed.',
+        distress: {
+          code: 'SignerStopped',
+          message: 'the record of what was signed could not be written, so nothing more is signed.',
+        },
       };
     }
     if (!this.#serves) {
-      return { synced, height, distress: 'SignerDown: the signer does not listen.' };
+      return {
+        synced,
+        height,
+        distress: { code: 'SignerDown', message: 'the signer does not listen.' },
+      };
     }
     return {
       synced,
@@ -173,7 +180,7 @@ export class SignerHost {
       distress:
         of.trouble ??
         this.#callers.trouble ??
-        (answers ? null : 'ValidatorDown: no answer from the beacon node.'),
+        (answers ? null : { code: 'ValidatorDown', message: 'no answer from the beacon node.' }),
     };
   }
 }

@@ -267,9 +267,10 @@ test('without its right to kms:Sign a member signs nothing and says why; with th
   const denied = await memberOn(amber, { arn, publicKey, arbiter, as: nodeArn('other') });
   expect(await denied.sign(vote())).toMatchObject({ ok: false, code: 6 });
   const { distress } = await denied.driver.health(true, new AbortController().signal);
-  expect(distress).toBe(
-    'KeyServiceFailed: height 5, round 0, step 3 is not signed: KMS did not sign: AccessDeniedException.',
-  );
+  expect(distress).toEqual({
+    code: 'KeyServiceFailed',
+    message: 'height 5, round 0, step 3 is not signed: KMS did not sign: AccessDeniedException.',
+  });
   const wrong = await memberOn(birch, { arn, publicKey: other.publicKey, arbiter });
   expect(await wrong.sign(vote())).toMatchObject({ ok: false, code: 6 });
 });

@@ -86,7 +86,7 @@ describe('activation', () => {
     expect(readdirSync(keyDir())).toEqual([]);
     expect(await driver.watermark()).toEqual({ kind: 'slot', slot: 41 });
     expect(await driver.health(true, never)).toMatchObject({
-      distress: 'ValidatorDown: v.service is inactive.',
+      distress: { code: 'ValidatorDown', message: 'v.service is inactive.' },
     });
   });
   test('a stale record of the watermark is gone while the daemon signs, and back after the stop', async () => {

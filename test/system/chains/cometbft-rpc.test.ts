@@ -150,7 +150,7 @@ test('the guard reads a node without the envelope, and does not call a strange a
   });
   expect((await strange.check(true, never)).distress).toBeNull();
   await time.run(time.sleep(durationMs(4_000)));
-  expect((await strange.check(false, never)).distress).toMatch(/^NodeUnreadable/);
+  expect((await strange.check(false, never)).distress?.code).toBe('NodeUnreadable');
 });
 
 test('a wrong port and a wrong scheme are told apart', async () => {

@@ -160,7 +160,7 @@ describe('demotion', () => {
     });
     writeFileSync(join(stand.home, 'validator_key.json'), made.key());
     await stand.hangUp();
-    expect((await driver.health(false, made.never)).distress).toContain('ValidatorUnasked');
+    expect((await driver.health(false, made.never)).distress?.code).toBe('ValidatorUnasked');
     expect([stand.up, units.starts]).toEqual([false, 0]);
   });
   test('where nothing can be shown, it is not demoted', async () => {
@@ -176,10 +176,10 @@ describe('demotion', () => {
     stand.signer = null;
     expect(await driver.health(true, made.never)).toMatchObject({
       stalled: true,
-      distress: expect.stringContaining('ValidatorLost') as unknown,
+      distress: { code: 'ValidatorLost' },
     });
     await stand.stop();
-    expect((await driver.health(true, made.never)).distress).toContain('ValidatorDown');
+    expect((await driver.health(true, made.never)).distress?.code).toBe('ValidatorDown');
     await driver.demote(made.never);
   });
 });

@@ -247,7 +247,7 @@ describe('a node whose keys the chain names, started behind a closed gate', () =
     const { driver, stand, units } = boot('distinct-keys');
     await driver.demote(made.never);
     await units.start('polkadot.service');
-    expect((await driver.health(false, made.never)).distress).toContain('NodeKeptDown');
+    expect((await driver.health(false, made.never)).distress?.code).toBe('NodeKeptDown');
     expect(stand.up).toBe(false);
   });
   test('may run once it has rested, so that it can become a ready standby', async () => {
@@ -275,7 +275,7 @@ describe('a node that is down when its guard starts, and whose guard was never o
     await life.driver.demote(made.never);
     await keptFor(life, 2_500);
     expect([life.stand.up, life.units.starts, made.chain.authored]).toEqual([false, 0, []]);
-    expect((await life.driver.health(false, made.never)).distress).toContain('NodeKeptDown');
+    expect((await life.driver.health(false, made.never)).distress?.code).toBe('NodeKeptDown');
   });
   test('stays down when its keys lie elsewhere than in memory', async () => {
     const life = boot('insert-key', { execStart: 'polkadot --validator' });

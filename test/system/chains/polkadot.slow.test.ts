@@ -75,7 +75,7 @@ describe('distinct keys', () => {
     stand.keys.clear();
     expect(await driver.health(false, made.never)).toMatchObject({
       synced: false,
-      distress: expect.stringContaining('SessionKeysMissing') as unknown,
+      distress: { code: 'SessionKeysMissing' },
     });
     await expect(driver.activate({ key: nothing, floor: low }, made.never)).rejects.toThrow(
       'SessionKeysMissing',
@@ -244,14 +244,14 @@ describe('insert-key', () => {
     await driver.demote(made.never);
     stand.keep('gran', made.keys.grandpa);
     stand.keep('babe', made.keys.babe);
-    expect((await driver.health(false, made.never)).distress).toContain('KeysUnasked');
+    expect((await driver.health(false, made.never)).distress?.code).toBe('KeysUnasked');
     expect(stand.keys.size).toBe(0);
     expect(await driver.health(true, made.never)).toMatchObject({
       stalled: true,
-      distress: expect.stringContaining('KeysLost') as unknown,
+      distress: { code: 'KeysLost' },
     });
     await stand.stop();
-    expect((await driver.health(true, made.never)).distress).toContain('ValidatorDown');
+    expect((await driver.health(true, made.never)).distress?.code).toBe('ValidatorDown');
   });
 });
 

@@ -116,7 +116,7 @@ describe('activation', () => {
     (node as { rpc: string }).rpc = stand.url;
     expect(await driver.health(true, made.never)).toMatchObject({
       stalled: true,
-      distress: expect.stringContaining('IdentityLost') as unknown,
+      distress: { code: 'IdentityLost' },
     });
     await driver.demote(made.never);
     await driver.activate(
@@ -227,10 +227,10 @@ describe('demotion', () => {
   test('a staked identity that nobody asked for is taken away, and told', async () => {
     const { driver, stand } = await made.side('amber');
     Object.assign(stand, { identity: made.cluster.identity, voters: [made.cluster.voter] });
-    expect((await driver.health(false, made.never)).distress).toContain('IdentityUnasked');
+    expect((await driver.health(false, made.never)).distress?.code).toBe('IdentityUnasked');
     expect([stand.identity.address, stand.voters]).toEqual([stand.spare.address, []]);
     await stand.stop();
-    expect((await driver.health(true, made.never)).distress).toContain('ValidatorDown');
+    expect((await driver.health(true, made.never)).distress?.code).toBe('ValidatorDown');
   });
 });
 
@@ -244,7 +244,7 @@ test('the validator is started again on active and standby alike, and stays down
   expect([units.starts, stand.identity.address]).toEqual([1, stand.spare.address]);
   stand.identity = made.cluster.identity;
   Object.assign(stand, { deaf: true });
-  expect((await driver.health(false, made.never)).distress).toContain('IdentityUnasked');
+  expect((await driver.health(false, made.never)).distress?.code).toBe('IdentityUnasked');
   await systemClock.sleep(durationMs(1_300));
   expect([stand.up, units.starts]).toEqual([false, 1]);
   ending.abort();

@@ -92,7 +92,7 @@ const planned = async (net: PrysmNet, team: Team): Promise<Move> => {
   const published = [from.proxy.published.length, to.proxy.published.length] as const;
   if (exact === null) {
     const { distress } = await from.driver.health(false, systemClock.timeout(durationMs(5_000)));
-    say(`${from.name} does not know what it signed: ${distress}`);
+    say(`${from.name} does not know what it signed: ${distress?.message}`);
   }
   const mark =
     exact ??

@@ -308,7 +308,7 @@ export const open = async (
   await machine.driver.activate({ key, floor: of.floor, again: of.again ?? false }, signal);
   key.fill(0);
   const { distress } = await machine.driver.health(true, signal);
-  if (distress?.startsWith('ProposerNotSet') === true) throw new Error(distress);
+  if (distress?.code === 'ProposerNotSet') throw new Error(distress.message);
 };
 
 /** As the guard relinquishes. @returns the exact mark. */

@@ -1,0 +1,37 @@
+/** A problem on a node that its guard reports. */
+export interface Distress {
+  /** Stable, such as `ValidatorDown`. Null when the message is that of an unclassified error. */
+  readonly code: string | null;
+  readonly message: string;
+}
+
+/** The codes on which decisions depend. */
+export type DistressCode =
+  /** The guard has relinquished the term that the lease gives it, and needs a new one. */
+  | 'RecordLost'
+  /** The chain waits for a duty at or below the watermark, which no holder may sign. */
+  | 'FloorHolds'
+  /** Active-active: the node's membership is void, because the table was restored or replaced. */
+  | 'TableReplaced';
+
+/** The guard is certain that the validator is down. Stored text is compared with this: keep it. */
+export const unitDead: Distress = {
+  code: 'ValidatorDown',
+  message: 'systemd cannot keep the node running.',
+};
+
+export const healthUnknown: Distress = { code: 'HealthUnknown', message: 'no answer.' };
+
+const maxLength = 500;
+
+/**
+ * The `distress` attribute of a report. Code and message share it, because the nodes' IAM policy
+ * and the first release both reject a report with another attribute.
+ */
+export function formatDistress(distress: Distress): string;
+export function formatDistress(distress: Distress | null): string | null;
+export function formatDistress(distress: Distress | null): string | null {
+  if (distress === null) return null;
+  const { code, message } = distress;
+  return (code === null ? message : `${code}: ${message}`).slice(0, maxLength);
+}
