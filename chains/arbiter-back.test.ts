@@ -15,7 +15,7 @@ import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/pr
 import { ArbiterVersions } from './arbiter-versions.ts';
 import { MemberSigner } from './cometbft/privval/member-signer.ts';
 import { node as ethereumNode } from './ethereum/config.ts';
-import { lanesOf } from './ethereum/lanes.ts';
+import { buildLanes } from './ethereum/lanes.ts';
 import { EthereumMemberDriver } from './ethereum/member-driver.ts';
 import { StateFile } from './watermark-file.ts';
 
@@ -122,7 +122,7 @@ describe('on CometBFT', () => {
 
 test('on Ethereum a vote that lost for an epoch does not win there afterwards', async () => {
   items.clear();
-  for (const { lane, part } of lanesOf(publicKeys).all) {
+  for (const { lane, part } of buildLanes(publicKeys).all) {
     const watermark = part({ kind: 'eip3076', slot: 10, source: 1, target: 2 });
     items.set(lane, {
       validator: v,

@@ -5,7 +5,7 @@ import {
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
-  type Unknown,
+  type UnknownOutcome,
 } from '../core/safety/arbiter.ts';
 import { amber, attempt, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
@@ -27,12 +27,12 @@ const claim = (slot: number, lane?: string): DutyClaim =>
     duty: { kind: 'slot', slot },
     claimed: { content: 'a'.repeat(64), signature: 'QQ==', time: null },
   });
-const silent: Unknown = { outcome: 'unknown', cause: new Error('silent') };
+const silent: UnknownOutcome = { outcome: 'unknown', cause: new Error('silent') };
 
 /** Over one item, which a test may put back. */
 const world = (fates: ('silent' | 'lost')[] = []) => {
   const at = { item: opened, asked: 0 };
-  const ask = async (one: DutyClaim): Promise<ClaimOutcome | Unknown> => {
+  const ask = async (one: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> => {
     at.asked += 1;
     const fate = fates.shift();
     if (fate === 'silent') return silent;

@@ -4,7 +4,7 @@ import {
   type ClaimOutcome,
   type DutyClaim,
   type SignatureQuery,
-  type Unknown,
+  type UnknownOutcome,
 } from '../core/safety/arbiter.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import type { ArbiterVersions } from './arbiter-versions.ts';
@@ -30,7 +30,10 @@ export type ReadArbiter = (
 ) => Promise<Arbiter | undefined>;
 
 /** One claim request to the arbiter. Never rejects, even on abort. */
-export type ClaimDuty = (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | Unknown>;
+export type ClaimDuty = (
+  claim: DutyClaim,
+  signal: AbortSignal,
+) => Promise<ClaimOutcome | UnknownOutcome>;
 
 /**
  * The arbiter's version went down: its table was restored from a backup, and has lost the record of
@@ -40,7 +43,7 @@ export class ArbiterWentBack extends Error {
   override readonly name = 'ArbiterWentBack';
 }
 
-const getVersion = (outcome: ClaimOutcome | Unknown): number | undefined => {
+const getVersion = (outcome: ClaimOutcome | UnknownOutcome): number | undefined => {
   if (outcome.outcome === 'won') return outcome.item.version;
   return outcome.outcome === 'refused' ? outcome.found?.version : undefined;
 };
@@ -120,8 +123,11 @@ export class ArbiterClient {
    * Claims the duty, and retries if the outcome is unknown. The retry repeats the same claim, so it
    * finds a claim that won but lost its response. Never rejects.
    */
-  async claim(claim: DutyClaim): Promise<ClaimOutcome | Unknown> {
-    let outcome: ClaimOutcome | Unknown = { outcome: 'unknown', cause: new Error('not asked') };
+  async claim(claim: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> {
+    let outcome: ClaimOutcome | UnknownOutcome = {
+      outcome: 'unknown',
+      cause: new Error('not asked'),
+    };
     for (
       let attempts = 0;
       attempts < maxClaimAttempts && outcome.outcome === 'unknown';
@@ -135,7 +141,10 @@ export class ArbiterClient {
     return this.#checkVersion(lane, outcome);
   }
 
-  #checkVersion(lane: string, outcome: ClaimOutcome | Unknown): ClaimOutcome | Unknown {
+  #checkVersion(
+    lane: string,
+    outcome: ClaimOutcome | UnknownOutcome,
+  ): ClaimOutcome | UnknownOutcome {
     const version = getVersion(outcome);
     if (version === undefined || this.#versions.advance(lane, version)) return outcome;
     return {

@@ -1,5 +1,5 @@
 import type { ChainConfig } from '../core/config/config.ts';
-import type { ClientSeen } from '../core/guard/client.ts';
+import type { ClientInfo } from '../core/guard/client.ts';
 
 /** How systemd runs the validator's client. */
 export interface Launch {
@@ -12,8 +12,8 @@ export interface Launch {
 
 export interface ClientCheck {
   /** Queries the client on this node. @throws if it does not report its version. */
-  release(node: ChainConfig, signal: AbortSignal): Promise<NonNullable<ClientSeen['release']>>;
-  setting?(launch: Launch): NonNullable<ClientSeen['setting']>;
+  release(node: ChainConfig, signal: AbortSignal): Promise<NonNullable<ClientInfo['release']>>;
+  setting?(launch: Launch): NonNullable<ClientInfo['setting']>;
 }
 
 /** The last value of `--flag VALUE` or `--flag=VALUE`. Empty for a flag without a value. */

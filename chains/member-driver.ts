@@ -1,5 +1,5 @@
 import type { ChainConfig } from '../core/config/config.ts';
-import type { ClaimOutcome, DutyClaim, Unknown } from '../core/safety/arbiter.ts';
+import type { ClaimOutcome, DutyClaim, UnknownOutcome } from '../core/safety/arbiter.ts';
 import type { NodeId, ValidatorId } from '../core/safety/ids.ts';
 import type { Clock } from '../core/safety/time.ts';
 import type { ReadArbiter } from './arbiter-client.ts';
@@ -53,7 +53,7 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
    */
   readonly maySign: () => boolean;
   /** One claim request to the arbiter. Never rejects, even on abort. */
-  readonly claim: (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | Unknown>;
+  readonly claim: (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | UnknownOutcome>;
   /** A consistent read of the arbiter's item. Without it, every message is claimed. */
   readonly look?: ReadArbiter;
   /** Restarts the node if it is running. Without this option, it is never restarted. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { steadyMs } from '../core/safety/time.ts';
-import { readProperties } from '../adapters/os/commands.ts';
+import { parseProperties } from '../adapters/os/commands.ts';
 import { UnitMonitor } from './unit-monitor.ts';
 
 const loops = 'keeps restarting';
@@ -18,7 +18,7 @@ test.each<[string, (number | string)[], (string | null)[]]>([
 ])('findDistress: %s', async (_, looks, expected) => {
   let told = '';
   let nowMs = 0;
-  const systemctl = { properties: async () => readProperties(told) };
+  const systemctl = { properties: async () => parseProperties(told) };
   const monitor = new UnitMonitor(systemctl, 'a.service', { steadyMs: () => steadyMs(nowMs) });
   const found = [];
   for (const look of looks) {
@@ -46,7 +46,7 @@ test.each<[string, (string | null)[], boolean[]]>([
   ['systemd gives no answer', ['', waits(4), ''], [false, false, false]],
 ])('isDead: %s', async (_, looks, expected) => {
   let told = '';
-  const systemctl = { properties: async () => readProperties(told) };
+  const systemctl = { properties: async () => parseProperties(told) };
   const monitor = new UnitMonitor(systemctl, 'a.service', { steadyMs: () => steadyMs(0) });
   const found = [];
   for (const look of looks) {

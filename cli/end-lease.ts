@@ -5,7 +5,12 @@ import { personOf } from '../core/safety/approval.ts';
 import type { Evidence, EvidenceKind } from '../core/safety/evidence.ts';
 import { attemptId, type AttemptId } from '../core/safety/ids.ts';
 import { end, endClaim, isEnded, recordProof, takeTerm, type Lease } from '../core/safety/lease.ts';
-import { accepts, proveLapsed, proveRelinquished, type Proof } from '../core/safety/proofs.ts';
+import {
+  acceptsEvidence,
+  proveLapsed,
+  proveRelinquished,
+  type Proof,
+} from '../core/safety/proofs.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { checkLapseAllowed } from '../core/safety/table-identity.ts';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
@@ -96,7 +101,7 @@ const seekEvidence = async (
     };
     reasons = [];
     for (const [kind, seek] of Object.entries(seekers)) {
-      if (!accepts(config.policy, kind as EvidenceKind)) continue;
+      if (!acceptsEvidence(config.policy, kind as EvidenceKind)) continue;
       const proof = await seek();
       if (proof.outcome === 'proof') return { evidence: proof.evidence, reasons: [] };
       reasons.push(`${kind}: ${proof.reason}`);

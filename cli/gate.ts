@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { mayAsk, memberTerm, nextVersion, type Member } from '../core/guard/member.ts';
+import { hasSigningKey, memberTerm, nextVersion, type Member } from '../core/guard/member.ts';
 import { isAdmitted, reportsVoidMembership } from '../core/safety/member-table.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';
@@ -63,7 +63,7 @@ const requireArbiter = async (
 };
 
 const describeMember = (member: Member | undefined, report: NodeReport | undefined): string => {
-  if (!mayAsk(member)) return 'no member';
+  if (!hasSigningKey(member)) return 'no member';
   if (!report) return 'member; its guard has never reported';
   const signs = member?.kmsKey === undefined ? 'signs' : 'signs with the key in KMS';
   const activity = report.signing ? signs : 'has no key yet';
@@ -103,7 +103,7 @@ const show = async (context: Context, config: ValidatorConfig): Promise<CommandR
       nodes: nodes.map(({ id, name, member, report }) => ({
         id,
         name,
-        member: mayAsk(member),
+        member: hasSigningKey(member),
         signing: report?.signing ?? null,
         synced: report?.synced ?? null,
         distress: report?.distress ?? null,
@@ -168,7 +168,7 @@ const add = async (
   const { table, reports } = await requireAdoptedTable(context, config);
   const before = await context.members.read(config.id, node.id);
   const admitted = isAdmitted(table, await context.members.readAdmission(config.id, node.id));
-  const isValid = mayAsk(before) && admitted && !reportsVoidMembership(reports[node.id]);
+  const isValid = hasSigningKey(before) && admitted && !reportsVoidMembership(reports[node.id]);
   // A membership is written again if its key has changed from a sealed one to one in KMS, or to
   // another KMS key.
   if (isValid && before?.kmsKey === config.kmsKey) {
@@ -209,7 +209,7 @@ const remove = async (
 ): Promise<CommandResult<'gate'>> => {
   const node = requireNode(config, name);
   const before = await context.members.read(config.id, node.id);
-  if (!mayAsk(before)) {
+  if (!hasSigningKey(before)) {
     return {
       lines: [`${node.name} is not a member of ${config.id}.`],
       json: { validator: config.id, node: node.id, member: false },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import * as z from 'zod';
-import { jsonBy } from './parse.ts';
+import { tryParseJson } from './parse.ts';
 
 const schema = z.object({ a: z.number() });
 
@@ -10,5 +10,5 @@ test.each<[string, string | undefined, unknown]>([
   ['no JSON', '{"a":', undefined],
   ['no text', undefined, undefined],
 ])('%s', (_, text, value) => {
-  expect(jsonBy(schema, text)).toEqual(value);
+  expect(tryParseJson(schema, text)).toEqual(value);
 });

@@ -72,7 +72,7 @@ export const parseWith = <S extends z.ZodType>(
  * Parses arbitrary text as JSON with a schema. Returns undefined if it is not JSON or has another
  * shape.
  */
-export const jsonBy = <S extends z.ZodType>(
+export const tryParseJson = <S extends z.ZodType>(
   schema: S,
   text: string | undefined,
 ): z.output<S> | undefined => {

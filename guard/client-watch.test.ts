@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { clientCheck as cometbft } from '../chains/cometbft/client-check.ts';
 import { clientCheck as ethereum } from '../chains/ethereum/client-check.ts';
 import { checkClients } from '../cli/doctor/check-client.ts';
-import type { ClientSeen } from '../core/guard/client.ts';
+import type { ClientInfo } from '../core/guard/client.ts';
 import { amber, configOf } from '../test/support/core.ts';
 import { launchOf, watchClient } from './client-watch.ts';
 
@@ -72,7 +72,7 @@ test.each<[string, string, string?]>([
 test('the guard writes each change once, again after a refusal, and keeps a silent client’s version', async () => {
   const answers = [null, '1', '1', '1', null, '2'];
   const stop = new AbortController();
-  const written: ClientSeen['release'][] = [];
+  const written: ClientInfo['release'][] = [];
   await watchClient(
     {
       chain: { kind: 'near' },

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClientCheck, Launch } from '../chains/client-check.ts';
 import type { ChainConfig } from '../core/config/config.ts';
-import { clientSeen, noProofPrefix, type ClientSeen } from '../core/guard/client.ts';
+import { clientInfo, noProofPrefix, type ClientInfo } from '../core/guard/client.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import type { Systemctl } from '../adapters/os/commands.ts';
 
@@ -46,11 +46,11 @@ interface ClientWatch {
   readonly log?: (message: string) => void;
   readonly chain: ChainConfig;
   readonly launch: () => Promise<Launch>;
-  readonly write: (seen: ClientSeen) => Promise<void>;
+  readonly write: (seen: ClientInfo) => Promise<void>;
   readonly clock: Pick<Clock, 'sleep'>;
 }
 
-const toSetting = (obstacle: string): ClientSeen['setting'] => {
+const toSetting = (obstacle: string): ClientInfo['setting'] => {
   const split = obstacle.lastIndexOf(': ');
   return {
     state: 'on',
@@ -64,7 +64,7 @@ export const watchClient = async (
   { check, audit, log, chain, launch, write, clock }: ClientWatch,
   signal: AbortSignal,
 ): Promise<void> => {
-  let written: ClientSeen | undefined;
+  let written: ClientInfo | undefined;
   let logged: string | null = null;
   while (!signal.aborted) {
     try {
@@ -74,7 +74,7 @@ export const watchClient = async (
       const release = await check?.release(chain, signal).catch(() => written?.release);
       let setting = check?.setting?.(await launch());
       if (obstacle !== null && setting?.state !== 'on') setting = toSetting(obstacle);
-      const seen = clientSeen.parse({ release: release ?? null, ...(setting && { setting }) });
+      const seen = clientInfo.parse({ release: release ?? null, ...(setting && { setting }) });
       if (!isDeepStrictEqual(seen, written)) await write(seen);
       written = seen;
     } catch {

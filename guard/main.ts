@@ -15,7 +15,7 @@ import { getChain } from '../chains/registry.ts';
 import { StateFile } from '../chains/watermark-file.ts';
 import { explainTiming } from '../core/config/check-timing.ts';
 import { BatonError } from '../core/errors.ts';
-import type { ClientSeen } from '../core/guard/client.ts';
+import type { ClientInfo } from '../core/guard/client.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { durationMs } from '../core/safety/time.ts';
@@ -170,7 +170,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
         launch: () => launchOf(unit, config.unit),
         log: say,
         audit: signingUnit && (() => signingUnit.audit()),
-        write: (seen: ClientSeen) => records.writeClient(config, seen, timeout()),
+        write: (seen: ClientInfo) => records.writeClient(config, seen, timeout()),
       };
       await Promise.all([guard.run(signal), watchClient({ ...watch, check }, signal)]);
     },

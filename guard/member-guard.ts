@@ -2,8 +2,8 @@ import type { Health } from '../chains/driver.ts';
 import type { MemberDriver, MemberKey } from '../chains/member-driver.ts';
 import { BatonError } from '../core/errors.ts';
 import { formatDistress, healthUnknown, type Distress } from '../core/guard/distress.ts';
-import { mayAsk, type Member } from '../core/guard/member.ts';
-import { reportEveryMs } from '../core/guard/pace.ts';
+import { hasSigningKey, type Member } from '../core/guard/member.ts';
+import { getReportIntervalMs } from '../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 import { ActionQueue } from './action-queue.ts';
 import type { GuardConfig } from './config.ts';
@@ -121,7 +121,7 @@ export class MemberGuard {
   #take(found: Member | undefined, signal: AbortSignal): void {
     const { reporter } = this.#options;
     if (reporter.distress === this.#refusal) reporter.distress = null;
-    const member = found && mayAsk(found) ? found : null;
+    const member = found && hasSigningKey(found) ? found : null;
     this.#member = member?.version ?? null;
     if (this.#held !== null && this.#held !== this.#member) {
       this.#say(
@@ -209,7 +209,7 @@ export class MemberGuard {
       if (
         now !== last ||
         elapsedMs(lastMs, clock.steadyMs()) >=
-          reportEveryMs({ alert: false, holds: false, failed }, config.timing)
+          getReportIntervalMs({ alert: false, holds: false, failed }, config.timing)
       ) {
         last = now;
         lastMs = clock.steadyMs();

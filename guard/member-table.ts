@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { clearArbiterVersions } from '../chains/arbiter-versions.ts';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import { BatonError } from '../core/errors.ts';
-import { mayAsk, type Member } from '../core/guard/member.ts';
+import { hasSigningKey, type Member } from '../core/guard/member.ts';
 import {
   bindToTable,
   memberBinding,
@@ -84,7 +84,7 @@ export class MemberTable {
     const table = await this.#identify(signal);
     const place = this.#record(table, member?.version ?? 0);
     this.#readMs = startedMs;
-    if (!member || !mayAsk(member)) return member;
+    if (!member || !hasSigningKey(member)) return member;
     if (table.restored && this.#admission?.table !== table.id) {
       this.#admission = await this.#noteFailure(this.#options.readAdmission(signal));
     }

@@ -6,7 +6,7 @@ import {
   onWakeSignal,
   onLocalWake,
   getReadDelayMs,
-  reportEveryMs,
+  getReportIntervalMs,
   type Pace,
 } from '../core/guard/pace.ts';
 import type { NodeId } from '../core/safety/ids.ts';
@@ -100,7 +100,7 @@ export class Pacer {
   }
 
   reportEveryMs(holds: boolean, failed: boolean): DurationMs {
-    return reportEveryMs({ alert: this.#alert, holds, failed }, this.#options.config.timing);
+    return getReportIntervalMs({ alert: this.#alert, holds, failed }, this.#options.config.timing);
   }
 
   /** Aborted when whoever called waits for a report. */

@@ -7,7 +7,7 @@ import { Signer, type SignOutcome } from '../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../chains/watermark-file.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
-import { standsOn } from '../core/safety/sole-writer.ts';
+import { meetsReportCondition } from '../core/safety/sole-writer.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { amber, leaseOf, v } from '../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';
@@ -74,7 +74,8 @@ const live = async (
     home: async () => ({ moved: false, settle: async () => undefined }),
     termSeen: () => 0,
     write: async (report, over) => {
-      if (!standsOn(table, over, report.sequence)) return { outcome: 'refused', found: table };
+      if (!meetsReportCondition(table, over, report.sequence))
+        return { outcome: 'refused', found: table };
       table = report;
       return { outcome: 'done', rival: null };
     },

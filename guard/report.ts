@@ -1,8 +1,8 @@
 import type { Health } from '../chains/driver.ts';
 import { BatonError } from '../core/errors.ts';
-import { withProtocols } from '../core/guard/builds.ts';
+import { appendProtocols } from '../core/guard/builds.ts';
 import { formatDistress, type Distress } from '../core/guard/distress.ts';
-import { longestReportMs } from '../core/guard/pace.ts';
+import { maxReportIntervalMs } from '../core/guard/pace.ts';
 import type { Lease } from '../core/safety/lease.ts';
 import {
   assumePromisesAtStart,
@@ -171,7 +171,7 @@ export class Reporter {
     return checkTakeover(this.#state, {
       nowMs: clock.steadyMs(),
       timing: config.timing,
-      idleReportMs: longestReportMs,
+      idleReportMs: maxReportIntervalMs,
       lease: this.lease,
       ended: this.#ended(),
     });
@@ -323,7 +323,7 @@ export class Reporter {
       ...told,
       synced: this.health.synced,
       height: this.health.height,
-      build: withProtocols(config.build),
+      build: appendProtocols(config.build),
       distress: formatDistress(this.#distress()),
       diskFreeBytes: diskFreeBytes(),
     };

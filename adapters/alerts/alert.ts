@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import { noticeKinds, type NoticeKind } from '../../core/approvals/notice.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { toPrintable } from '../../core/safety/text.ts';
@@ -197,7 +197,7 @@ export const toAlert = (sns: SnsMessage, stack: string): Alert => {
     (candidate) => candidate === sns.MessageAttributes?.['kind']?.Value,
   );
   if (kind !== undefined) return toNoticeAlert(sns, stack, kind, common);
-  const parsed = jsonBy(alarmMessage, sns.Message);
+  const parsed = tryParseJson(alarmMessage, sns.Message);
   if (parsed === undefined) {
     return {
       ...common,

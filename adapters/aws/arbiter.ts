@@ -18,7 +18,7 @@ import {
   type Lane,
   type OpenRequest,
   type RaiseRequest,
-  type Unknown,
+  type UnknownOutcome,
 } from '../../core/safety/arbiter.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { watermark, type Watermark } from '../../core/safety/watermark.ts';
@@ -197,7 +197,7 @@ export class ArbiterStore {
    * Opens it with what may have been signed before, if there is none. Never throws: trouble is
    * `unknown`.
    */
-  async open(opening: OpenRequest, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
+  async open(opening: OpenRequest, signal?: AbortSignal): Promise<ArbiterOutcome | UnknownOutcome> {
     const write = () => {
       parseWith(watermark, opening.floor, mine('Open'));
       return compileOpening(opening, this.#table.table);
@@ -213,7 +213,7 @@ export class ArbiterStore {
    * Claims one duty. One request, never repeated by itself. Never throws: trouble is `unknown`, and
    * then nothing may leave.
    */
-  async claim(claim: DutyClaim, signal?: AbortSignal): Promise<ClaimOutcome | Unknown> {
+  async claim(claim: DutyClaim, signal?: AbortSignal): Promise<ClaimOutcome | UnknownOutcome> {
     const write = () => {
       parseWith(watermark, claim.duty, mine('Claim'));
       parseWith(claimedSignature, claim.claimed, mine('Claim'));
@@ -231,7 +231,10 @@ export class ArbiterStore {
   }
 
   /** Raises the watermark of a restored arbiter. Never throws: an error is `unknown`. */
-  async raise(raising: RaiseRequest, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
+  async raise(
+    raising: RaiseRequest,
+    signal?: AbortSignal,
+  ): Promise<ArbiterOutcome | UnknownOutcome> {
     const write = () => {
       parseWith(watermark, raising.watermark, mine('Raise'));
       return compileRaising(raising, this.#table.table);
@@ -244,7 +247,10 @@ export class ArbiterStore {
   }
 
   /** Closes it for ever: a fence for all signers at once. Never throws: trouble is `unknown`. */
-  async close(closing: CloseRequest, signal?: AbortSignal): Promise<ArbiterOutcome | Unknown> {
+  async close(
+    closing: CloseRequest,
+    signal?: AbortSignal,
+  ): Promise<ArbiterOutcome | UnknownOutcome> {
     const answer = await this.#send(
       closing,
       () => compileClosing(closing, this.#table.table),
@@ -265,7 +271,7 @@ export class ArbiterStore {
   ): Promise<
     | { outcome: 'answered'; accepted: true; item: Arbiter }
     | { outcome: 'answered'; accepted: false; item: Arbiter | undefined }
-    | Unknown
+    | UnknownOutcome
   > {
     const parse = (item: Item): Arbiter =>
       fromItem(item, arbiter, keyOf.arbiter(validator, lane), { validator, lane });

@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { attempt, type Attempt, upsertAttempt } from '../../core/failover/attempts.ts';
 import { getNoteShard, surveyNote, type SurveyNote } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { nameOfReport, reportName, type ReportName } from '../../core/watch/holder-word.ts';
+import { toReportRef, reportRef, type ReportRef } from '../../core/watch/holder-word.ts';
 import { outage, type Outage } from '../../core/watch/outage.ts';
 import { fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
@@ -68,28 +68,28 @@ export class Journal {
     await putItem(this.#table, keyOf.outage(validator, vantage), record, null, signal);
   }
 
-  async ring(report: ReportName, signal?: AbortSignal): Promise<void> {
-    await putItem(this.#table, keyOf.bell(), nameOfReport(report), null, signal);
+  async ring(report: ReportRef, signal?: AbortSignal): Promise<void> {
+    await putItem(this.#table, keyOf.bell(), toReportRef(report), null, signal);
   }
 
   /** Who rang last. */
-  async readBell(signal?: AbortSignal): Promise<ReportName | undefined> {
+  async readBell(signal?: AbortSignal): Promise<ReportRef | undefined> {
     const item = await readItem(this.#table, keyOf.bell(), signal, { eventual: true });
-    return item && fromItem(item, reportName, keyOf.bell());
+    return item && fromItem(item, reportRef, keyOf.bell());
   }
 
   /** This report stood still although its guard was called. */
-  async noteSilence(report: ReportName, vantage: string, signal?: AbortSignal): Promise<void> {
+  async noteSilence(report: ReportRef, vantage: string, signal?: AbortSignal): Promise<void> {
     const pk = keyOf.silence(report.validator, vantage);
-    await putItem(this.#table, pk, nameOfReport(report), null, signal);
+    await putItem(this.#table, pk, toReportRef(report), null, signal);
   }
 
   readSilence(
     validator: ValidatorId,
     vantage: string,
     signal?: AbortSignal,
-  ): Promise<ReportName | undefined> {
-    return readParsed(this.#table, keyOf.silence(validator, vantage), reportName, signal);
+  ): Promise<ReportRef | undefined> {
+    return readParsed(this.#table, keyOf.silence(validator, vantage), reportRef, signal);
   }
 
   /** By validator; it may hold others than those asked for. */

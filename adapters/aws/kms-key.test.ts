@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { kmsKeyArn } from '../../core/config/kms-key.ts';
-import { privateKeyOf } from '../os/ed25519.ts';
+import { toPrivateKey } from '../os/ed25519.ts';
 import { Refusal, someSignal, wired, type Answer } from '../../test/support/wire.ts';
 import { KmsKey, readKmsKey } from './kms-key.ts';
 
@@ -64,11 +64,11 @@ describe('a signature', () => {
   test.each<[string, Answer]>([
     [
       'of another message',
-      signed(sign(null, Buffer.from('73', 'hex'), privateKeyOf(rfc.seed)).toString('hex')),
+      signed(sign(null, Buffer.from('73', 'hex'), toPrivateKey(rfc.seed)).toString('hex')),
     ],
     [
       'by another key',
-      signed(sign(null, rfc.message, privateKeyOf(Buffer.alloc(32, 1))).toString('hex')),
+      signed(sign(null, rfc.message, toPrivateKey(Buffer.alloc(32, 1))).toString('hex')),
     ],
     ['that is cut', signed(rfc.signature.slice(0, 126))],
     ['that is longer', signed(`${rfc.signature}00`)],

@@ -12,7 +12,7 @@ import {
   type KmsKeyInfo,
 } from '../../core/config/kms-key.ts';
 import { BatonError } from '../../core/errors.ts';
-import { publicKeyOf, rawPublicKeyOf } from '../os/ed25519.ts';
+import { toPublicKey, rawPublicKeyOf } from '../os/ed25519.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -118,7 +118,7 @@ export class KmsKey {
 
   constructor(options: KmsKeyOptions) {
     this.#options = options;
-    this.#public = publicKeyOf(Buffer.from(options.publicKey, 'base64'));
+    this.#public = toPublicKey(Buffer.from(options.publicKey, 'base64'));
   }
 
   /**

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { quarantine, type Quarantine } from '../../core/failover/quarantine.ts';
-import { clientSeen, type ClientSeen } from '../../core/guard/client.ts';
+import { clientInfo, type ClientInfo } from '../../core/guard/client.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { nodeReport, type NodeReport } from '../../core/safety/report.ts';
 import type { ReportCondition, WriteReply } from '../../core/safety/sole-writer.ts';
@@ -12,7 +12,7 @@ import {
 import { keyOf, putIf, putItem, readParsed, type Table } from './items.ts';
 import { exactly, putReport } from './report.ts';
 
-const clientItem = z.strictObject({ client: clientSeen });
+const clientItem = z.strictObject({ client: clientInfo });
 
 type NodeKey = Pick<NodeReport, 'validator' | 'node'>;
 
@@ -77,14 +77,14 @@ export const nodeRecords = (table: Table) => ({
     validator: ValidatorId,
     node: NodeId,
     signal?: AbortSignal,
-  ): Promise<ClientSeen | undefined> {
+  ): Promise<ClientInfo | undefined> {
     return (await readParsed(table, keyOf.client(validator, node), clientItem, signal))?.client;
   },
 
   /** A separate item, because a guard that was rolled back rejects a report with unknown fields. */
   async writeClient(
     { validator, node }: NodeKey,
-    client: ClientSeen,
+    client: ClientInfo,
     signal?: AbortSignal,
   ): Promise<void> {
     await putItem(table, keyOf.client(validator, node), { client }, null, signal);

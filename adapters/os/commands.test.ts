@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { cgroupsEmpty, getCgroupPaths } from './cgroup.ts';
-import { isUnitDown, readProperties, runCommand } from './commands.ts';
+import { isUnitDown, parseProperties, runCommand } from './commands.ts';
 
 const unit = 'gaiad.service';
 const resting = {
@@ -88,7 +88,7 @@ describe('a unit is down', () => {
 });
 
 test('properties are read by their name, whatever their order', () => {
-  expect([...readProperties('SubState=dead\nExecStart=a=b\n\nJob=\n')]).toEqual([
+  expect([...parseProperties('SubState=dead\nExecStart=a=b\n\nJob=\n')]).toEqual([
     ['SubState', 'dead'],
     ['ExecStart', 'a=b'],
     ['Job', ''],

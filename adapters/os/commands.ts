@@ -74,7 +74,7 @@ const downProperties = [
 ] as const;
 
 /** Parses the `Name=value` lines of `systemctl show`. */
-export const readProperties = (stdout: string): ReadonlyMap<string, string> =>
+export const parseProperties = (stdout: string): ReadonlyMap<string, string> =>
   new Map(
     stdout
       .split('\n')
@@ -140,7 +140,7 @@ export class Systemctl {
 
   /** Empty if systemd does not respond. */
   async properties(unit: string, names: readonly string[]): Promise<ReadonlyMap<string, string>> {
-    return readProperties(await this.show(unit, names));
+    return parseProperties(await this.show(unit, names));
   }
 
   /** The raw output, in which a property may have several lines. */

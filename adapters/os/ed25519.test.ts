@@ -1,6 +1,6 @@
 import { createPublicKey, sign, verify } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { privateKeyOf, publicKeyOf, rawPublicKeyOf } from './ed25519.ts';
+import { toPrivateKey, toPublicKey, rawPublicKeyOf } from './ed25519.ts';
 
 /** RFC 8032, section 7.1, the first test. */
 const seed = (): Buffer =>
@@ -8,14 +8,14 @@ const seed = (): Buffer =>
 const raw = 'd75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a';
 
 test('the public half of a seed, and back', () => {
-  const key = privateKeyOf(seed());
+  const key = toPrivateKey(seed());
   expect(rawPublicKeyOf(key).toString('hex')).toBe(raw);
   expect(rawPublicKeyOf(createPublicKey(key)).toString('hex')).toBe(raw);
   expect(
     verify(
       null,
       Buffer.from('duty'),
-      publicKeyOf(Buffer.from(raw, 'hex')),
+      toPublicKey(Buffer.from(raw, 'hex')),
       sign(null, Buffer.from('duty'), key),
     ),
   ).toBe(true);
@@ -23,7 +23,7 @@ test('the public half of a seed, and back', () => {
 
 test('what is shorter is no key', () => {
   for (const bytes of [0, 31]) {
-    expect(() => privateKeyOf(Buffer.alloc(bytes))).toThrow(Error);
-    expect(() => publicKeyOf(Buffer.alloc(bytes))).toThrow(Error);
+    expect(() => toPrivateKey(Buffer.alloc(bytes))).toThrow(Error);
+    expect(() => toPublicKey(Buffer.alloc(bytes))).toThrow(Error);
   }
 });

@@ -13,7 +13,7 @@ const spkiPrefix = Buffer.from('302a300506032b6570032100', 'hex');
  * @param seed 32 bytes. The caller wipes it, and no other copy remains.
  * @throws if it is shorter. Node ignores extra bytes.
  */
-export const privateKeyOf = (seed: Buffer): KeyObject => {
+export const toPrivateKey = (seed: Buffer): KeyObject => {
   const der = Buffer.concat([pkcs8Prefix, seed]);
   try {
     return createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
@@ -23,7 +23,7 @@ export const privateKeyOf = (seed: Buffer): KeyObject => {
 };
 
 /** @param raw 32 bytes. @throws if it is shorter. */
-export const publicKeyOf = (raw: Buffer): KeyObject =>
+export const toPublicKey = (raw: Buffer): KeyObject =>
   createPublicKey({ key: Buffer.concat([spkiPrefix, raw]), format: 'der', type: 'spki' });
 
 /** The 32 bytes of a public key, or of a private key's public half. */

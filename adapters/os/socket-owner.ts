@@ -18,7 +18,7 @@ const maxReads = 4;
  * Uids keyed by `PORT>PORT`. A socket that its owner has closed shows uid 0 and inode 0, and is
  * skipped.
  */
-export const ownersIn = (table: string, loopback: string): [string, number][] =>
+export const parseOwners = (table: string, loopback: string): [string, number][] =>
   table.split('\n').flatMap((row) => {
     const [, local = '', remote = '', state, , , , uid, , inode] = row.trim().split(/\s+/);
     const ends = [local, remote].map((end) => end.split(':'));
@@ -31,7 +31,7 @@ export const ownersIn = (table: string, loopback: string): [string, number][] =>
 const readOwners = async (): Promise<Map<string, number>> => {
   const owners = await Promise.all(
     Object.entries(tables).map(async ([file, loopback]) =>
-      ownersIn(await readFile(file, 'utf8').catch(() => ''), loopback),
+      parseOwners(await readFile(file, 'utf8').catch(() => ''), loopback),
     ),
   );
   return new Map(owners.flat());
@@ -54,7 +54,7 @@ const readFreshOwners = (): Promise<Map<string, number>> => {
 };
 
 /** Returns null if the user cannot be determined. */
-export const ownerOf = async ({
+export const findPeerUid = async ({
   remoteAddress,
   remotePort,
   localPort,

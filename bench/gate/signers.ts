@@ -20,7 +20,7 @@ import {
 } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
 /** The signers as a guard runs them, each with its record on the disk, and duties of each chain. */
 
@@ -85,7 +85,7 @@ export const memberSigner = (of: {
       chainId,
       validator: validatorAt(of.index),
       node: of.node,
-      publicKey: rawPublicKeyOf(privateKeyOf(seed)),
+      publicKey: rawPublicKeyOf(toPrivateKey(seed)),
     },
     ...{
       state: new StateFile(join(of.folder, 'watermark.json')),

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { ChainConfig } from '../../core/config/config.ts';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 
 const chainId = z.string().min(1).max(50).describe('Chain id (for example cosmoshub-4)');
 /** 32-byte Ed25519 public key, base64. */
@@ -22,7 +22,7 @@ const showValidatorOutput = z.union([
 /** Extracts the key from that output, quoted or not. Any other value is returned unchanged. */
 export const normalizePastedKey = (value: unknown): unknown =>
   (typeof value === 'string'
-    ? jsonBy(showValidatorOutput, value)
+    ? tryParseJson(showValidatorOutput, value)
     : showValidatorOutput.safeParse(value).data) ?? value;
 
 /** `chain` in validators.yaml. */

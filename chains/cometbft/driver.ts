@@ -1,6 +1,6 @@
 import { unitDead } from '../../core/guard/distress.ts';
 import type { Term } from '../../core/safety/ids.ts';
-import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
+import { isSameWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import { TermRecordFile } from '../term-record.ts';
@@ -102,7 +102,7 @@ export class CometbftDriver implements Driver {
   async activate({ key, floor, handover, term }: Activation): Promise<void> {
     requireOwnSeed(key, this.#options.config.chain.publicKey);
     const order = handover ? parseLoweringOrder(handover, term) : null;
-    if (order !== null && isSameMark(order.lowerFloor.to, floor)) {
+    if (order !== null && isSameWatermark(order.lowerFloor.to, floor)) {
       this.#options.ownVote?.lower(order);
     } else if (handover) adoptLastVote(this.#state, { floor, handover });
     this.#term = term ?? null;

@@ -1,4 +1,4 @@
-import { isSameMark, type Watermark } from '../../core/safety/watermark.ts';
+import { isSameWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { parseSignState, type SignState, type StateFile } from '../watermark-file.ts';
 
 /**
@@ -32,8 +32,8 @@ export const adoptLastVote = (
 ): void => {
   const last = parseHandover(handover);
   const own = state.load();
-  if (!last?.detail || !isSameMark(last.watermark, floor)) return;
-  if (own !== null && !isSameMark(own.watermark, floor)) return;
+  if (!last?.detail || !isSameWatermark(last.watermark, floor)) return;
+  if (own !== null && !isSameWatermark(own.watermark, floor)) return;
   if (!own?.detail) state.save(last);
   else if (own.detail.content !== last.detail.content) {
     state.save({ watermark: floor, detail: null });

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Unknown } from '../../core/safety/arbiter.ts';
+import type { UnknownOutcome } from '../../core/safety/arbiter.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { consensusState, voterAddresses } from '../../test/support/cometbft-round.ts';
 import { amber, v } from '../../test/support/core.ts';
@@ -15,7 +15,10 @@ useFolder();
 const status = { result: { sync_info: { latest_block_height: '7', catching_up: false } } };
 const never = new AbortController().signal;
 
-const driverOf = (claim: () => Promise<Unknown>, node: Partial<CometbftMemberOptions> = {}) => {
+const driverOf = (
+  claim: () => Promise<UnknownOutcome>,
+  node: Partial<CometbftMemberOptions> = {},
+) => {
   const dialled: ConnectionOptions[] = [];
   const state = new StateFile(join(dir, 'w.json'));
   const driver = new CometbftMemberDriver({
@@ -44,7 +47,7 @@ const driverOf = (claim: () => Promise<Unknown>, node: Partial<CometbftMemberOpt
   });
   return { driver, dialled, state };
 };
-const silent = async (): Promise<Unknown> => ({ outcome: 'unknown', cause: new Error('x') });
+const silent = async (): Promise<UnknownOutcome> => ({ outcome: 'unknown', cause: new Error('x') });
 
 test('dials the socket, signs while it is active, and tells when the arbiter is silent', async () => {
   const { driver, dialled } = driverOf(silent);

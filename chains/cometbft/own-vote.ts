@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { loweringOrder, type LoweringOrder } from '../../core/failover/lower-floor.ts';
-import { covers, isSameMark, watermark, type Watermark } from '../../core/safety/watermark.ts';
+import { covers, isSameWatermark, watermark, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
 import { parseSignState, type SignState, type StateFile } from '../watermark-file.ts';
 
@@ -50,7 +50,8 @@ export class OwnVote {
     const stored = this.#read();
     // With neither file, this is a new disk on which nothing was signed.
     if (state === null) return stored === 'none' ? null : 'unknown';
-    if (typeof stored === 'string' || !isSameMark(stored.upTo, state.watermark)) return 'unknown';
+    if (typeof stored === 'string' || !isSameWatermark(stored.upTo, state.watermark))
+      return 'unknown';
     return stored.signed === null ? null : parseSignState(stored.signed, this.#file);
   }
 
@@ -86,7 +87,7 @@ export class OwnVote {
       state === null ||
       state.detail !== null ||
       signed === 'unknown' ||
-      !isSameMark(state.watermark, from) ||
+      !isSameWatermark(state.watermark, from) ||
       !covers(from, to)
     ) {
       return false;

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { findFlag, findConfigValue, type ClientCheck, type Launch } from '../client-check.ts';
 import { getJson } from '../http.ts';
-import { nodeOf } from './config.ts';
+import { parseNode } from './config.ts';
 
 const nodeVersion = z.object({ data: z.object({ version: z.string() }) });
 
@@ -28,7 +28,7 @@ const findVariable = ({ environment }: Launch, option: string): string | undefin
 export const clientCheck: ClientCheck = {
   // No API reports a validator client's version, so the beacon node's is used for both.
   release: async (node, signal) => {
-    const reply = await getJson(nodeOf(node).beacon, '/eth/v1/node/version', signal);
+    const reply = await getJson(parseNode(node).beacon, '/eth/v1/node/version', signal);
     const [name = '', version = ''] = nodeVersion.parse(reply).data.version.split(/[/ ]/);
     return { name, version };
   },

@@ -150,4 +150,4 @@ export type EthereumNode = z.infer<typeof node>;
 /** The fields that both files share. The other fields of the guard's file are dropped. */
 const common = z.object(config.shape);
 export const parseConfig = (chain: ChainConfig): EthereumConfig => common.parse(chain);
-export const nodeOf = (chain: ChainConfig): EthereumNode => node.parse(chain);
+export const parseNode = (chain: ChainConfig): EthereumNode => node.parse(chain);

@@ -18,7 +18,7 @@ import { TestClient, token } from '../../test/support/keymanager.ts';
 import { StateFile } from '../watermark-file.ts';
 import { node } from './config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';
-import type { EthereumMark } from './mark.ts';
+import type { EthereumWatermark } from './mark.ts';
 
 /**
  * A client with its faults: demoted is told only when no key can come back, and no mark is told
@@ -163,14 +163,14 @@ describe('a switch', () => {
 
 describe('a floor in a client that held the keys before', () => {
   const high = { kind: 'eip3076', slot: 32_012, source: 1_000, target: 1_001 } as const;
-  const taken = async (at: EthereumMark): Promise<KeymanagerDriver> => {
+  const taken = async (at: EthereumWatermark): Promise<KeymanagerDriver> => {
     const driver = driverOf();
     driver.prepare(at);
     await driver.activate({ key: keyFile(), floor: at, again: false }, signal);
     return driver;
   };
   /** Nothing up to the floor, and the next duty above it. */
-  const expectFloor = ({ slot, source, target }: EthereumMark): void => {
+  const expectFloor = ({ slot, source, target }: EthereumWatermark): void => {
     expect([...client.banned]).toEqual([]);
     for (const key of publicKeys) {
       for (const below of [slot, slot - 1, slot - 12]) {

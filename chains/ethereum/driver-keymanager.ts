@@ -14,20 +14,20 @@ import {
 import { bringDown, pollUntil } from '../node.ts';
 import { UnitMonitor } from '../unit-monitor.ts';
 import type { EthereumNode } from './config.ts';
-import { join } from './eip3076.ts';
-import { reachOf } from './floor.ts';
-import { beaconHealth } from './health.ts';
-import { Keymanager, type GivenUp } from './keymanager.ts';
+import { joinWatermarks } from './eip3076.ts';
+import { getBackfillRange } from './floor.ts';
+import { checkBeaconHealth } from './health.ts';
+import { Keymanager, type DeleteResult } from './keymanager.ts';
 import { sealKeystore } from './keystore.ts';
-import { ethereumMark, type EthereumMark } from './mark.ts';
+import { toEthereumWatermark, type EthereumWatermark } from './mark.ts';
 import { setProposers } from './proposers.ts';
 import { loadBls } from './signer/bls.ts';
-import { sealedKeys } from './signer/sealed-keys.ts';
+import { parseSealedKeys } from './signer/sealed-keys.ts';
 
 /**
- * The client signs: keys are put into it with their floor, and taken out with an export of what was
- * signed. It is demoted when the client says of each key that it is gone and lists none of them; or
- * when it is down for good and its keystores are wiped.
+ * The client signs. Keys are imported with their starting watermark, and deleted with an export of
+ * what was signed. The client counts as demoted when it confirms the deletion of each key and lists
+ * none of them, or when it is stopped and its keystores are wiped.
  */
 
 export type KeymanagerDriverOptions = Pick<
@@ -41,11 +41,11 @@ export type KeymanagerDriverOptions = Pick<
 };
 
 const pollMs = durationMs(100);
-/** How long a client may take to answer after it was started. */
-const longestStartMs = 45_000;
-/** Within the time that a look at the health has. */
-const longestKillMs = 1_000;
-/** How far the client may have been ahead of the head that its beacon node shows now. */
+/** How long a client may take to respond after it starts. */
+const maxStartMs = 45_000;
+/** Fits within the timeout of a health check. */
+const maxKillMs = 1_000;
+/** How far the client may have been ahead of the head that its beacon node reports now. */
 const slotsAhead = 2;
 
 export class KeymanagerDriver implements Driver {
@@ -56,19 +56,16 @@ export class KeymanagerDriver implements Driver {
   readonly #monitor: UnitMonitor;
   #closing = false;
   #activating = false;
-  /** Ends the setting of `proposers`: a demotion must not wait for it. */
-  #setting = new AbortController();
-  /** From the import until it is verified that the keys are gone. */
+  /** Aborts the setting of `proposers`, because a demotion must not wait for it. */
+  #proposersAbort = new AbortController();
+  /** True from the import until the keys are verified to be gone. */
   #open = false;
-  /**
-   * What was signed until the keys were taken last; null when that is not known, and while they are
-   * here.
-   */
-  #exported: EthereumMark | null = null;
-  /** Why the client was stopped and wiped; null when it was not. */
-  #wiped: string | null = null;
-  /** What the client did not take of `proposers` at the last import. */
-  #unset: string | null = null;
+  /** What was signed up to the last deletion. Null if unknown, and while the keys are loaded. */
+  #exported: EthereumWatermark | null = null;
+  /** Why the client was stopped and wiped, or null. */
+  #wipeReason: string | null = null;
+  /** The first `proposers` setting that the client rejected at the last import. */
+  #proposerError: string | null = null;
 
   constructor(options: KeymanagerDriverOptions) {
     this.#options = options;
@@ -90,78 +87,86 @@ export class KeymanagerDriver implements Driver {
   }
 
   /**
-   * While the client signs, only its own record tells what: a stored mark would be taken for the
-   * exact one.
+   * While the client signs, only its own record is accurate. A stored watermark would be mistaken
+   * for exact.
    */
   prepare(floor: Watermark): void {
-    const known = this.#options.state.load();
-    if (known !== null) this.#exported = ethereumMark(known.watermark);
+    const stored = this.#options.state.load();
+    if (stored !== null) this.#exported = toEthereumWatermark(stored.watermark);
     this.#options.state.remove();
     replaceDurably({
       file: this.#floorFile,
       temporary: `${this.#floorFile}.tmp`,
-      text: JSON.stringify(ethereumMark(floor)),
+      text: JSON.stringify(toEthereumWatermark(floor)),
       what: 'the floor',
     });
   }
 
-  /** What the keys were given when they came; null when none were given by this guard's disk. */
-  #given(): EthereumMark | null {
+  /**
+   * The starting watermark with which the keys were imported; null if this disk has no record of an
+   * import.
+   */
+  #loadStartingWatermark(): EthereumWatermark | null {
     return existsSync(this.#floorFile)
-      ? ethereumMark(JSON.parse(readFileSync(this.#floorFile, 'utf8')) as Watermark)
+      ? toEthereumWatermark(JSON.parse(readFileSync(this.#floorFile, 'utf8')) as Watermark)
       : null;
   }
 
-  async activate(of: Activation, signal: AbortSignal): Promise<void> {
+  async activate(activation: Activation, signal: AbortSignal): Promise<void> {
     this.#closing = false;
     this.#activating = true;
     this.#open = true;
-    this.#wiped = null;
+    this.#wipeReason = null;
     try {
-      await this.#import(of, signal);
+      await this.#import(activation, signal);
     } finally {
       this.#activating = false;
     }
-    // Votes do not depend on these, so a refusal calls a person and takes no key away.
+    // Votes do not depend on these settings, so a failure alerts an operator and leaves the keys
+    // loaded.
     const { config, clock } = this.#options;
     const { proposers = {}, importMs } = this.#settings;
-    this.#setting = new AbortController();
-    this.#unset = null;
-    const until = [signal, this.#setting.signal, clock.timeout(durationMs(importMs))];
+    this.#proposersAbort = new AbortController();
+    this.#proposerError = null;
+    const signals = [signal, this.#proposersAbort.signal, clock.timeout(durationMs(importMs))];
     if (this.#isClosing()) return;
-    this.#unset = await setProposers(
+    this.#proposerError = await setProposers(
       this.#settings,
       { publicKeys: config.chain.publicKeys, proposers },
-      AbortSignal.any(until),
+      AbortSignal.any(signals),
     );
   }
 
-  async #import({ key, floor, again }: Activation, signal: AbortSignal): Promise<void> {
+  async #import({ key, floor, again: isResumed }: Activation, signal: AbortSignal): Promise<void> {
     const { config, systemctl } = this.#options;
     const { publicKeys, genesisValidatorsRoot, slotsPerEpoch } = config.chain;
-    const keys = sealedKeys(key, publicKeys, await loadBls());
+    const keys = parseSealedKeys(key, publicKeys, await loadBls());
     try {
       const keystores = await Promise.all(keys.map(sealKeystore));
       if (await systemctl.isDown(config.unit)) await systemctl.start(config.unit);
-      const has = await this.#answers(() => this.#isClosing() || signal.aborted);
-      if (has.length > 0) {
-        throw new Error(`the client has ${has[0]} already, with a record of its own`);
+      const loadedKeys = await this.#waitForKeyList(() => this.#isClosing() || signal.aborted);
+      if (loadedKeys.length > 0) {
+        throw new Error(`the client has ${loadedKeys[0]} already, with a record of its own`);
       }
-      const asked = { publicKeys, genesisValidatorsRoot, timeoutMs: this.#settings.importMs };
-      const own = await this.#keymanager.record(asked);
-      const from =
-        again === true ? await this.#floorAgain(ethereumMark(floor), signal) : ethereumMark(floor);
+      const request = { publicKeys, genesisValidatorsRoot, timeoutMs: this.#settings.importMs };
+      const histories = await this.#keymanager.readHistories(request);
+      const startingWatermark =
+        isResumed === true
+          ? await this.#getResumeWatermark(toEthereumWatermark(floor), signal)
+          : toEthereumWatermark(floor);
       if (this.#isClosing()) throw new Error('closed before the keys were imported');
-      await this.#keymanager.take({
-        ...asked,
+      await this.#keymanager.importKeys({
+        ...request,
         keystores,
-        floor: from,
-        own,
-        reach: reachOf(publicKeys.length, slotsPerEpoch),
+        floor: startingWatermark,
+        histories,
+        range: getBackfillRange(publicKeys.length, slotsPerEpoch),
       });
-      // What is wiped in an emergency must be what the client fills.
+      // The folders that an emergency stop wipes must be the ones that the client uses.
       if (
-        !this.#settings.keystoreDirs.every((one) => existsSync(one) && readdirSync(one).length > 0)
+        !this.#settings.keystoreDirs.every(
+          (folder) => existsSync(folder) && readdirSync(folder).length > 0,
+        )
       ) {
         throw new Error('keystoreDirs are not where the client keeps its keys');
       }
@@ -172,39 +177,42 @@ export class KeymanagerDriver implements Driver {
   }
 
   /**
-   * In a term that was opened before: what the client exported when the keys were taken last;
-   * without that it may have signed up to the head.
+   * For a term that was activated before: uses the client's export from the last deletion. Without
+   * one, the client may have signed up to the head.
    */
-  async #floorAgain(floor: EthereumMark, signal: AbortSignal): Promise<EthereumMark> {
-    if (this.#exported !== null) return join(floor, this.#exported);
+  async #getResumeWatermark(
+    floor: EthereumWatermark,
+    signal: AbortSignal,
+  ): Promise<EthereumWatermark> {
+    if (this.#exported !== null) return joinWatermarks(floor, this.#exported);
     const { beacon, slotsPerEpoch } = this.#options.config.chain;
-    const { height } = await beaconHealth(beacon, signal);
-    const upToNow = findLastPossibleDuty({
+    const { height } = await checkBeaconHealth(beacon, signal);
+    const upToHead = findLastPossibleDuty({
       duty: { kind: 'eip3076', slotsPerEpoch },
       evidence: {},
       head: height,
       margin: slotsAhead,
     });
-    if (upToNow === null) {
+    if (upToHead === null) {
       throw new Error(
         'nobody knows what the client signed in this term, and the beacon node shows no head to begin above',
       );
     }
-    return join(floor, ethereumMark(upToNow));
+    return joinWatermarks(floor, toEthereumWatermark(upToHead));
   }
 
   /**
-   * Which of the keys the client has, once it answers.
-   * @throws when it does not in its time, or is no longer asked for.
+   * Waits for the client to respond, and returns which of the keys it has.
+   * @throws on timeout, or if `shouldGiveUp` returns true.
    */
-  async #answers(over: () => boolean): Promise<string[]> {
+  async #waitForKeyList(shouldGiveUp: () => boolean): Promise<string[]> {
     const { clock, config } = this.#options;
     const startedMs = clock.steadyMs();
     for (;;) {
       try {
-        return await this.#keymanager.holds(config.chain.publicKeys);
+        return await this.#keymanager.listLoaded(config.chain.publicKeys);
       } catch (error) {
-        if (over() || elapsedMs(startedMs, clock.steadyMs()) > longestStartMs) throw error;
+        if (shouldGiveUp() || elapsedMs(startedMs, clock.steadyMs()) > maxStartMs) throw error;
         await clock.sleep(pollMs);
       }
     }
@@ -218,21 +226,21 @@ export class KeymanagerDriver implements Driver {
     return this.#closing;
   }
 
-  // A client has no gate that could be closed at once. `demote` follows; an import under way must
-  // not go on behind it.
+  // A client has no gate that closes immediately. `demote` follows, and an import in progress must
+  // not outlive it.
   closeGate(): void {
     this.#closing = true;
-    this.#setting.abort();
+    this.#proposersAbort.abort();
     if (this.#activating) void this.#options.systemctl.kill(this.#options.config.unit);
   }
 
   async demote(): Promise<void> {
     const { chain } = this.#options.config;
-    let given: GivenUp;
+    let result: DeleteResult;
     try {
-      given = await this.#keymanager.give({
+      result = await this.#keymanager.deleteKeys({
         publicKeys: chain.publicKeys,
-        floor: this.#given(),
+        floor: this.#loadStartingWatermark(),
         genesisValidatorsRoot: chain.genesisValidatorsRoot,
         restart: this.#settings.restartProves ? () => this.#restart() : null,
       });
@@ -242,41 +250,42 @@ export class KeymanagerDriver implements Driver {
       return;
     }
     this.#open = false;
-    if (given.mark !== null) this.#options.state.save({ watermark: given.mark, detail: null });
+    if (result.watermark !== null)
+      this.#options.state.save({ watermark: result.watermark, detail: null });
     rmSync(this.#floorFile, { force: true });
   }
 
-  /** @throws when it does not answer again. */
+  /** @throws if the client does not respond after the restart. */
   async #restart(): Promise<void> {
     const { systemctl, config } = this.#options;
-    await this.#down();
+    await this.#stopUnit();
     if (!(await systemctl.start(config.unit))) {
       throw new Error(`${config.unit} does not start again`);
     }
-    await this.#answers(() => false);
+    await this.#waitForKeyList(() => false);
   }
 
-  /** @throws when the unit is not down. */
-  #down(): Promise<void> {
+  /** @throws if the unit does not stop. */
+  #stopUnit(): Promise<void> {
     const { systemctl: units, config, clock } = this.#options;
     return bringDown({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
   }
 
   /**
-   * Without a clear answer the client is stopped, and has nothing left to sign with. What it signed
-   * is then not known.
-   * @throws when not so.
+   * If the client does not confirm the deletion, stops it and wipes its keystores. What it signed
+   * is then unknown.
+   * @throws if either step fails.
    */
   async #stopAndWipe(cause: unknown): Promise<void> {
-    await this.#down();
-    for (const folder of this.#settings.keystoreDirs.filter((one) => existsSync(one))) {
+    await this.#stopUnit();
+    for (const folder of this.#settings.keystoreDirs.filter((folder) => existsSync(folder))) {
       wipe(folder);
       if (readdirSync(folder).length > 0) throw new Error(`${folder} is not empty`, { cause });
     }
     this.#options.state.remove();
     this.#exported = null;
     rmSync(this.#floorFile, { force: true });
-    this.#wiped = (cause as Error).message.slice(0, 300);
+    this.#wipeReason = (cause as Error).message.slice(0, 300);
   }
 
   async watermark(): Promise<Watermark | null> {
@@ -287,19 +296,19 @@ export class KeymanagerDriver implements Driver {
     return false;
   }
 
-  async health(active: boolean, signal: AbortSignal): Promise<Health> {
+  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const { config, systemctl } = this.#options;
-    const { synced, height, answers } = await beaconHealth(config.chain.beacon, signal);
+    const { synced, height, isReachable } = await checkBeaconHealth(config.chain.beacon, signal);
     if (!this.#open) {
-      const has = await this.#keymanager.holds(config.chain.publicKeys).catch(() => []);
-      // Put there by somebody else: nobody may sign here.
-      if (has.length > 0 && !this.#isOpen()) {
+      const loadedKeys = await this.#keymanager.listLoaded(config.chain.publicKeys).catch(() => []);
+      // The guard did not import these keys, and nothing may sign here.
+      if (loadedKeys.length > 0 && !this.#isOpen()) {
         await systemctl.kill(config.unit);
         const isDown = await pollUntil(
-          { clock: this.#options.clock, timeoutMs: longestKillMs, signal },
+          { clock: this.#options.clock, timeoutMs: maxKillMs, signal },
           () => systemctl.isDown(config.unit),
         );
-        const end = isDown
+        const outcome = isDown
           ? 'it was stopped'
           : `${config.unit} does not stop, so it can sign: stop it, or power this machine off`;
         return {
@@ -307,35 +316,38 @@ export class KeymanagerDriver implements Driver {
           height,
           distress: {
             code: 'KeysPresent',
-            message: `the client has ${has.length} keys that it was not given; ${end}.`,
+            message: `the client has ${loadedKeys.length} keys that it was not given; ${outcome}.`,
           },
         };
       }
     }
-    if (this.#wiped !== null) {
+    if (this.#wipeReason !== null) {
       return {
         synced,
         height,
         distress: {
           code: 'ClientWiped',
-          message: `it gave no clear answer, so it was stopped and its keystores wiped: ${this.#wiped}`,
+          message: `it gave no clear answer, so it was stopped and its keystores wiped: ${this.#wipeReason}`,
         },
       };
     }
-    const down = active ? await this.#monitor.findDistress() : null;
-    if (down !== null) return { synced, height, distress: down };
-    if (active && answers && this.#unset !== null) {
+    const unitFault = isHolder ? await this.#monitor.findDistress() : null;
+    if (unitFault !== null) return { synced, height, distress: unitFault };
+    if (isHolder && isReachable && this.#proposerError !== null) {
       const next = 'Mend the client or chain.keymanager.proposers, then restart the guard.';
       return {
         synced,
         height,
-        distress: { code: 'ProposerNotSet', message: `${this.#unset.slice(0, 350)}. ${next}` },
+        distress: {
+          code: 'ProposerNotSet',
+          message: `${this.#proposerError.slice(0, 350)}. ${next}`,
+        },
       };
     }
     return {
       synced,
       height,
-      distress: answers
+      distress: isReachable
         ? null
         : { code: 'ValidatorDown', message: 'no answer from the beacon node.' },
     };

@@ -3,12 +3,12 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Declaration, Driver, DriverOptions, Health } from '../driver.ts';
 import type { EthereumNode } from './config.ts';
-import { ethereumMark } from './mark.ts';
+import { toEthereumWatermark } from './mark.ts';
 import { loadBls } from './signer/bls.ts';
 import { SourceCeiling } from './signer/ceiling.ts';
 import { signRequest } from './signer/duties.ts';
 import { SignerHost } from './signer/host.ts';
-import { slashable, type BlsOutcome } from './signer/signer.ts';
+import { getSlashablePosition, type BlsOutcome } from './signer/signer.ts';
 
 /**
  * The guard is the signer. Validator clients run on both holder and standby, and only the gate
@@ -56,7 +56,7 @@ export class SignerDriver implements Driver {
   async #sign(publicKey: string, body: unknown): Promise<BlsOutcome> {
     const { clock, config } = this.#options;
     const duty = config.chain.declareSource ? signRequest.safeParse(body).data : undefined;
-    const watermark = duty && slashable(duty);
+    const watermark = duty && getSlashablePosition(duty);
     const startedMs = clock.steadyMs();
     while (watermark && !this.#ceiling.allows(watermark)) {
       if (!this.#isOpen() || elapsedMs(startedMs, clock.steadyMs()) >= maxWaitMs) {
@@ -70,7 +70,7 @@ export class SignerDriver implements Driver {
   }
 
   prepare(floor: Watermark, term?: Term): void {
-    this.#host.signer.raise(ethereumMark(floor));
+    this.#host.signer.raise(toEthereumWatermark(floor));
     if (this.#options.config.chain.declareSource) this.#ceiling.begin(term);
   }
 
@@ -80,7 +80,7 @@ export class SignerDriver implements Driver {
 
   async activate({ key, floor }: { key: Buffer; floor: Watermark }): Promise<void> {
     const bls = await loadBls();
-    this.#host.signer.load(key, ethereumMark(floor), bls);
+    this.#host.signer.load(key, toEthereumWatermark(floor), bls);
     this.#isGateOpen = true;
   }
 
@@ -104,7 +104,7 @@ export class SignerDriver implements Driver {
 
   async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const health = await this.#host.health(
-      { isOpened: isHolder && this.#isGateOpen, trouble: null },
+      { isActivated: isHolder && this.#isGateOpen, fault: null },
       signal,
     );
     return this.#ceiling.wantsReport ? { ...health, wantsReport: true } : health;

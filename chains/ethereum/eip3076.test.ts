@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { covers } from '../../core/safety/watermark.ts';
 import {
   toHistory,
-  join,
+  joinWatermarks,
   checkBlock,
   checkVote,
   getCoveringWatermark,
@@ -12,11 +12,11 @@ import {
   raiseHistory,
   type KeyHistory,
 } from './eip3076.ts';
-import type { EthereumMark } from './mark.ts';
+import type { EthereumWatermark } from './mark.ts';
 
 const rootOf = (fill: number): string => `0x${fill.toString(16).padStart(64, '0')}`;
 const [one, two] = [rootOf(1), rootOf(2)];
-const mark = (slot: number, source: number, target: number): EthereumMark => ({
+const mark = (slot: number, source: number, target: number): EthereumWatermark => ({
   kind: 'eip3076',
   slot,
   source,
@@ -134,10 +134,10 @@ class Oracle {
     return blocks || votes;
   }
   /** What a proof would carry of it. */
-  mark(): EthereumMark {
+  mark(): EthereumWatermark {
     return this.votes.reduce(
-      (sum, { source, target }) => join(sum, mark(0, source, target)),
-      this.blocks.reduce((sum, { slot }) => join(sum, mark(slot, 0, 0)), mark(0, 0, 0)),
+      (sum, { source, target }) => joinWatermarks(sum, mark(0, source, target)),
+      this.blocks.reduce((sum, { slot }) => joinWatermarks(sum, mark(slot, 0, 0)), mark(0, 0, 0)),
     );
   }
 }

@@ -1,5 +1,5 @@
 import { maxWatermark } from '../../core/safety/watermark.ts';
-import type { EthereumMark } from './mark.ts';
+import type { EthereumWatermark } from './mark.ts';
 
 /**
  * The slashing protection rules of EIP-3076, using only each key's highest messages instead of its
@@ -93,7 +93,7 @@ export const mergeHistories = (a: KeyHistory, b: KeyHistory): KeyHistory => ({
 /**
  * Converts a watermark to a history: anything up to it may have been signed, with unknown content.
  */
-export const toHistory = (floor: EthereumMark): KeyHistory => ({
+export const toHistory = (floor: EthereumWatermark): KeyHistory => ({
   block: { slot: floor.slot, signingRoot: null },
   vote: { source: floor.source, target: floor.target, signingRoot: null },
 });
@@ -102,7 +102,7 @@ export const toHistory = (floor: EthereumMark): KeyHistory => ({
  * Raises a history to a watermark. A known message at that position stays repeatable, because its
  * root is the one that was signed.
  */
-export const raiseHistory = (history: KeyHistory, floor: EthereumMark): KeyHistory => {
+export const raiseHistory = (history: KeyHistory, floor: EthereumWatermark): KeyHistory => {
   const { block, vote } = history;
   const raised = mergeHistories(history, toHistory(floor));
   return {
@@ -115,11 +115,11 @@ export const raiseHistory = (history: KeyHistory, floor: EthereumMark): KeyHisto
 };
 
 /** The watermark that covers all of these histories; null if one lacks a block or a vote. */
-export const getCoveringWatermark = (histories: Iterable<KeyHistory>): EthereumMark | null => {
-  let covering: EthereumMark | null = null;
+export const getCoveringWatermark = (histories: Iterable<KeyHistory>): EthereumWatermark | null => {
+  let covering: EthereumWatermark | null = null;
   for (const { block, vote } of histories) {
     if (block === null || vote === null) return null;
-    covering = join(covering, {
+    covering = joinWatermarks(covering, {
       kind: 'eip3076',
       slot: block.slot,
       source: vote.source,
@@ -130,6 +130,9 @@ export const getCoveringWatermark = (histories: Iterable<KeyHistory>): EthereumM
 };
 
 /** The lowest watermark that covers both. */
-export const join = (a: EthereumMark | null, b: EthereumMark): EthereumMark =>
+export const joinWatermarks = (
+  a: EthereumWatermark | null,
+  b: EthereumWatermark,
+): EthereumWatermark =>
   // The result has the same kind as the arguments, and is never null.
-  maxWatermark(a, b) as EthereumMark;
+  maxWatermark(a, b) as EthereumWatermark;

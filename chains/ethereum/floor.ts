@@ -1,5 +1,5 @@
 import type { KeyHistory } from './eip3076.ts';
-import type { EthereumMark } from './mark.ts';
+import type { EthereumWatermark } from './mark.ts';
 
 /**
  * Expresses a starting watermark as messages for a client that keeps its own history. Prysm reads
@@ -34,7 +34,7 @@ const maxBackfillMessages = 65_536;
  * It is enough to list a day for one key, or two epochs each for a thousand keys. A year between
  * two terms then does not cause an import of millions of lines.
  */
-export const reachOf = (keys: number, slotsPerEpoch: number): BackfillRange => {
+export const getBackfillRange = (keys: number, slotsPerEpoch: number): BackfillRange => {
   const slots = Math.max(
     2 * slotsPerEpoch,
     Math.min(8_192, Math.floor(maxBackfillMessages / keys)),
@@ -50,7 +50,7 @@ const rangeAbove = (after: number, last: number, maxCount: number): number[] => 
 
 const blocksUpTo = (
   history: KeyHistory['block'],
-  { slot }: EthereumMark,
+  { slot }: EthereumWatermark,
   { slots }: BackfillRange,
 ): Messages['blocks'] => {
   // A single message is also the lowest.
@@ -60,7 +60,7 @@ const blocksUpTo = (
 
 const votesUpTo = (
   history: KeyHistory['vote'],
-  floor: EthereumMark,
+  floor: EthereumWatermark,
   { epochs }: BackfillRange,
 ): Messages['votes'] => {
   const signingRoot = null;
@@ -88,7 +88,7 @@ const votesUpTo = (
  */
 export const messagesUpTo = (
   history: KeyHistory,
-  floor: EthereumMark,
+  floor: EthereumWatermark,
   range: BackfillRange,
 ): Messages => ({
   blocks: blocksUpTo(history.block, floor, range),
@@ -99,7 +99,12 @@ export const messagesUpTo = (
  * For a client that does not export its history: one above the watermark, which it cannot have
  * signed.
  */
-export const nextWatermark = ({ kind, slot, source, target }: EthereumMark): EthereumMark => ({
+export const nextWatermark = ({
+  kind,
+  slot,
+  source,
+  target,
+}: EthereumWatermark): EthereumWatermark => ({
   kind,
   slot: slot + 1,
   source,

@@ -4,16 +4,23 @@ import { beacon } from './beacon.ts';
 export interface BeaconHealth {
   readonly synced: boolean;
   readonly height: number | null;
-  readonly answers: boolean;
+  readonly isReachable: boolean;
 }
 
 /** Checks the local beacon node. Never throws: a failure sets `isReachable` to false. */
-export const beaconHealth = async (url: string, signal: AbortSignal): Promise<BeaconHealth> => {
+export const checkBeaconHealth = async (
+  url: string,
+  signal: AbortSignal,
+): Promise<BeaconHealth> => {
   try {
     const endpoint = createEndpoint(url, signal);
     const { headSlot, synced } = await beacon.sync(endpoint);
-    return { synced: synced && (await beacon.healthy(endpoint)), height: headSlot, answers: true };
+    return {
+      synced: synced && (await beacon.healthy(endpoint)),
+      height: headSlot,
+      isReachable: true,
+    };
   } catch {
-    return { synced: false, height: null, answers: false };
+    return { synced: false, height: null, isReachable: false };
   }
 };

@@ -1,11 +1,11 @@
 import { BatonError } from '../../core/errors.ts';
 import type { Chain } from '../chain.ts';
-import { parseConfig, node, nodeOf, type EthereumNode } from './config.ts';
+import { parseConfig, node, parseNode, type EthereumNode } from './config.ts';
 import { toHistory } from './eip3076.ts';
 import { isInterchange, getInterchangeWatermark, writeInterchange } from './interchange.ts';
 import { hashKeySet } from './key-set.ts';
-import { lanesOf } from './lanes.ts';
-import { ethereumMark } from './mark.ts';
+import { buildLanes } from './lanes.ts';
+import { toEthereumWatermark } from './mark.ts';
 import { ethereumProbe } from './probe.ts';
 import { rules } from './rules.ts';
 
@@ -31,7 +31,7 @@ export const ethereum: Chain = {
       import('./driver-keymanager.ts'),
     ]);
     return (options) => {
-      const chain = nodeOf(options.config.chain);
+      const chain = parseNode(options.config.chain);
       const config = { ...options.config, chain };
       if (chain.mode === 'signer') {
         if (chain.signerPort === undefined) throw missingFieldError('signerPort', chain);
@@ -46,17 +46,17 @@ export const ethereum: Chain = {
     return (options) =>
       new EthereumMemberDriver({
         ...options,
-        config: { ...options.config, chain: nodeOf(options.config.chain) },
+        config: { ...options.config, chain: parseNode(options.config.chain) },
       });
   },
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   getWarning: (chain) => {
-    const { mode, feeRecipients, keymanager } = nodeOf(chain);
+    const { mode, feeRecipients, keymanager } = parseNode(chain);
     if (mode === 'keymanager') return keymanager?.proposers === undefined ? noProposersWarning : '';
     if (feeRecipients?.length) return '';
     return `chain.feeRecipients lists no address, so the signer signs ${feeRecipients ? 'no' : 'any'} registration at relays. List yours.`;
   },
-  lanes: (chain) => lanesOf(parseConfig(chain).publicKeys),
+  lanes: (chain) => buildLanes(parseConfig(chain).publicKeys),
   getPublicKey: (chain) => hashKeySet(parseConfig(chain).publicKeys),
   setup: {
     node: (chain) => {
@@ -90,7 +90,7 @@ export const ethereum: Chain = {
     to: {
       eip3076: (watermark, chain) => {
         const { publicKeys, genesisValidatorsRoot } = parseConfig(chain);
-        const history = toHistory(ethereumMark(watermark));
+        const history = toHistory(toEthereumWatermark(watermark));
         return JSON.parse(
           writeInterchange(new Map(publicKeys.map((key) => [key, history])), genesisValidatorsRoot),
         ) as unknown;

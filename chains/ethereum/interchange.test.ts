@@ -7,11 +7,11 @@ import {
   readInterchange,
   writeInterchange,
 } from './interchange.ts';
-import type { EthereumMark } from './mark.ts';
+import type { EthereumWatermark } from './mark.ts';
 
 const chain = `0x${'0a'.repeat(32)}`;
 const [first, second] = [`0x${'b8'.repeat(48)}`, `0x${'b9'.repeat(48)}`];
-const floor: EthereumMark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
+const floor: EthereumWatermark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
 const root = `0x${'4f'.repeat(32)}`;
 
 /** The complete example of EIP-3076, with the chain and keys of this test. */
@@ -120,9 +120,9 @@ describe('an export is read', () => {
 });
 
 describe('what a client gives with keys it has given up', () => {
-  const of = (text: string, publicKeys = [first]): EthereumMark =>
+  const of = (text: string, publicKeys = [first]): EthereumWatermark =>
     getExportWatermark({ text, publicKeys, genesisValidatorsRoot: chain, floor });
-  const given = (marks: Record<string, EthereumMark>): string =>
+  const given = (marks: Record<string, EthereumWatermark>): string =>
     writeInterchange(
       new Map(Object.entries(marks).map(([key, mark]) => [key, toHistory(mark)])),
       chain,

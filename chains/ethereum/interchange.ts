@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { covers } from '../../core/safety/watermark.ts';
 import { getCoveringWatermark, mergeHistories, noHistory, type KeyHistory } from './eip3076.ts';
 import type { Messages } from './floor.ts';
-import type { EthereumMark } from './mark.ts';
+import type { EthereumWatermark } from './mark.ts';
 
 /**
  * The EIP-3076 interchange format, version 5: the signing history that clients export, and import
@@ -112,8 +112,8 @@ export const getExportWatermark = (options: {
   readonly text: string;
   readonly publicKeys: readonly string[];
   readonly genesisValidatorsRoot: string;
-  readonly floor: EthereumMark;
-}): EthereumMark => {
+  readonly floor: EthereumWatermark;
+}): EthereumWatermark => {
   const histories = readInterchange(options.text, options.genesisValidatorsRoot);
   const loaded = options.publicKeys.map((key) => {
     const history = histories.get(key.toLowerCase());
@@ -157,7 +157,7 @@ export const isInterchange = (value: unknown): boolean =>
  * only proposed are included.
  * @throws BatonError InputInvalid if it is incomplete or has no messages.
  */
-export const getInterchangeWatermark = (text: string): EthereumMark => {
+export const getInterchangeWatermark = (text: string): EthereumWatermark => {
   let chain: unknown;
   try {
     chain = (JSON.parse(text) as { metadata?: { genesis_validators_root?: unknown } } | null)

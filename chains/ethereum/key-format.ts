@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import { matchConfiguredKey, UnsupportedKey, type KeyFormat } from '../key-format.ts';
 import { parseConfig } from './config.ts';
 import { hashKeySet } from './key-set.ts';
@@ -12,7 +12,7 @@ const keystore = z.object({ crypto: z.object({}), version: z.literal(4) });
 export const ethereumKey: KeyFormat = {
   description: 'keystores with --password-file, or one secret key of 64 hex digits a line',
   read: async (text) => {
-    if (jsonBy(keystore, text)) {
+    if (tryParseJson(keystore, text)) {
       throw new BatonError('KeyInvalid', 'this is a keystore, which needs its password', {
         field: '--password-file',
         fix: 'Add --password-file FILE. For kind systemd, add --raw.',

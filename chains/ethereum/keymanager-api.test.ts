@@ -22,7 +22,9 @@ describe('a keymanager behind TLS', () => {
     const caFile = join(folder, 'ca.pem');
     writeFileSync(caFile, trusted ?? '');
     const place = { url: server.url, tokenFile: null, caFile: trusted && caFile };
-    return new Keymanager({ ...place, clock: systemClock, timeoutMs: 30_000 }).holds(publicKeys);
+    return new Keymanager({ ...place, clock: systemClock, timeoutMs: 30_000 }).listLoaded(
+      publicKeys,
+    );
   };
 
   test('is asked when caFile holds its certificate', async () => {

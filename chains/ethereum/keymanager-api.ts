@@ -5,7 +5,7 @@ import { decodeText } from '../../adapters/os/text-file.ts';
 
 /** One request to a validator client's keymanager API, on loopback. */
 
-export interface KeymanagerPlace {
+export interface KeymanagerEndpoint {
   readonly url: string;
   /** The file with the bearer token; null if the client requires none. */
   readonly tokenFile: string | null;
@@ -29,7 +29,7 @@ const readToken = (file: string): string =>
     .at(-1) ?? '';
 
 const send = (
-  { url, tokenFile, caFile }: KeymanagerPlace,
+  { url, tokenFile, caFile }: KeymanagerEndpoint,
   { method, path, body }: KeymanagerRequest,
   signal: AbortSignal,
 ): Promise<IncomingMessage> =>
@@ -53,7 +53,7 @@ const send = (
 
 /** @throws if the client is unreachable or untrusted, or its response is too large. */
 export const callKeymanager = async (
-  endpoint: KeymanagerPlace,
+  endpoint: KeymanagerEndpoint,
   request: KeymanagerRequest,
   signal: AbortSignal,
 ): Promise<{ status: number; text: string }> => {

@@ -3,8 +3,8 @@ import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { noHistory, type KeyHistory } from './eip3076.ts';
 import { messagesUpTo, nextWatermark, type BackfillRange } from './floor.ts';
 import { getExportWatermark, readInterchange, writeMessages } from './interchange.ts';
-import { callKeymanager, type KeymanagerPlace } from './keymanager-api.ts';
-import type { EthereumMark } from './mark.ts';
+import { callKeymanager, type KeymanagerEndpoint } from './keymanager-api.ts';
+import type { EthereumWatermark } from './mark.ts';
 
 /**
  * A validator client's keymanager API (ethereum/keymanager-APIs). Keys are imported with their
@@ -19,7 +19,7 @@ const status = z.object({ status: z.string().max(50), message: z.string().max(10
 const imported = z.object({ data: z.array(status).max(100_000) });
 const deleted = z.object({ data: z.array(status).max(100_000), slashing_protection: z.unknown() });
 
-export interface KeymanagerOptions extends KeymanagerPlace {
+export interface KeymanagerOptions extends KeymanagerEndpoint {
   readonly clock: Clock;
   readonly timeoutMs: number;
   /** The fuzzer replaces this to act as the client. */
@@ -28,12 +28,12 @@ export interface KeymanagerOptions extends KeymanagerPlace {
 
 const normalizeKey = (key: string): string => `0x${key.toLowerCase().replace(/^0x/, '')}`;
 
-export interface GivenUp {
+export interface DeleteResult {
   /**
    * The watermark over all deleted keys; null if the client had none of them and so exported
    * nothing.
    */
-  readonly mark: EthereumMark | null;
+  readonly watermark: EthereumWatermark | null;
 }
 
 export class Keymanager {
@@ -59,7 +59,7 @@ export class Keymanager {
   }
 
   /** Which of these keys the client has. @throws if it does not respond. */
-  async holds(publicKeys: readonly string[]): Promise<string[]> {
+  async listLoaded(publicKeys: readonly string[]): Promise<string[]> {
     const loaded = new Set(
       listed
         .parse(await this.#request('GET'))
@@ -73,7 +73,7 @@ export class Keymanager {
    * does not export it.
    * @throws if one of the keys was loaded after all.
    */
-  async record(options: {
+  async readHistories(options: {
     readonly publicKeys: readonly string[];
     readonly genesisValidatorsRoot: string;
     readonly timeoutMs: number;
@@ -103,19 +103,22 @@ export class Keymanager {
    * @throws unless every key is newly imported. A key that was already loaded has a different
    * history.
    */
-  async take(options: {
+  async importKeys(options: {
     readonly publicKeys: readonly string[];
     readonly keystores: readonly { readonly keystore: string; readonly password: string }[];
-    readonly floor: EthereumMark;
-    readonly own: ReadonlyMap<string, KeyHistory> | null;
-    readonly reach: BackfillRange;
+    readonly floor: EthereumWatermark;
+    readonly histories: ReadonlyMap<string, KeyHistory> | null;
+    readonly range: BackfillRange;
     readonly genesisValidatorsRoot: string;
     readonly timeoutMs: number;
   }): Promise<void> {
-    const floor = options.own === null ? nextWatermark(options.floor) : options.floor;
+    const floor = options.histories === null ? nextWatermark(options.floor) : options.floor;
     const messages = options.publicKeys.map(
       (key) =>
-        [key, messagesUpTo(options.own?.get(key) ?? noHistory, floor, options.reach)] as const,
+        [
+          key,
+          messagesUpTo(options.histories?.get(key) ?? noHistory, floor, options.range),
+        ] as const,
     );
     const body = {
       keystores: options.keystores.map(({ keystore }) => keystore),
@@ -127,7 +130,7 @@ export class Keymanager {
     if (data.length !== options.keystores.length || failed !== undefined) {
       throw new Error(`the client imported not all keys: ${failed?.status ?? 'too few'}`);
     }
-    const loaded = await this.holds(options.publicKeys);
+    const loaded = await this.listLoaded(options.publicKeys);
     if (loaded.length !== options.publicKeys.length) {
       throw new Error(
         `the client lists ${loaded.length} of ${options.publicKeys.length} keys it imported`,
@@ -160,12 +163,12 @@ export class Keymanager {
    * have signed since.
    * @throws on any other response, or if the export of the active keys is incomplete.
    */
-  async give(options: {
+  async deleteKeys(options: {
     readonly publicKeys: readonly string[];
-    readonly floor: EthereumMark | null;
+    readonly floor: EthereumWatermark | null;
     readonly genesisValidatorsRoot: string;
     readonly restart: (() => Promise<void>) | null;
-  }): Promise<GivenUp> {
+  }): Promise<DeleteResult> {
     const { publicKeys, floor } = options;
     let reply = await this.#delete(publicKeys);
     const knewAnyKey = reply.data.some((result) => result.status !== 'not_found');
@@ -176,11 +179,11 @@ export class Keymanager {
         throw new Error('a key was back after a restart');
       }
     }
-    const remaining = await this.holds(publicKeys);
+    const remaining = await this.listLoaded(publicKeys);
     if (remaining.length > 0) throw new Error(`the client still lists ${remaining[0]}`);
     const knownKeys = publicKeys.filter((_, index) => reply.data[index]?.status !== 'not_found');
     // Without keys or a starting watermark, what was signed is unknown.
-    if (knownKeys.length === 0 || floor === null) return { mark: null };
+    if (knownKeys.length === 0 || floor === null) return { watermark: null };
     if (knownKeys.length !== publicKeys.length) {
       throw new Error(
         `the client knows nothing of ${publicKeys.length - knownKeys.length} keys it was given`,
@@ -191,7 +194,7 @@ export class Keymanager {
         ? reply.slashing_protection
         : JSON.stringify(reply.slashing_protection ?? null);
     return {
-      mark: getExportWatermark({
+      watermark: getExportWatermark({
         text,
         publicKeys,
         genesisValidatorsRoot: options.genesisValidatorsRoot,

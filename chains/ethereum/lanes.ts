@@ -1,6 +1,6 @@
 import { maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import type { Lanes } from '../chain.ts';
-import { ethereumMark } from './mark.ts';
+import { toEthereumWatermark } from './mark.ts';
 
 /**
  * Active-active: each key has one lane for blocks and one for votes. Blocks are ordered by slot,
@@ -12,14 +12,17 @@ export const voteLane = (publicKey: string): string => `${publicKey}vote`;
 
 const blockPart = (watermark: Watermark): Watermark => ({
   kind: 'slot',
-  slot: ethereumMark(watermark).slot,
+  slot: toEthereumWatermark(watermark).slot,
 });
-const votePart = (watermark: Watermark): Watermark => ({ ...ethereumMark(watermark), slot: 0 });
+const votePart = (watermark: Watermark): Watermark => ({
+  ...toEthereumWatermark(watermark),
+  slot: 0,
+});
 
 /** Extracts the part of a watermark that each lane decides. */
-export const partOf = { block: blockPart, vote: votePart } as const;
+export const laneParts = { block: blockPart, vote: votePart } as const;
 
-export const lanesOf = (publicKeys: readonly string[]): Lanes => ({
+export const buildLanes = (publicKeys: readonly string[]): Lanes => ({
   all: publicKeys.flatMap((key) => [
     { lane: blockLane(key), part: blockPart },
     { lane: voteLane(key), part: votePart },

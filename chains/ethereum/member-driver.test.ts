@@ -8,7 +8,7 @@ import {
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
-  type Unknown,
+  type UnknownOutcome,
 } from '../../core/safety/arbiter.ts';
 import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
@@ -27,7 +27,7 @@ import {
 } from '../../test/support/ethereum.ts';
 import { StateFile } from '../watermark-file.ts';
 import type { EthereumNode } from './config.ts';
-import { lanesOf } from './lanes.ts';
+import { buildLanes } from './lanes.ts';
 import { EthereumMemberDriver } from './member-driver.ts';
 
 useEthereumFolder();
@@ -44,7 +44,7 @@ class TestArbiter {
   readonly next: ('lost' | 'silent')[] = [];
 
   constructor() {
-    for (const { lane, part } of lanesOf(publicKeys).all) {
+    for (const { lane, part } of buildLanes(publicKeys).all) {
       this.items.set(lane, {
         validator: v,
         lane,
@@ -57,7 +57,7 @@ class TestArbiter {
     }
   }
 
-  async claim(claim: DutyClaim): Promise<ClaimOutcome | Unknown> {
+  async claim(claim: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> {
     const fate = this.next.shift();
     if (fate === 'silent') return { outcome: 'unknown', cause: new Error('silent') };
     const outcome = applyClaim(this.items.get(claim.lane ?? ''), claim);

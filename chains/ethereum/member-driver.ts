@@ -6,17 +6,18 @@ import { ArbiterClient } from '../arbiter-client.ts';
 import type { Health } from '../driver.ts';
 import type { MemberDriver, MemberDriverOptions, MemberKey } from '../member-driver.ts';
 import type { EthereumNode } from './config.ts';
-import { blockLane, partOf, voteLane } from './lanes.ts';
+import { blockLane, laneParts, voteLane } from './lanes.ts';
 import { loadBls } from './signer/bls.ts';
 import { SignerHost } from './signer/host.ts';
 import type { BlsOutcome, Slashable } from './signer/signer.ts';
 
 /**
- * Custody `gate` on Ethereum: validator clients run on every node, each with a signer that has the
- * keys. A block or a vote is signed, kept on the disk, and claimed from the arbiter; its signature
- * leaves only when the arbiter answers with it. What cannot be slashed is signed without asking.
+ * Ethereum, active-active (custody `gate`): every node runs a validator client and a signer that
+ * has the keys. A block or vote is signed, saved to disk, and claimed from the arbiter. Its
+ * signature is released only if the arbiter returns it. Messages that cannot be slashed are signed
+ * without a claim.
  */
-const nothing = { kind: 'eip3076', slot: 0, source: 0, target: 0 } as const;
+const zeroWatermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 } as const;
 
 const refused = (status: 412 | 500, reason: string): BlsOutcome => ({ ok: false, status, reason });
 
@@ -24,8 +25,8 @@ export class EthereumMemberDriver implements MemberDriver {
   readonly #options: MemberDriverOptions<EthereumNode>;
   readonly #host: SignerHost;
   readonly #arbiter: ArbiterClient;
-  #gate = false;
-  #trouble: Distress | null = null;
+  #isGateOpen = false;
+  #fault: Distress | null = null;
 
   constructor(options: MemberDriverOptions<EthereumNode>) {
     this.#options = options;
@@ -44,7 +45,7 @@ export class EthereumMemberDriver implements MemberDriver {
       clock: options.clock,
       unitUid: options.unitUid,
       containerUid: options.containerUid,
-      isOpen: () => this.#gate && options.maySign(),
+      isOpen: () => this.#isGateOpen && options.maySign(),
     });
   }
 
@@ -54,61 +55,65 @@ export class EthereumMemberDriver implements MemberDriver {
 
   /** Never rejects. */
   async sign(publicKey: string, body: unknown): Promise<BlsOutcome> {
-    const made = this.#host.signer.sign(publicKey, body);
-    return !made.ok || made.slashable === null ? made : this.#publish(made.slashable, made);
+    const signed = this.#host.signer.sign(publicKey, body);
+    return !signed.ok || signed.slashable === null
+      ? signed
+      : this.#publish(signed.slashable, signed);
   }
 
   async #publish(
-    { key, kind, mark, signingRoot }: Slashable,
-    made: BlsOutcome & { ok: true },
+    { key, kind, watermark: mark, signingRoot }: Slashable,
+    signed: BlsOutcome & { ok: true },
   ): Promise<BlsOutcome> {
     const { config, maySign } = this.#options;
     const claim = buildClaim({
       validator: config.validator,
       node: config.node,
       lane: kind === 'block' ? blockLane(key) : voteLane(key),
-      duty: partOf[kind](mark),
-      claimed: { content: signingRoot.slice(2), signature: base64Of(made.signature), time: null },
+      duty: laneParts[kind](mark),
+      claimed: {
+        content: signingRoot.slice(2),
+        signature: hexToBase64(signed.signature),
+        time: null,
+      },
     });
     const outcome =
       (await this.#arbiter.findExistingClaim(claim)) ?? (await this.#arbiter.claim(claim));
-    this.#trouble = null;
+    this.#fault = null;
     if (outcome.outcome === 'unknown') {
-      const why = (outcome.cause as Error).name;
-      this.#trouble = {
-        code: why === 'ArbiterWentBack' ? why : 'ArbiterSilent',
-        message: `no answer to the claim of a ${kind} (${why}), so nothing is signed.`,
+      const errorName = (outcome.cause as Error).name;
+      this.#fault = {
+        code: errorName === 'ArbiterWentBack' ? errorName : 'ArbiterSilent',
+        message: `no answer to the claim of a ${kind} (${errorName}), so nothing is signed.`,
       };
       return refused(500, 'the arbiter does not answer');
     }
     if (outcome.outcome === 'refused') {
-      const { found } = outcome;
-      // None of its own may ever leave, not even through an arbiter that came back from an earlier
-      // time.
-      if (found?.phase === 'open') this.#host.signer.bar(key, kind);
-      if (found?.phase !== 'open') {
-        this.#trouble = {
+      const { found: item } = outcome;
+      // A signature that lost must never be released, even by an arbiter restored from a backup.
+      if (item?.phase === 'open') this.#host.signer.blockRepeat(key, kind);
+      if (item?.phase !== 'open') {
+        this.#fault = {
           code: 'ArbiterClosed',
-          message: `${found === undefined ? 'a key has no arbiter' : 'the arbiter is closed'}.`,
+          message: `${item === undefined ? 'a key has no arbiter' : 'the arbiter is closed'}.`,
         };
       }
       return refused(
         412,
-        found === undefined
+        item === undefined
           ? 'this key has no arbiter'
           : `the arbiter refuses this ${kind}: one at or above it was claimed`,
       );
     }
-    // Signatures of one message by one key are the same bytes: another one is no signature of this
-    // message.
-    if (outcome.claimed.signature !== base64Of(made.signature)) {
+    // BLS signatures are deterministic, so different bytes cannot be a signature of this message.
+    if (outcome.claimed.signature !== hexToBase64(signed.signature)) {
       return refused(500, 'what the arbiter holds is no signature of this message');
     }
-    // The key may have been taken away, or the machine frozen, while the arbiter was asked.
-    if (!this.#gate || !this.#host.signer.loaded || !maySign()) {
+    // The key may have been unloaded, or the machine frozen, during the claim.
+    if (!this.#isGateOpen || !this.#host.signer.loaded || !maySign()) {
       return refused(412, 'this node ceased to be a member while the arbiter was asked');
     }
-    return made;
+    return signed;
   }
 
   async activate(key: MemberKey): Promise<void> {
@@ -118,26 +123,29 @@ export class EthereumMemberDriver implements MemberDriver {
       });
     }
     const bls = await loadBls();
-    // The floors stand in the arbiter; what this disk knows is kept beside them.
-    this.#host.signer.load(key, nothing, bls);
-    this.#gate = true;
+    // The arbiter holds the starting watermarks. The local history applies in addition.
+    this.#host.signer.load(key, zeroWatermark, bls);
+    this.#isGateOpen = true;
   }
 
   closeGate(): void {
-    this.#gate = false;
+    this.#isGateOpen = false;
   }
 
-  // Nothing is signed without keys; a claim that is under way sees that the gate is closed, and
-  // publishes nothing.
+  // Nothing is signed without keys. A claim in progress finds the gate closed, and releases
+  // nothing.
   async demote(): Promise<void> {
-    this.#gate = false;
+    this.#isGateOpen = false;
     this.#host.signer.unload();
   }
 
-  health(active: boolean, signal: AbortSignal): Promise<Health> {
-    return this.#host.health({ isOpened: active && this.#gate, trouble: this.#trouble }, signal);
+  health(isMember: boolean, signal: AbortSignal): Promise<Health> {
+    return this.#host.health(
+      { isActivated: isMember && this.#isGateOpen, fault: this.#fault },
+      signal,
+    );
   }
 }
 
-const base64Of = (hex: string): string =>
+const hexToBase64 = (hex: string): string =>
   Buffer.from(hex.replace(/^0x/, ''), 'hex').toString('base64');

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { jsonIn } from '../../adapters/os/reply.ts';
 import type { ProposerSettings } from './config.ts';
-import { callKeymanager, type KeymanagerPlace } from './keymanager-api.ts';
+import { callKeymanager, type KeymanagerEndpoint } from './keymanager-api.ts';
 
 /**
  * Sets each key's fee recipient, gas limit and graffiti. A client stores them locally, and a
@@ -31,7 +31,7 @@ const toWireValue = ({ name }: ProposerField, value: string): string =>
 
 /** @throws unless the client returns the same value afterwards. */
 const setField = async (
-  endpoint: KeymanagerPlace,
+  endpoint: KeymanagerEndpoint,
   { key, field, value }: { key: string; field: ProposerField; value: string },
   signal: AbortSignal,
 ): Promise<void> => {
@@ -51,7 +51,7 @@ const setField = async (
  * @returns a message about the first one that failed, or null.
  */
 export const setProposers = async (
-  endpoint: KeymanagerPlace,
+  endpoint: KeymanagerEndpoint,
   options: {
     readonly publicKeys: readonly string[];
     readonly proposers: Readonly<Record<string, ProposerSettings>>;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { settingsIn, withShutdownAt } from './config-file.ts';
+import { parseSettings, withShutdownAt } from './config-file.ts';
 
 const text = `# {"ours"}
 {
@@ -9,7 +9,7 @@ const text = `# {"ours"}
 }`;
 
 test('comments are skipped, but not inside strings', () => {
-  expect(settingsIn(text)).toEqual({ url: 'https://a/#b"/*', limit: 2 ** 64 });
+  expect(parseSettings(text)).toEqual({ url: 'https://a/#b"/*', limit: 2 ** 64 });
 });
 
 test('a shutdown height changes nothing else in the file', () => {

@@ -13,7 +13,7 @@ const withoutComments = (text: string): string =>
     match.startsWith('"') ? match : ' '.repeat(match.length),
   );
 
-export const settingsIn = (text: string): Record<string, unknown> =>
+export const parseSettings = (text: string): Record<string, unknown> =>
   z.record(z.string(), z.unknown()).parse(JSON.parse(withoutComments(text)));
 
 /** Returns the operator's text with only `expected_shutdown` changed. */
@@ -24,7 +24,7 @@ export const withShutdownAt = (text: string, height: number | null): string => {
   const changed = value
     ? `${text.slice(0, value[0])}${height}${text.slice(value[1])}`
     : `${text.slice(0, bodyStart)}\n  "expected_shutdown": ${height},${text.slice(bodyStart)}`;
-  if (settingsIn(changed)['expected_shutdown'] !== height) {
+  if (parseSettings(changed)['expected_shutdown'] !== height) {
     throw new Error('expected_shutdown in config.json is neither a height nor null');
   }
   return changed;

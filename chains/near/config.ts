@@ -34,4 +34,4 @@ export const node = z.strictObject({
 export type NearNode = z.infer<typeof node>;
 
 export const parseConfig = (chain: ChainConfig): NearChain => config.parse(chain);
-export const nodeOf = (chain: ChainConfig): NearNode => node.parse(chain);
+export const parseNode = (chain: ChainConfig): NearNode => node.parse(chain);

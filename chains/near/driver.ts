@@ -18,42 +18,41 @@ import {
   type NodeDeps,
 } from '../node.ts';
 import { findBestWindow } from '../quiet-time.ts';
-import { nodeOf, type NearNode } from './config.ts';
-import { settingsIn, withShutdownAt } from './config-file.ts';
-import { readStatus, type Status } from './node-rpc.ts';
+import { parseNode, type NearNode } from './config.ts';
+import { parseSettings, withShutdownAt } from './config-file.ts';
+import { parseStatus, type Status } from './node-rpc.ts';
 import { readOwnKey } from './own-key.ts';
 import { maintenanceWindows } from './windows.ts';
 
 /**
- * NEAR: neard runs on active and standby alike. It becomes the validator when its key file is there
- * and it is told to look (SIGHUP), and what it then is, its own status says. Taking the key away
- * was seen to be overlooked (nearcore#11995): what is not shown in time is restarted without it.
+ * NEAR: neard runs on both holder and standby. It becomes the validator when its key file exists
+ * and it receives SIGHUP, and its status confirms the role. neard has been seen to miss the removal
+ * of a key (nearcore#11995), so it is restarted without the key unless it confirms in time.
  */
 
-const keyName = 'validator_key.json';
+const keyFileName = 'validator_key.json';
 const tickMs = durationMs(100);
-/** Shorter than the guard waits for an action. */
-const longestStepMs = 20_000;
-/** A key is taken up within a second; later, the signal was overlooked. */
-const hangUpMs = 4_000;
-/** Some two minutes: a neard that starts anew needs as long. */
-const leastRestartBlocks = 200;
-/** What a neard that lost its power may have lost of the chain, and signed for. */
+/** Shorter than the guard's timeout for an action. */
+const maxStepMs = 20_000;
+/** neard loads a key within a second. After this long, it has missed the signal. */
+const reloadTimeoutMs = 4_000;
+/** About two minutes, which is how long neard takes to restart. */
+const minRestartBlocks = 200;
+/** How many blocks neard may have signed for and then lost in a power cut. */
 const marginBlocks = 30;
-/** Between two looks that must agree. */
-const againMs = durationMs(300);
+/** The delay between two status reads that must agree. */
+const confirmDelayMs = durationMs(300);
 
 export interface NearOptions extends NodeDeps {
   readonly chain: NearNode;
-  /** SIGHUP to the main process of the unit. */
+  /** Sends SIGHUP to the unit's main process. */
   readonly hangUp: () => Promise<boolean>;
 }
 
 /**
- * `--kill-who`: systemd 252 and later call it `--kill-whom`, and take the beginning of an option
- * for it.
+ * systemd 252 and later call the option `--kill-whom`, and accept `--kill-who` as an abbreviation.
  */
-export const hangUpOf =
+export const createHangUp =
   ({ unit, run, stopMs }: Pick<NodeDeps, 'unit' | 'run' | 'stopMs'>) =>
   async (): Promise<boolean> =>
     (
@@ -64,10 +63,10 @@ export const hangUpOf =
 
 export class NearDriver implements Driver {
   readonly #options: NearOptions;
-  readonly #standing = new NodeLifecycle();
-  readonly #earlier = new RestartWatermark(marginBlocks);
-  /** The neard that runs was started here without a key, and has had none since. */
-  #keyless = false;
+  readonly #lifecycle = new NodeLifecycle();
+  readonly #restartWatermark = new RestartWatermark(marginBlocks);
+  /** The running neard was started by this guard without a key, and has had none since. */
+  #startedWithoutKey = false;
 
   constructor(options: NearOptions) {
     this.#options = options;
@@ -75,9 +74,9 @@ export class NearDriver implements Driver {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    // A key of its own, somewhere else, would make it a validator.
-    await this.#standing.keepUp(
-      { ...this.#options, mayStart: () => this.#looksHere(), start: () => this.#start() },
+    // If it were configured with a key file elsewhere, starting it would make it a validator.
+    await this.#lifecycle.keepUp(
+      { ...this.#options, mayStart: () => this.#usesGuardKeyFile(), start: () => this.#start() },
       signal,
     );
   }
@@ -86,40 +85,43 @@ export class NearDriver implements Driver {
     this.#options.clearWatermark();
   }
 
-  /** @throws Error when neard does not say of itself that it is the validator. */
-  async activate(of: Activation, signal: AbortSignal): Promise<void> {
-    this.#standing.begin();
+  /** @throws Error unless neard reports that it is the validator. */
+  async activate(activation: Activation, signal: AbortSignal): Promise<void> {
+    this.#lifecycle.begin();
     const { chain, paths, unit } = this.#options;
-    const key = readOwnKey(of.key, chain);
-    if (!this.#looksHere()) {
+    const key = readOwnKey(activation.key, chain);
+    if (!this.#usesGuardKeyFile()) {
       throw new Error(
-        `GuardRefused: validator_key_file in config.json of neard must be ${join(paths.keyDir, keyName)}`,
+        `GuardRefused: validator_key_file in config.json of neard must be ${join(paths.keyDir, keyFileName)}`,
       );
     }
-    await this.#waitFor(of, signal);
-    this.#keyless = false;
-    writeNew(join(paths.keyDir, keyName), key);
-    chownToUser(await findUnitUser(this.#options), paths.keyDir, join(paths.keyDir, keyName));
-    // One that cannot be told has nothing to take up.
-    if (!(await this.#options.hangUp()) || !(await this.#shows(true, hangUpMs, signal))) {
-      if (this.#standing.isClosing) throw new Error('closed before it was started');
+    await this.#waitForWatermark(activation, signal);
+    this.#startedWithoutKey = false;
+    writeNew(join(paths.keyDir, keyFileName), key);
+    chownToUser(await findUnitUser(this.#options), paths.keyDir, join(paths.keyDir, keyFileName));
+    // If neard cannot be signalled or does not load the key, restart it.
+    if (
+      !(await this.#options.hangUp()) ||
+      !(await this.#waitForRole(true, reloadTimeoutMs, signal))
+    ) {
+      if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
       await bringDown(this.#options);
       if (!(await this.#start())) throw new Error(`${unit} does not start`);
-      if (!(await this.#shows(true, longestStepMs, signal))) {
+      if (!(await this.#waitForRole(true, maxStepMs, signal))) {
         throw new Error('neard does not say that it is the validator');
       }
     }
-    this.#standing.open();
+    this.#lifecycle.open();
   }
 
-  /** True when neard would find no other key than the guard's. */
-  #looksHere(): boolean {
+  /** True if neard's configuration points to the guard's key file. */
+  #usesGuardKeyFile(): boolean {
     const { chain, paths } = this.#options;
     try {
       const { validator_key_file: file } = z
         .looseObject({ validator_key_file: z.string() })
-        .parse(settingsIn(readFileSync(this.#configFile(), 'utf8')));
-      return resolve(chain.home, file) === resolve(paths.keyDir, keyName);
+        .parse(parseSettings(readFileSync(this.#configFile(), 'utf8')));
+      return resolve(chain.home, file) === resolve(paths.keyDir, keyFileName);
     } catch {
       return false;
     }
@@ -130,91 +132,102 @@ export class NearDriver implements Driver {
   }
 
   /**
-   * Nothing is signed for a height that the holder before may have signed for, or this node before
-   * a power cut.
+   * Waits until the chain has passed every height that the previous holder, or this node before a
+   * power cut, may have signed.
    */
-  async #waitFor(of: Activation, signal: AbortSignal): Promise<void> {
-    const floor = await this.#earlier.resolve(
-      of,
+  async #waitForWatermark(activation: Activation, signal: AbortSignal): Promise<void> {
+    const floor = await this.#restartWatermark.resolve(
+      activation,
       async () => (await this.#status(signal)).sync_info.latest_block_height,
     );
-    let seen = 'no answer';
+    let lastStatus = 'no answer';
     const passed = await pollUntil(
-      { clock: this.#options.clock, timeoutMs: longestStepMs, signal, intervalMs: tickMs },
+      { clock: this.#options.clock, timeoutMs: maxStepMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#standing.isClosing) throw new Error('closed before it was started');
+        if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
         const sync = (await this.#status(signal).catch(() => null))?.sync_info;
-        seen = sync
+        lastStatus = sync
           ? `${sync.syncing ? 'syncing' : 'synced'} at ${sync.latest_block_height}`
           : 'no answer';
         return sync !== undefined && !sync.syncing && sync.latest_block_height > floor;
       },
     );
-    if (!passed) throw new Error(`the node has not passed height ${floor}: ${seen}`);
+    if (!passed) throw new Error(`the node has not passed height ${floor}: ${lastStatus}`);
   }
 
   #status(signal: AbortSignal): Promise<Status> {
-    return getJson(this.#options.chain.rpc, '/status', signal).then(readStatus);
+    return getJson(this.#options.chain.rpc, '/status', signal).then(parseStatus);
   }
 
   #isValidator({ validator_account_id: account, validator_public_key: key }: Status): boolean {
     return account === this.#options.chain.accountId && key === this.#options.chain.publicKey;
   }
 
-  async #saysValidator(signal: AbortSignal): Promise<boolean> {
+  async #reportsAnyValidator(signal: AbortSignal): Promise<boolean> {
     const status = await this.#status(signal).catch(() => null);
     return (status?.validator_account_id ?? null) !== null;
   }
 
-  /** Two looks that agree. */
-  async #shows(validator: boolean, longestMs: number, signal: AbortSignal): Promise<boolean> {
+  /** Waits until two consecutive status reads show the expected role. */
+  async #waitForRole(
+    expectValidator: boolean,
+    timeoutMs: number,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { clock } = this.#options;
-    const look = async (): Promise<boolean> => {
+    const matches = async (): Promise<boolean> => {
       const status = await this.#status(signal).catch(() => null);
       if (status === null) return false;
-      return validator
+      return expectValidator
         ? this.#isValidator(status)
         : (status.validator_account_id ?? null) === null &&
             (status.validator_public_key ?? null) === null;
     };
-    return pollUntil({ clock, timeoutMs: longestMs, signal, intervalMs: tickMs }, async () => {
-      if (validator && this.#standing.isClosing) return false;
-      if (!(await look())) return false;
-      await clock.sleep(againMs, signal).catch(() => undefined);
-      return look();
+    return pollUntil({ clock, timeoutMs, signal, intervalMs: tickMs }, async () => {
+      if (expectValidator && this.#lifecycle.isClosing) return false;
+      if (!(await matches())) return false;
+      await clock.sleep(confirmDelayMs, signal).catch(() => undefined);
+      return matches();
     });
   }
 
-  // neard has no gate that could be closed at once: `demote` follows.
+  // neard has no gate that closes immediately. `demote` follows.
   closeGate(): void {
-    this.#standing.close();
+    this.#lifecycle.close();
   }
 
   /**
-   * The key goes first: no restart brings it back.
-   * @throws when it cannot be shown that neard is no validator any more.
+   * Wipes the key first, so that no restart can bring it back.
+   * @throws if it cannot be verified that neard is no longer a validator.
    */
   async demote(signal: AbortSignal): Promise<void> {
-    await this.#standing.demote(() => this.#takeKey(signal));
+    await this.#lifecycle.demote(() => this.#removeKey(signal));
   }
 
-  async #takeKey(signal: AbortSignal): Promise<void> {
+  async #removeKey(signal: AbortSignal): Promise<void> {
     const { paths, stopMs, clock, unit, units } = this.#options;
     const startedMs = clock.steadyMs();
     wipe(paths.keyDir);
     if (await units.isDown(unit)) return;
-    // It may take minutes to start: stopped and started again each time, it would never be up.
-    if (this.#keyless && this.#looksHere() && !(await this.#saysValidator(signal))) return;
+    // Leave a keyless neard alone. It may take minutes to start, and would never come up if each
+    // demotion restarted it.
+    if (
+      this.#startedWithoutKey &&
+      this.#usesGuardKeyFile() &&
+      !(await this.#reportsAnyValidator(signal))
+    )
+      return;
     const leftMs = Math.max(0, stopMs / 2 - elapsedMs(startedMs, clock.steadyMs()));
-    const ending = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs)))]);
-    if ((await this.#options.hangUp()) && (await this.#shows(false, leftMs, ending))) return;
+    const deadline = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs)))]);
+    if ((await this.#options.hangUp()) && (await this.#waitForRole(false, leftMs, deadline)))
+      return;
     await bringDown(this.#options);
-    // A standby keeps up with the chain. With a key of its own, somewhere else, it would be a
-    // validator again.
-    if (this.#looksHere()) await this.#start();
+    // A standby must keep up with the chain. But with a key file elsewhere, it would be a validator
+    // again.
+    if (this.#usesGuardKeyFile()) await this.#start();
   }
 
-  /** Its counters are the chain's: what was signed last is not kept. */
+  /** neard keeps no record of its last duty. */
   async watermark(): Promise<Watermark | null> {
     return null;
   }
@@ -223,16 +236,16 @@ export class NearDriver implements Driver {
     return false;
   }
 
-  async health(active: boolean, signal: AbortSignal): Promise<Health> {
+  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     try {
       const status = await this.#status(signal);
-      const seen = {
+      const progress = {
         synced: !status.sync_info.syncing,
         height: status.sync_info.latest_block_height,
       };
-      if (active && !this.#isValidator(status)) {
+      if (isHolder && !this.#isValidator(status)) {
         return {
-          ...seen,
+          ...progress,
           stalled: true,
           distress: {
             code: 'ValidatorLost',
@@ -241,16 +254,16 @@ export class NearDriver implements Driver {
         };
       }
       if (
-        active ||
-        this.#standing.isActivationRequested ||
+        isHolder ||
+        this.#lifecycle.isActivationRequested ||
         (status.validator_account_id ?? null) === null
       ) {
-        return { ...seen, distress: null };
+        return { ...progress, distress: null };
       }
-      // It has a key from somewhere else: it is taken down before anything is told.
+      // It got a key from somewhere else. Demote it before reporting.
       await this.demote(signal).catch(() => undefined);
       return {
-        ...seen,
+        ...progress,
         distress: {
           code: 'ValidatorUnasked',
           message: 'neard said that it is a validator, and nobody gave it the key.',
@@ -260,7 +273,7 @@ export class NearDriver implements Driver {
       return {
         synced: false,
         height: null,
-        distress: active
+        distress: isHolder
           ? { code: 'ValidatorDown', message: (error as Error).message.slice(0, 200) }
           : null,
       };
@@ -268,26 +281,27 @@ export class NearDriver implements Driver {
   }
 
   /**
-   * neard ends by itself at the beginning of the longest window of this epoch in which no block and
-   * no chunk is due, and the guard starts it again.
-   * @throws Error when no window is long enough, config.json is none, or neard was not told.
+   * Schedules neard to exit at the start of this epoch's longest window without blocks or chunks to
+   * produce. The guard then starts it again.
+   * @throws Error if no window is long enough, config.json is invalid, or neard could not be
+   * signalled.
    */
   async restartQuietly(signal: AbortSignal): Promise<string> {
     const { chain } = this.#options;
     const head = (await this.#status(signal)).sync_info.latest_block_height;
     const windows = await maintenanceWindows({ url: chain.rpc, account: chain.accountId }, signal);
     const best = findBestWindow(windows, { head, within: Infinity, enough: Infinity });
-    const long = best === null ? 0 : best.end - best.start;
-    if (best === null || long < leastRestartBlocks) {
+    const length = best === null ? 0 : best.end - best.start;
+    if (best === null || length < minRestartBlocks) {
       throw new Error(
-        `the longest window of this epoch has ${long} blocks, ${leastRestartBlocks} are needed; switch over, and restart it as a standby`,
+        `the longest window of this epoch has ${length} blocks, ${minRestartBlocks} are needed; switch over, and restart it as a standby`,
       );
     }
     await this.#expectShutdown(best.start);
-    return `neard ends itself at height ${best.start} (head ${head}), where nothing is due for ${long} blocks, and its guard starts it again.`;
+    return `neard ends itself at height ${best.start} (head ${head}), where nothing is due for ${length} blocks, and its guard starts it again.`;
   }
 
-  /** @throws Error when config.json is none, or neard was not told. */
+  /** @throws Error if config.json is invalid, or neard could not be signalled. */
   async cancelRestart(): Promise<string> {
     await this.#expectShutdown(null);
     return 'neard does not end itself.';
@@ -301,29 +315,33 @@ export class NearDriver implements Driver {
   #writeShutdown(height: number | null): void {
     const file = this.#configFile();
     const text = readFileSync(file, 'utf8');
-    if ((settingsIn(text)['expected_shutdown'] ?? null) === height) return;
+    if ((parseSettings(text)['expected_shutdown'] ?? null) === height) return;
     replaceForUser(file, withShutdownAt(text, height), statSync(file));
   }
 
-  /** A neard that finds a height there which is past ends itself again within a second. */
-  #forgetShutdown(): void {
+  /** If `expected_shutdown` is in the past, neard exits again within a second of starting. */
+  #clearShutdown(): void {
     try {
       this.#writeShutdown(null);
     } catch {
-      // It starts all the same: one that ends itself again is seen, and this is tried again.
+      // Start it anyway. If it exits again, the guard notices and retries this.
     }
   }
 
-  /** Only while it is down. */
+  /** Call only while the unit is down. */
   async #start(): Promise<boolean> {
-    this.#forgetShutdown();
+    this.#clearShutdown();
     const { units, unit, paths } = this.#options;
-    this.#keyless = !existsSync(join(paths.keyDir, keyName));
+    this.#startedWithoutKey = !existsSync(join(paths.keyDir, keyFileName));
     return units.start(unit);
   }
 }
 
-export const nearDriver = (options: DriverOptions): Driver => {
-  const parts = buildNodeDeps(options);
-  return new NearDriver({ ...parts, chain: nodeOf(options.config.chain), hangUp: hangUpOf(parts) });
+export const createDriver = (options: DriverOptions): Driver => {
+  const deps = buildNodeDeps(options);
+  return new NearDriver({
+    ...deps,
+    chain: parseNode(options.config.chain),
+    hangUp: createHangUp(deps),
+  });
 };

@@ -1,5 +1,5 @@
 import type { Chain } from '../chain.ts';
-import { parseConfig, node, nodeOf } from './config.ts';
+import { parseConfig, node, parseNode } from './config.ts';
 import { nearProbe } from './probe.ts';
 import { rules } from './rules.ts';
 
@@ -15,7 +15,7 @@ export const near: Chain = {
   ...rules,
   node,
   probe: nearProbe,
-  driver: async () => (await import('./driver.ts')).nearDriver,
+  driver: async () => (await import('./driver.ts')).createDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   getPublicKey: () => null,
   setup: {
@@ -30,9 +30,9 @@ export const near: Chain = {
   },
   standbyRuns: true,
   // The driver edits config.json for a planned restart.
-  getWritablePaths: (chain) => [nodeOf(chain).home],
+  getWritablePaths: (chain) => [parseNode(chain).home],
   isForeignKey: (text, chain) => {
     const publicKey = readPublicKey(text);
-    return typeof publicKey === 'string' && publicKey !== nodeOf(chain).publicKey;
+    return typeof publicKey === 'string' && publicKey !== parseNode(chain).publicKey;
   },
 };

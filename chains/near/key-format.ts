@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import { queryVantages, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
 import { parseConfig } from './config.ts';
@@ -17,7 +17,7 @@ const validators = z.object({
 export const nearKey: KeyFormat = {
   description: 'validator_key.json',
   read: (text) => {
-    const file = jsonBy(keyFile, text);
+    const file = tryParseJson(keyFile, text);
     if (!file) return null;
     const fault = findKeyFault(file);
     if (fault) throw invalidKey(fault.message, fault.field);

@@ -15,13 +15,13 @@ const status = z.looseObject({
 export type Status = z.infer<typeof status>;
 
 /** Parses the result of JSON-RPC `status` or of GET /status. */
-export const readStatus = (value: unknown): Status => status.parse(value);
+export const parseStatus = (value: unknown): Status => status.parse(value);
 
 export const fetchStatus = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
-): Promise<Status> => readStatus(await call(url, { method: 'status', params: [] }, signal));
+): Promise<Status> => parseStatus(await call(url, { method: 'status', params: [] }, signal));
 
 const validator = z.looseObject({
   account_id: z.string(),

@@ -44,7 +44,7 @@ export const node = z.strictObject({
 export type PolkadotNode = z.infer<typeof node>;
 
 export const parseConfig = (chain: ChainConfig): PolkadotConfig => config.parse(chain);
-export const nodeOf = (chain: ChainConfig): PolkadotNode => node.parse(chain);
+export const parseNode = (chain: ChainConfig): PolkadotNode => node.parse(chain);
 
 /** The sealed key of mode insert-key. */
 export const keyList = z.strictObject({

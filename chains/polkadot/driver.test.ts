@@ -43,7 +43,7 @@ const lifeOf = (): { driver: PolkadotDriver; units: NodeUnits; clock: VirtualClo
     units,
     run: async () => ({ exitCode: 1, stdout: '' }),
     clearWatermark: () => undefined,
-    ask: async () => {
+    call: async () => {
       throw new Error('nobody answers');
     },
     chain: {

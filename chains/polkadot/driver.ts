@@ -16,76 +16,82 @@ import {
   type NodeDeps,
 } from '../node.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
-import { nodeOf, type PolkadotNode } from './config.ts';
+import { parseNode, type PolkadotNode } from './config.ts';
 import {
-  finalizedAt,
-  hasSessionKeysAt,
-  headerAt,
-  healthAt,
-  isAuthorityAt,
-  storedAt,
+  fetchFinalizedHeader,
+  hasSessionKeys,
+  fetchHeader,
+  fetchHealth,
+  isAuthority,
+  fetchStorage,
 } from './node-rpc.ts';
 import { parseSessionKeys, requireOwnSessionKeys } from './session-keys.ts';
 import { babeAuthorities, nextKeysOf, queuedKeys } from './storage.ts';
-import { Unnamed } from './unnamed.ts';
+import { UnregisteredCache } from './unnamed.ts';
 
 /**
- * Polkadot. With distinct keys no key ever moves: a node can sign only while the chain names its
- * keys, and a person says on chain, with the stash, whose keys count. With insert-key one set of
- * keys moves, into a keystore in memory; no RPC takes a key out, so it goes with the process.
+ * Polkadot. With distinct-keys, no key moves: a node can sign only while its keys are registered on
+ * chain, and an operator uses the stash to choose which keys those are. With insert-key, one set of
+ * keys moves into an in-memory keystore. No RPC removes a key, so removing it means stopping the
+ * process.
  */
 
 const tickMs = durationMs(100);
-const longestWaitMs = 30_000;
-const longestStartMs = 20_000;
-/** A minute: what a node votes for, and what its disk may have lost with the power. */
+const maxWaitMs = 30_000;
+const maxStartMs = 20_000;
+/** One minute of blocks: what a node may have voted for and then lost in a power cut. */
 const marginBlocks = 10;
 /**
- * Without a witness: in this time the chain finalises what was voted for, unless it finalises
- * nothing.
+ * Used without a witness. In this time the chain finalizes what was voted for, unless finality has
+ * stalled.
  */
-const restMs = durationMs(120_000);
+const startupDelayMs = durationMs(120_000);
 
 export interface PolkadotOptions extends NodeDeps {
   readonly chain: PolkadotNode;
-  readonly ask?: RpcCall;
+  readonly call?: RpcCall;
 }
 
 export class PolkadotDriver implements Driver {
   readonly #options: PolkadotOptions;
-  readonly #ask: RpcCall;
-  readonly #standing = new NodeLifecycle();
-  readonly #earlier = new RestartWatermark(marginBlocks);
-  readonly #unnamed: Unnamed;
+  readonly #call: RpcCall;
+  readonly #lifecycle = new NodeLifecycle();
+  readonly #restartWatermark = new RestartWatermark(marginBlocks);
+  readonly #unregistered: UnregisteredCache;
   readonly #startedMs: SteadyMs;
-  /** Without a witness: the wait for this floor, which begins with the first activation. */
-  #rest: { readonly floor: number; readonly rest: StartupDelay } | null = null;
-  /** The finalised height that the node showed at its last demotion. */
+  /**
+   * Without a witness: the delay for this starting watermark, counted from the first activation.
+   */
+  #delay: { readonly floor: number; readonly delay: StartupDelay } | null = null;
+  /** The finalized height that the node reported at its last demotion. */
   #finalized = 0;
   /**
-   * The chain names the keys of this node, or may, or it has keys from somewhere else: it stays
-   * down until it is opened.
+   * This node's keys are or may be registered on chain, or it got keys from elsewhere. It stays
+   * down until it is activated.
    */
   #keepDown = false;
-  /** When this guard looked first, as after a power cut. */
+  /** Whether the unit was down at this guard's first check, as it is after a power cut. */
   #wasDown: boolean | null = null;
   /**
-   * This guard itself has seen the node with its keys in memory: its power did not go since it
-   * voted, so it knows what for.
+   * This guard has seen the node with keys in memory. So the node has not lost power since it
+   * voted, and remembers its votes.
    */
   #sawKeys = false;
 
   constructor(options: PolkadotOptions) {
     this.#options = options;
-    this.#ask = options.ask ?? callRpc;
-    this.#unnamed = new Unnamed({ stateDir: options.paths.stateDir, clock: options.clock });
+    this.#call = options.call ?? callRpc;
+    this.#unregistered = new UnregisteredCache({
+      stateDir: options.paths.stateDir,
+      clock: options.clock,
+    });
     this.#startedMs = options.clock.steadyMs();
     mkdirSync(options.paths.stateDir, { recursive: true, mode: 0o700 });
     mkdirSync(options.paths.keyDir, { recursive: true, mode: 0o700 });
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    await this.#standing.keepUp({ ...this.#options, mayStart: () => !this.#keepDown }, signal);
+    await this.#lifecycle.keepUp({ ...this.#options, mayStart: () => !this.#keepDown }, signal);
   }
 
   prepare(): void {
@@ -93,33 +99,33 @@ export class PolkadotDriver implements Driver {
   }
 
   /**
-   * @throws Error SetKeysNeeded with the call that a person must sign, or that the node cannot be
-   * shown to be the validator.
+   * @throws Error SetKeysNeeded, with the call that an operator must sign, or another error if the
+   * node cannot be verified as the validator.
    */
-  async activate(of: Activation, signal: AbortSignal): Promise<void> {
-    this.#standing.begin();
+  async activate(activation: Activation, signal: AbortSignal): Promise<void> {
+    this.#lifecycle.begin();
     const { chain } = this.#options;
-    if (chain.mode === 'distinct-keys') await this.#startAboveFloor(of, signal);
+    if (chain.mode === 'distinct-keys') await this.#startAboveWatermark(activation, signal);
     else await this.#startWithoutKeys(signal);
-    if ((await healthAt(this.#ask, chain.rpc, signal)).isSyncing) {
+    if ((await fetchHealth(this.#call, chain.rpc, signal)).isSyncing) {
       throw new Error('the node is syncing');
     }
-    if (!(await isAuthorityAt(this.#ask, chain.rpc, signal))) {
+    if (!(await isAuthority(this.#call, chain.rpc, signal))) {
       throw new Error('the node was not started with --validator');
     }
-    if (chain.mode === 'distinct-keys') await this.#distinct(signal);
-    else await this.#insert(of, signal);
-    this.#standing.open();
+    if (chain.mode === 'distinct-keys') await this.#requireRegisteredKeys(signal);
+    else await this.#insertKeys(activation, signal);
+    this.#lifecycle.open();
     this.#keepDown = false;
   }
 
-  /** Starts the unit if it is down, and waits until `query` succeeds or the time is over. */
+  /** Starts the unit if it is down, and waits until `query` succeeds or times out. */
   async #start(query: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
     const { unit, units, clock } = this.#options;
     if (!(await units.isDown(unit))) return;
     if (!(await units.start(unit))) throw new Error(`${unit} does not start`);
-    await pollUntil({ clock, timeoutMs: longestStartMs, signal, intervalMs: tickMs }, async () => {
-      if (this.#standing.isClosing) throw new Error('closed before it was started');
+    await pollUntil({ clock, timeoutMs: maxStartMs, signal, intervalMs: tickMs }, async () => {
+      if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
       return query().then(
         () => true,
         () => false,
@@ -134,52 +140,62 @@ export class PolkadotDriver implements Driver {
         `GuardRefused: ${unit} must start the node with --keystore-path ${paths.keyDir}`,
       );
     }
-    await this.#start(() => healthAt(this.#ask, chain.rpc, signal), signal);
+    await this.#start(() => fetchHealth(this.#call, chain.rpc, signal), signal);
   }
 
   /**
-   * A node with keys of its own votes as soon as it is up, so it stays down until the floor has
-   * passed. A standby that was running when the chain named its keys has lost no vote, and runs on.
+   * A node with its own keys votes as soon as it is up, so it stays down until the chain has passed
+   * the starting watermark. A standby that was running when its keys were registered has lost no
+   * vote, and keeps running.
    */
-  async #startAboveFloor(of: Activation, signal: AbortSignal): Promise<void> {
+  async #startAboveWatermark(activation: Activation, signal: AbortSignal): Promise<void> {
     const { chain, unit, units } = this.#options;
-    if (of.floor.kind !== 'slot') throw new Error(`the floor is no height but ${of.floor.kind}`);
-    const mayHaveLostVotes = of.again === true && this.#wasDown !== false;
+    if (activation.floor.kind !== 'slot')
+      throw new Error(`the floor is no height but ${activation.floor.kind}`);
+    const mayHaveLostVotes = activation.again === true && this.#wasDown !== false;
     const isRunningStandby = !this.#keepDown && !(await units.isDown(unit));
-    if (!isRunningStandby && (mayHaveLostVotes || this.#finalized < of.floor.slot)) {
+    if (!isRunningStandby && (mayHaveLostVotes || this.#finalized < activation.floor.slot)) {
       // systemd may have started it at boot.
       this.#keepDown = true;
       await bringDown(this.#options);
-      if (chain.witness === undefined) await this.#restAndStart(of.floor.slot, signal);
-      else await this.#waitFor({ ...of, again: mayHaveLostVotes }, chain.witness, signal);
+      if (chain.witness === undefined) await this.#delayAndStart(activation.floor.slot, signal);
+      else
+        await this.#waitForFinality(
+          { ...activation, again: mayHaveLostVotes },
+          chain.witness,
+          signal,
+        );
     }
-    await this.#start(() => healthAt(this.#ask, chain.rpc, signal), signal);
+    await this.#start(() => fetchHealth(this.#call, chain.rpc, signal), signal);
   }
 
-  /** Without a witness, only the node itself can confirm that the rest was long enough. */
-  async #restAndStart(floor: number, signal: AbortSignal): Promise<void> {
+  /** Without a witness, only the node itself can confirm that the delay was long enough. */
+  async #delayAndStart(floor: number, signal: AbortSignal): Promise<void> {
     const { chain, clock } = this.#options;
-    if (this.#rest?.floor !== floor) this.#rest = { floor, rest: new StartupDelay(clock, restMs) };
-    await this.#rest.rest.wait(() => this.#standing.isClosing, signal);
-    const readHead = (): Promise<number> => this.#headAt(chain.rpc, signal);
+    if (this.#delay?.floor !== floor)
+      this.#delay = { floor, delay: new StartupDelay(clock, startupDelayMs) };
+    await this.#delay.delay.wait(() => this.#lifecycle.isClosing, signal);
+    const readHead = (): Promise<number> => this.#readHead(chain.rpc, signal);
     await this.#start(readHead, signal);
     const head = await readHead();
     if (head > floor) return;
-    this.#rest = null;
+    this.#delay = null;
     await bringDown(this.#options);
     throw new Error(
       `the chain has not passed ${floor}: it is at ${head}. Set chain.witness in the guard's file, so that the node starts only when it has`,
     );
   }
 
-  async #distinct(signal: AbortSignal): Promise<void> {
+  async #requireRegisteredKeys(signal: AbortSignal): Promise<void> {
     const { rpc, sessionKeys, stash } = this.#options.chain;
-    if (!(await hasSessionKeysAt(this.#ask, { url: rpc, keys: sessionKeys }, signal))) {
+    if (!(await hasSessionKeys(this.#call, { url: rpc, keys: sessionKeys }, signal))) {
       throw new Error(
         'SessionKeysMissing: the keystore of the node has not the keys of its configuration; run author_rotateKeysWithOwner and write them there',
       );
     }
-    if ((await storedAt(this.#ask, { url: rpc, key: nextKeysOf(stash) }, signal)) !== sessionKeys) {
+    if (
+      (await fetchStorage(this.#call, { url: rpc, key: nextKeysOf(stash) }, signal)) !== sessionKeys
+    ) {
       throw new Error(
         `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${sessionKeys}, proof: as author_rotateKeysWithOwner gave it) on the Hub ` +
           'with the stash or its staking proxy; it counts from the session after next',
@@ -187,18 +203,22 @@ export class PolkadotDriver implements Driver {
     }
   }
 
-  async #insert(of: Activation, signal: AbortSignal): Promise<void> {
+  async #insertKeys(activation: Activation, signal: AbortSignal): Promise<void> {
     const { chain, paths } = this.#options;
-    const keys = parseSessionKeys(of.key, chain.sessionKeys);
+    const keys = parseSessionKeys(activation.key, chain.sessionKeys);
     if (await this.#hasKeys(signal)) {
       throw new Error('the node has the keys already, and nobody gave it them');
     }
-    await this.#waitFor({ ...of, again: of.again === true && !this.#sawKeys }, chain.rpc, signal);
-    await requireOwnSessionKeys(this.#ask, chain, keys, signal);
+    await this.#waitForFinality(
+      { ...activation, again: activation.again === true && !this.#sawKeys },
+      chain.rpc,
+      signal,
+    );
+    await requireOwnSessionKeys(this.#call, chain, keys, signal);
     chownToUser(await findUnitUser(this.#options), paths.keyDir);
     for (const { type, suri, public: publicKey } of keys) {
-      if (this.#standing.isClosing) throw new Error('closed before it was started');
-      await this.#ask(
+      if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+      await this.#call(
         chain.rpc,
         { method: 'author_insertKey', params: [type, suri, publicKey] },
         signal,
@@ -211,96 +231,99 @@ export class PolkadotDriver implements Driver {
   }
 
   /**
-   * Finality has passed everything that the holder before may have voted for, and this node in an
-   * earlier life.
+   * Waits until finality has passed everything that the previous holder, or this node before a
+   * restart, may have voted for.
    */
-  async #waitFor(of: Activation, url: string, signal: AbortSignal): Promise<void> {
+  async #waitForFinality(activation: Activation, url: string, signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
-    const floor = await this.#earlier.resolve(of, () => this.#headAt(url, signal));
+    const floor = await this.#restartWatermark.resolve(activation, () =>
+      this.#readHead(url, signal),
+    );
     let head = 0;
     const passed = await pollUntil(
-      { clock, timeoutMs: longestWaitMs, signal, intervalMs: tickMs },
+      { clock, timeoutMs: maxWaitMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#standing.isClosing) throw new Error('closed before it was started');
-        head = (await finalizedAt(this.#ask, url, signal).catch(() => ({ number: head }))).number;
+        if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+        head = (await fetchFinalizedHeader(this.#call, url, signal).catch(() => ({ number: head })))
+          .number;
         return head > floor;
       },
     );
     if (!passed) throw new Error(`finality has not passed ${floor}: it is at ${head}`);
   }
 
-  /** A node without peers shows what it knew before. */
-  async #headAt(url: string, signal: AbortSignal): Promise<number> {
-    const { peers, shouldHavePeers, isSyncing } = await healthAt(this.#ask, url, signal);
+  /** A node without peers reports a stale head. */
+  async #readHead(url: string, signal: AbortSignal): Promise<number> {
+    const { peers, shouldHavePeers, isSyncing } = await fetchHealth(this.#call, url, signal);
     if (isSyncing || (shouldHavePeers && peers === 0)) {
       throw new Error('the node does not know the head of the chain yet');
     }
-    return (await headerAt(this.#ask, { url }, signal)).number;
+    return (await fetchHeader(this.#call, { url }, signal)).number;
   }
 
   #hasKeys(signal: AbortSignal): Promise<boolean> {
-    return hasSessionKeysAt(
-      this.#ask,
+    return hasSessionKeys(
+      this.#call,
       { url: this.#options.chain.rpc, keys: this.#options.chain.sessionKeys },
       signal,
     );
   }
 
-  // A node has no gate that could be closed at once: `demote` follows.
+  // A node has no gate that closes immediately. `demote` follows.
   closeGate(): void {
-    this.#standing.close();
+    this.#lifecycle.close();
   }
 
-  /** @throws Error when it cannot be shown that nothing can be signed. */
+  /** @throws Error if it cannot be verified that nothing can be signed. */
   async demote(signal: AbortSignal): Promise<void> {
-    await this.#standing.demote(() => this.#takeKeys(signal));
+    await this.#lifecycle.demote(() => this.#removeKeys(signal));
   }
 
-  async #takeKeys(signal: AbortSignal): Promise<void> {
+  async #removeKeys(signal: AbortSignal): Promise<void> {
     const { chain, unit, units, paths, clock, stopMs } = this.#options;
     const isDown = await units.isDown(unit);
     this.#wasDown ??= isDown;
     if (chain.mode === 'distinct-keys') {
-      const ending = AbortSignal.any([signal, clock.timeout(durationMs(stopMs / 2))]);
+      const deadline = AbortSignal.any([signal, clock.timeout(durationMs(stopMs / 2))]);
       if (isDown) {
-        this.#keepDown ||= !(await this.#isUnnamedWhileDown(ending));
+        this.#keepDown ||= !(await this.#isUnregisteredWhileDown(deadline));
         return;
       }
-      const [isUnnamed, finalized] = await Promise.all([
-        this.#isUnnamed(chain.rpc, ending).catch(() => false),
-        finalizedAt(this.#ask, chain.rpc, ending).catch(() => null),
+      const [isUnregistered, finalized] = await Promise.all([
+        this.#isUnregistered(chain.rpc, deadline).catch(() => false),
+        fetchFinalizedHeader(this.#call, chain.rpc, deadline).catch(() => null),
       ]);
       this.#finalized = finalized?.number ?? this.#finalized;
-      this.#unnamed.note(isUnnamed);
-      if (isUnnamed) return;
+      this.#unregistered.record(isUnregistered);
+      if (isUnregistered) return;
       this.#keepDown = true;
       await bringDown(this.#options);
       return;
     }
-    // Taking the file away does not take the key from a node that runs.
+    // Deleting the file does not remove the key from a running node.
     const isEmpty = readdirSync(paths.keyDir).length === 0;
-    const shows = isDown ? false : await this.#hasKeys(signal).catch(() => null);
-    const hasKeys = shows !== false;
-    this.#sawKeys ||= shows === true;
+    const reportsKeys = isDown ? false : await this.#hasKeys(signal).catch(() => null);
+    const hasKeys = reportsKeys !== false;
+    this.#sawKeys ||= reportsKeys === true;
     if (!isDown && isEmpty && !hasKeys) return;
     await bringDown(this.#options);
     wipe(paths.keyDir);
-    // With keys that are somewhere else it would be a validator again.
+    // With a keystore elsewhere, a restart would make it a validator again.
     this.#keepDown ||=
       (!isDown && isEmpty) || !(await units.property(unit, 'ExecStart')).includes(paths.keyDir);
     if (!isDown && !this.#keepDown) await units.start(unit);
   }
 
   /**
-   * The chain names the keys of this node nowhere: neither now, nor for the next session, nor for
-   * the one after.
+   * True if this node's keys are not registered for the current session, the next, or the one
+   * after.
    */
-  async #isUnnamed(url: string, signal: AbortSignal): Promise<boolean> {
+  async #isUnregistered(url: string, signal: AbortSignal): Promise<boolean> {
     const { stash, sessionKeys, babeKey } = this.#options.chain;
-    if ((await healthAt(this.#ask, url, signal)).isSyncing) return false;
+    if ((await fetchHealth(this.#call, url, signal)).isSyncing) return false;
     const [next, queued, authorities] = await Promise.all(
       [nextKeysOf(stash), queuedKeys, babeAuthorities].map((key) =>
-        storedAt(this.#ask, { url, key }, signal),
+        fetchStorage(this.#call, { url, key }, signal),
       ),
     );
     if (typeof queued !== 'string' || typeof authorities !== 'string') return false;
@@ -311,31 +334,32 @@ export class PolkadotDriver implements Driver {
     );
   }
 
-  async #isUnnamedWhileDown(signal: AbortSignal): Promise<boolean> {
+  async #isUnregisteredWhileDown(signal: AbortSignal): Promise<boolean> {
     const { witness } = this.#options.chain;
-    if (witness === undefined) return this.#unnamed.holds;
-    return this.#isUnnamed(witness, signal).catch(() => this.#unnamed.holds);
+    if (witness === undefined) return this.#unregistered.isValid;
+    return this.#isUnregistered(witness, signal).catch(() => this.#unregistered.isValid);
   }
 
-  /** Asked once a minute, so that this node comes up by itself after a reboot. */
-  async #lookAtNames(signal: AbortSignal): Promise<void> {
-    if (!this.#unnamed.isOld) return;
-    const isUnnamed = await this.#isUnnamed(this.#options.chain.rpc, signal);
-    this.#unnamed.note(isUnnamed);
-    if (isUnnamed) this.#keepDown = false;
+  /** Queries the chain once a minute, so that this node can start automatically after a reboot. */
+  async #refreshRegistration(signal: AbortSignal): Promise<void> {
+    if (!this.#unregistered.needsRefresh) return;
+    const isUnregistered = await this.#isUnregistered(this.#options.chain.rpc, signal);
+    this.#unregistered.record(isUnregistered);
+    if (isUnregistered) this.#keepDown = false;
   }
 
   /**
-   * systemd at boot and a rejoin start the node although it is kept down. It may have lost its last
-   * votes with the power, so it is stopped unless the rest is over.
+   * systemd at boot, or a rejoin, may start the node while it should stay down. It may have lost
+   * its last votes in a power cut, so it is stopped unless the startup delay has passed.
    */
   async #stopIfStartedEarly(signal: AbortSignal): Promise<boolean> {
     const { chain, clock } = this.#options;
-    if (!this.#keepDown || elapsedMs(this.#startedMs, clock.steadyMs()) >= restMs) return false;
+    if (!this.#keepDown || elapsedMs(this.#startedMs, clock.steadyMs()) >= startupDelayMs)
+      return false;
     // Until it knows the head, it cannot show that the stash has set other keys.
-    const head = await this.#headAt(chain.rpc, signal).catch(() => null);
-    if (head === null || (await this.#isUnnamed(chain.rpc, signal))) return false;
-    if (this.#standing.isActivationRequested) return false;
+    const head = await this.#readHead(chain.rpc, signal).catch(() => null);
+    if (head === null || (await this.#isUnregistered(chain.rpc, signal))) return false;
+    if (this.#lifecycle.isActivationRequested) return false;
     await bringDown(this.#options);
     return true;
   }
@@ -348,23 +372,23 @@ export class PolkadotDriver implements Driver {
     return false;
   }
 
-  async health(active: boolean, signal: AbortSignal): Promise<Health> {
+  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const { chain } = this.#options;
     try {
-      const { isSyncing } = await healthAt(this.#ask, chain.rpc, signal);
-      const seen = {
+      const { isSyncing } = await fetchHealth(this.#call, chain.rpc, signal);
+      const progress = {
         synced: !isSyncing,
-        height: (await headerAt(this.#ask, { url: chain.rpc }, signal)).number,
+        height: (await fetchHeader(this.#call, { url: chain.rpc }, signal)).number,
       };
       const hasKeys = await this.#hasKeys(signal);
       if (chain.mode === 'distinct-keys') {
-        if (!active) await this.#lookAtNames(signal);
-        if (!active && (await this.#stopIfStartedEarly(signal))) {
-          return { synced: false, height: null, distress: this.#whyDown() };
+        if (!isHolder) await this.#refreshRegistration(signal);
+        if (!isHolder && (await this.#stopIfStartedEarly(signal))) {
+          return { synced: false, height: null, distress: this.#explainKeptDown() };
         }
         return {
-          ...seen,
-          synced: seen.synced && hasKeys,
+          ...progress,
+          synced: progress.synced && hasKeys,
           distress: hasKeys
             ? null
             : {
@@ -373,9 +397,9 @@ export class PolkadotDriver implements Driver {
               },
         };
       }
-      if (active && !hasKeys) {
+      if (isHolder && !hasKeys) {
         return {
-          ...seen,
+          ...progress,
           stalled: true,
           distress: {
             code: 'KeysLost',
@@ -383,12 +407,12 @@ export class PolkadotDriver implements Driver {
           },
         };
       }
-      if (active || this.#standing.isActivationRequested || !hasKeys)
-        return { ...seen, distress: null };
-      // It has the keys from somewhere else: it is taken down before anything is told.
+      if (isHolder || this.#lifecycle.isActivationRequested || !hasKeys)
+        return { ...progress, distress: null };
+      // It got the keys from somewhere else. Demote it before reporting.
       await this.demote(signal).catch(() => undefined);
       return {
-        ...seen,
+        ...progress,
         distress: {
           code: 'KeysUnasked',
           message: 'the node showed the session keys, and nobody gave it them.',
@@ -398,14 +422,14 @@ export class PolkadotDriver implements Driver {
       return {
         synced: false,
         height: null,
-        distress: active
+        distress: isHolder
           ? { code: 'ValidatorDown', message: (error as Error).message.slice(0, 200) }
-          : this.#whyDown(),
+          : this.#explainKeptDown(),
       };
     }
   }
 
-  #whyDown(): Distress | null {
+  #explainKeptDown(): Distress | null {
     const { unit, chain } = this.#options;
     if (!this.#keepDown || chain.mode !== 'distinct-keys') return null;
     return {
@@ -415,5 +439,5 @@ export class PolkadotDriver implements Driver {
   }
 }
 
-export const polkadotDriver = (options: DriverOptions): Driver =>
-  new PolkadotDriver({ ...buildNodeDeps(options), chain: nodeOf(options.config.chain) });
+export const createDriver = (options: DriverOptions): Driver =>
+  new PolkadotDriver({ ...buildNodeDeps(options), chain: parseNode(options.config.chain) });

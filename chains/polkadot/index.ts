@@ -7,7 +7,7 @@ export const polkadot: Chain = {
   ...rules,
   node,
   probe: polkadotProbe,
-  driver: async () => (await import('./driver.ts')).polkadotDriver,
+  driver: async () => (await import('./driver.ts')).createDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   getPublicKey: () => null,
   setup: {

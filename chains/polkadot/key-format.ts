@@ -1,9 +1,9 @@
 import * as hdkd from '@polkadot-labs/hdkd-helpers';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import { queryVantages, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
 import { parseConfig, keyList } from './config.ts';
-import { storedAt } from './node-rpc.ts';
+import { fetchStorage } from './node-rpc.ts';
 import { nextKeysOf } from './storage.ts';
 
 const schemes = [
@@ -42,7 +42,7 @@ const derivesTo = (suri: string, publicKey: string): boolean => {
 export const polkadotKey: KeyFormat = {
   description: 'session keys as {"keys": [{"type", "suri", "public"}]}',
   read: (text) => {
-    const keys = jsonBy(keyList, text)?.keys;
+    const keys = tryParseJson(keyList, text)?.keys;
     if (!keys) return null;
     const mismatched = keys.find((key) => !derivesTo(key.suri, key.public));
     if (mismatched)
@@ -51,7 +51,9 @@ export const polkadotKey: KeyFormat = {
   },
   findMismatch: async (publicKey, config, signal) => {
     const key = nextKeysOf(parseConfig(config.chain).stash);
-    const responses = await queryVantages(config, (url) => storedAt(callRpc, { url, key }, signal));
+    const responses = await queryVantages(config, (url) =>
+      fetchStorage(callRpc, { url, key }, signal),
+    );
     // The chain concatenates them in the order of its runtime.
     const publicKeys = publicKey.split(' ').map((hex) => hex.slice(2));
     const matches = (joined: string | null): boolean =>

@@ -41,7 +41,7 @@ const stored = z
   .regex(/^0x([0-9a-f]{2})*$/)
   .nullable();
 
-export const healthAt = async (
+export const fetchHealth = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
@@ -49,7 +49,7 @@ export const healthAt = async (
   health.parse(await call(url, { method: 'system_health', params: [] }, signal));
 
 /** Roles are `Full`, `Authority` and so on. Older nodes write them in upper case. */
-export const isAuthorityAt = async (
+export const isAuthority = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
@@ -68,7 +68,7 @@ export const fetchBlockHash = async (
   );
 
 /** The header of the block with this hash, or of the best block. */
-export const headerAt = async (
+export const fetchHeader = async (
   call: RpcCall,
   query: { url: string; hash?: string },
   signal: AbortSignal,
@@ -81,12 +81,12 @@ export const headerAt = async (
     ),
   );
 
-export const finalizedAt = async (
+export const fetchFinalizedHeader = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
 ): Promise<Header> =>
-  headerAt(
+  fetchHeader(
     call,
     {
       url,
@@ -96,7 +96,7 @@ export const finalizedAt = async (
   );
 
 /** Returns null if the key has no value. */
-export const storedAt = async (
+export const fetchStorage = async (
   call: RpcCall,
   query: { url: string; key: string; hash?: string },
   signal: AbortSignal,
@@ -124,7 +124,7 @@ export const fetchAuthorship = async (
   query: { url: string; header: Header },
   signal: AbortSignal,
 ): Promise<Authorship> => {
-  const value = await storedAt(
+  const value = await fetchStorage(
     call,
     { url: query.url, key: sessionValidators, hash: query.header.parentHash },
     signal,
@@ -142,7 +142,7 @@ export const fetchOffenceSeverity = async (
   query: { url: string; hash: string; index: number },
   signal: AbortSignal,
 ): Promise<number | null> => {
-  const value = await storedAt(
+  const value = await fetchStorage(
     call,
     { url: query.url, key: disabledValidators, hash: query.hash },
     signal,
@@ -150,7 +150,7 @@ export const fetchOffenceSeverity = async (
   return value === null ? null : severityIn(value, query.index);
 };
 
-export const hasSessionKeysAt = async (
+export const hasSessionKeys = async (
   call: RpcCall,
   query: { url: string; keys: string },
   signal: AbortSignal,

@@ -12,10 +12,10 @@ import { callRpc, type RpcCall } from '../rpc.ts';
 import { parseConfig } from './config.ts';
 import {
   fetchAuthorship,
-  finalizedAt,
+  fetchFinalizedHeader,
   fetchBlockHash,
-  headerAt,
-  healthAt,
+  fetchHeader,
+  fetchHealth,
   fetchOffenceSeverity,
   type Header,
 } from './node-rpc.ts';
@@ -39,10 +39,10 @@ const readHead = async (
   const { genesisHash } = parseConfig(config.chain);
   const genesis = await fetchBlockHash(call, { url, height: 0 }, signal);
   if (genesis !== genesisHash) throw new Error(`it is on the chain ${genesis}`);
-  const { isSyncing, peers, shouldHavePeers } = await healthAt(call, url, signal);
+  const { isSyncing, peers, shouldHavePeers } = await fetchHealth(call, url, signal);
   if (isSyncing) throw new Error('it is syncing');
   if (shouldHavePeers && peers === 0) throw new Error('it has no peers');
-  return finalizedAt(call, url, signal);
+  return fetchFinalizedHeader(call, url, signal);
 };
 
 interface Scan {
@@ -68,7 +68,7 @@ const scanBlocks = async (
     result ??= { last: null, index: validators.indexOf(options.stash), size: validators.length };
     if (author === options.stash) return { ...result, last: header.number };
     if (header.number <= options.from) return result;
-    const parent = await headerAt(
+    const parent = await fetchHeader(
       options.ask,
       { url: options.url, hash: header.parentHash },
       signal,

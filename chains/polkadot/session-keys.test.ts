@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RpcCall } from '../rpc.ts';
-import { nodeOf } from './config.ts';
+import { parseNode } from './config.ts';
 import { requireOwnSessionKeys } from './session-keys.ts';
 import { babeAuthorities, babeKeyOwner, queuedKeys, sessionValidators } from './storage.ts';
 
@@ -19,7 +19,7 @@ const unassigned: Record<string, string> = {
 const validate = (storage: Record<string, string | null>): Promise<void> => {
   const ask: RpcCall = async (_, { params }) =>
     ({ ...unassigned, ...storage })[(params as string[])[0] ?? ''] ?? null;
-  const node = nodeOf({
+  const node = parseNode({
     kind: 'polkadot',
     stash: `0x${stash}`,
     sessionKeys: `0x${sessionKeys}`,

@@ -2,7 +2,7 @@ import type * as z from 'zod';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import type { RpcCall } from '../rpc.ts';
 import { keyList, type PolkadotNode } from './config.ts';
-import { storedAt } from './node-rpc.ts';
+import { fetchStorage } from './node-rpc.ts';
 import {
   accountsOf,
   authorityIndex,
@@ -54,7 +54,7 @@ export const requireOwnSessionKeys = async (
 ): Promise<void> => {
   const babeKey = keys.find(({ type }) => type === 'babe')?.public;
   if (babeKey === undefined) throw new Error('KeyInvalid: the keys include none of type babe');
-  const read = (key: string): Promise<string | null> => storedAt(call, { url, key }, signal);
+  const read = (key: string): Promise<string | null> => fetchStorage(call, { url, key }, signal);
   const [registered, queued, authorities, validators] = await Promise.all([
     read(babeKeyOwner(babeKey)),
     read(queuedKeys),

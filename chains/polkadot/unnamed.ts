@@ -13,7 +13,7 @@ import { replaceDurably } from '../../adapters/os/durable.ts';
 const validForMs = durationMs(50 * 60_000);
 const refreshMs = durationMs(60_000);
 
-export class Unnamed {
+export class UnregisteredCache {
   readonly #file: string;
   readonly #clock: Pick<Clock, 'epochMs'>;
   #seenMs: number | null = null;
@@ -37,16 +37,16 @@ export class Unnamed {
   }
 
   /** True while the node certainly cannot author. */
-  get holds(): boolean {
+  get isValid(): boolean {
     return this.#isWithin(validForMs);
   }
 
-  get isOld(): boolean {
+  get needsRefresh(): boolean {
     return !this.#isWithin(refreshMs);
   }
 
   /** Records the result of a check made just now. */
-  note(isUnregistered: boolean): void {
+  record(isUnregistered: boolean): void {
     this.#seenMs = isUnregistered ? this.#clock.epochMs() : null;
     try {
       if (this.#seenMs === null) {

@@ -19,7 +19,10 @@ export interface Client {
   /** Removes the authorized voters (Agave), then switches to the spare identity. */
   toSpare(timeoutMs: number): Promise<boolean>;
   addVoter(key: Buffer, timeoutMs: number): Promise<boolean>;
-  toStaked(key: Buffer, options: { remembered: EarlierVotes; timeoutMs: number }): Promise<boolean>;
+  toStaked(
+    key: Buffer,
+    options: { earlierVotes: EarlierVotes; timeoutMs: number },
+  ): Promise<boolean>;
 }
 
 const towerFlags = ({ consensus, isSaved }: EarlierVotes): string[] =>
@@ -47,7 +50,7 @@ const agave = ({ command, ledger, spareKeypair }: SolanaNode, run: RunProgram): 
     addVoter: async (key, timeoutMs) =>
       (await runAdmin(['authorized-voter', 'remove-all'], timeoutMs / 2)) &&
       runAdmin(['authorized-voter', 'add'], timeoutMs / 2, key),
-    toStaked: (key, { remembered: earlierVotes, timeoutMs }) =>
+    toStaked: (key, { earlierVotes, timeoutMs }) =>
       runAdmin(
         ['set-identity', ...towerFlags(earlierVotes), ...historyFlags(earlierVotes)],
         timeoutMs,
@@ -75,11 +78,11 @@ const firedancer = ({ command, configFile, spareKeypair }: SolanaNode, run: RunP
       setIdentity([spareKeypair, '--force'], timeoutMs / 2),
     // Firedancer reads its voters from its configuration file.
     addVoter: async () => true,
-    toStaked: async (key, { remembered: earlierVotes, timeoutMs }) =>
+    toStaked: async (key, { earlierVotes, timeoutMs }) =>
       (await setIdentity([...towerFlags(earlierVotes), '-'], timeoutMs / 2, key)) ||
       setIdentity([...towerFlags(earlierVotes), '--force', '-'], timeoutMs / 2, key),
   };
 };
 
-export const clientOf = (node: SolanaNode, run: RunProgram): Client =>
+export const createClient = (node: SolanaNode, run: RunProgram): Client =>
   node.client === 'agave' ? agave(node, run) : firedancer(node, run);

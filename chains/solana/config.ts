@@ -51,4 +51,4 @@ export const node = z
 export type SolanaNode = z.infer<typeof node>;
 
 export const configOf = (chain: ChainConfig): SolanaChain => config.parse(chain);
-export const nodeOf = (chain: ChainConfig): SolanaNode => node.parse(chain);
+export const parseNode = (chain: ChainConfig): SolanaNode => node.parse(chain);

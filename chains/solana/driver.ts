@@ -13,81 +13,79 @@ import {
 } from '../node.ts';
 import { TermRecordFile } from '../term-record.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
-import { clientOf, type Client, type EarlierVotes } from './client.ts';
-import { nodeOf, type SolanaNode } from './config.ts';
-import { keysOf, startsWith, type SolanaKeys } from './keys.ts';
-import { consensusAt, healthAt, identityAt, slotAt } from './node-rpc.ts';
+import { createClient, type Client, type EarlierVotes } from './client.ts';
+import { parseNode, type SolanaNode } from './config.ts';
+import { keysOf, startsWithIdentity, type SolanaKeys } from './keys.ts';
+import { consensusAt, healthAt, fetchIdentity, slotAt } from './node-rpc.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
 import { slotsWithoutTower } from './rules.ts';
 import {
   formats,
   hasVotes,
-  newestVotes,
+  readLatestVotes,
   readVotes,
-  setAside,
+  archiveVotes,
   stampOf,
   writeVotes,
   type SolanaConsensus,
 } from './saved-votes.ts';
 
 /**
- * Solana: the validator runs on active and standby alike, under the node's own identity without
- * stake. The staked identity is put into its memory and taken from it through its admin socket; it
- * is in no file, so a validator that starts anew does not vote. What was voted is in the tower,
- * or under Alpenglow in the vote history; what is said here of the tower holds for both.
+ * Solana: the validator runs on both holder and standby, under the node's own unstaked identity.
+ * The guard loads and unloads the staked identity through the admin socket. That key is in no file,
+ * so a restarted validator does not vote. Past votes are in the tower, or under Alpenglow in the
+ * vote history; "tower" below means either.
  */
 
-/**
- * Longer than two slots and a loop of replay: a vote that was under way has been written by then.
- */
+/** Longer than two slots plus one replay loop, so any vote in progress has been written by then. */
 const quietMs = durationMs(800);
 const tickMs = durationMs(100);
-/** Shorter than the guard waits for an action; the next read of the lease tries again. */
-const longestWaitMs = 45_000;
-const longestCommandMs = 10_000;
-/** One that has just started is called healthy when it is not further behind than this. */
+/** Shorter than the guard's timeout for an action. The next lease read retries. */
+const maxWaitMs = 45_000;
+const commandTimeoutMs = 10_000;
+/** A validator that has just started reports healthy while it is at most this far behind. */
 const healthySlots = 128;
 
 export interface SolanaOptions extends NodeDeps {
   readonly chain: SolanaNode;
-  readonly ask?: RpcCall;
+  readonly call?: RpcCall;
 }
 
 export class SolanaDriver implements Driver {
   readonly #options: SolanaOptions;
   readonly #client: Client;
-  readonly #ask: RpcCall;
+  readonly #call: RpcCall;
   readonly #record: TermRecordFile;
-  readonly #standing = new NodeLifecycle();
-  readonly #earlier = new RestartWatermark(slotsWithoutTower);
-  /** A validator with the staked key from somewhere else stays down. */
+  readonly #lifecycle = new NodeLifecycle();
+  readonly #restartWatermark = new RestartWatermark(slotsWithoutTower);
+  /** A validator that gets the staked key from elsewhere is kept down. */
   #keepDown = false;
-  /** When this guard looked first, as after a power cut. */
+  /** Whether the unit was down at this guard's first check, as it is after a power cut. */
   #wasDown: boolean | null = null;
   /**
-   * The tower that a validator left which this guard itself has seen to vote and to stop: surely
-   * the last one.
+   * The tower after this guard saw the validator vote and then stop. It is certainly the latest
+   * one.
    */
-  #left: Buffer | null = null;
+  #finalTower: Buffer | null = null;
   /**
-   * This guard has opened the validator or seen it vote. Otherwise a power cut may have taken the
-   * last votes from the tower, which is not synced before a vote leaves.
+   * This guard has activated the validator or seen it vote. Otherwise a power cut may have erased
+   * the last votes, because the tower is not synced before a vote is sent.
    */
   #isTowerCurrent = false;
 
   constructor(options: SolanaOptions) {
     this.#options = options;
-    this.#client = clientOf(options.chain, options.run);
-    this.#ask = options.ask ?? callRpc;
+    this.#client = createClient(options.chain, options.run);
+    this.#call = options.call ?? callRpc;
     this.#record = new TermRecordFile(options.paths.stateDir);
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    await this.#standing.keepUp({ ...this.#options, mayStart: () => !this.#keepDown }, signal);
+    await this.#lifecycle.keepUp({ ...this.#options, mayStart: () => !this.#keepDown }, signal);
   }
 
   prepare(_floor: Watermark, term?: Term): void {
-    // While the validator votes by itself, only its tower knows the last vote.
+    // While the validator votes on its own, only its tower has the last vote.
     this.#options.clearWatermark();
     if (term !== undefined && this.#record.load()?.term !== term) {
       this.#record.save({ term, exact: false });
@@ -95,18 +93,18 @@ export class SolanaDriver implements Driver {
   }
 
   /**
-   * @throws Error when the validator cannot be shown to vote with the staked identity, and with
-   * every earlier vote in mind.
+   * @throws Error unless the validator verifiably votes with the staked identity, and respects
+   * every earlier vote.
    */
-  async activate(of: Activation, signal: AbortSignal): Promise<void> {
-    this.#standing.begin();
+  async activate(activation: Activation, signal: AbortSignal): Promise<void> {
+    this.#lifecycle.begin();
     const { chain } = this.#options;
-    const { term } = of;
+    const { term } = activation;
     if (term === undefined) {
       throw new Error('GuardRefused: votes are recorded by term, and none is told');
     }
-    // An earlier release sealed the file unread, in whatever encoding it had.
-    const text = Buffer.from(decodeText(of.key));
+    // An earlier release sealed the file without parsing it, in whatever encoding it had.
+    const text = Buffer.from(decodeText(activation.key));
     const keys = keysOf(text);
     text.fill(0);
     try {
@@ -115,75 +113,87 @@ export class SolanaDriver implements Driver {
           `KeyInvalid: the key is of ${keys.identity}, not of ${chain.identity}. Seal the right key, or correct chain.identity in the guard's file`,
         );
       }
-      if ((await this.#identity(signal)) !== chain.spareIdentity) {
+      if ((await this.#readIdentity(signal)) !== chain.spareIdentity) {
         throw new Error('the validator does not show its spare identity');
       }
-      await healthAt(this.#ask, chain.rpc, signal);
-      const consensus = await consensusAt(this.#ask, chain.rpc, signal);
-      const remembered = { consensus, isSaved: await this.#remember(of, consensus, signal) };
-      if (this.#standing.isClosing) throw new Error('closed before it was started');
+      await healthAt(this.#call, chain.rpc, signal);
+      const consensus = await consensusAt(this.#call, chain.rpc, signal);
+      const earlierVotes = {
+        consensus,
+        isSaved: await this.#restoreVotes(activation, consensus, signal),
+      };
+      if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
       this.#record.save({ term, exact: true });
       this.#isTowerCurrent = true;
-      await this.#toStaked({ keys, remembered, term }, signal);
-      this.#standing.open();
+      await this.#toStaked({ keys, earlierVotes, term }, signal);
+      this.#lifecycle.open();
     } finally {
       keys.drop();
     }
   }
 
-  /** Every earlier vote is in the tower, or too old to bind. True when there is a tower. */
-  async #remember(
-    of: Activation,
+  /**
+   * Ensures that every earlier vote is either in the tower or too old to conflict. Returns true if
+   * there is a tower.
+   */
+  async #restoreVotes(
+    activation: Activation,
     consensus: SolanaConsensus,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { ledger, identity, client } = this.#options.chain;
-    const { handover, term, again } = of;
-    // Of this very term nobody else has voted: the tower of this node is the record.
-    const own = this.#record.load();
-    if (own !== null && own.term === term && own.exact) {
+    const { handover, term, again: isResumed } = activation;
+    // No other node has voted in this term, so this node's tower is authoritative.
+    const record = this.#record.load();
+    if (record !== null && record.term === term && record.exact) {
       const tower = readVotes(ledger, identity, consensus);
       if (tower === null) {
         throw new Error(
           `GuardRefused: the ${formats[consensus].name} of term ${term} is gone; switch over to begin a new term`,
         );
       }
-      // It may be older than the last vote: its file is not synced before a vote leaves, and can be
-      // put back from a copy.
-      if (again === true && this.#left?.equals(tower) !== true) {
-        await this.#waitFor(of, consensus, signal);
+      // The tower may be stale: it is not synced before a vote is sent, and may have been restored
+      // from a copy.
+      if (isResumed === true && this.#finalTower?.equals(tower) !== true) {
+        await this.#waitForWatermark(activation, consensus, signal);
       }
       return true;
     }
-    setAside(ledger, identity);
+    archiveVotes(ledger, identity);
     // Only agave is known to load a vote history.
-    const loads = consensus === 'tower' || client === 'agave';
-    // What the holder before handed over knows nothing of what this node may have voted since.
+    const canLoadVotes = consensus === 'tower' || client === 'agave';
+    // The previous holder's tower lacks any votes that this node has cast since.
     const votes =
-      again !== true && handover && loads ? unpackVotes(handover, identity, consensus) : null;
+      isResumed !== true && handover && canLoadVotes
+        ? unpackVotes(handover, identity, consensus)
+        : null;
     if (votes !== null) {
       writeVotes(ledger, identity, votes, consensus);
       return true;
     }
-    await this.#waitFor(of, consensus, signal);
+    await this.#waitForWatermark(activation, consensus, signal);
     return false;
   }
 
-  async #waitFor(of: Activation, consensus: SolanaConsensus, signal: AbortSignal): Promise<void> {
+  async #waitForWatermark(
+    activation: Activation,
+    consensus: SolanaConsensus,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { chain, clock } = this.#options;
     const behind = this.#wasDown === false ? 0 : healthySlots;
-    const floor = await this.#earlier.resolve(
-      of,
-      async () => (await slotAt(this.#ask, chain.rpc, signal)) + behind,
+    const floor = await this.#restartWatermark.resolve(
+      activation,
+      async () => (await slotAt(this.#call, chain.rpc, signal)) + behind,
     );
     // Under Alpenglow a validator may vote on any slot above its root.
     const commitment = consensus === 'alpenglow' ? 'finalized' : 'confirmed';
     let head = 0;
     const passed = await pollUntil(
-      { clock, timeoutMs: longestWaitMs, signal, intervalMs: tickMs },
+      { clock, timeoutMs: maxWaitMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#standing.isClosing) throw new Error('closed before it was started');
-        head = await slotAt(this.#ask, chain.rpc, signal, commitment).catch(() => head);
+        if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
+        head = await slotAt(this.#call, chain.rpc, signal, commitment).catch(() => head);
         return head > floor;
       },
     );
@@ -195,58 +205,59 @@ export class SolanaDriver implements Driver {
   }
 
   async #toStaked(
-    { keys, remembered, term }: { keys: SolanaKeys; remembered: EarlierVotes; term: Term },
+    { keys, earlierVotes, term }: { keys: SolanaKeys; earlierVotes: EarlierVotes; term: Term },
     signal: AbortSignal,
   ): Promise<void> {
     const { chain, clock } = this.#options;
-    if (!(await this.#client.addVoter(keys.voterText, longestCommandMs))) {
+    if (!(await this.#client.addVoter(keys.voterText, commandTimeoutMs))) {
       throw new Error('the validator takes no authorized voter');
     }
     if (
       !(await this.#client.toStaked(keys.identityText, {
-        remembered,
-        timeoutMs: longestCommandMs,
+        earlierVotes,
+        timeoutMs: commandTimeoutMs,
       }))
     ) {
       if (
-        (await this.#identity(signal).catch(() => '')) === chain.spareIdentity &&
-        !remembered.isSaved
+        (await this.#readIdentity(signal).catch(() => '')) === chain.spareIdentity &&
+        !earlierVotes.isSaved
       ) {
         this.#record.save({ term, exact: false });
       }
       throw new Error('set-identity failed');
     }
-    const shown = await pollUntil(
-      { clock, timeoutMs: longestCommandMs, signal, intervalMs: tickMs },
+    const isStaked = await pollUntil(
+      { clock, timeoutMs: commandTimeoutMs, signal, intervalMs: tickMs },
       async () => {
-        if (this.#standing.isClosing) throw new Error('closed while it was started');
-        return (await this.#identity(signal).catch(() => '')) === chain.identity;
+        if (this.#lifecycle.isClosing) throw new Error('closed while it was started');
+        return (await this.#readIdentity(signal).catch(() => '')) === chain.identity;
       },
     );
-    if (!shown) throw new Error('the validator does not show the staked identity');
+    if (!isStaked) throw new Error('the validator does not show the staked identity');
   }
 
-  #identity(signal: AbortSignal): Promise<string> {
-    return identityAt(this.#ask, this.#options.chain.rpc, signal);
+  #readIdentity(signal: AbortSignal): Promise<string> {
+    return fetchIdentity(this.#call, this.#options.chain.rpc, signal);
   }
 
-  // The validator has no gate that could be closed at once: `demote` follows, and an activation
-  // under way ends at its next step.
+  // The validator has no gate that closes immediately. `demote` follows, and an activation in
+  // progress aborts at its next step.
   closeGate(): void {
-    this.#standing.close();
+    this.#lifecycle.close();
   }
 
   /**
-   * Back to the spare identity, shown and quiet within half of the time; else the unit is stopped.
-   * @throws when neither can be shown.
+   * Switches to the spare identity, and verifies that voting has stopped. If that takes too long,
+   * stops the unit.
+   * @throws if neither can be verified.
    */
   async demote(signal: AbortSignal): Promise<void> {
     const { unit, units } = this.#options;
-    await this.#standing.demote(async () => {
+    await this.#lifecycle.demote(async () => {
       const isDown = await units.isDown(unit);
       this.#wasDown ??= isDown;
       if (isDown) {
-        this.#keepDown ||= startsWith(
+        this.#keepDown ||= startsWithIdentity(
           await units.property(unit, 'ExecStart'),
           this.#options.chain.identity,
         );
@@ -259,72 +270,74 @@ export class SolanaDriver implements Driver {
     const startedMs = clock.steadyMs();
     const leftMs = (): number =>
       Math.max(0, stopMs * 0.75 - elapsedMs(startedMs, clock.steadyMs()));
-    const ending = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs())))]);
-    const voted = (await this.#identity(ending).catch(() => '')) === chain.identity;
-    this.#isTowerCurrent ||= voted;
+    const deadline = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs())))]);
+    const wasStaked = (await this.#readIdentity(deadline).catch(() => '')) === chain.identity;
+    this.#isTowerCurrent ||= wasStaked;
     if (!(await this.#client.toSpare(leftMs() / 2))) return false;
     const isSpare = async (): Promise<boolean> =>
-      (await this.#identity(ending).catch(() => '')) === chain.spareIdentity;
+      (await this.#readIdentity(deadline).catch(() => '')) === chain.spareIdentity;
     if (
       !(await pollUntil(
-        { clock, timeoutMs: leftMs(), signal: ending, intervalMs: tickMs },
+        { clock, timeoutMs: leftMs(), signal: deadline, intervalMs: tickMs },
         isSpare,
       ))
     ) {
       return false;
     }
-    const stopped = (await this.#isQuiet(leftMs(), ending)) && (await isSpare());
-    if (stopped && voted) this.#left = newestVotes(chain.ledger, chain.identity);
+    const stopped = (await this.#isQuiet(leftMs(), deadline)) && (await isSpare());
+    if (stopped && wasStaked) this.#finalTower = readLatestVotes(chain.ledger, chain.identity);
     return stopped;
   }
 
-  /** No vote has been written for a while. */
-  async #isQuiet(longestMs: number, signal: AbortSignal): Promise<boolean> {
+  /** Waits until no vote has been written for `quietMs`. */
+  async #isQuiet(timeoutMs: number, signal: AbortSignal): Promise<boolean> {
     const { chain, clock } = this.#options;
     let last = stampOf(chain.ledger, chain.identity);
     let sinceMs = clock.steadyMs();
-    return pollUntil({ clock, timeoutMs: longestMs, signal, intervalMs: tickMs }, async () => {
-      const now = stampOf(chain.ledger, chain.identity);
-      if (now !== last) {
-        [last, sinceMs] = [now, clock.steadyMs()];
+    return pollUntil({ clock, timeoutMs, signal, intervalMs: tickMs }, async () => {
+      const stamp = stampOf(chain.ledger, chain.identity);
+      if (stamp !== last) {
+        [last, sinceMs] = [stamp, clock.steadyMs()];
       }
       return elapsedMs(sinceMs, clock.steadyMs()) >= quietMs;
     });
   }
 
-  /** The tower, when it is the whole record of a term in which this node voted. */
+  /** The tower, if it is the complete record of a term in which this node voted. */
   async handover(): Promise<Handover | null> {
-    const own = this.#record.load();
+    const record = this.#record.load();
     const bytes =
-      this.#standing.isDemoted && this.#isTowerCurrent && own?.exact === true
-        ? newestVotes(this.#options.chain.ledger, this.#options.chain.identity)
+      this.#lifecycle.isDemoted && this.#isTowerCurrent && record?.exact === true
+        ? readLatestVotes(this.#options.chain.ledger, this.#options.chain.identity)
         : null;
-    return own === null || bytes === null ? null : { term: own.term, bytes: packVotes(bytes) };
+    return record === null || bytes === null
+      ? null
+      : { term: record.term, bytes: packVotes(bytes) };
   }
 
-  /** Votes leave before they land, so nothing outside the tower knows the last one exactly. */
+  /** Votes are sent before they land, so only the tower has the exact last one. */
   async watermark(): Promise<Watermark | null> {
     return null;
   }
 
   lostWatermark(): boolean {
-    const own = this.#record.load();
+    const record = this.#record.load();
     return (
-      own === null ||
-      (own.exact && !hasVotes(this.#options.chain.ledger, this.#options.chain.identity))
+      record === null ||
+      (record.exact && !hasVotes(this.#options.chain.ledger, this.#options.chain.identity))
     );
   }
 
-  async health(active: boolean, signal: AbortSignal): Promise<Health> {
+  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const { chain } = this.#options;
     try {
-      const identity = await this.#identity(signal);
-      const height = await slotAt(this.#ask, chain.rpc, signal);
-      const synced = await healthAt(this.#ask, chain.rpc, signal).then(
+      const identity = await this.#readIdentity(signal);
+      const height = await slotAt(this.#call, chain.rpc, signal);
+      const synced = await healthAt(this.#call, chain.rpc, signal).then(
         () => true,
         () => false,
       );
-      if (active && identity !== chain.identity) {
+      if (isHolder && identity !== chain.identity) {
         return {
           synced,
           height,
@@ -335,11 +348,11 @@ export class SolanaDriver implements Driver {
           },
         };
       }
-      if (active || this.#standing.isActivationRequested || identity !== chain.identity) {
+      if (isHolder || this.#lifecycle.isActivationRequested || identity !== chain.identity) {
         return { synced, height, distress: null };
       }
-      // It has the key from somewhere else: it is taken from it before anything is told, and a
-      // restart does not bring it back.
+      // It got the key from somewhere else. Demote it before reporting, and keep it down so that a
+      // restart cannot bring the key back.
       this.#keepDown = true;
       await this.demote(signal).catch(() => undefined);
       return {
@@ -354,7 +367,7 @@ export class SolanaDriver implements Driver {
       return {
         synced: false,
         height: null,
-        distress: active
+        distress: isHolder
           ? { code: 'ValidatorDown', message: (error as Error).message.slice(0, 200) }
           : null,
       };
@@ -362,5 +375,5 @@ export class SolanaDriver implements Driver {
   }
 }
 
-export const solanaDriver = (options: DriverOptions): Driver =>
-  new SolanaDriver({ ...buildNodeDeps(options), chain: nodeOf(options.config.chain) });
+export const createDriver = (options: DriverOptions): Driver =>
+  new SolanaDriver({ ...buildNodeDeps(options), chain: parseNode(options.config.chain) });

@@ -1,5 +1,5 @@
 import type { Chain } from '../chain.ts';
-import { configOf, node, nodeOf } from './config.ts';
+import { configOf, node, parseNode } from './config.ts';
 import { keysOf } from './keys.ts';
 import { solanaProbe } from './probe.ts';
 import { rules } from './rules.ts';
@@ -19,7 +19,7 @@ export const solana: Chain = {
   ...rules,
   node,
   probe: solanaProbe,
-  driver: async () => (await import('./driver.ts')).solanaDriver,
+  driver: async () => (await import('./driver.ts')).createDriver,
   clientCheck: async () => (await import('./client-check.ts')).clientCheck,
   getPublicKey: () => null,
   setup: {
@@ -38,8 +38,8 @@ export const solana: Chain = {
   standbyRuns: true,
   noOlderClient:
     'The holder hands over its tower in its own client’s format, which an older one may not read.',
-  getCommands: (chain) => ({ command: nodeOf(chain).command }),
+  getCommands: (chain) => ({ command: parseNode(chain).command }),
   // The driver writes the tower there.
-  getWritablePaths: (chain) => [nodeOf(chain).ledger],
-  isForeignKey: (text, chain) => isForeignKeypair(text, nodeOf(chain).identity),
+  getWritablePaths: (chain) => [parseNode(chain).ledger],
+  isForeignKey: (text, chain) => isForeignKeypair(text, parseNode(chain).identity),
 };

@@ -1,18 +1,20 @@
 import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import { matchConfiguredKey, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
 import { configOf } from './config.ts';
 import { keysOf } from './keys.ts';
-import { voteAuthoritiesAt } from './node-rpc.ts';
+import { fetchVoteAuthorities } from './node-rpc.ts';
 
 const keypair = z.union([z.array(z.number()), z.object({ identity: z.array(z.number()) })]);
 
 const requireVoter: KeyFormat['requireVoter'] = async (voter, { id, chain, vantages }, signal) => {
   const { identity, voteAccount: vote } = configOf(chain);
   const results = await Promise.all(
-    vantages.map(({ url }) => voteAuthoritiesAt(callRpc, { url, vote }, signal).catch(() => null)),
+    vantages.map(({ url }) =>
+      fetchVoteAuthorities(callRpc, { url, vote }, signal).catch(() => null),
+    ),
   );
   const accounts = results.filter((account) => account !== null);
   if (accounts.some(({ node, voters }) => node === identity && voters.includes(voter))) return;
@@ -38,7 +40,7 @@ const requireVoter: KeyFormat['requireVoter'] = async (voter, { id, chain, vanta
 export const solanaKey: KeyFormat = {
   description: 'a keypair file of solana-keygen',
   read: (text) => {
-    if (!jsonBy(keypair, text)) return null;
+    if (!tryParseJson(keypair, text)) return null;
     const plaintext = Buffer.from(text);
     try {
       const keys = keysOf(plaintext);

@@ -1,12 +1,15 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { base58 } from '../base58.ts';
 
-/** Keypair files of `solana-keygen`: a JSON array of 64 numbers, the seed and the public key. */
+/**
+ * Keypair files of `solana-keygen`: a JSON array of 64 numbers, which are the seed and the public
+ * key.
+ */
 
 const pair = z.array(z.number().int().min(0).max(255)).length(64);
-const both = z.union([
+const keyFile = z.union([
   pair.transform((identity) => ({ identity, voter: identity })),
   z.strictObject({ identity: pair, voter: pair }),
 ]);
@@ -14,36 +17,33 @@ const both = z.union([
 export interface SolanaKeys {
   readonly identity: string;
   readonly voter: string;
-  /**
-   * What goes to the standard input of `set-identity` and of `authorized-voter add`. Wiped by
-   * `drop`.
-   */
+  /** The standard input for `set-identity` and `authorized-voter add`. Wiped by `drop`. */
   readonly identityText: Buffer;
   readonly voterText: Buffer;
   drop(): void;
 }
 
 /**
- * @throws Error when the public half is not the one of the seed: signing with such a pair would
- * give the key away.
+ * @throws Error if the public half does not match the seed. Signing with such a pair would leak the
+ * key.
  */
-const publicOf = (bytes: readonly number[]): string => {
+const derivePublicKey = (bytes: readonly number[]): string => {
   const seed = Buffer.from(bytes.slice(0, 32));
   try {
-    const found = rawPublicKeyOf(privateKeyOf(seed));
-    if (!found.equals(Buffer.from(bytes.slice(32)))) {
+    const derived = rawPublicKeyOf(toPrivateKey(seed));
+    if (!derived.equals(Buffer.from(bytes.slice(32)))) {
       throw new Error('KeyInvalid: the public half of the keypair is of another key');
     }
-    return base58(found);
+    return base58(derived);
   } finally {
     seed.fill(0);
   }
 };
 
 /**
- * @param key the sealed key: a keypair file, or `{"identity": […], "voter": […]}` where the
- * authorized voter is another key.
- * @throws Error when it is none.
+ * @param key the sealed key: a keypair file, or `{"identity": […], "voter": […]}` if the authorized
+ * voter is a separate key.
+ * @throws Error if it is neither.
  */
 export const keysOf = (key: Buffer): SolanaKeys => {
   let value: unknown;
@@ -52,30 +52,30 @@ export const keysOf = (key: Buffer): SolanaKeys => {
   } catch {
     throw new Error('KeyInvalid: the key is not JSON');
   }
-  const found = both.safeParse(value);
-  if (!found.success) throw new Error('KeyInvalid: the key is no keypair of 64 numbers');
-  const { identity, voter } = found.data;
-  const publicKeys = { identity: publicOf(identity), voter: publicOf(voter) };
-  const texts = [identity, voter].map((one) => Buffer.from(JSON.stringify(one)));
+  const parsed = keyFile.safeParse(value);
+  if (!parsed.success) throw new Error('KeyInvalid: the key is no keypair of 64 numbers');
+  const { identity, voter } = parsed.data;
+  const publicKeys = { identity: derivePublicKey(identity), voter: derivePublicKey(voter) };
+  const texts = [identity, voter].map((bytes) => Buffer.from(JSON.stringify(bytes)));
   const [identityText = Buffer.alloc(0), voterText = Buffer.alloc(0)] = texts;
   const drop = (): void => {
-    for (const one of [identityText, voterText]) one.fill(0);
-    for (const one of [identity, voter]) one.fill(0);
+    for (const text of [identityText, voterText]) text.fill(0);
+    for (const bytes of [identity, voter]) bytes.fill(0);
   };
   return { ...publicKeys, identityText, voterText, drop };
 };
 
 /**
- * True when a unit's command line names a keypair of this identity. What a script does cannot be
- * told.
- * @param execStart as systemd shows it.
+ * True if a unit's command line names a keypair of this identity. It cannot see into a start
+ * script.
+ * @param execStart the property as systemd prints it.
  */
-export const startsWith = (execStart: string, identity: string): boolean => {
+export const startsWithIdentity = (execStart: string, identity: string): boolean => {
   const file = /\s(?:--identity|-i)[ =]([^\s;]+)/.exec(execStart)?.[1];
   if (file === undefined) return false;
   try {
-    const found = pair.parse(JSON.parse(readFileSync(file, 'utf8')));
-    return base58(Buffer.from(found.slice(32))) === identity;
+    const bytes = pair.parse(JSON.parse(readFileSync(file, 'utf8')));
+    return base58(Buffer.from(bytes.slice(32))) === identity;
   } catch {
     return false;
   }

@@ -7,7 +7,7 @@ import type { SolanaConsensus } from './saved-votes.ts';
 const slot = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const identity = z.object({ identity: z.string().max(44) });
 
-export const identityAt = async (
+export const fetchIdentity = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
@@ -181,7 +181,7 @@ const parsedAccount = z.object({
 });
 
 /** The identity of a vote account, and its voters for this epoch and those already scheduled. */
-export const voteAuthoritiesAt = async (
+export const fetchVoteAuthorities = async (
   call: RpcCall,
   { url, vote }: { url: string; vote: string },
   signal: AbortSignal,

@@ -8,7 +8,7 @@ import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { callRpc } from '../rpc.ts';
 import { config } from './config.ts';
-import { identityAt } from './node-rpc.ts';
+import { fetchIdentity } from './node-rpc.ts';
 import { solanaProbe } from './probe.ts';
 
 /** Solana's probe against the documented replies, and against endpoints that tell nothing. */
@@ -222,7 +222,7 @@ test('landed is a vote above; an account that is not there tells nothing', async
   expect(await solanaProbe.getHead(of, world.url, signal)).toBe(148);
 });
 test('the identity of a node', async () => {
-  expect(await identityAt(callRpc, world.url, signal)).toBe(
+  expect(await fetchIdentity(callRpc, world.url, signal)).toBe(
     '2r1F4iWqVcb8M1DbAjQuFpebkQHY9hcVU4WuW2DJBppN',
   );
 });

@@ -9,7 +9,7 @@ import {
   hasVotes,
   isValidVotesFile,
   readVotes,
-  setAside,
+  archiveVotes,
   votesFile,
   writeVotes,
 } from './saved-votes.ts';
@@ -54,11 +54,11 @@ test.each<[string, Buffer]>([
 });
 test('is written whole for the owner alone, read back, and set aside', () => {
   expect(readVotes(ledger, me.address, 'tower')).toBe(null);
-  setAside(ledger, me.address);
+  archiveVotes(ledger, me.address);
   writeVotes(ledger, me.address, tower, 'tower');
   expect(statSync(votesFile(ledger, me.address, 'tower')).mode & 0o777).toBe(0o600);
   expect(readVotes(ledger, me.address, 'tower')).toEqual(tower);
-  setAside(ledger, me.address);
+  archiveVotes(ledger, me.address);
   expect(hasVotes(ledger, me.address)).toBe(false);
   expect(readFileSync(`${votesFile(ledger, me.address, 'tower')}.old`)).toEqual(tower);
 });

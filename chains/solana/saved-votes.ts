@@ -1,7 +1,7 @@
 import { verify } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { publicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import { replaceForUser } from '../../adapters/os/users-file.ts';
 import { fromBase58 } from '../base58.ts';
 
@@ -43,7 +43,7 @@ export const isValidVotesFile = (
   return (
     key.length === 32 &&
     data.subarray(0, 32).equals(key) &&
-    verify(null, data, publicKeyOf(key), bytes.subarray(4, 68))
+    verify(null, data, toPublicKey(key), bytes.subarray(4, 68))
   );
 };
 
@@ -64,7 +64,7 @@ export const readVotes = (
 };
 
 /** Once there is a vote history, agave stops updating the tower. */
-export const newestVotes = (ledger: string, identity: string): Buffer | null =>
+export const readLatestVotes = (ledger: string, identity: string): Buffer | null =>
   readVotes(
     ledger,
     identity,
@@ -101,6 +101,6 @@ export const writeVotes = (
  * Files from an earlier term lack the votes that other nodes have cast since. They are kept for
  * operators to inspect.
  */
-export const setAside = (ledger: string, identity: string): void => {
+export const archiveVotes = (ledger: string, identity: string): void => {
   for (const file of listVoteFiles(ledger, identity)) renameSync(file, `${file}.old`);
 };

@@ -43,4 +43,4 @@ export const node = z.strictObject({
 export type SystemdNode = z.infer<typeof node>;
 
 export const parseConfig = (chain: ChainConfig): SystemdConfig => config.parse(chain);
-export const nodeOf = (chain: ChainConfig): SystemdNode => node.parse(chain);
+export const parseNode = (chain: ChainConfig): SystemdNode => node.parse(chain);

@@ -17,8 +17,8 @@ import { UnitMonitor } from '../unit-monitor.ts';
 import type { SystemdNode } from './config.ts';
 
 /**
- * Any daemon under systemd: the key is put into tmpfs before its unit starts and wiped after it has
- * verifiably stopped.
+ * Any daemon under systemd. The key is written to tmpfs before the unit starts, and wiped after it
+ * has verifiably stopped.
  */
 
 const healthOutput = z.object({ synced: z.boolean(), height: z.number().int().min(0).nullable() });
@@ -30,8 +30,8 @@ export type SystemdOptions = Pick<
   'config' | 'state' | 'clock' | 'systemctl' | 'run' | 'isStopConfirmed'
 >;
 
-/** What a health command printed, or null. */
-export const readHealth = (stdout: string): z.infer<typeof healthOutput> | null => {
+/** Parses the output of a health command, or returns null. */
+export const parseHealth = (stdout: string): z.infer<typeof healthOutput> | null => {
   try {
     return healthOutput.parse(JSON.parse(stdout));
   } catch {
@@ -39,8 +39,8 @@ export const readHealth = (stdout: string): z.infer<typeof healthOutput> | null 
   }
 };
 
-/** The slot that a watermark command printed, or null. */
-export const readSlot = (stdout: string): Watermark | null =>
+/** Parses the output of a watermark command, or returns null. */
+export const parseSlot = (stdout: string): Watermark | null =>
   /^\d{1,15}$/.test(stdout.trim()) ? { kind: 'slot', slot: Number(stdout.trim()) } : null;
 
 export class SystemdDriver implements Driver {
@@ -48,13 +48,13 @@ export class SystemdDriver implements Driver {
   readonly #run: typeof runCommand;
   #closing = false;
   #activating = false;
-  readonly #rest: StartupDelay;
+  readonly #startupDelay: StartupDelay;
   readonly #monitor: UnitMonitor;
 
   constructor(options: SystemdOptions) {
     this.#options = options;
     this.#run = options.run ?? runCommand;
-    this.#rest = new StartupDelay(options.clock, durationMs(options.config.chain.restMs));
+    this.#startupDelay = new StartupDelay(options.clock, durationMs(options.config.chain.restMs));
     this.#monitor = new UnitMonitor(options.systemctl, options.config.unit, options.clock);
     mkdirSync(options.config.paths.keyDir, { recursive: true, mode: 0o700 });
   }
@@ -64,25 +64,25 @@ export class SystemdDriver implements Driver {
   }
 
   prepare(): void {
-    // While the daemon signs by itself, only the daemon knows its last duty: a stored number would
-    // be taken for the exact one.
+    // While the daemon signs on its own, only it knows its last duty. A stored number would be
+    // mistaken for exact.
     this.#options.state.remove();
   }
 
-  async activate(of: Activation, signal: AbortSignal): Promise<void> {
+  async activate(activation: Activation, signal: AbortSignal): Promise<void> {
     this.#closing = false;
     this.#activating = true;
     try {
-      await this.#start(of, signal);
+      await this.#start(activation, signal);
     } finally {
       this.#activating = false;
     }
   }
 
-  async #start({ key, floor, again }: Activation, signal: AbortSignal): Promise<void> {
+  async #start({ key, floor, again: isResumed }: Activation, signal: AbortSignal): Promise<void> {
     const { config, systemctl, clock } = this.#options;
     const { chain, unit, paths } = config;
-    if (again === true) await this.#rest.wait(() => this.#closing, signal);
+    if (isResumed === true) await this.#startupDelay.wait(() => this.#closing, signal);
     if (
       chain.stateCheckCommand &&
       (await this.#run(chain.stateCheckCommand, { timeoutMs: config.timing.stopMs })).exitCode !== 0
@@ -91,7 +91,7 @@ export class SystemdDriver implements Driver {
     }
     writeNew(
       join(paths.keyDir, 'watermark.json'),
-      JSON.stringify(again === true ? await this.#raised(floor) : floor),
+      JSON.stringify(isResumed === true ? await this.#getResumeWatermark(floor) : floor),
     );
     writeNew(join(paths.keyDir, 'key'), key);
     if (this.#isClosing()) throw new Error('closed before it was started');
@@ -109,18 +109,18 @@ export class SystemdDriver implements Driver {
   }
 
   /**
-   * To what the daemon says of itself, and to the height that its node has seen: in this term it
-   * may have signed up to there.
+   * Raises `floor` to the daemon's own last duty and to its node's height, because it may have
+   * signed up to there in this term.
    */
-  async #raised(floor: Watermark): Promise<Watermark> {
+  async #getResumeWatermark(floor: Watermark): Promise<Watermark> {
     const { exitCode, stdout } = await this.#run(this.#options.config.chain.healthCommand, {
       timeoutMs: this.#options.config.timing.stopMs,
     });
-    const height = exitCode === 0 ? readHealth(stdout)?.height : null;
-    const seen: Watermark | null =
+    const height = exitCode === 0 ? parseHealth(stdout)?.height : null;
+    const head: Watermark | null =
       typeof height === 'number' ? { kind: 'slot', slot: height } : null;
     return floor.kind === 'slot'
-      ? (maxWatermark(maxWatermark(floor, seen), await this.#readSlot()) ?? floor)
+      ? (maxWatermark(maxWatermark(floor, head), await this.#readSlot()) ?? floor)
       : floor;
   }
 
@@ -128,9 +128,9 @@ export class SystemdDriver implements Driver {
     return this.#closing;
   }
 
-  // A unit has no gate that could be closed at once. `demote` follows and stops it within stopMs,
-  // which the deadline leaves room for; a start that is under way is killed here, because `demote`
-  // would wait behind it.
+  // A unit has no gate that closes immediately. `demote` follows and stops it within stopMs, which
+  // the deadline allows for. A start in progress is killed here, because `demote` would queue
+  // behind it.
   closeGate(): void {
     this.#closing = true;
     if (this.#activating) void this.#options.systemctl.kill(this.#options.config.unit);
@@ -142,8 +142,8 @@ export class SystemdDriver implements Driver {
     wipe(config.paths.keyDir);
     // A fence would report the stored number as the last duty.
     if (this.#options.isStopConfirmed?.() === false) return;
-    const mark = await this.#readSlot();
-    if (mark) this.#options.state.save({ watermark: mark, detail: null });
+    const watermark = await this.#readSlot();
+    if (watermark) this.#options.state.save({ watermark, detail: null });
   }
 
   async #readSlot(): Promise<Watermark | null> {
@@ -152,7 +152,7 @@ export class SystemdDriver implements Driver {
     const { exitCode, stdout } = await this.#run(watermarkCommand, {
       timeoutMs: this.#options.config.timing.stopMs,
     });
-    return exitCode === 0 ? readSlot(stdout) : null;
+    return exitCode === 0 ? parseSlot(stdout) : null;
   }
 
   async watermark(): Promise<Watermark | null> {
@@ -163,22 +163,22 @@ export class SystemdDriver implements Driver {
     return false;
   }
 
-  async health(active: boolean, signal: AbortSignal): Promise<Health> {
+  async health(isHolder: boolean, signal: AbortSignal): Promise<Health> {
     const { config } = this.#options;
     signal.throwIfAborted();
     const { exitCode, stdout } = await this.#run(config.chain.healthCommand, {
       timeoutMs: config.timing.stopMs,
     });
-    const told = exitCode === 0 ? readHealth(stdout) : null;
-    const down = active ? await this.#monitor.findDistress() : null;
-    const unknown =
-      told === null
+    const health = exitCode === 0 ? parseHealth(stdout) : null;
+    const unitFault = isHolder ? await this.#monitor.findDistress() : null;
+    const healthFault =
+      health === null
         ? { code: 'HealthUnknown', message: 'the health command gave no answer.' }
         : null;
     return {
-      synced: told?.synced ?? false,
-      height: told?.height ?? null,
-      distress: down ?? unknown,
+      synced: health?.synced ?? false,
+      height: health?.height ?? null,
+      distress: unitFault ?? healthFault,
     };
   }
 }

@@ -1,5 +1,5 @@
 import type { Chain } from '../chain.ts';
-import { node, nodeOf } from './config.ts';
+import { node, parseNode } from './config.ts';
 import { systemdProbe } from './probe.ts';
 import { rules } from './rules.ts';
 
@@ -12,12 +12,13 @@ export const systemd: Chain = {
     return (options) =>
       new SystemdDriver({
         ...options,
-        config: { ...options.config, chain: nodeOf(options.config.chain) },
+        config: { ...options.config, chain: parseNode(options.config.chain) },
       });
   },
   getPublicKey: () => null,
   getCommands: (chain) => {
-    const { healthCommand, readinessCommand, watermarkCommand, stateCheckCommand } = nodeOf(chain);
+    const { healthCommand, readinessCommand, watermarkCommand, stateCheckCommand } =
+      parseNode(chain);
     return { healthCommand, readinessCommand, watermarkCommand, stateCheckCommand };
   },
   setup: {

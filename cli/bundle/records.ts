@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Execution, FullEvent, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { plan as planSchema } from '../../core/failover/plan.ts';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
@@ -31,7 +31,7 @@ export interface BundleSources {
 
 /** @returns undefined unless the text is a JSON object. */
 const parseObject = (text: unknown): Record<string, unknown> | undefined =>
-  jsonBy(z.record(z.string(), z.unknown()), String(text));
+  tryParseJson(z.record(z.string(), z.unknown()), String(text));
 
 const parseDetail = (event: FullEvent, name: string): Record<string, unknown> | undefined =>
   parseObject(event.details[name]);

@@ -1,7 +1,7 @@
 import { restoredText } from '../../adapters/aws/table.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { mayAsk } from '../../core/guard/member.ts';
+import { hasSigningKey } from '../../core/guard/member.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import {
@@ -103,7 +103,7 @@ const readValidator = async (
   ]);
   const voidMembers = [];
   for (const node of config.custody === 'gate' ? config.nodes : []) {
-    if (!mayAsk(await context.members.read(config.id, node.id, signal))) continue;
+    if (!hasSigningKey(await context.members.read(config.id, node.id, signal))) continue;
     const admission = await context.members.readAdmission(config.id, node.id, signal);
     if (!isAdmitted(table, admission) || reportsVoidMembership(reports[node.id]))
       voidMembers.push(node);

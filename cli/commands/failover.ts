@@ -1,7 +1,7 @@
 import type { Execution } from '../../adapters/aws/workflow.ts';
 import { forPeople } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
-import { basisOf } from '../../core/failover/attempts.ts';
+import { hashPlanBasis } from '../../core/failover/attempts.ts';
 import { failoverName, parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { isPending } from '../../core/approvals/answer.ts';
 import {
@@ -83,7 +83,7 @@ const findSamePendingMove = async (
   const attempts = await records.journal.readAttempts(lease.validator);
   const move = attempts.find(({ execution }) => execution === open.execution)?.move;
   const isSame =
-    move?.basis === basisOf({ ...lease, config: hash }) &&
+    move?.basis === hashPlanBasis({ ...lease, config: hash }) &&
     !move.lowersFloor &&
     (to ?? move.to) === move.to;
   return isSame && (await workflow.isRunning(open.execution)) ? open.execution : undefined;

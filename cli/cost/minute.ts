@@ -16,7 +16,7 @@ import { defaultFilter } from '../../functions/console/fleet.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { getNoteShard, type SurveyNote } from '../../core/fleet/survey-notes.ts';
-import { maxPeeks, getReadDelayMs, reportEveryMs } from '../../core/guard/pace.ts';
+import { maxPeeks, getReadDelayMs, getReportIntervalMs } from '../../core/guard/pace.ts';
 import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { LastHeads } from '../../functions/cache/last-heads.ts';
@@ -281,8 +281,8 @@ export const guardMinute = ({
 }: ValidatorConfig): { reads: number; writes: number } => {
   const per = (lengthMs: number): number => 60_000 / lengthMs;
   const looks = per(getReadDelayMs(quiet, timing));
-  const holderMs = reportEveryMs({ ...quiet, holds: true }, timing);
-  const standbyMs = reportEveryMs({ ...quiet, holds: false }, timing);
+  const holderMs = getReportIntervalMs({ ...quiet, holds: true }, timing);
+  const standbyMs = getReportIntervalMs({ ...quiet, holds: false }, timing);
   if (custody === 'gate') return { reads: length * looks, writes: length * per(standbyMs) };
   return {
     reads: looks * (1 + ((length - 1) * (maxPeeks / 2 + 1)) / (maxPeeks + 1)),

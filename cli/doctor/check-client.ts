@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
   noProofPrefix,
   findTestedRelease,
-  type ClientSeen,
+  type ClientInfo,
   type TestedClient,
 } from '../../core/guard/client.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -26,7 +26,7 @@ import {
 const formatClient = ({ name, version }: TestedClient): string => `${name} ${version}`;
 
 const checkRelease = (
-  client: ClientSeen | undefined,
+  client: ClientInfo | undefined,
   tested: readonly TestedClient[],
   validator: string,
 ): Diagnosis => {
@@ -57,14 +57,14 @@ const checkRelease = (
   );
 };
 
-const checkSetting = ({ state, sentence, fix }: NonNullable<ClientSeen['setting']>): Diagnosis => {
+const checkSetting = ({ state, sentence, fix }: NonNullable<ClientInfo['setting']>): Diagnosis => {
   if (state === 'off') return ok(sentence);
   return state === 'on' ? fail(sentence, fix) : diagnose('unchecked', sentence, fix);
 };
 
 export const checkClients = (
   config: ValidatorConfig,
-  clients: Readonly<Record<NodeId, Observed<ClientSeen | undefined>>>,
+  clients: Readonly<Record<NodeId, Observed<ClientInfo | undefined>>>,
 ): Finding[] => {
   const tested = testedClients[config.chain.kind];
   return config.nodes.flatMap(({ id, name }) => {

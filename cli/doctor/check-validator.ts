@@ -1,6 +1,6 @@
 import type { ChainTable } from '../../core/config/chain-rules.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { notReady } from '../../core/failover/standby.ts';
+import { explainNotReady } from '../../core/failover/standby.ts';
 import {
   listFailedFences,
   describeFences,
@@ -8,7 +8,7 @@ import {
   type FenceTestRecord,
 } from '../../core/fleet/fence-test.ts';
 import { daysSince, findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
-import { workTogether } from '../../core/guard/builds.ts';
+import { areBuildsCompatible } from '../../core/guard/builds.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { EpochMs } from '../../core/safety/time.ts';
@@ -274,7 +274,7 @@ const checkBuilds = (config: ValidatorConfig, fresh: FreshReports): Diagnosis =>
   }
   if (builds.length === 1) return ok(`Every guard is build ${builds.join()}.`);
   const mixed = `The guards run builds ${builds.join(', ')}`;
-  return workTogether(builds)
+  return areBuildsCompatible(builds)
     ? ok(`${mixed}, which work together.`)
     : fail(`${mixed}, which share no protocol.`, `baton upgrade ${config.id}`);
 };
@@ -308,7 +308,13 @@ const checkNode = (
         `baton readmit ${config.id} ${name}`,
       );
     }
-    const reason = notReady({ config, node: id, report, head: input.head, build: undefined });
+    const reason = explainNotReady({
+      config,
+      node: id,
+      report,
+      head: input.head,
+      build: undefined,
+    });
     return reason === null
       ? ok(`Synced, at height ${String(report.height)}.`)
       : fail(`Not ready: ${reason}.`, status);

@@ -1,5 +1,5 @@
 import { registry } from '../../chains/registry.ts';
-import { holding } from '../../core/failover/pause.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
 import { findSilentNodes, type ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -61,7 +61,9 @@ const readValidator = async (
   const [config, lease, pause, history, fenceTest, vault] = await Promise.all([
     observe(records.readConfig(validator, signal).then((found) => found?.config)),
     observe(context.lease.read(validator, signal)),
-    observe(records.readPause(validator, signal).then((found) => holding(found, clock.epochMs()))),
+    observe(
+      records.readPause(validator, signal).then((found) => getActivePause(found, clock.epochMs())),
+    ),
     observe(records.readHistory(validator, signal)),
     observe(context.fenceTests.read(validator, signal)),
     options.vault

@@ -4,7 +4,7 @@ import { personOf } from '../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { accepts } from '../../core/safety/proofs.ts';
+import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { lapseMs } from '../../core/safety/timing.ts';
@@ -235,12 +235,15 @@ export const suggestPolicyChanges = (input: OutlookInput): string[] => {
   const { config, node } = input;
   const { policy } = config;
   const power =
-    node.power === false || !accepts(policy, 'powered-off') ? predictEc2PowerOff(input) : null;
+    node.power === false || !acceptsEvidence(policy, 'powered-off')
+      ? predictEc2PowerOff(input)
+      : null;
   const lapse =
-    !accepts(policy, 'lapsed') && input.guardSigns && policy.onControlPlaneLoss !== 'hold'
+    !acceptsEvidence(policy, 'lapsed') && input.guardSigns && policy.onControlPlaneLoss !== 'hold'
       ? predictLapsed(input)
       : null;
-  const needsAttestation = !accepts(policy, 'attested') || !hasQuorumWithout(policy, input.caller);
+  const needsAttestation =
+    !acceptsEvidence(policy, 'attested') || !hasQuorumWithout(policy, input.caller);
   return [
     ...(power?.[0] === 'expected'
       ? [`power: true for ${node.name}, and powered-off in policy.evidence. ${power[1]}`]

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { canonicalJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { ClientSeen } from '../../core/guard/client.ts';
+import type { ClientInfo } from '../../core/guard/client.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Context } from '../context.ts';
@@ -150,7 +150,7 @@ export const readMachines = async (
 export const readClients = async (
   { records, clock }: Context,
   { id, nodes }: ValidatorConfig,
-): Promise<Record<NodeId, Observed<ClientSeen | undefined>>> => {
+): Promise<Record<NodeId, Observed<ClientInfo | undefined>>> => {
   const signal = clock.timeout(readMs);
   const entries = nodes.map(
     async (node) => [node.id, await observe(records.readClient(id, node.id, signal))] as const,

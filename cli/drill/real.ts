@@ -2,8 +2,8 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { dayWindow, findOpenWindow } from '../../core/config/daily-window.ts';
 import { BatonError } from '../../core/errors.ts';
 import { drillName } from '../../core/failover/execution-names.ts';
-import { holding } from '../../core/failover/pause.ts';
-import { notReady } from '../../core/failover/standby.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
+import { explainNotReady } from '../../core/failover/standby.ts';
 import { findSilentNodes } from '../../core/fleet/survey.ts';
 import { parseWith } from '../../core/parse.ts';
 import { isPending } from '../../core/approvals/answer.ts';
@@ -93,7 +93,7 @@ const requireIdle = async (
       `baton explain ${lease.claim}`,
     );
   }
-  const pause = holding(await context.records.readPause(validator), context.clock.epochMs());
+  const pause = getActivePause(await context.records.readPause(validator), context.clock.epochMs());
   if (pause) {
     throw refused(
       `${validator} is paused by ${pause.by}: ${pause.reason}`,
@@ -216,7 +216,7 @@ class RealDrill {
       await clock.sleep(pollMs, this.#signal);
       const after = await readReports(this.#context, config.id, nodes, this.#signal);
       const silent = findSilentNodes([node], [before, after]).length > 0;
-      const reason = notReady({
+      const reason = explainNotReady({
         config,
         node,
         report: after[node],

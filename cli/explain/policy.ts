@@ -4,11 +4,11 @@ import { BatonError } from '../../core/errors.ts';
 import { assessRequest, type Assessment } from '../../core/failover/assess.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
-import { holding, type Pause } from '../../core/failover/pause.ts';
+import { getActivePause, type Pause } from '../../core/failover/pause.ts';
 import { listCountedFailovers } from '../../core/failover/preconditions.ts';
-import { notReady } from '../../core/failover/standby.ts';
+import { explainNotReady } from '../../core/failover/standby.ts';
 import type { Term } from '../../core/safety/ids.ts';
-import { accepts } from '../../core/safety/proofs.ts';
+import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
@@ -67,14 +67,14 @@ export const readAssessState = async (
       quarantined: await findQuarantined(context, config.id, nodes, signal),
       head: heights.length === 0 ? null : Math.max(...heights),
       window: null,
-      paused: holding(pause, clock.epochMs()) ?? null,
+      paused: getActivePause(pause, clock.epochMs()) ?? null,
       frozen,
       history,
       here:
         lease && config.custody === 'release'
           ? await lookHere(
               context,
-              { config, lease, relinquishes: accepts(config.policy, 'relinquished') },
+              { config, lease, relinquishes: acceptsEvidence(config.policy, 'relinquished') },
               signal,
             )
           : null,
@@ -186,7 +186,7 @@ const describeNodes = ({ config, lease, reports, silent, quarantined, head }: As
     name,
     id,
     holder: id === lease?.holder,
-    notReady: notReady({
+    notReady: explainNotReady({
       config,
       node: id,
       report: reports[id],

@@ -5,7 +5,7 @@ import {
   maxPreconditions,
   type Precondition,
 } from '../../core/failover/precondition.ts';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 
 /** Formats the preconditions that Assess checked. */
 
@@ -16,7 +16,7 @@ const withPreconditions = z.looseObject({ gates: z.array(precondition).max(maxPr
  * ran it.
  */
 export const findPreconditions = (events: readonly WorkflowEvent[]): Precondition[] | null =>
-  jsonBy(withPreconditions, findStateExits(events, 'Assess').at(-1)?.output)?.gates ?? null;
+  tryParseJson(withPreconditions, findStateExits(events, 'Assess').at(-1)?.output)?.gates ?? null;
 
 /** Shows what was observed and what was required. */
 export const formatPrecondition = (

@@ -3,7 +3,7 @@ import { hashOf } from '../../core/canonical.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
-import { mayAsk } from '../../core/guard/member.ts';
+import { hasSigningKey } from '../../core/guard/member.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { type Context, requireYes } from '../context.ts';
@@ -42,7 +42,7 @@ const requireStandby = async (context: Context, entry: NodeEntry): Promise<void>
   if (lease?.candidate === node.id && lease.phase !== 'HELD') {
     throw inUse('is about to take over', `baton status ${id}`);
   }
-  if (mayAsk(await context.members.read(id, node.id))) {
+  if (hasSigningKey(await context.members.read(id, node.id))) {
     throw inUse('is a member', `baton gate remove ${id} ${node.name}`);
   }
 };

@@ -2,8 +2,8 @@ import { z } from 'zod';
 import { getChain } from '../../chains/registry.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { notReady } from '../../core/failover/standby.ts';
-import { jsonBy } from '../../core/parse.ts';
+import { explainNotReady } from '../../core/failover/standby.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
@@ -54,7 +54,7 @@ const findRunningMove = async (
     const execution = executionName.safeParse(name).data;
     if (execution === undefined || !name.startsWith(termPrefix)) continue;
     const [first] = await context.workflow.fullHistory(execution);
-    const input = jsonBy(executionInput, String(first?.details['input']));
+    const input = tryParseJson(executionInput, String(first?.details['input']));
     if (input?.notBefore === undefined) return { execution, to: input?.to ?? null };
   }
   return null;
@@ -113,7 +113,7 @@ export const readRecoveryState = async (
   };
   const report = reports[to.id];
   const nodes = { heights: [report?.height, lost.report?.height], maxLag: config.policy.maxLag };
-  const notReadyReason = notReady({
+  const notReadyReason = explainNotReady({
     config,
     node: to.id,
     report,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { findStateExits, type WorkflowEvent } from '../../core/failover/history.ts';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 
 /** When an execution completed each step, by the clock of Step Functions alone. */
 
@@ -55,7 +55,7 @@ export const computeTimings = (events: readonly WorkflowEvent[]): Timings => {
   ): number | null =>
     since(
       findStateExits(events, state).find(({ output }) =>
-        matches(jsonBy(stateOutput, output) ?? {}),
+        matches(tryParseJson(stateOutput, output) ?? {}),
       ),
     );
   return {

@@ -3,7 +3,7 @@ import { parseConfig as ethereumConfig } from '../../chains/ethereum/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { isSameMark } from '../../core/safety/watermark.ts';
+import { isSameWatermark } from '../../core/safety/watermark.ts';
 import { parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import { checkFarWatermark, requireAccepted } from '../plan/watermarks.ts';
@@ -112,7 +112,7 @@ const resolveState = async (
 const changesWatermark = ({ isLive, sealed }: Target, { watermark }: SealedState): boolean =>
   isLive &&
   watermark !== undefined &&
-  !(sealed?.watermark && isSameMark(sealed.watermark, watermark));
+  !(sealed?.watermark && isSameWatermark(sealed.watermark, watermark));
 
 /**
  * Opening keystores takes minutes, during which `apply` may have admitted another key.

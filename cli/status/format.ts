@@ -10,7 +10,7 @@ import {
 import { runbookByConcern } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
-import { listOf } from '../../core/view/words.ts';
+import { formatList } from '../../core/view/words.ts';
 import { root } from '../../adapters/os/installation.ts';
 import { formatPlannedMove } from '../failover/planned-move.ts';
 
@@ -68,7 +68,7 @@ const formatCard = ({ title, members }: Card): string[] => {
   if (title === null) return ['', ...first];
   return [
     '',
-    `${title}: ${listOf(members.map(({ validator }) => validator))}. The first:`,
+    `${title}: ${formatList(members.map(({ validator }) => validator))}. The first:`,
     ...first,
   ];
 };
@@ -100,7 +100,9 @@ export const formatStatus = (entries: readonly StatusEntry[], all: boolean): str
     ...cards.slice(0, maxCards).flatMap(formatCard),
     '',
     ...Object.entries(groups).flatMap(([title, group]) =>
-      group.length === 0 ? [] : [`${title}: ${listOf(group.map(({ validator }) => validator))}.`],
+      group.length === 0
+        ? []
+        : [`${title}: ${formatList(group.map(({ validator }) => validator))}.`],
     ),
     'One of them: baton status VALIDATOR. All of them: baton status --all',
   ];

@@ -1,6 +1,6 @@
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
-import { notReady } from '../../core/failover/standby.ts';
-import { mayAsk } from '../../core/guard/member.ts';
+import { explainNotReady } from '../../core/failover/standby.ts';
+import { hasSigningKey } from '../../core/guard/member.ts';
 import { loadAssessState } from '../explain/policy.ts';
 import { failover, followExecution } from '../commands/failover.ts';
 import type { Context } from '../context.ts';
@@ -38,7 +38,7 @@ export const findHealthProblem = async (
   let signers = 0;
   for (const { id, name } of config.nodes) {
     const report = reports[id];
-    const reason = notReady({
+    const reason = explainNotReady({
       config,
       node: id,
       report,
@@ -50,7 +50,7 @@ export const findHealthProblem = async (
     if (reason !== null) return `${name} is not ready: ${reason}`;
     const mustSign = lease
       ? lease.holder === id
-      : mayAsk(await context.members.read(config.id, id));
+      : hasSigningKey(await context.members.read(config.id, id));
     if (mustSign && !report?.signing) return `${name} does not sign`;
     if (mustSign) signers += 1;
   }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { birch, cedar, robin, run, t } from '../../test/support/core.ts';
-import { askingOf, yieldsToPending } from './asking.ts';
-import { type Attempt, basisOf } from './attempts.ts';
+import { decideRepeat, yieldsToPending } from './asking.ts';
+import { type Attempt, hashPlanBasis } from './attempts.ts';
 import type { Plan } from './plan.ts';
 
 const plan = {
@@ -11,7 +11,7 @@ const plan = {
   candidate: birch,
   cause: { kind: 'operator' },
 } as Plan;
-const move = { basis: basisOf(plan), to: birch, lowersFloor: false };
+const move = { basis: hashPlanBasis(plan), to: birch, lowersFloor: false };
 
 test.each<[string, object, object, boolean]>([
   ['the same move', {}, {}, true],
@@ -81,5 +81,5 @@ test.each<[string, Attempt[], object]>([
     { atMs: 1_801_000 },
   ],
 ])('what Watch does when %s', (_, attempts, expected) => {
-  expect(askingOf(attempts, { beganMs: 500, nowMs: 50_000 })).toMatchObject(expected);
+  expect(decideRepeat(attempts, { beganMs: 500, nowMs: 50_000 })).toMatchObject(expected);
 });

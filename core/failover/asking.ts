@@ -1,7 +1,7 @@
 import { hashOf } from '../canonical.ts';
 import { personOf, type WaitingRecord } from '../safety/approval.ts';
 import type { ExecutionName } from '../safety/ids.ts';
-import { type Attempt, basisOf } from './attempts.ts';
+import { type Attempt, hashPlanBasis } from './attempts.ts';
 import type { Plan } from './plan.ts';
 
 /**
@@ -22,13 +22,13 @@ export const yieldsToPending = (
   if (pending.purpose === 'attestation') {
     return pending.state === 'pending' && (pending.term ?? 0) >= plan.term;
   }
-  if (move?.basis !== basisOf(plan)) return false;
+  if (move?.basis !== hashPlanBasis(plan)) return false;
   if (plan.cause.kind !== 'operator') return true;
   return move.to === plan.candidate && move.lowersFloor === (plan.lower !== undefined);
 };
 
 /** Every watcher derives the same name for the repeat of an execution, so it starts only once. */
-export const episodeAfter = (execution: ExecutionName): string =>
+export const getRepeatEpisode = (execution: ExecutionName): string =>
   `again-${hashOf(execution).slice(0, 8)}`;
 
 export const isRepeat = (execution: string): boolean => /\.t\d+\.again-/.test(execution);
@@ -59,7 +59,7 @@ export type RepeatDecision =
  * Decides whether Watch requests a failover again for a validator that has been unhealthy since
  * `beganMs`.
  */
-export const askingOf = (
+export const decideRepeat = (
   attempts: readonly Attempt[],
   { beganMs, nowMs }: { readonly beganMs: number; readonly nowMs: number },
 ): RepeatDecision => {

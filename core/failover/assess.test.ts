@@ -17,7 +17,7 @@ import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
-import { notReady } from './standby.ts';
+import { explainNotReady } from './standby.ts';
 
 /** The complete plan, or the code, message and next command when there is none. */
 
@@ -490,7 +490,7 @@ describe("a standby's readiness", () => {
     head: number | null = 105,
     build: string | undefined = 'b1',
   ): string | null =>
-    notReady({
+    explainNotReady({
       config: configOf(),
       node: birch,
       report: reportOf({ node: birch, ...of }),
@@ -499,7 +499,13 @@ describe("a standby's readiness", () => {
     });
   test('has a reason if it is not ready', () => {
     expect(
-      notReady({ config: configOf(), node: birch, report: undefined, head: 105, build: 'b1' }),
+      explainNotReady({
+        config: configOf(),
+        node: birch,
+        report: undefined,
+        head: 105,
+        build: 'b1',
+      }),
     ).toBe('its guard has never reported');
     expect(reason({ distress: 'DiskFull: no space.' })).toBe(
       'its guard reports: DiskFull: no space.',
@@ -521,7 +527,7 @@ describe("a standby's readiness", () => {
     expect(reason({ diskFreeBytes: 1_000_000_000 })).toBe(null);
     expect(reason({ diskFreeBytes: null })).toBe(null);
     expect(
-      notReady({
+      explainNotReady({
         config: configOf(),
         node: birch,
         report: reportOf({ build: 'b2 (protocols 2-3)' }),

@@ -46,7 +46,7 @@ export type Attempt = z.infer<typeof attempt>;
 export const truncateText = (text: string, maxLength: number): string =>
   text.length > maxLength ? `${text.slice(0, maxLength).toWellFormed()}…` : text;
 
-export const begun = (
+export const createAttempt = (
   { execution, cause }: Pick<Plan, 'execution' | 'cause'>,
   startedMs: number,
 ): Attempt => ({
@@ -57,8 +57,11 @@ export const begun = (
 });
 
 /** Hashes the state that a plan assumes. TakeTerm refuses a plan whose basis has changed. */
-export const basisOf = ({ term, phase, config }: Pick<Plan, 'term' | 'phase' | 'config'>): string =>
-  hashOf([term, phase, config]).slice(0, 16);
+export const hashPlanBasis = ({
+  term,
+  phase,
+  config,
+}: Pick<Plan, 'term' | 'phase' | 'config'>): string => hashOf([term, phase, config]).slice(0, 16);
 
 /** The list is newest first. An update keeps an attempt's position, start time and requester. */
 export const upsertAttempt = (attempts: readonly Attempt[], update: Attempt): Attempt[] => {

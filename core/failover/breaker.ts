@@ -21,7 +21,7 @@ import { utcOf } from '../safety/time.ts';
 
 export const suspicionKinds = ['two-signers', 'slashed'] as const;
 const maxKept = 20;
-export const longestWhat = 500;
+export const maxDescriptionLength = 500;
 const number = z.number().int().min(1).max(Number.MAX_SAFE_INTEGER);
 const actor = z.string().overwrite(oneLine).min(1).max(2_048);
 
@@ -30,7 +30,7 @@ export const suspicion = z.strictObject({
   kind: z.enum(suspicionKinds),
   validator: validatorId,
   /** A one-line description. */
-  what: z.string().overwrite(oneLine).min(1).max(longestWhat),
+  what: z.string().overwrite(oneLine).min(1).max(maxDescriptionLength),
   /** The function that detected it, or the ARN of the operator who stopped all failovers. */
   by: actor,
   /** The recorder's wall clock, for display only. */

@@ -16,7 +16,7 @@ import {
   type PreconditionResult,
   type Refusal,
 } from './precondition.ts';
-import { firstWhy, judgeStandby } from './standby.ts';
+import { findNotReadyReason, checkStandby } from './standby.ts';
 
 /** Who signs in the next term: the best standby, or the holder with a lower starting watermark. */
 
@@ -89,7 +89,7 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
     return noCandidate('candidate', 'no standby', 'a standby', refusal);
   }
   const standbys = considered.map((node) => {
-    const preconditions = judgeStandby({
+    const preconditions = checkStandby({
       config,
       node,
       report: input.reports[node],
@@ -97,12 +97,12 @@ export const chooseCandidate = (input: AssessInput, lease: Lease): Choice => {
       build,
       silent: input.silent.includes(node),
       quarantined: input.quarantined.includes(node),
-      anew: node === lease.holder,
+      isHolder: node === lease.holder,
     });
     return {
       node,
       preconditions,
-      reason: firstWhy(preconditions),
+      reason: findNotReadyReason(preconditions),
       rank: node === onward?.first ? -Infinity : (input.reports[node]?.height ?? 0),
     };
   });

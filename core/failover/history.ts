@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { jsonBy } from '../parse.ts';
+import { tryParseJson } from '../parse.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { oneLine } from '../safety/text.ts';
 
@@ -35,7 +35,7 @@ const signing = z.looseObject({ state: z.literal('signing') });
 
 /** The `sentence` in a state's output, if it has one. */
 export const parseOutputMessage = (output: string | undefined): string | undefined =>
-  jsonBy(outputWithMessage, output)?.sentence;
+  tryParseJson(outputWithMessage, output)?.sentence;
 
 export const findStateExits = <E extends HistoryEvent>(
   events: readonly E[],
@@ -48,13 +48,15 @@ export const findFenceProofs = (
   events: readonly HistoryEvent[],
 ): readonly { readonly kind: EvidenceKind; readonly atMs: number }[] =>
   findStateExits(events, 'Fence').flatMap(({ output, atMs }) => {
-    const parsed = jsonBy(fenced, output);
+    const parsed = tryParseJson(fenced, output);
     return parsed ? [{ kind: parsed.kind, atMs }] : [];
   });
 
 /** The run of Verify that first saw the new holder's signature. */
 export const findFirstSignature = (events: readonly HistoryEvent[]): HistoryEvent | undefined =>
-  findStateExits(events, 'Verify').find(({ output }) => jsonBy(signing, output) !== undefined);
+  findStateExits(events, 'Verify').find(
+    ({ output }) => tryParseJson(signing, output) !== undefined,
+  );
 
 /** The kind of evidence in the last successful Fence. */
 export const evidenceOf = (events: readonly HistoryEvent[]): EvidenceKind | null =>

@@ -12,7 +12,7 @@ import {
   covers,
   dutyOf,
   heightOf,
-  isSameMark,
+  isSameWatermark,
   getWatermarkBelow,
   watermark,
   type Watermark,
@@ -104,7 +104,7 @@ export const planLowering = (input: LoweringInput): Lowering => {
   }
   // At this watermark the holder can repeat its stored signature, but sign nothing new for that
   // duty, even after it lost its disk.
-  if (isSameMark(vote.watermark, awaited) && !isSameMark(from, awaited)) {
+  if (isSameWatermark(vote.watermark, awaited) && !isSameWatermark(from, awaited)) {
     return { lower: { from, to: awaited, head } };
   }
   return { why: `the holder has signed up to ${signed} itself, and can only repeat that vote` };

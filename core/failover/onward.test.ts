@@ -13,7 +13,7 @@ import {
 import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
-import { notReady } from './standby.ts';
+import { explainNotReady } from './standby.ts';
 
 const two = configOf();
 const config = { ...two, nodes: [...two.nodes, { ...two.nodes[1]!, id: cedar, name: 'cedar' }] };
@@ -105,6 +105,6 @@ test('a silent standby is not reported as behind', () => {
     build: undefined,
     silent: true,
   };
-  expect(notReady(standby)).toBe('its guard is silent');
-  expect(notReady({ ...standby, quarantined: true })).toContain('it was fenced');
+  expect(explainNotReady(standby)).toBe('its guard is silent');
+  expect(explainNotReady({ ...standby, quarantined: true })).toContain('it was fenced');
 });

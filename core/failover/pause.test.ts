@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../safety/time.ts';
-import { holding, maxPauseMs, parseDuration, pauseRecord, type Pause } from './pause.ts';
+import { getActivePause, maxPauseMs, parseDuration, pauseRecord, type Pause } from './pause.ts';
 
 const pause: Pause = { by: 'robin', reason: 'Upgrade.', atMs: 1 };
 
 describe('a pause', () => {
   test('without an end stays in effect, as older versions wrote it', () => {
-    expect(holding(pause, epochMs(1e15))).toBe(pause);
+    expect(getActivePause(pause, epochMs(1e15))).toBe(pause);
     expect(pauseRecord.parse(pause)).toStrictEqual(pause);
   });
   test.each([
@@ -15,10 +15,10 @@ describe('a pause', () => {
     [1_001, false],
   ])('until 1000 is in effect at %i: %s', (now, holds) => {
     const ending = { ...pause, untilMs: 1_000 };
-    expect(holding(ending, epochMs(now))).toBe(holds ? ending : undefined);
+    expect(getActivePause(ending, epochMs(now))).toBe(holds ? ending : undefined);
   });
   test('that is absent has no effect', () => {
-    expect(holding(undefined, epochMs(1))).toBe(undefined);
+    expect(getActivePause(undefined, epochMs(1))).toBe(undefined);
   });
   test.each([{ untilMs: -1 }, { untilMs: 1.5 }, { untilMs: '1' }, { forMs: 1 }])(
     'with %j is invalid',

@@ -27,7 +27,7 @@ export type Pause = z.infer<typeof pauseRecord>;
  * failover start, which is still assessed, approved and fenced. One that ends too late only costs
  * downtime.
  */
-export const holding = <P extends Pick<Pause, 'untilMs'>>(
+export const getActivePause = <P extends Pick<Pause, 'untilMs'>>(
   pause: P | undefined,
   nowMs: EpochMs,
 ): P | undefined => (pause?.untilMs !== undefined && nowMs >= pause.untilMs ? undefined : pause);

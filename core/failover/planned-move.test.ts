@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { birch, robin, run } from '../../test/support/core.ts';
 import { epochMs } from '../safety/time.ts';
-import { plannedMove, stillStands, getUpcomingMove, type PlannedMove } from './planned-move.ts';
+import { plannedMove, isStillPlanned, getUpcomingMove, type PlannedMove } from './planned-move.ts';
 
 const move: PlannedMove = {
   execution: run('one'),
@@ -13,10 +13,10 @@ const move: PlannedMove = {
 };
 
 test('only the planned execution may continue', () => {
-  expect(stillStands(move, run('one'))).toBe(true);
-  expect(stillStands(move, run('two'))).toBe(false);
-  expect(stillStands({ ...move, cancelledBy: robin }, run('one'))).toBe(false);
-  expect(stillStands(undefined, run('one'))).toBe(false);
+  expect(isStillPlanned(move, run('one'))).toBe(true);
+  expect(isStillPlanned(move, run('two'))).toBe(false);
+  expect(isStillPlanned({ ...move, cancelledBy: robin }, run('one'))).toBe(false);
+  expect(isStillPlanned(undefined, run('one'))).toBe(false);
 });
 
 test('a move is upcoming until its window ends', () => {

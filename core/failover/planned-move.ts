@@ -22,8 +22,10 @@ export const plannedMove = z.strictObject({
 export type PlannedMove = z.infer<typeof plannedMove>;
 
 /** True if this execution may still continue. A missing record does not count as permission. */
-export const stillStands = (planned: PlannedMove | undefined, execution: ExecutionName): boolean =>
-  planned?.execution === execution && planned.cancelledBy === undefined;
+export const isStillPlanned = (
+  planned: PlannedMove | undefined,
+  execution: ExecutionName,
+): boolean => planned?.execution === execution && planned.cancelledBy === undefined;
 
 /** Returns the move if it is not cancelled and its window has not ended on the caller's clock. */
 export const getUpcomingMove = (

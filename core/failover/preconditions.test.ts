@@ -15,7 +15,7 @@ import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
 import type { AssessInput } from './assess-input.ts';
 import { precondition, type Precondition } from './precondition.ts';
-import { notReady } from './standby.ts';
+import { explainNotReady } from './standby.ts';
 
 /** Every precondition, as `baton explain` shows it. */
 
@@ -354,7 +354,7 @@ describe('a holder that has relinquished its term', () => {
       `distress | ${birch} | ${distress} | none | closed`,
     );
     expect(
-      notReady({
+      explainNotReady({
         config: configOf(),
         node: birch,
         report: reportOf({ distress }),

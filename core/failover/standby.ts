@@ -1,10 +1,10 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import { workTogether } from '../guard/builds.ts';
+import { areBuildsCompatible } from '../guard/builds.ts';
 import { reportsDistress } from '../legacy-text.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 
-/** Whether a node is ready to take over. */
+/** Checks whether a node is ready to take over. */
 
 interface Candidate {
   readonly config: ValidatorConfig;
@@ -12,30 +12,30 @@ interface Candidate {
   readonly report: NodeReport | undefined;
   readonly head: number | null;
   readonly build: string | undefined;
-  /** It was fenced, and nobody has brought it back. */
+  /** True if it was fenced and has not been readmitted. */
   readonly quarantined?: boolean;
-  /** Its report stood still while it was watched. */
+  /** True if its report did not change while it was polled. */
   readonly silent?: boolean;
-  /** It is the recorded active, which gets a new term. */
-  readonly anew?: boolean;
+  /** True if the candidate is the current holder, which needs a new term. */
+  readonly isHolder?: boolean;
 }
 
 interface StandbyPrecondition {
   readonly gate: string;
   readonly seen: string;
   readonly required: string;
-  /** Why it keeps this node from taking over, or null. */
+  /** Why this node cannot take over, or null if the precondition is met. */
   readonly why: string | null;
 }
 
-export const judgeStandby = ({
+export const checkStandby = ({
   config,
   report,
   head,
   build,
   silent,
   quarantined = false,
-  anew = false,
+  isHolder = false,
 }: Candidate): StandbyPrecondition[] => {
   if (!report) {
     return [
@@ -49,11 +49,11 @@ export const judgeStandby = ({
   }
   const { maxLag, minDiskFreeBytes } = config.policy;
   const { synced, height, diskFreeBytes } = report;
-  // A new term is what it asks for.
-  const distress = anew && reportsDistress(report, 'RecordLost') ? null : report.distress;
-  // Nobody is behind a head that is not known.
+  // A new term is exactly what a holder with a lost record needs.
+  const distress = isHolder && reportsDistress(report, 'RecordLost') ? null : report.distress;
+  // If the head is unknown, no node counts as behind.
   const behind = height === null ? null : (head ?? height) - height;
-  const full = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;
+  const diskFull = diskFreeBytes !== null && diskFreeBytes < minDiskFreeBytes;
   return [
     { gate: 'reported', seen: `report ${report.sequence}`, required: 'a report', why: null },
     {
@@ -93,14 +93,14 @@ export const judgeStandby = ({
       gate: 'disk',
       seen: `${diskFreeBytes ?? '?'} bytes free`,
       required: `${minDiskFreeBytes} bytes`,
-      why: full ? `${diskFreeBytes} bytes of disk are free, ${minDiskFreeBytes} needed` : null,
+      why: diskFull ? `${diskFreeBytes} bytes of disk are free, ${minDiskFreeBytes} needed` : null,
     },
     {
       gate: 'build',
       seen: report.build,
       required: build === undefined ? 'any' : `works with ${build}`,
       why:
-        build !== undefined && !workTogether([report.build, build])
+        build !== undefined && !areBuildsCompatible([report.build, build])
           ? `its guard is build ${report.build}, the active's is ${build}`
           : null,
     },
@@ -113,12 +113,18 @@ export const judgeStandby = ({
   ];
 };
 
-/** A silent guard's last report says nothing of its node's present state. */
-export const firstWhy = (preconditions: readonly StandbyPrecondition[]): string | null => {
-  const closed = preconditions.filter(({ why }) => why !== null);
-  const first = closed.find(({ gate }) => gate === 'quarantine' || gate === 'alive') ?? closed[0];
+/**
+ * Quarantine and silence come first, because a silent guard's last report does not describe its
+ * node's current state.
+ */
+export const findNotReadyReason = (
+  preconditions: readonly StandbyPrecondition[],
+): string | null => {
+  const failed = preconditions.filter(({ why }) => why !== null);
+  const first = failed.find(({ gate }) => gate === 'quarantine' || gate === 'alive') ?? failed[0];
   return first?.why ?? null;
 };
 
-/** Why this node is not ready to take over, or null. */
-export const notReady = (of: Candidate): string | null => firstWhy(judgeStandby(of));
+/** Returns why this node is not ready to take over, or null. */
+export const explainNotReady = (candidate: Candidate): string | null =>
+  findNotReadyReason(checkStandby(candidate));

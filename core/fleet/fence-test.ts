@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../config/config.ts';
 import { getPowerConfig } from '../config/power.ts';
 import { evidenceKinds, type EvidenceKind } from '../safety/evidence.ts';
 import { nodeId, validatorId, type NodeId, type ValidatorId } from '../safety/ids.ts';
-import { accepts } from '../safety/proofs.ts';
+import { acceptsEvidence } from '../safety/proofs.ts';
 import { oneLine } from '../safety/text.ts';
 
 /**
@@ -89,7 +89,7 @@ export const listRequiredFences = ({
 }: Pick<ValidatorConfig, 'nodes' | 'policy'>): RequiredFence[] =>
   nodes.flatMap((node) =>
     testableKinds
-      .filter((kind) => accepts(policy, kind))
+      .filter((kind) => acceptsEvidence(policy, kind))
       .filter((kind) => kind !== 'powered-off' || getPowerConfig(node) !== null)
       .map((kind) => ({ node: node.id, kind })),
   );

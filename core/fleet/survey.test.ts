@@ -13,7 +13,7 @@ import {
 } from '../../test/support/core.ts';
 import { both, judgementOf, lookAt } from '../../test/support/looks.ts';
 import type { ValidatorConfig } from '../config/config.ts';
-import { reportEveryMs } from '../guard/pace.ts';
+import { getReportIntervalMs } from '../guard/pace.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { epochMs } from '../safety/time.ts';
 import {
@@ -61,10 +61,12 @@ test('polls are further apart than a report can be delayed', () => {
 test('the polls last longer than a live guard can be silent', () => {
   const { timing } = configOf();
   expect(surveyPollIntervalMs).toBeGreaterThan(
-    reportEveryMs({ alert: false, holds: true, failed: false }, timing) + 2 * timing.readTimeoutMs,
+    getReportIntervalMs({ alert: false, holds: true, failed: false }, timing) +
+      2 * timing.readTimeoutMs,
   );
   expect((maxSurveyPolls - 1) * surveyPollIntervalMs).toBeGreaterThan(
-    reportEveryMs({ alert: false, holds: false, failed: false }, timing) + 2 * timing.readTimeoutMs,
+    getReportIntervalMs({ alert: false, holds: false, failed: false }, timing) +
+      2 * timing.readTimeoutMs,
   );
 });
 

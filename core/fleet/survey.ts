@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import { notReady } from '../failover/standby.ts';
+import { explainNotReady } from '../failover/standby.ts';
 import type { WaitingRecord } from '../safety/approval.ts';
 import type { NodeId, ValidatorId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
@@ -174,7 +174,7 @@ const hasNoReadyStandby = (surveyed: SurveyedValidator, silent: readonly NodeId[
     ({ id }) =>
       id !== lease.holder &&
       !silent.includes(id) &&
-      notReady({
+      explainNotReady({
         config,
         node: id,
         report: reports?.[id],

@@ -13,13 +13,13 @@ const maxBuildLength = 80;
  * The range is part of the build's name, because the first release rejects a report with an unknown
  * field.
  */
-export const withProtocols = (build: string): string => {
+export const appendProtocols = (build: string): string => {
   const range = ` (protocols ${protocols.oldest}-${protocols.newest})`;
   return `${build.slice(0, maxBuildLength - range.length)}${range}`;
 };
 
 /** The first release declares no range, and speaks protocol 1. */
-export const workTogether = (builds: readonly string[]): boolean => {
+export const areBuildsCompatible = (builds: readonly string[]): boolean => {
   const bounds = (end: 1 | 2): number[] =>
     builds.map((build) => Number(rangePattern.exec(build)?.[end] ?? 1));
   return Math.max(...bounds(1)) <= Math.min(...bounds(2));

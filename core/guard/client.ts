@@ -4,7 +4,7 @@ import { oneLine } from '../safety/text.ts';
 const line = (maxLength: number): z.ZodString => z.string().overwrite(oneLine).max(maxLength);
 
 /** The chain's client on a node, as its guard sees it. Only `baton doctor` reads this. */
-export const clientSeen = z.strictObject({
+export const clientInfo = z.strictObject({
   /** Null if the client does not respond. */
   release: z.strictObject({ name: line(40), version: line(40) }).nullable(),
   /** A client setting that would stop a standby. Absent if the chain's clients have none. */
@@ -17,7 +17,7 @@ export const clientSeen = z.strictObject({
     })
     .optional(),
 });
-export type ClientSeen = z.infer<typeof clientSeen>;
+export type ClientInfo = z.infer<typeof clientInfo>;
 
 /**
  * The prefix of a `setting` that explains why the node cannot prove a stop. This has no field of
@@ -38,7 +38,7 @@ const getMinorVersion = (version: string): string | undefined => /\d+\.\d+/.exec
 /** The tested release with the same name, major and minor version. */
 export const findTestedRelease = (
   tested: readonly TestedClient[],
-  { name, version }: NonNullable<ClientSeen['release']>,
+  { name, version }: NonNullable<ClientInfo['release']>,
 ): TestedClient | undefined =>
   tested.find(
     (client) =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { amber, birch, t, v } from '../../test/support/core.ts';
 import { kmsKeyArn } from '../config/kms-key.ts';
-import { mayAsk, member, nextVersion, type Member } from './member.ts';
+import { hasSigningKey, member, nextVersion, type Member } from './member.ts';
 
 const sealed = { node: amber, term: t(1), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
 const kmsKey = kmsKeyArn.parse(
@@ -42,10 +42,10 @@ test("a member's key must be sealed for its own node and for term 1, or absent",
   }
 });
 test('a member may sign with a key of either kind, but not without one', () => {
-  expect(mayAsk(sealedMember)).toBe(true);
-  expect(mayAsk({ ...sealedMember, sealed: null, kmsKey })).toBe(true);
-  expect(mayAsk({ ...sealedMember, sealed: null })).toBe(false);
-  expect(mayAsk(undefined)).toBe(false);
+  expect(hasSigningKey(sealedMember)).toBe(true);
+  expect(hasSigningKey({ ...sealedMember, sealed: null, kmsKey })).toBe(true);
+  expect(hasSigningKey({ ...sealedMember, sealed: null })).toBe(false);
+  expect(hasSigningKey(undefined)).toBe(false);
 });
 test('every change has the next version', () => {
   expect(nextVersion(undefined)).toBe(1);

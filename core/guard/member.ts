@@ -42,7 +42,7 @@ export const member = z
 export type Member = z.infer<typeof member>;
 
 /** True if the member has a sealed key or a key in KMS, and may therefore sign. */
-export const mayAsk = (stored: Member | undefined): boolean =>
+export const hasSigningKey = (stored: Member | undefined): boolean =>
   stored !== undefined && (stored.sealed !== null || stored.kmsKey !== undefined);
 
 /** The condition for a change: the stored version, or null if there must be no item. */

@@ -5,12 +5,12 @@ import {
   alertMs,
   isAlert,
   isPeekUnchanged,
-  longestReportMs,
+  maxReportIntervalMs,
   mayPeek,
   initialPace,
   onWakeSignal,
   getReadDelayMs,
-  reportEveryMs,
+  getReportIntervalMs,
   type Pace,
 } from './pace.ts';
 
@@ -130,7 +130,7 @@ describe('the report interval', () => {
     [false, true, true, 1_000],
     [true, true, true, 1_000],
   ])('alert %o, holds %o, failed %o: every %i ms', (alert, holds, failed, ms) => {
-    expect(reportEveryMs({ alert, holds, failed }, timing)).toBe(ms);
+    expect(getReportIntervalMs({ alert, holds, failed }, timing)).toBe(ms);
   });
   test('of a holder or an alert standby leaves time for a retry under a short lease', () => {
     const short = {
@@ -138,12 +138,12 @@ describe('the report interval', () => {
       stopMs: durationMs(500),
       marginMs: durationMs(300),
     };
-    expect(reportEveryMs({ alert: false, holds: true, failed: false }, short)).toBe(600);
-    expect(reportEveryMs({ alert: true, holds: true, failed: true }, short)).toBe(600);
-    expect(reportEveryMs({ alert: true, holds: false, failed: false }, short)).toBe(600);
-    expect(reportEveryMs({ alert: false, holds: false, failed: false }, short)).toBe(30_000);
+    expect(getReportIntervalMs({ alert: false, holds: true, failed: false }, short)).toBe(600);
+    expect(getReportIntervalMs({ alert: true, holds: true, failed: true }, short)).toBe(600);
+    expect(getReportIntervalMs({ alert: true, holds: false, failed: false }, short)).toBe(600);
+    expect(getReportIntervalMs({ alert: false, holds: false, failed: false }, short)).toBe(30_000);
   });
   test('never exceeds what a liveness check waits for', () => {
-    expect(longestReportMs).toBe(30_000);
+    expect(maxReportIntervalMs).toBe(30_000);
   });
 });

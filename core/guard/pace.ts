@@ -26,7 +26,7 @@ export const alertMs = durationMs(30_000);
  * The maximum interval between two reports of a quiet standby. A liveness check must wait longer
  * than this, or wake the guard. A guard that takes over its report also waits longer.
  */
-export const longestReportMs = durationMs(30_000);
+export const maxReportIntervalMs = durationMs(30_000);
 const holdingReportMs = 5_000;
 const alertReportMs = 2_000;
 /** After a failed read or report. */
@@ -90,14 +90,14 @@ export const isPeekUnchanged = (peeked: Lease | undefined, lease: Lease | undefi
  * and a released key finds a guard that is already its node's proven writer.
  * @param state `failed` is true if the last report was not acknowledged.
  */
-export const reportEveryMs = (
+export const getReportIntervalMs = (
   state: { readonly alert: boolean; readonly holds: boolean; readonly failed: boolean },
   { leaseMs, stopMs, marginMs }: Pick<Timing, 'leaseMs' | 'stopMs' | 'marginMs'>,
 ): DurationMs => {
   const maxMs =
     state.holds || state.alert
       ? Math.min(holdingReportMs, (leaseMs - stopMs - marginMs) / 2)
-      : longestReportMs;
+      : maxReportIntervalMs;
   return durationMs(
     Math.min(maxMs, state.failed ? retryMs : maxMs, state.alert ? alertReportMs : maxMs),
   );

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { NodeReport } from '../safety/report.ts';
-import { longestReportMs } from './pace.ts';
+import { maxReportIntervalMs } from './pace.ts';
 
 /**
  * Estimates a report's age. Reports carry no timestamp, because no node's clock is trusted. Watch
@@ -69,7 +69,7 @@ export const estimateReportAge = (
 
 /** A holder reports every five seconds. */
 const holderSilentMs = 15_000;
-const standbySilentMs = longestReportMs + 5_000;
+const standbySilentMs = maxReportIntervalMs + 5_000;
 /** Two and a half survey intervals. */
 const recentMs = 150_000;
 

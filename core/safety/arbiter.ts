@@ -13,7 +13,7 @@ import {
   maxWatermark,
   watermark,
   type Watermark,
-  isSameMark,
+  isSameWatermark,
 } from './watermark.ts';
 
 /**
@@ -130,7 +130,7 @@ export type ClaimOutcome =
  * There was no reliable response, so the write may or may not have been applied. No signature
  * leaves. The write may be retried.
  */
-export interface Unknown {
+export interface UnknownOutcome {
   readonly outcome: 'unknown';
   readonly cause: unknown;
 }
@@ -162,7 +162,7 @@ export const resolveRefusedClaim = (
 ): ClaimOutcome =>
   stored?.phase === 'open' &&
   stored.claimed &&
-  isSameMark(stored.watermark, claim.duty) &&
+  isSameWatermark(stored.watermark, claim.duty) &&
   stored.claimed.content === claim.claimed.content
     ? { outcome: 'repeat', claimed: stored.claimed }
     : { outcome: 'refused', found: stored };

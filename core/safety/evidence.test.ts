@@ -13,7 +13,13 @@ import {
   t,
 } from '../../test/support/core.ts';
 import { deriveFenceNonce } from '../failover/fence-nonce.ts';
-import { accepts, proveAttested, proveLapsed, proveRelinquished, proveStopped } from './proofs.ts';
+import {
+  acceptsEvidence,
+  proveAttested,
+  proveLapsed,
+  proveRelinquished,
+  proveStopped,
+} from './proofs.ts';
 import { durationMs } from './time.ts';
 
 const lease = fencing();
@@ -271,6 +277,6 @@ describe('attested', () => {
 });
 
 test('only the evidence that the policy lists is accepted', () => {
-  expect(accepts({ evidence: ['stopped'] }, 'stopped')).toBe(true);
-  expect(accepts({ evidence: ['stopped'] }, 'lapsed')).toBe(false);
+  expect(acceptsEvidence({ evidence: ['stopped'] }, 'stopped')).toBe(true);
+  expect(acceptsEvidence({ evidence: ['stopped'] }, 'lapsed')).toBe(false);
 });

@@ -23,7 +23,7 @@ export type Proof =
 const noProof = (reason: string): Proof => ({ outcome: 'none', reason });
 
 /** True if the validator's policy allows a release on this kind of evidence. */
-export const accepts = (
+export const acceptsEvidence = (
   policy: { readonly evidence: readonly EvidenceKind[] },
   kind: EvidenceKind,
 ): boolean => policy.evidence.includes(kind);

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { nodeId, type NodeId } from './ids.ts';
 import type { Lease } from './lease.ts';
 import type { NodeReport } from './report.ts';
-import { isEstimate, isSameMark, watermark, type Watermark } from './watermark.ts';
+import { isEstimate, isSameWatermark, watermark, type Watermark } from './watermark.ts';
 
 /**
  * Duties that are known to have been signed. A starting watermark may be an estimate, which two
@@ -83,7 +83,7 @@ export const appendVotes = (
 ): RecordedVote[] | null => {
   const next = [...log];
   for (const vote of votes) {
-    if (!next.some((known) => isSameMark(known.watermark, vote.watermark))) next.push(vote);
+    if (!next.some((known) => isSameWatermark(known.watermark, vote.watermark))) next.push(vote);
   }
   return next.length === log.length ? null : next.slice(-maxLoggedVotes);
 };

@@ -16,7 +16,7 @@ import {
   onReportRead,
   onSent,
   buildReportCondition,
-  standsOn,
+  meetsReportCondition,
   checkTakeover,
   type TakeoverInput,
   type WriterState,
@@ -259,7 +259,7 @@ test('of two clones that share the id and every counter, one is refused once bot
           const state = copies[index] as WriterState;
           if (state.mode === 'displaced') continue;
           const next = own(nextSequence(state), state.seen?.report?.sequence ?? 0);
-          const taken = standsOn(item, buildReportCondition(state), next.sequence);
+          const taken = meetsReportCondition(item, buildReportCondition(state), next.sequence);
           if (taken) item = next;
           copies[index] = !acknowledged
             ? onSent(state, next.sequence)
@@ -277,7 +277,9 @@ test('of two clones that share the id and every counter, one is refused once bot
 
 describe('meetsReportCondition', () => {
   const over = buildReportCondition(seenAt(0, stored()));
-  test.each<[string, NodeReport | undefined, Parameters<typeof standsOn>[1], number, boolean]>([
+  test.each<
+    [string, NodeReport | undefined, Parameters<typeof meetsReportCondition>[1], number, boolean]
+  >([
     ['where there is no item, over none', undefined, { me, base: null }, 1, true],
     ['where there is no item any more, over one', undefined, over, 8, false],
     ['over exactly what was seen', stored(), over, 8, true],
@@ -318,7 +320,7 @@ describe('meetsReportCondition', () => {
       false,
     ],
   ])('%s', (_name, found, base, sequence, counts) => {
-    expect(standsOn(found, base, sequence)).toBe(counts);
+    expect(meetsReportCondition(found, base, sequence)).toBe(counts);
   });
 });
 

@@ -42,7 +42,7 @@ export type WriteReply =
   | { readonly outcome: 'refused'; readonly found: NodeReport | undefined };
 
 /** The reference model of the condition that adapters/aws/report.ts sends to DynamoDB. */
-export const standsOn = (
+export const meetsReportCondition = (
   stored: NodeReport | undefined,
   condition: ReportCondition,
   sequence: number,

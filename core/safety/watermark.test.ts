@@ -8,7 +8,7 @@ import {
   computeStartingWatermark,
   heightOf,
   maxWatermark,
-  isSameMark,
+  isSameWatermark,
   checkDuty,
   getWatermarkBelow,
   encodeWatermark,
@@ -58,12 +58,12 @@ test('the order is total and lexicographic', () => {
 });
 
 test('two watermarks are the same only if their kind and every part match', () => {
-  expect([isSameMark(at(5, 0, 1), at(5, 0, 1)), isSameMark(slot(5), slot(5))]).toEqual([
+  expect([isSameWatermark(at(5, 0, 1), at(5, 0, 1)), isSameWatermark(slot(5), slot(5))]).toEqual([
     true,
     true,
   ]);
   for (const other of [at(5, 0, 2), at(5, 0, 0), slot(5)]) {
-    expect(isSameMark(at(5, 0, 1), other)).toBe(false);
+    expect(isSameWatermark(at(5, 0, 1), other)).toBe(false);
   }
 });
 

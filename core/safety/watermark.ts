@@ -108,7 +108,7 @@ export const covers = (a: Watermark, b: Watermark): boolean => {
 };
 
 /** Watermarks of different kinds are never the same. */
-export const isSameMark = (a: Watermark, b: Watermark): boolean =>
+export const isSameWatermark = (a: Watermark, b: Watermark): boolean =>
   a.kind === b.kind && covers(a, b) && covers(b, a);
 
 /** The lowest watermark that covers both. Null is below everything. */

@@ -1,5 +1,5 @@
 import type { ValidatorConfig } from '../config/config.ts';
-import { notReady } from '../failover/standby.ts';
+import { explainNotReady } from '../failover/standby.ts';
 import { estimateReportAge, getGuardLiveness } from '../guard/report-age.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -80,7 +80,7 @@ const buildNodeView = (
     holder: id === lease?.holder,
     quarantined,
     ...evaluated,
-    notReady: notReady({ config, node: id, report, head, build, silent, quarantined }),
+    notReady: explainNotReady({ config, node: id, report, head, build, silent, quarantined }),
   };
 };
 

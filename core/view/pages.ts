@@ -4,7 +4,7 @@ import type { Notice } from '../approvals/notice.ts';
 import { commonCause, minGroupSize } from './fleet.ts';
 import { type Concern, type Finding, runbookByConcern } from './remarks.ts';
 import type { ValidatorStatus } from './status.ts';
-import { listOf } from './words.ts';
+import { formatList } from './words.ts';
 
 /** Each problem of a validator pages once, and the page is resolved when the problem is over. */
 
@@ -84,7 +84,7 @@ const buildPage = (
     };
   }
   const title = commonCause(members.length, chain, concern);
-  const names = listOf(members.map((member) => member.status.validator));
+  const names = formatList(members.map((member) => member.status.validator));
   return {
     concern,
     members,

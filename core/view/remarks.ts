@@ -1,7 +1,7 @@
-import { askingOf, hasYielded } from '../failover/asking.ts';
+import { decideRepeat, hasYielded } from '../failover/asking.ts';
 import { personOf } from '../safety/approval.ts';
 import { utcOf } from '../safety/time.ts';
-import { ongoing } from '../watch/outage.ts';
+import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
 import type { NodeView } from './nodes.ts';
 import type { PendingRequest } from './pending-request.ts';
@@ -70,7 +70,7 @@ const note = findingAt('note');
 
 /** When Watch will repeat a request that expired without a decision, or null if it will not. */
 export const getNextRequestMs = (snapshot: ValidatorSnapshot): number | null => {
-  const outage = ongoing(snapshot.outage);
+  const outage = getOngoingOutage(snapshot.outage);
   const isDown = outage?.state === 'failing' || outage?.state === 'halted';
   const isBlocked =
     snapshot.pause ||
@@ -78,7 +78,7 @@ export const getNextRequestMs = (snapshot: ValidatorSnapshot): number | null => 
     snapshot.config?.policy.mode === 'watch' ||
     !snapshot.watchAlive;
   if (!isDown || isBlocked) return null;
-  const repeat = askingOf(snapshot.attempts, { beganMs: outage.beganMs, nowMs: snapshot.atMs });
+  const repeat = decideRepeat(snapshot.attempts, { beganMs: outage.beganMs, nowMs: snapshot.atMs });
   return repeat.state === 'again' ? repeat.atMs : null;
 };
 
@@ -94,7 +94,7 @@ export const describeOutlook = (snapshot: ValidatorSnapshot): string => {
  */
 const describeStall = (snapshot: ValidatorSnapshot, { health, couldMove }: Evaluation): Finding => {
   const { validator, lease } = snapshot;
-  const beganMs = ongoing(snapshot.outage)?.beganMs ?? Infinity;
+  const beganMs = getOngoingOutage(snapshot.outage)?.beganMs ?? Infinity;
   const unfinished = lease && lease.phase !== 'HELD' ? lease : undefined;
   const tried = snapshot.attempts.filter(
     (attempt) =>

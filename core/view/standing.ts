@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import type { Lease } from '../safety/lease.ts';
 import { utcOf } from '../safety/time.ts';
-import { ongoing, type Outage } from '../watch/outage.ts';
+import { getOngoingOutage, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import { getNodeName, formatDuration } from './words.ts';
 
@@ -66,13 +66,13 @@ const healthLabels: Readonly<Record<DisplayHealth, string>> = {
 
 /** How far the chain has advanced since the last signature, or null if unknown. */
 export const countMissed = (recorded: Outage | undefined): number | null => {
-  const { from = null, head = null, backMs = null } = ongoing(recorded) ?? {};
+  const { from = null, head = null, backMs = null } = getOngoingOutage(recorded) ?? {};
   return from === null || head === null || backMs !== null ? null : Math.max(0, head - from);
 };
 
 /** Since when no signature has landed, or null if the validator is signing. */
 export const downSince = (recorded: Outage | undefined): number | null => {
-  const outage = ongoing(recorded);
+  const outage = getOngoingOutage(recorded);
   return outage?.backMs === null ? outage.sinceMs : null;
 };
 
@@ -88,7 +88,7 @@ export const describeHealth = (
 ): string => {
   const isFenced = lease?.phase === 'FENCING' || lease?.phase === 'FENCED';
   if (health === 'healthy' && isFenced) return `${validator} is moving to another node.`;
-  if (health === 'suspect' && ongoing(outage)?.backMs) return `${validator} signs again.`;
+  if (health === 'suspect' && getOngoingOutage(outage)?.backMs) return `${validator} signs again.`;
   return `${validator} ${healthLabels[health]}.`;
 };
 
@@ -107,7 +107,7 @@ export const describeOutage = ({ config, outage }: HealthFacts, nowMs: number): 
 
 /** The status line above a pending request. It omits health unless Watch has recorded an outage. */
 export const formatSigningStatus = (facts: HealthFacts, nowMs: number): string => {
-  const outage = ongoing(facts.outage);
+  const outage = getOngoingOutage(facts.outage);
   const health = outage ? [describeHealth(facts, outage.state), describeOutage(facts, nowMs)] : [];
   return [...health, formatWhoMaySign(facts)].filter((part) => part !== null).join(' ');
 };

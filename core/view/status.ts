@@ -1,7 +1,7 @@
 import { chainLabel } from '../config/config.ts';
 import { isPending } from '../approvals/answer.ts';
 import type { Phase } from '../safety/lease.ts';
-import { ongoing } from '../watch/outage.ts';
+import { getOngoingOutage } from '../watch/outage.ts';
 import type { Observation, VerdictState } from '../watch/verdict.ts';
 import { checkCouldMove } from './could-move.ts';
 import { buildNodeViews } from './nodes.ts';
@@ -85,7 +85,7 @@ export const buildValidatorStatus = (snapshot: ValidatorSnapshot): ValidatorStat
     headline: `${describeHealth(snapshot, health)} ${formatWhoMaySign(snapshot)}`,
     signer: describeSigner(snapshot),
     outage: isUnhealthy ? describeOutage(snapshot, atMs) : null,
-    checks: isUnhealthy ? (ongoing(snapshot.outage)?.checks ?? []) : [],
+    checks: isUnhealthy ? (getOngoingOutage(snapshot.outage)?.checks ?? []) : [],
     term: lease?.term ?? null,
     phase: lease?.phase ?? null,
     execution: running[0] ?? snapshot.attempts[0]?.execution ?? last?.execution ?? null,

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { nodeName, type ValidatorConfig } from '../config/config.ts';
-import { jsonBy } from '../parse.ts';
+import { tryParseJson } from '../parse.ts';
 
 /** Formats names, durations and failures for display. */
 
@@ -43,7 +43,7 @@ export const pluralize = (count: number, singular: string, plural = `${singular}
 
 const maxNamed = 20;
 
-export const listOf = (names: readonly string[]): string =>
+export const formatList = (names: readonly string[]): string =>
   names.slice(0, maxNamed).join(', ') +
   (names.length > maxNamed ? ` and ${names.length - maxNamed} more` : '');
 
@@ -59,6 +59,6 @@ export const describeStateFailure = (state: string, error: string, cause = ''): 
       ? 'Nobody answered in time.'
       : `${state} gave no answer in time.`;
   }
-  const message = jsonBy(lambdaError, cause)?.errorMessage ?? cause;
+  const message = tryParseJson(lambdaError, cause)?.errorMessage ?? cause;
   return endWithPeriod(`${error}: ${message.trim() || `${state} failed and gave no reason`}`);
 };

@@ -1,5 +1,5 @@
 import type { Policy } from '../config/config.ts';
-import { judgeSample, type Sample } from './verdict.ts';
+import { evaluateSample, type Sample } from './verdict.ts';
 
 /**
  * Vantages receive a block at different moments, and a slow chain has none for several rounds. So
@@ -31,7 +31,7 @@ export const gatherSample = (
   for (const name of round.idle) if (uncounted.includes(name)) observations[name] = 'failing';
   const failing = Object.keys(observations).filter((name) => observations[name] === 'failing');
   const mayAgree = new Set([...failing, ...round.idle]).size >= rule.vantages;
-  if (mayAgree && judgeSample({ observations }, rule) === 'unobservable') {
+  if (mayAgree && evaluateSample({ observations }, rule) === 'unobservable') {
     return { sample: null, uncounted: failing };
   }
   return { sample: { observations }, uncounted: [] };

@@ -3,51 +3,53 @@ import { reportsUnitDead } from '../legacy-text.ts';
 import { nodeId, validatorId } from '../safety/ids.ts';
 import type { NodeReport } from '../safety/report.ts';
 import type { Timing } from '../safety/timing.ts';
-import { holderIsDown, isHeldByFloor } from './standstill.ts';
+import { isHolderDown, isBlockedByWatermark } from './standstill.ts';
 
 /**
- * What the holder's guard adds to a doubt. It lets a verdict fall sooner, and proves nothing.
+ * What the holder's guard adds to a suspicion. It can speed up a verdict, but proves nothing.
  *
- *     well     it has reported since the call, and its node is fine: the usual pace goes on
- *     dead     systemd cannot keep its node running: one missed duty is enough
- *     down     it reports distress, or does not sign: K of N looks, at the chain's pace
- *     silent   it has not answered the call: the same, and the fence does not wait for it
+ * - `well`: it has reported since the wake-up signal, and its node is fine. Probing continues at
+ * the normal pace.
+ * - `dead`: systemd cannot keep its node running. One missed duty is enough.
+ * - `down`: it reports distress, or is not signing. K of N probes decide, at the chain's pace.
+ * - `silent`: it has not responded to the wake-up signal. Like `down`, and the fence does not wait
+ * for it.
  */
-export type HolderWord = 'well' | 'dead' | 'down' | 'silent' | 'unknown';
+export type HolderHealth = 'well' | 'dead' | 'down' | 'silent' | 'unknown';
 
-/** Names one report. The bell holds one, and so does the watch's note of a silent holder. */
-export const reportName = z.object({
+/**
+ * Identifies one report. A guard's wake-up signal for Watch contains one, and so does Watch's note
+ * of a silent holder.
+ */
+export const reportRef = z.object({
   validator: validatorId,
   node: nodeId,
   sequence: z.number().int().min(0),
 });
-export type ReportName = z.infer<typeof reportName>;
+export type ReportRef = z.infer<typeof reportRef>;
 
-export const nameOfReport = ({ validator, node, sequence }: ReportName): ReportName => ({
+export const toReportRef = ({ validator, node, sequence }: ReportRef): ReportRef => ({
   validator,
   node,
   sequence,
 });
 
-export const isSameReport = (one: ReportName | undefined, other: ReportName | undefined): boolean =>
-  one !== undefined &&
-  one.validator === other?.validator &&
-  one.node === other.node &&
-  one.sequence === other.sequence;
+export const isSameReport = (a: ReportRef | undefined, b: ReportRef | undefined): boolean =>
+  a !== undefined && a.validator === b?.validator && a.node === b.node && a.sequence === b.sequence;
 
-/** For the read that shows the call, and the report that answers it. */
-const answerMs = 300;
+/** The time for the read that shows the wake-up signal, and for the report in response. */
+const responseMarginMs = 300;
 
-/** @param of.before its report before the call. */
-export const holderWord = (
-  of: { readonly before: NodeReport; readonly now: NodeReport; readonly sinceCallMs: number },
+/** @param reports `before` is the holder's report from before the wake-up signal. */
+export const getHolderHealth = (
+  reports: { readonly before: NodeReport; readonly now: NodeReport; readonly sinceCallMs: number },
   { pollMs }: Pick<Timing, 'pollMs'>,
-): HolderWord => {
-  const { before, now } = of;
-  if (isHeldByFloor(now)) return 'well';
+): HolderHealth => {
+  const { before, now } = reports;
+  if (isBlockedByWatermark(now)) return 'well';
   if (reportsUnitDead(now)) return 'dead';
-  const hasAnswered = now.sequence > before.sequence;
-  if (!hasAnswered && of.sinceCallMs >= pollMs + answerMs) return 'silent';
-  if (holderIsDown({ before: undefined, now })) return 'down';
-  return hasAnswered && now.synced ? 'well' : 'unknown';
+  const hasResponded = now.sequence > before.sequence;
+  if (!hasResponded && reports.sinceCallMs >= pollMs + responseMarginMs) return 'silent';
+  if (isHolderDown({ before: undefined, now })) return 'down';
+  return hasResponded && now.synced ? 'well' : 'unknown';
 };

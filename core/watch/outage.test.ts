@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { type Outage, withRound } from './outage.ts';
+import { type Outage, updateOutage } from './outage.ts';
 import type { Observation } from './verdict.ts';
 
 /** One round per millisecond, and one block per round. */
 const after = (checks: Observation[]) =>
   checks.reduce<Outage | undefined>(
     (before, check, nowMs) =>
-      withRound(before, {
+      updateOutage(before, {
         state: 'suspect',
         checks: [check],
         head: 100 + nowMs,
@@ -39,6 +39,6 @@ test.each<[Observation[], string]>([
 ])('a validator stays down through a few inconclusive checks: %j', (checks, state) => {
   const down = { ...after(['failing'])!, state: 'failing' as const };
   expect(
-    withRound(down, { state: 'unobservable', checks, head: 1, lastSigned: 1, nowMs: 1 }).state,
+    updateOutage(down, { state: 'unobservable', checks, head: 1, lastSigned: 1, nowMs: 1 }).state,
   ).toBe(state);
 });

@@ -32,7 +32,7 @@ export interface OutageRound {
   readonly nowMs: number;
 }
 
-export const ongoing = (recorded: Outage | undefined): Outage | undefined =>
+export const getOngoingOutage = (recorded: Outage | undefined): Outage | undefined =>
   recorded?.state === 'healthy' ? undefined : recorded;
 
 /** As many checks as Watch takes before it reports that it cannot observe the chain. */
@@ -49,7 +49,7 @@ const staysDown = (before: Outage | undefined, { checks }: OutageRound): boolean
   return before?.state === 'failing' && lastConclusive === 'failing';
 };
 
-export const withRound = (before: Outage | undefined, round: OutageRound): Outage => {
+export const updateOutage = (before: Outage | undefined, round: OutageRound): Outage => {
   const { head, nowMs } = round;
   const state = staysDown(before, round) ? 'failing' : round.state;
   const next: Outage = before

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, reportOf } from '../../test/support/core.ts';
-import { agreedOn, holderIsDown, isHeldByFloor } from './standstill.ts';
+import { findAgreedCause, isHolderDown, isBlockedByWatermark } from './standstill.ts';
 
 describe('whose duty a halted chain waits for', () => {
   test.each([
@@ -12,7 +12,7 @@ describe('whose duty a halted chain waits for', () => {
     [['others', 'others', 'validator'], null],
     [[null, null], null],
   ] as const)('%j is %j', (observed, expected) => {
-    expect(agreedOn(observed, 2)).toBe(expected);
+    expect(findAgreedCause(observed, 2)).toBe(expected);
   });
 });
 
@@ -20,19 +20,19 @@ describe('a holder is down', () => {
   const now = reportOf({ node: amber, sequence: 9, signing: true });
   test('if it reports so or is silent', () => {
     expect(
-      holderIsDown({ before: undefined, now: { ...now, distress: 'ValidatorDown: it is.' } }),
+      isHolderDown({ before: undefined, now: { ...now, distress: 'ValidatorDown: it is.' } }),
     ).toBe(true);
-    expect(holderIsDown({ before: undefined, now: { ...now, signing: false } })).toBe(true);
-    expect(holderIsDown({ before: now, now })).toBe(true);
+    expect(isHolderDown({ before: undefined, now: { ...now, signing: false } })).toBe(true);
+    expect(isHolderDown({ before: now, now })).toBe(true);
   });
   test('unless it reports signing, never reported, or is blocked by its starting watermark', () => {
-    expect(holderIsDown({ before: { ...now, sequence: 8 }, now })).toBe(false);
-    expect(holderIsDown({ before: undefined, now })).toBe(false);
-    expect(holderIsDown({ before: now, now: undefined })).toBe(false);
+    expect(isHolderDown({ before: { ...now, sequence: 8 }, now })).toBe(false);
+    expect(isHolderDown({ before: undefined, now })).toBe(false);
+    expect(isHolderDown({ before: now, now: undefined })).toBe(false);
     const held = { ...now, distress: 'FloorHolds: the chain waits.' };
-    expect(isHeldByFloor(held)).toBe(true);
-    expect(holderIsDown({ before: held, now: held })).toBe(false);
-    expect(isHeldByFloor(now)).toBe(false);
-    expect(isHeldByFloor(undefined)).toBe(false);
+    expect(isBlockedByWatermark(held)).toBe(true);
+    expect(isHolderDown({ before: held, now: held })).toBe(false);
+    expect(isBlockedByWatermark(now)).toBe(false);
+    expect(isBlockedByWatermark(undefined)).toBe(false);
   });
 });

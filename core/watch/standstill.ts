@@ -1,41 +1,41 @@
 import { reportsDistress } from '../legacy-text.ts';
 import type { NodeReport } from '../safety/report.ts';
 
-/** A chain that stands still, and whether moving the right to sign can bring it back. */
+/** Decides whether a failover can restart a halted chain. */
 
-/** Whose duty the chain waits for; null where nothing shows it. */
+/** Whose duty the chain waits for, or null if unknown. */
 export type WaitsFor = 'validator' | 'others' | null;
 
 /**
- * Of the vantages that look at a round in progress: as many as a verdict needs must agree, and none
- * may say the other.
+ * Combines the vantages' views of the consensus round in progress. As many must agree as a verdict
+ * needs, and none may contradict them.
  */
-export const agreedOn = (told: readonly WaitsFor[], needed: number): WaitsFor => {
-  const count = (what: WaitsFor): number => told.filter((one) => one === what).length;
+export const findAgreedCause = (observed: readonly WaitsFor[], needed: number): WaitsFor => {
+  const count = (cause: WaitsFor): number => observed.filter((value) => value === cause).length;
   const validator = count('validator');
   const others = count('others');
   if (validator >= needed && others === 0) return 'validator';
   return others >= needed && validator === 0 ? 'others' : null;
 };
 
-/** Whether the floor of its term is what keeps the holder silent. */
-export const isHeldByFloor = (report: NodeReport | undefined): boolean =>
+/** True if the term's starting watermark is what keeps the holder from signing. */
+export const isBlockedByWatermark = (report: NodeReport | undefined): boolean =>
   reportsDistress(report, 'FloorHolds');
 
 /**
- * Whether the holder's own guard shows that the validator does not sign: it says so, or is silent.
- * @param of.before an earlier report of it, so old that a guard that lives has written since;
- * undefined when there is none yet.
+ * True if the holder's own guard shows that the validator is not signing: it reports that, or it is
+ * silent. `before` is an earlier report, old enough that a live guard has written since, or
+ * undefined if there is none yet.
  */
-export const holderIsDown = ({
+export const isHolderDown = ({
   before,
   now,
 }: {
   readonly before: NodeReport | undefined;
   readonly now: NodeReport | undefined;
 }): boolean => {
-  // One that never reported may have no guard, and sign.
-  if (!now || isHeldByFloor(now)) return false;
+  // A node that never reported may be signing without a guard.
+  if (!now || isBlockedByWatermark(now)) return false;
   return (
     now.distress !== null ||
     !now.signing ||

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import {
-  judgeSample,
-  verdict,
+  evaluateSample,
+  computeVerdict,
   type Observation,
   type Sample,
   type VerdictState,
@@ -39,7 +39,7 @@ describe('one round', () => {
     ['f', 'unobservable'],
     ['ffu', 'failing'],
   ] as const)('%s is %s', (text, expected) => {
-    expect(judgeSample(rounds(text)[0] as Sample, rule)).toBe(expected);
+    expect(evaluateSample(rounds(text)[0] as Sample, rule)).toBe(expected);
   });
 });
 
@@ -63,10 +63,10 @@ describe('computeVerdict', () => {
     ['hh hh hh hh', 'healthy', 'halted'],
     ['ff uu ff ff', 'suspect', 'failing'],
   ])('%s after %s is %s', (text, before, expected) => {
-    expect(verdict(rounds(text), rule, before).state).toBe(expected);
+    expect(computeVerdict(rounds(text), rule, before).state).toBe(expected);
   });
   test('silence alone never becomes failing, however long', () => {
-    expect(verdict(rounds('uu '.repeat(50)), rule, 'suspect').state).toBe('unobservable');
+    expect(computeVerdict(rounds('uu '.repeat(50)), rule, 'suspect').state).toBe('unobservable');
   });
   test.each<[string, VerdictState, string]>([
     ['', 'healthy', 'No probe yet.'],
@@ -95,12 +95,12 @@ describe('computeVerdict', () => {
       'Suspect: 1 of the last 3 probes saw no signature; 2 good ones in a row, 3 needed.',
     ],
   ])('%s after %s has the message: %s', (text, before, expected) => {
-    expect(verdict(rounds(text), rule, before).sentence).toBe(expected);
+    expect(computeVerdict(rounds(text), rule, before).sentence).toBe(expected);
   });
 });
 
 test('a verdict that was reached early remains while the misses continue', () => {
-  expect(verdict(rounds('ss ff'), rule, 'failing')).toEqual({
+  expect(computeVerdict(rounds('ss ff'), rule, 'failing')).toEqual({
     state: 'failing',
     sentence: 'Failing: the last probe saw no signature either.',
   });

@@ -26,7 +26,7 @@ type Rule = Policy['verdict'];
  * alive. `failing` needs `rule.vantages` vantages that agree. `halted` needs one vantage that
  * reports it, and none that saw the chain advance.
  */
-export const judgeSample = (sample: Sample, rule: Rule): Observation => {
+export const evaluateSample = (sample: Sample, rule: Rule): Observation => {
   const observations = Object.values(sample.observations);
   const count = (observation: Observation): number =>
     observations.filter((value) => value === observation).length;
@@ -46,8 +46,12 @@ const countTrailing = (rounds: readonly Observation[], observation: Observation)
  * returns to `healthy` only after `rule.healthy` good rounds in a row.
  * @param before the previous round's verdict, for hysteresis.
  */
-export const verdict = (samples: readonly Sample[], rule: Rule, before: VerdictState): Verdict => {
-  const rounds = samples.map((sample) => judgeSample(sample, rule));
+export const computeVerdict = (
+  samples: readonly Sample[],
+  rule: Rule,
+  before: VerdictState,
+): Verdict => {
+  const rounds = samples.map((sample) => evaluateSample(sample, rule));
   const window = rounds.slice(-rule.window);
   const failing = window.filter((value) => value === 'failing').length;
   const signingStreak = countTrailing(rounds, 'signing');

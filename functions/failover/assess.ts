@@ -1,12 +1,12 @@
 import type { z } from 'zod';
 import { assessRequest } from '../../core/failover/assess.ts';
 import type { AssessInput } from '../../core/failover/assess-input.ts';
-import { basisOf, begun } from '../../core/failover/attempts.ts';
-import { holding } from '../../core/failover/pause.ts';
-import { stillStands } from '../../core/failover/planned-move.ts';
+import { hashPlanBasis, createAttempt } from '../../core/failover/attempts.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
+import { isStillPlanned } from '../../core/failover/planned-move.ts';
 import { reportsUnitDead } from '../../core/legacy-text.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import { accepts } from '../../core/safety/proofs.ts';
+import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { epochMs, durationMs } from '../../core/safety/time.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
@@ -34,7 +34,7 @@ const readWindow = async (
     ? null
     : {
         notAfterMs: epochMs(Date.parse(notAfter)),
-        cancelled: !stillStands(await records.readPlanned(validator, signal), execution),
+        cancelled: !isStillPlanned(await records.readPlanned(validator, signal), execution),
       };
 
 /**
@@ -103,7 +103,7 @@ const decide: Task<
   ]);
   const isClaimedByOther =
     lease !== undefined && lease.phase !== 'HELD' && lease.claim !== input.execution;
-  const relinquishes = accepts(config.policy, 'relinquished');
+  const relinquishes = acceptsEvidence(config.policy, 'relinquished');
   const [reports, quarantined, pause, frozen, history, window, claimRunning, tableIdentity] =
     await Promise.all([
       // Read the reports again: the verdict may have taken a while, and its head must not be
@@ -141,7 +141,7 @@ const decide: Task<
     verdict: verdict.state,
     head: verdict.head,
     waitsFor,
-    paused: holding(pause, deps.clock.epochMs()) ?? null,
+    paused: getActivePause(pause, deps.clock.epochMs()) ?? null,
     frozen,
     history,
     nowMs: deps.clock.epochMs(),
@@ -192,12 +192,12 @@ export const assess: typeof decide = async (input, deps, signal, remainingMs) =>
   if (assessment.decision === 'refused') return assessment;
   const { plan, approvalRequired, approvalSeconds } = assessment;
   const move = {
-    basis: basisOf(plan),
+    basis: hashPlanBasis(plan),
     to: plan.candidate,
     lowersFloor: plan.lower !== undefined,
     ...(approvalRequired && { answerByMs: deps.clock.epochMs() + approvalSeconds * 1_000 }),
   };
-  const attempt = { ...begun(input, startedMs), move };
+  const attempt = { ...createAttempt(input, startedMs), move };
   await deps.records.journal
     .noteAttempt(
       plan.validator,

@@ -1,4 +1,4 @@
-import { begun, truncateText, upsertAttempt } from '../../core/failover/attempts.ts';
+import { createAttempt, truncateText, upsertAttempt } from '../../core/failover/attempts.ts';
 import { personOf } from '../../core/safety/approval.ts';
 import { oneLine } from '../../core/safety/text.ts';
 import { getNextRequestMs, describeOutlook } from '../../core/view/remarks.ts';
@@ -53,7 +53,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
     answeredBy: input.answeredBy.map(personOf),
     downMs: getDowntimeMs(snapshot, execution),
   };
-  const attempt = { ...begun(input, snapshot.atMs), end };
+  const attempt = { ...createAttempt(input, snapshot.atMs), end };
   // Watch requests approval again only if this record exists, so throw on an unreachable table and
   // let the state machine retry.
   await deps.records.journal.noteAttempt(validator, attempt, signal).catch((error: Error) => {

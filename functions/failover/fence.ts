@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { recordProof } from '../../core/safety/lease.ts';
-import { accepts } from '../../core/safety/proofs.ts';
+import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { lapseMs, type Timing } from '../../core/safety/timing.ts';
@@ -61,7 +61,7 @@ const getLapseDueMs = (
   { policy, timing }: ValidatorConfig,
   report: NodeReport | undefined,
 ): number => {
-  if (!report?.armed || !accepts(policy, 'lapsed')) return Infinity;
+  if (!report?.armed || !acceptsEvidence(policy, 'lapsed')) return Infinity;
   const dueMs = lapseMs(durationMs(report.leaseMs), timing);
   return dueMs <= timing.fenceDeadlineMs ? dueMs : Infinity;
 };

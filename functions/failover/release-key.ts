@@ -1,10 +1,10 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { notReady } from '../../core/failover/standby.ts';
+import { explainNotReady } from '../../core/failover/standby.ts';
 import type { Evidence } from '../../core/safety/evidence.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { release, type Lease } from '../../core/safety/lease.ts';
-import { accepts } from '../../core/safety/proofs.ts';
+import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
@@ -32,7 +32,7 @@ const requireProof = (lease: Lease, config: ValidatorConfig): Evidence => {
     const message = `there is no proof in term ${lease.term} that ${lease.holder} is fenced (phase ${lease.phase})`;
     throw new BatonError('EvidenceRefused', message, { fix });
   }
-  if (!accepts(config.policy, evidence.kind)) {
+  if (!acceptsEvidence(config.policy, evidence.kind)) {
     const message = `evidence ${evidence.kind} is not accepted by the policy of ${config.id}`;
     throw new BatonError('EvidenceRefused', message, { field: 'policy.evidence', fix });
   }
@@ -83,7 +83,7 @@ export const releaseKey: Task<
     signal,
   );
   const head = await deps.chains.getHead(config, signal);
-  const reason = notReady({
+  const reason = explainNotReady({
     config,
     node: input.candidate,
     report,

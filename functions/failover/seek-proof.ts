@@ -6,7 +6,7 @@ import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import {
-  accepts,
+  acceptsEvidence,
   proveAttested,
   proveLapsed,
   proveRelinquished,
@@ -15,7 +15,7 @@ import {
 import type { NodeReport } from '../../core/safety/report.ts';
 import { checkLapseAllowed } from '../../core/safety/table-identity.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
+import { isSameReport, type ReportRef } from '../../core/watch/holder-word.ts';
 import { ec2Switch } from '../../adapters/power/ec2.ts';
 import type { PowerSwitch } from '../../adapters/power/switch.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -39,7 +39,7 @@ export interface Pass {
   /** The fence commands of this term, loaded on first use. */
   commands?: SentCommands;
   /** The holder's report that Watch saw unchanged after a wake-up signal. */
-  readonly silence?: ReportName | undefined;
+  readonly silence?: ReportRef | undefined;
   /** EC2 is still stopping the machine. */
   stopping?: boolean;
 }
@@ -176,7 +176,7 @@ export const seekProof = async (
 ): Promise<Proof> => {
   const controller = new AbortController();
   const cancellable = { ...search, signal: AbortSignal.any([search.signal, controller.signal]) };
-  const acceptedKinds = kinds.filter((kind) => accepts(search.config.policy, kind));
+  const acceptedKinds = kinds.filter((kind) => acceptsEvidence(search.config.policy, kind));
   const searches = acceptedKinds.map((kind) => ({ kind, proof: seekEvidence(kind, cancellable) }));
   const allResults = waitForAll(searches);
   const earlyProofs = searches.map(async ({ proof }) => {

@@ -2,12 +2,12 @@ import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { mayFenceWhileFrozen } from '../../core/failover/breaker.ts';
-import { holding } from '../../core/failover/pause.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { checkApproval, personOf } from '../../core/safety/approval.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
-import { accepts } from '../../core/safety/proofs.ts';
+import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { replaceIdsWithNames } from '../../core/view/words.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
@@ -120,7 +120,7 @@ export const takeTerm: Task<
       });
     }
   }
-  const paused = holding(pause, deps.clock.epochMs());
+  const paused = getActivePause(pause, deps.clock.epochMs());
   if (paused) {
     throw new BatonError(
       'Paused',
@@ -142,7 +142,7 @@ export const takeTerm: Task<
       fix: 'baton apply validators.yaml',
     });
   }
-  const relinquishes = accepts(config.policy, 'relinquished');
+  const relinquishes = acceptsEvidence(config.policy, 'relinquished');
   const reports = await requireSameTable(deps, { config, lease, relinquishes }, signal);
   // The write below drops the proof, and with it the last vote of the previous holder.
   await logVotes(deps, { lease, reports }, signal);

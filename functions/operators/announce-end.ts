@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import type { EndedEvent } from '../contract.ts';
 import type { AnnounceResult } from './announce-notice.ts';
@@ -21,7 +21,7 @@ const executionInput = z.looseObject({ validator: validatorId });
  * the event.
  */
 const getValidator = ({ input, name }: EndedEvent['detail']): string =>
-  jsonBy(executionInput, input ?? undefined)?.validator ?? name.replace(/\.t\d+\..*$/, '');
+  tryParseJson(executionInput, input ?? undefined)?.validator ?? name.replace(/\.t\d+\..*$/, '');
 
 export const announceEnd = async (
   { detail }: EndedEvent,

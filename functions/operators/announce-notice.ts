@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
-import { jsonBy } from '../../core/parse.ts';
+import { tryParseJson } from '../../core/parse.ts';
 import { noticeKinds } from '../../core/approvals/notice.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { isOpen } from '../../core/slack/message.ts';
@@ -26,7 +26,7 @@ const alarm = z.looseObject({
 });
 
 const parseAlarm = (text: string): NoticeContent | undefined => {
-  const parsed = jsonBy(alarm, text);
+  const parsed = tryParseJson(alarm, text);
   return (
     parsed && {
       subject: `${parsed.NewStateValue}: ${parsed.AlarmName}`,

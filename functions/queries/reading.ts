@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
-import { holding, type Pause } from '../../core/failover/pause.ts';
+import { getActivePause, type Pause } from '../../core/failover/pause.ts';
 import type { ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { WaitingRecord } from '../../core/safety/approval.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
@@ -116,7 +116,7 @@ export const readValidator = async (
   ]);
   return {
     validator,
-    paused: holding(pause, deps.clock.epochMs()) !== undefined,
+    paused: getActivePause(pause, deps.clock.epochMs()) !== undefined,
     pause,
     config: stored?.config,
     lease,

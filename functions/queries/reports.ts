@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { findSilentNodes } from '../../core/fleet/survey.ts';
-import { longestReportMs } from '../../core/guard/pace.ts';
+import { maxReportIntervalMs } from '../../core/guard/pace.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs, type DurationMs } from '../../core/safety/time.ts';
@@ -17,7 +17,7 @@ export type Reports = Readonly<Record<string, NodeReport | undefined>>;
 const defaultPollMs = durationMs(250);
 
 /** How long to wait for a report from a guard that was not sent a wake-up signal. */
-export const idleReportTimeoutMs = durationMs(longestReportMs + 2_000);
+export const idleReportTimeoutMs = durationMs(maxReportIntervalMs + 2_000);
 
 /**
  * How long to wait for a report after a wake-up signal: the guard sees the signal on its next read,

@@ -2,8 +2,8 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { holderWord, type HolderWord } from '../../core/watch/holder-word.ts';
-import { judgeSample, verdict } from '../../core/watch/verdict.ts';
+import { getHolderHealth, type HolderHealth } from '../../core/watch/holder-word.ts';
+import { evaluateSample, computeVerdict } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import {
   probeAgain,
@@ -58,12 +58,12 @@ const missedNewestBlock = async (
   { head, sample }: ProbeRound,
   signal: AbortSignal,
 ): Promise<boolean> => {
-  const observation = judgeSample(sample, config.policy.verdict);
+  const observation = evaluateSample(sample, config.policy.verdict);
   if (observation !== 'signing' || head === null) return observation === 'failing';
   return (await chains.hasSignedAbove(config, head - 1, signal)) === false;
 };
 
-const describeHolder = (holderState: HolderWord, { distress }: NodeReport): string =>
+const describeHolder = (holderState: HolderHealth, { distress }: NodeReport): string =>
   holderState === 'silent'
     ? "The holder's guard does not answer."
     : `The holder's guard reports: ${distress ?? 'it does not sign.'}`;
@@ -100,7 +100,7 @@ export const runFastProbe = async (
       const sinceCallMs = elapsedMs(wokenMs, clock.steadyMs());
       const report = await records.readReport(config.id, lease.holder, signal);
       if (!report || sinceCallMs > maxDurationMs || report.floor > lease.term) return null;
-      const holderState = holderWord({ before, now: report, sinceCallMs }, config.timing);
+      const holderState = getHolderHealth({ before, now: report, sinceCallMs }, config.timing);
       if (holderState === 'well') return null;
       if (holderState === 'silent' && !isSilenceRecorded) {
         await records.journal.noteSilence(report, vantage, signal);
@@ -108,7 +108,7 @@ export const runFastProbe = async (
       }
       if (holderState === 'unknown' || loop.last === null) continue;
       const { last } = loop;
-      const { state, sentence } = verdict(last.samples, config.policy.verdict, 'suspect');
+      const { state, sentence } = computeVerdict(last.samples, config.policy.verdict, 'suspect');
       const holderMessage = describeHolder(holderState, report);
       const result = { ...last, uncounted: [] };
       if (state === 'failing') {

@@ -1,7 +1,7 @@
 import { chainLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { listOf } from '../../core/view/words.ts';
+import { formatList } from '../../core/view/words.ts';
 import type { VerdictState } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 
@@ -46,7 +46,7 @@ const buildGroupNotice = (
   { config, state, details }: PageReason,
 ): Notice => {
   const summary = `${all.length} validators of ${chainLabel(config.chain)} are ${state}`;
-  const names = listOf(all.map((reason) => reason.config.id));
+  const names = formatList(all.map((reason) => reason.config.id));
   return {
     kind: 'trouble',
     subject: `Baton: ${summary}`,

@@ -3,9 +3,9 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { oneLine } from '../../core/safety/text.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
-import { agreedOn, type WaitsFor } from '../../core/watch/standstill.ts';
+import { findAgreedCause, type WaitsFor } from '../../core/watch/standstill.ts';
 import {
-  verdict,
+  computeVerdict,
   type Observation,
   type Sample,
   type VerdictState,
@@ -72,7 +72,7 @@ export const probeAll = async (
       .map(({ name }) => name),
     memories,
     head: heads.length === 0 ? null : Math.max(...heads),
-    waitsFor: agreedOn(
+    waitsFor: findAgreedCause(
       probes.map(({ result }) => result.waitsFor ?? null),
       config.policy.verdict.vantages,
     ),
@@ -144,7 +144,7 @@ export const probeUntilVerdict = async (
     const result = await probeAll(deps.chains, config, { memories, agoMs }, signal);
     memories = result.memories;
     gathered = gatherSample(result, gathered.uncounted, config.policy.verdict);
-    const { state } = verdict(
+    const { state } = computeVerdict(
       [gathered.sample ?? result.sample],
       { ...config.policy.verdict, failing: 1, window: 1, healthy: 1 },
       'suspect',

@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { holderIsDown, type WaitsFor } from '../../core/watch/standstill.ts';
+import { isHolderDown, type WaitsFor } from '../../core/watch/standstill.ts';
 import { getWakeTimeoutMs, type Reports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { FreshVerdict } from './probe-vantages.ts';
@@ -40,7 +40,7 @@ export const readHolderStatus = async (
   return {
     report,
     sinceMs,
-    down: holderIsDown({ before: silent ? report : undefined, now: report }),
+    down: isHolderDown({ before: silent ? report : undefined, now: report }),
   };
 };
 
@@ -70,9 +70,9 @@ export const findHaltCause = async (
   const startedMs = clock.steadyMs();
   for (;;) {
     const report = await records.readReport(lease.validator, lease.holder, signal);
-    if (holderIsDown({ before: undefined, now: report })) return 'validator';
+    if (isHolderDown({ before: undefined, now: report })) return 'validator';
     if (elapsedMs(startedMs, clock.steadyMs()) >= getWakeTimeoutMs(config.timing)) {
-      return holderIsDown({ before: reports[lease.holder], now: report }) ? 'validator' : null;
+      return isHolderDown({ before: reports[lease.holder], now: report }) ? 'validator' : null;
     }
     await clock.sleep(config.timing.fencePollMs, signal);
   }

@@ -2,7 +2,7 @@ import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
 import { findDuePages, updateProblems } from '../../core/view/pages.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
-import { listOf } from '../../core/view/words.ts';
+import { formatList } from '../../core/view/words.ts';
 import type { Reading } from '../queries/reading.ts';
 import { type FleetFacts, buildSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
@@ -39,7 +39,7 @@ const closePages = async (
     ({ page }) => page,
   );
   await mapConcurrently([...resolved], maxConcurrentValidators, async ([page, members]) => {
-    const message = `No longer ${members[0]?.concern}: ${listOf(members.map(({ validator }) => validator))}`;
+    const message = `No longer ${members[0]?.concern}: ${formatList(members.map(({ validator }) => validator))}`;
     if (
       await notify.send(
         { kind: 'trouble', page, over: true, subject: `Baton: ${message}`, message },

@@ -1,4 +1,4 @@
-import { longestWhat } from '../../core/failover/breaker.ts';
+import { maxDescriptionLength } from '../../core/failover/breaker.ts';
 import {
   surveyPollIntervalMs,
   isLivenessUnknown,
@@ -124,7 +124,7 @@ export const freezeOnTwoSigners = async (
     const description =
       `${signers.join(', ')} reported an open gate in ${maxSurveyPolls} checks.`.slice(
         0,
-        longestWhat,
+        maxDescriptionLength,
       );
     await records.suspect(
       { kind: 'two-signers', validator, what: description, by: 'survey', atMs: clock.epochMs() },

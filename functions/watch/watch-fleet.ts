@@ -1,8 +1,8 @@
 import { RoundCache } from '../../chains/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
-import { isSameReport, type ReportName } from '../../core/watch/holder-word.ts';
-import { judgeSample } from '../../core/watch/verdict.ts';
+import { isSameReport, type ReportRef } from '../../core/watch/holder-word.ts';
+import { evaluateSample } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { ProbeVerdict } from './probe-history.ts';
 import { runFastProbe } from './fast-probe.ts';
@@ -24,7 +24,7 @@ const maxFastProbes = 10;
 const missedLastDuty = ({ state, samples, cachedConfig }: WatchState): boolean => {
   const last = samples.at(-1);
   if (state !== 'suspect' || !last || !cachedConfig) return false;
-  return judgeSample(last, cachedConfig.config.policy.verdict) === 'failing';
+  return evaluateSample(last, cachedConfig.config.policy.verdict) === 'failing';
 };
 
 interface FleetWatcherOptions {
@@ -51,7 +51,7 @@ export class FleetWatcher {
    * Null until the wake-up item has been read once, so that an old signal is not mistaken for a new
    * one.
    */
-  #lastWakeUp: ReportName | undefined | null = null;
+  #lastWakeUp: ReportRef | undefined | null = null;
   #isPollingWakeUp = false;
   readonly #stopController = new AbortController();
   readonly #signal: AbortSignal;

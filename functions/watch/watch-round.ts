@@ -1,22 +1,22 @@
 import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import { type ValidatorConfig, chainLabel } from '../../core/config/config.ts';
-import { askingOf, episodeAfter } from '../../core/failover/asking.ts';
-import { longestWhat } from '../../core/failover/breaker.ts';
+import { decideRepeat, getRepeatEpisode } from '../../core/failover/asking.ts';
+import { maxDescriptionLength } from '../../core/failover/breaker.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
-import { holding } from '../../core/failover/pause.ts';
+import { getActivePause } from '../../core/failover/pause.ts';
 import { alertMs } from '../../core/guard/pace.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { ongoing, withRound } from '../../core/watch/outage.ts';
+import { getOngoingOutage, updateOutage } from '../../core/watch/outage.ts';
 import { homeVantage } from '../../core/watch/shard.ts';
 import {
-  verdict,
+  computeVerdict,
   verdictStates,
   type Sample,
   type VerdictState,
-  judgeSample,
+  evaluateSample,
 } from '../../core/watch/verdict.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -182,7 +182,7 @@ const freezeFleet = async (
   const suspicion = {
     kind: 'slashed',
     validator,
-    what: evidence.slice(0, longestWhat),
+    what: evidence.slice(0, maxDescriptionLength),
     by: `watch ${vantage}`,
     atMs: deps.clock.epochMs(),
   } as const;
@@ -223,7 +223,7 @@ const findDueExecution = async (
       ? { ...attempt, move: { ...attempt.move, answerByMs: 0 } }
       : attempt,
   );
-  const approvalState = askingOf(others, { beganMs: options.beganMs, nowMs });
+  const approvalState = decideRepeat(others, { beganMs: options.beganMs, nowMs });
   if (approvalState.state === 'again' && nowMs >= approvalState.atMs) {
     // The repeated request takes over the unanswered one's slot in the hourly limit.
     await deps.limits.giveBack(
@@ -231,7 +231,7 @@ const findDueExecution = async (
       { execution: approvalState.after, calls: false, nowMs },
       signal,
     );
-    return failoverName({ validator, term, episode: episodeAfter(approvalState.after) });
+    return failoverName({ validator, term, episode: getRepeatEpisode(approvalState.after) });
   }
   if (approvalState.state !== 'first' || phase !== 'HELD') return null;
   const episode = await getSharedEpisode(
@@ -282,7 +282,7 @@ const probeAndEvaluate = async (
   // If another watcher has taken over meanwhile, the result is no longer ours to report.
   signal.throwIfAborted();
   deps.measure.add('ProbeMs', elapsedMs(history.probedMs, deps.clock.steadyMs()));
-  return { ...history, verdict: verdict(history.samples, rule, before.state) };
+  return { ...history, verdict: computeVerdict(history.samples, rule, before.state) };
 };
 
 /** @param options.source the round to probe in, or the result of a fast probe. */
@@ -354,11 +354,11 @@ export const watchValidator = async (
   const round = {
     ...result,
     state: current.state,
-    checks: samples.map((sample) => judgeSample(sample, config.policy.verdict)),
+    checks: samples.map((sample) => evaluateSample(sample, config.policy.verdict)),
     nowMs: deps.clock.epochMs(),
   };
   const knownOutage =
-    current.state === 'healthy' ? before.outage?.record : ongoing(before.outage?.record);
+    current.state === 'healthy' ? before.outage?.record : getOngoingOutage(before.outage?.record);
   // Runs in the background, so that starting a failover does not wait for it.
   const outageWrite =
     current.state === 'healthy' && !knownOutage
@@ -368,7 +368,7 @@ export const watchValidator = async (
           {
             config,
             vantage: options.vantage,
-            record: withRound(knownOutage, round),
+            record: updateOutage(knownOutage, round),
             stored: before.outage?.stored ?? null,
           },
           signal,
@@ -379,7 +379,7 @@ export const watchValidator = async (
   let held: HoldReason | null = null;
   if (current.state === 'healthy') paged = false;
   else {
-    paused = holding(pause, deps.clock.epochMs()) !== undefined;
+    paused = getActivePause(pause, deps.clock.epochMs()) !== undefined;
     const streak = {
       config,
       vantage: options.vantage,
@@ -482,7 +482,9 @@ export const loadWatchState = async (
   const stored = await deps.records.readWatch(validator, vantage, signal);
   if (!stored) return initialWatchState;
   const { samples, state, episode, paged } = stored;
-  const record = ongoing(await deps.records.journal.readOutage(validator, vantage, signal));
+  const record = getOngoingOutage(
+    await deps.records.journal.readOutage(validator, vantage, signal),
+  );
   const outage = record ? { record, stored: { state: record.state, atMs: 0 } } : null;
   return {
     ...initialWatchState,

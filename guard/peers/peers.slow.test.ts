@@ -13,7 +13,7 @@ import { durationMs, steadyMs } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { publicKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPublicKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { amber, birch, cedar, questionOf, reportOf, t, v } from '../../test/support/core.ts';
 import { ask } from './client.ts';
 import { checkPeers, endOf, peers as peersShape, type PeersConfig } from './config.ts';
@@ -334,7 +334,7 @@ describe('the configuration', () => {
     expect(endOf('[::1]:80')).toEqual({ host: '::1', port: 80 });
     expect(endOf('birch:7946')).toEqual({ host: 'birch', port: 7_946 });
     expect(
-      publicKeyOf(Buffer.from(rawOf(birchKey.publicKey), 'base64')).equals(birchKey.publicKey),
+      toPublicKey(Buffer.from(rawOf(birchKey.publicKey), 'base64')).equals(birchKey.publicKey),
     ).toBe(true);
   });
   test('is refused where asking is wrong or cannot be', () => {

@@ -10,7 +10,7 @@ import {
 import { maySign, type HoldState } from '../../core/safety/right-to-sign.ts';
 import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { publicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import type { GuardConfig } from '../config.ts';
 import type { Reporter } from '../report.ts';
 import { ask, type Peer } from './client.ts';
@@ -55,7 +55,7 @@ export class Peers {
     this.#nodes = new Map(
       options.config.peers.nodes.map(({ node, address, publicKey }) => [
         node,
-        { ...endOf(address), publicKey: publicKeyOf(Buffer.from(publicKey, 'base64')) },
+        { ...endOf(address), publicKey: toPublicKey(Buffer.from(publicKey, 'base64')) },
       ]),
     );
   }

@@ -1,7 +1,7 @@
 import { createPublicKey, generateKeyPairSync, sign, type KeyObject } from 'node:crypto';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { privateKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey } from '../../adapters/os/ed25519.ts';
 import { rootArn, ServiceError, type Caller } from './server.ts';
 
 /**
@@ -96,7 +96,7 @@ export class LocalSigning {
 
   /** A key whose material was imported. @param seed 32 bytes. */
   importEd25519(seed: Buffer, policy: SigningPolicy): string {
-    return this.#add('ECC_NIST_EDWARDS25519', privateKeyOf(seed), policy);
+    return this.#add('ECC_NIST_EDWARDS25519', toPrivateKey(seed), policy);
   }
 
   #create({ KeySpec: spec, KeyUsage: usage, MultiRegion: multi }: SigningInput): unknown {

@@ -1,13 +1,13 @@
 import { sign } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { dutyMessage, Ledger } from './ledger.ts';
 
 /** The detector of the default drill must detect. */
 
 const seed = Buffer.alloc(32, 8);
-const key = privateKeyOf(seed);
+const key = toPrivateKey(seed);
 const publicKey = rawPublicKeyOf(key).toString('base64');
 let ledger: Ledger;
 let url = '';

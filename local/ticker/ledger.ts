@@ -2,7 +2,7 @@ import { verify } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
 import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
-import { publicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import { closeServer, listen } from '../loopback.ts';
 
 /**
@@ -99,7 +99,7 @@ export class Ledger {
   }
 
   #accept(given: TickerDuty): number {
-    const key = publicKeyOf(Buffer.from(given.publicKey, 'base64'));
+    const key = toPublicKey(Buffer.from(given.publicKey, 'base64'));
     if (!verify(null, dutyMessage(given), key, Buffer.from(given.signature, 'base64'))) return 403;
     if (given.height > this.#height || given.height < this.#height - 1) return 409;
     const id = `${given.publicKey}/${given.height}`;

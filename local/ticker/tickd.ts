@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { dutyMessage } from './ledger.ts';
 
 /**
@@ -39,7 +39,7 @@ if (existsSync(join(settings.TICK_DIR, 'broken'))) {
 }
 
 const seed = Buffer.from(readFileSync(join(settings.TICK_KEY_DIR, 'key'), 'utf8').trim(), 'base64');
-const key = privateKeyOf(seed);
+const key = toPrivateKey(seed);
 const publicKey = rawPublicKeyOf(key).toString('base64');
 const floorFile = join(settings.TICK_KEY_DIR, 'watermark.json');
 const floor = existsSync(floorFile)

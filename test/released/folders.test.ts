@@ -8,7 +8,7 @@ import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { HistoryStore } from '../../chains/ethereum/signer/store.ts';
 import { TermRecordFile } from '../../chains/term-record.ts';
-import { Unnamed } from '../../chains/polkadot/unnamed.ts';
+import { UnregisteredCache } from '../../chains/polkadot/unnamed.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { term } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
@@ -187,6 +187,6 @@ describe('the files that 0f1f427 added', () => {
 
   test('a Polkadot standby knows when the chain last named none of its keys', () => {
     const clock = { epochMs: () => epochMs(Number(folders['polkadot']?.['unnamed']) + 1_000) };
-    expect(new Unnamed({ stateDir: restore('polkadot'), clock }).holds).toBe(true);
+    expect(new UnregisteredCache({ stateDir: restore('polkadot'), clock }).isValid).toBe(true);
   });
 });

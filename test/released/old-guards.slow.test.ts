@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { answer } from '../../cli/commands/approve.ts';
 import { failover } from '../../cli/commands/failover.ts';
-import { withProtocols } from '../../core/guard/builds.ts';
+import { appendProtocols } from '../../core/guard/builds.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import type { DrillNode } from '../../cli/drill/chain.ts';
 import { validator } from '../../cli/drill/enrol.ts';
@@ -40,7 +40,7 @@ const upgrade = async (
   await sandbox.systemctl('start', guardUnit);
   await until(systemClock, 60_000, `the new guard of ${node}`, async () => {
     const report = await records.readReport(id, node);
-    return report?.build === withProtocols('next') && report.synced;
+    return report?.build === appendProtocols('next') && report.synced;
   });
 };
 

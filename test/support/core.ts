@@ -7,7 +7,7 @@ import type { Lease } from '../../core/safety/lease.ts';
 import type { PromiseRequest } from '../../core/safety/peer-promises.ts';
 import type { PlacedReport } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
 /**
  * Values that tests begin from. Each function gives a fresh one. Names are branded, not parsed: a
@@ -16,7 +16,7 @@ import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
 /** A made-up key of CometBFT, with its priv_validator_key.json. */
 export const keyOfSeed = (seed: Buffer) => {
-  const open = rawPublicKeyOf(privateKeyOf(seed));
+  const open = rawPublicKeyOf(toPrivateKey(seed));
   const value = Buffer.concat([seed, open]).toString('base64');
   const file = JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } }, null, 2);
   return { seed, publicKey: open.toString('base64'), file };

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
-import type { EthereumMark } from '../../chains/ethereum/mark.ts';
+import type { EthereumWatermark } from '../../chains/ethereum/mark.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
 import { EthereumSigner } from '../../chains/ethereum/signer/signer.ts';
 import { HistoryStore, type StoreDisk } from '../../chains/ethereum/signer/store.ts';
@@ -58,7 +58,7 @@ export const selectionOf = (slot: number): Record<string, unknown> => ({
   aggregation_slot: { slot: String(slot) },
 });
 
-export const floor: EthereumMark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
+export const floor: EthereumWatermark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
 
 export let folder: string;
 export const useEthereumFolder = (): void => {
@@ -72,15 +72,15 @@ export const useEthereumFolder = (): void => {
 
 /** The one mark, where a test can see and break it. */
 export class TestMark {
-  mark: EthereumMark | null = null;
+  mark: EthereumWatermark | null = null;
   onSave: () => void = () => undefined;
-  load(): EthereumMark | null {
+  load(): EthereumWatermark | null {
     return this.mark;
   }
-  known(): EthereumMark | null {
+  known(): EthereumWatermark | null {
     return this.mark;
   }
-  save(mark: EthereumMark): void {
+  save(mark: EthereumWatermark): void {
     this.onSave();
     this.mark = mark;
   }
@@ -99,7 +99,7 @@ export const signerOf = (
       chain: chainRoot,
       ...(of.disk === undefined ? {} : { disk: of.disk }),
     }),
-    mark: of.mark ?? new TestMark(),
+    watermarkFile: of.mark ?? new TestMark(),
     isOpen: of.isOpen ?? (() => true),
   });
 

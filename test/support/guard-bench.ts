@@ -1,7 +1,7 @@
 import type { Activation, Driver, Handover, Health } from '../../chains/driver.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
-import { standsOn, type WriterRecord } from '../../core/safety/sole-writer.ts';
+import { meetsReportCondition, type WriterRecord } from '../../core/safety/sole-writer.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
@@ -222,7 +222,7 @@ export const withGuard = async (
     write: async (report, over) => {
       if (!bench.reachable || !bench.writable) throw new Error('no table');
       if (bench.writeMs > 0) await clock.sleep(durationMs(bench.writeMs));
-      if (!standsOn(bench.stored, over, report.sequence)) {
+      if (!meetsReportCondition(bench.stored, over, report.sequence)) {
         return { outcome: 'refused', found: bench.stored };
       }
       const rival = bench.stored?.rival ?? null;

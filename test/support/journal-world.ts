@@ -1,7 +1,7 @@
 import type { Journal } from '../../adapters/aws/journal.ts';
 import { type Attempt, upsertAttempt } from '../../core/failover/attempts.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
-import { nameOfReport, type ReportName } from '../../core/watch/holder-word.ts';
+import { toReportRef, type ReportRef } from '../../core/watch/holder-word.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 
 /** What Baton notes for people, for handlers. */
@@ -9,8 +9,8 @@ export class JournalWorld {
   attempts: Attempt[] = [];
   outages = new Map<string, Outage>();
   notes: ReadonlyMap<string, SurveyNote> = new Map();
-  bell: ReportName | undefined;
-  silence: ReportName | undefined;
+  bell: ReportRef | undefined;
+  silence: ReportRef | undefined;
 
   make(mustBeUp: (service: string) => void): Journal {
     const served = async <T>(work: () => T): Promise<T> => {
@@ -24,9 +24,9 @@ export class JournalWorld {
       readOutage: (id, vantage) => served(() => this.outages.get(`${id}#${vantage}`)),
       writeOutage: (id, vantage, record) =>
         served(() => void this.outages.set(`${id}#${vantage}`, record)),
-      ring: (report) => served(() => void (this.bell = nameOfReport(report))),
+      ring: (report) => served(() => void (this.bell = toReportRef(report))),
       readBell: () => served(() => this.bell),
-      noteSilence: (report) => served(() => void (this.silence = nameOfReport(report))),
+      noteSilence: (report) => served(() => void (this.silence = toReportRef(report))),
       readSilence: () => served(() => this.silence),
       readSurvey: () => served(() => new Map(this.notes)),
       writeSurvey: (all) => served(() => void (this.notes = all)),

@@ -2,7 +2,7 @@ import { toHistory } from '../../chains/ethereum/eip3076.ts';
 import { writeInterchange } from '../../chains/ethereum/interchange.ts';
 import {
   callKeymanager,
-  type KeymanagerPlace,
+  type KeymanagerEndpoint,
   type KeymanagerRequest,
 } from '../../chains/ethereum/keymanager-api.ts';
 import { sealKeystore } from '../../chains/ethereum/keystore.ts';
@@ -18,7 +18,7 @@ export interface KeymanagerExchange {
 }
 
 export const keymanagerExchanges = async (
-  place: KeymanagerPlace,
+  place: KeymanagerEndpoint,
   genesisValidatorsRoot: string,
 ): Promise<KeymanagerExchange[]> => {
   const secret = Buffer.alloc(32, 7);

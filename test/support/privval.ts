@@ -7,7 +7,7 @@ import type { BlockId, Proposal, Vote } from '../../chains/cometbft/privval/read
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
 /** Duties and a signer that tests of privval begin from. */
 
@@ -43,7 +43,7 @@ export const proposal = (of: Partial<Proposal> = {}): Proposal => ({
 });
 
 export const seed = Buffer.alloc(32, 3);
-export const publicKey = rawPublicKeyOf(privateKeyOf(seed));
+export const publicKey = rawPublicKeyOf(toPrivateKey(seed));
 export let dir = '';
 /** Call it once at the top of a test file: a fresh folder for each test. */
 export const useFolder = (): void => {

@@ -10,7 +10,7 @@ import {
   type ClaimOutcome,
   type DutyClaim,
 } from '../../../core/safety/arbiter.ts';
-import { privateKeyOf, publicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, v } from '../../../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
@@ -35,7 +35,7 @@ class Key {
     this.asked.push(Buffer.from(message));
     this.signals.push(signal);
     await this.meanwhile();
-    return sign(null, message, privateKeyOf(seed));
+    return sign(null, message, toPrivateKey(seed));
   }
 }
 
@@ -79,12 +79,12 @@ test('signs the duty and its extension there, each within 1.5 s, and then claims
   const outcome = await signer.sign(duty, 'c');
   if (!outcome.ok) throw new Error(outcome.reason);
   const { signature, extensionSignature } = outcome.signed;
-  expect(verify(null, signBytes(duty, 'c'), publicKeyOf(publicKey), signature)).toBe(true);
+  expect(verify(null, signBytes(duty, 'c'), toPublicKey(publicKey), signature)).toBe(true);
   expect(
     verify(
       null,
       extensionBytes(duty, 'c'),
-      publicKeyOf(publicKey),
+      toPublicKey(publicKey),
       extensionSignature ?? new Uint8Array(),
     ),
   ).toBe(true);

@@ -10,10 +10,10 @@ import {
   type Arbiter,
   type ClaimOutcome,
   type DutyClaim,
-  type Unknown,
+  type UnknownOutcome,
 } from '../../../core/safety/arbiter.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import { privateKeyOf, publicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
 import { amber, attempt, birch, v } from '../../../test/support/core.ts';
 import {
   block,
@@ -34,7 +34,7 @@ import { extensionBytes, signBytes } from './write.ts';
 
 useFolder();
 
-const unknown: Unknown = { outcome: 'unknown', cause: new TypeError('no answer') };
+const unknown: UnknownOutcome = { outcome: 'unknown', cause: new TypeError('no answer') };
 const floor = { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 } as const;
 
 /** An arbiter by the rules of core, whose answers a test may lose or change. */
@@ -45,7 +45,8 @@ class Table {
   bend: (
     outcome: ClaimOutcome,
     index: number,
-  ) => ClaimOutcome | Unknown | Promise<ClaimOutcome | Unknown> = (outcome) => outcome;
+  ) => ClaimOutcome | UnknownOutcome | Promise<ClaimOutcome | UnknownOutcome> = (outcome) =>
+    outcome;
   constructor() {
     const opened = applyOpen(undefined, { validator: v, floor, attempt: attempt('open') });
     if (opened.outcome === 'done') this.item = opened.item;
@@ -54,7 +55,7 @@ class Table {
     const closed = applyClose(this.item, { validator: v, attempt: attempt('close') });
     if (closed.outcome === 'done') this.item = closed.item;
   }
-  readonly claim = async (claim: DutyClaim): Promise<ClaimOutcome | Unknown> => {
+  readonly claim = async (claim: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> => {
     this.asked.push(claim);
     const outcome = applyClaim(this.item, claim);
     if (outcome.outcome === 'won') this.item = outcome.item;
@@ -109,7 +110,7 @@ describe('what leaves', () => {
       vote({ height: 6n, blockId: nil }),
     ]) {
       const signed = must(await signer.sign(duty, 'c'));
-      expect(verify(null, signBytes(duty, 'c'), publicKeyOf(publicKey), signed.signature)).toBe(
+      expect(verify(null, signBytes(duty, 'c'), toPublicKey(publicKey), signed.signature)).toBe(
         true,
       );
       const extended = duty.kind === 'vote' && duty.type === 2 && duty.blockId !== nil;
@@ -119,7 +120,7 @@ describe('what leaves', () => {
           verify(
             null,
             extensionBytes(duty, 'c'),
-            publicKeyOf(publicKey),
+            toPublicKey(publicKey),
             signed.extensionSignature ?? new Uint8Array(),
           ),
         ).toBe(true);
@@ -195,7 +196,7 @@ describe('what leaves', () => {
         const signature = sign(
           null,
           signBytes(vote(), 'c'),
-          privateKeyOf(Buffer.alloc(32, 7)),
+          toPrivateKey(Buffer.alloc(32, 7)),
         ).toString('base64');
         return one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, signature } } : one;
       },

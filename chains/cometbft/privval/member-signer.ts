@@ -7,7 +7,7 @@ import {
   type ClaimOutcome,
   type DutyClaim,
   type SignatureQuery,
-  type Unknown,
+  type UnknownOutcome,
 } from '../../../core/safety/arbiter.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
@@ -17,7 +17,7 @@ import {
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { privateKeyOf, publicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
 import type { ArbiterVersions } from '../../arbiter-versions.ts';
 import { ArbiterClient, type ReadArbiter } from '../../arbiter-client.ts';
 import type { MemberKey } from '../../member-driver.ts';
@@ -45,7 +45,7 @@ export interface MemberSignerOptions {
   /** Checked before a duty is claimed, and again before its signature is released. */
   readonly isOpen: () => boolean;
   /** One claim request to the arbiter. Never rejects, even on abort. */
-  readonly claim: (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | Unknown>;
+  readonly claim: (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | UnknownOutcome>;
   /** A consistent read of the arbiter's item. Without it, every duty is claimed. */
   readonly look?: ReadArbiter | undefined;
   readonly clock: Pick<Clock, 'timeout' | 'sleep'>;
@@ -105,7 +105,7 @@ export class MemberSigner {
 
   constructor(options: MemberSignerOptions) {
     this.#options = options;
-    this.#publicKey = publicKeyOf(options.publicKey);
+    this.#publicKey = toPublicKey(options.publicKey);
     this.#arbiter = new ArbiterClient({
       claim: options.claim,
       look: options.look,
@@ -128,7 +128,7 @@ export class MemberSigner {
     if (key.length !== seedBytes) {
       throw new Error(`the key has ${key.length} bytes, expected ${seedBytes}`);
     }
-    const privateKey = privateKeyOf(key);
+    const privateKey = toPrivateKey(key);
     return async (message) => sign(null, message, privateKey);
   }
 

@@ -3,7 +3,7 @@ import { verify } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { publicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPublicKey } from '../../../adapters/os/ed25519.ts';
 import {
   hex,
   nil,
@@ -23,7 +23,7 @@ import { extensionBytes, signBytes } from './write.ts';
 useFolder();
 
 const verifies = (bytes: Uint8Array, signature: Uint8Array): boolean =>
-  verify(null, bytes, publicKeyOf(publicKey), signature);
+  verify(null, bytes, toPublicKey(publicKey), signature);
 
 const refusal = (signer: Signer, duty: Vote | Proposal, chainId = 'c'): number | null => {
   const outcome = signer.sign(duty, chainId);

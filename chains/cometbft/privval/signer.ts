@@ -6,7 +6,7 @@ import {
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { privateKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey } from '../../../adapters/os/ed25519.ts';
 import type { StateFile, SignState } from '../../watermark-file.ts';
 import { isSignable, toWatermark } from './duty.ts';
 import type { Proposal, Vote } from './read.ts';
@@ -57,7 +57,7 @@ export class Signer {
       throw new Error(`the key has ${seed.length} bytes, expected ${seedBytes}`);
     }
     this.raise(floor);
-    this.#key = privateKeyOf(seed);
+    this.#key = toPrivateKey(seed);
   }
 
   /**

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Distress } from '../../../core/guard/distress.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../../../core/safety/time.ts';
-import { ownerOf } from '../../../adapters/os/socket-owner.ts';
+import { findPeerUid } from '../../../adapters/os/socket-owner.ts';
 import type { DriverOptions } from '../../driver.ts';
 
 /** Each lookup of a container starts several programs. */
@@ -9,14 +9,14 @@ const refreshEveryMs = 10_000;
 
 interface CallersOptions {
   readonly clock: Pick<Clock, 'steadyMs'>;
-  /** Null when it is not known now. */
+  /** Null if currently unknown. */
   readonly unitUid: () => Promise<number | null>;
   readonly containerUid?: DriverOptions['containerUid'];
 }
 
 /**
- * Only the user of the validator client gets a signature. Every user of the machine can reach
- * loopback. The unit's user controls its container, so both count.
+ * Admits only the validator client's user, because every user of the machine can reach loopback.
+ * The unit's user controls its container, so both users count.
  */
 export class Callers {
   readonly #options: CallersOptions;
@@ -25,8 +25,8 @@ export class Callers {
   #containerUid: number | null | undefined;
   #lookup: Promise<void> | null = null;
   #refreshedMs: SteadyMs | null = null;
-  #stranger: number | null = null;
-  #clientCame = false;
+  #refusedUid: number | null = null;
+  #hasClientCalled = false;
 
   constructor(options: CallersOptions) {
     this.#options = options;
@@ -37,7 +37,7 @@ export class Callers {
     this.#lookup ??= Promise.all([unitUid(), containerUid?.()])
       .then(([unit, container]) => {
         this.#unitUid = unit ?? this.#unitUid;
-        // A runtime that fails for a moment does not change the user.
+        // A brief failure of the runtime does not change the user.
         if (container !== null || this.#containerUid === undefined) this.#containerUid = container;
       })
       .finally(() => (this.#lookup = null));
@@ -50,36 +50,36 @@ export class Callers {
 
   async admits(socket: Socket): Promise<boolean> {
     if (this.#admitted.has(socket)) return true;
-    const uid = await ownerOf(socket);
+    const uid = await findPeerUid(socket);
     if (uid === null) return false;
-    // A dynamic user changes, and so does the user of a new image.
+    // The uid can change, with a dynamic user or a new image.
     if (!this.#isClient(uid)) await this.#lookUp();
     if (!this.#isClient(uid)) {
-      this.#stranger = uid;
+      this.#refusedUid = uid;
       return false;
     }
     this.#admitted.add(socket);
-    this.#clientCame = true;
+    this.#hasClientCalled = true;
     return true;
   }
 
-  /** Looks for the container's user in the background, because a standby's client may never call. */
+  /** Looks up the container's user in the background, because a standby's client may never call. */
   refresh(): void {
     const nowMs = this.#options.clock.steadyMs();
     const isFresh =
       this.#refreshedMs !== null && elapsedMs(this.#refreshedMs, nowMs) < refreshEveryMs;
-    if (this.#clientCame || isFresh || typeof this.#containerUid === 'number') return;
+    if (this.#hasClientCalled || isFresh || typeof this.#containerUid === 'number') return;
     this.#refreshedMs = nowMs;
     void this.#lookUp();
   }
 
-  /** Why the client may get no signature. A standby shows this before it is needed. */
-  get trouble(): Distress | null {
-    if (this.#clientCame) return null;
-    if (this.#stranger !== null) {
+  /** Why the client may be refused. A standby reports this before it has to sign. */
+  get fault(): Distress | null {
+    if (this.#hasClientCalled) return null;
+    if (this.#refusedUid !== null) {
       return {
         code: 'CallerRefused',
-        message: `uid ${this.#stranger} asks for signatures, and is not the user of the unit. If that is the client, set chain.clientUid.`,
+        message: `uid ${this.#refusedUid} asks for signatures, and is not the user of the unit. If that is the client, set chain.clientUid.`,
       };
     }
     return this.#containerUid === null

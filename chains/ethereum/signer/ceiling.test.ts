@@ -3,11 +3,11 @@ import { describe, expect, test } from 'vitest';
 import { computeStartingWatermark, getPromisedSource } from '../../../core/safety/watermark.ts';
 import { t } from '../../../test/support/core.ts';
 import type { Declaration } from '../../driver.ts';
-import { join } from '../eip3076.ts';
-import type { EthereumMark } from '../mark.ts';
+import { joinWatermarks } from '../eip3076.ts';
+import type { EthereumWatermark } from '../mark.ts';
 import { SourceCeiling } from './ceiling.ts';
 
-const vote = (source: number, target: number): EthereumMark => ({
+const vote = (source: number, target: number): EthereumWatermark => ({
   kind: 'eip3076',
   slot: 0,
   source,
@@ -27,8 +27,8 @@ class Holder {
     return ceiling;
   }
 
-  sign(mark: EthereumMark): void {
-    if (this.ceiling.allows(mark)) this.signed = join(this.signed, mark);
+  sign(mark: EthereumWatermark): void {
+    if (this.ceiling.allows(mark)) this.signed = joinWatermarks(this.signed, mark);
     else this.ceiling.request(mark);
   }
 
@@ -88,7 +88,7 @@ test('whenever the holder dies, the next floor covers every source that it signe
             { node: 'amber', floor: 1, ...holder.table },
             { holder: 'amber', releasedTerm: 1, phase: 'FENCED' },
           ),
-        }) as EthereumMark;
+        }) as EthereumWatermark;
         expect(floor.source).toBeGreaterThanOrEqual(holder.signed.source);
         if (floor.source < holder.signed.target) lowered += 1;
       }

@@ -1,7 +1,7 @@
 import type { Term } from '../../../core/safety/ids.ts';
 import type { Declaration } from '../../driver.ts';
-import { join } from '../eip3076.ts';
-import type { EthereumMark } from '../mark.ts';
+import { joinWatermarks } from '../eip3076.ts';
+import type { EthereumWatermark } from '../mark.ts';
 
 /**
  * The holder's commitment while the chain justifies no epoch: it signs no source above the ceiling.
@@ -13,10 +13,10 @@ import type { EthereumMark } from '../mark.ts';
  */
 
 /** On a chain that justifies each epoch, a vote's source is the epoch before its target. */
-const lags = ({ source, target }: EthereumMark): boolean => target - source > 1;
+const lags = ({ source, target }: EthereumWatermark): boolean => target - source > 1;
 
 export class SourceCeiling {
-  readonly #signed: () => EthereumMark | null;
+  readonly #signed: () => EthereumWatermark | null;
   /**
    * Each ceiling that may be in the table, with the number of the last report that contained it.
    */
@@ -24,14 +24,14 @@ export class SourceCeiling {
   #reports = 0;
   #term: Term | undefined;
   /** Covers the votes that had to wait in this term. */
-  #delayedVotes: EthereumMark | null = null;
+  #delayedVotes: EthereumWatermark | null = null;
   #acknowledged: number | undefined;
 
   /**
    * @param signed returns a watermark that covers the starting watermark and everything that this
    * node has signed.
    */
-  constructor(signed: () => EthereumMark | null) {
+  constructor(signed: () => EthereumWatermark | null) {
     this.#signed = signed;
   }
 
@@ -44,7 +44,7 @@ export class SourceCeiling {
   #getDesired(): number | undefined {
     const signed = this.#term === undefined ? null : this.#signed();
     if (signed === null) return undefined;
-    const highest = join(this.#delayedVotes, signed);
+    const highest = joinWatermarks(this.#delayedVotes, signed);
     return lags(highest) ? highest.source : undefined;
   }
 
@@ -57,13 +57,13 @@ export class SourceCeiling {
     );
   }
 
-  allows({ source }: EthereumMark): boolean {
+  allows({ source }: EthereumWatermark): boolean {
     return [...this.#possiblyStored.keys()].every((ceiling) => source <= ceiling);
   }
 
   /** Raises the ceiling in the next report, to allow this vote. */
-  request(vote: EthereumMark): void {
-    this.#delayedVotes = join(this.#delayedVotes, vote);
+  request(vote: EthereumWatermark): void {
+    this.#delayedVotes = joinWatermarks(this.#delayedVotes, vote);
   }
 
   /**

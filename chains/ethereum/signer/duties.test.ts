@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import oracle from '../fixtures/roots.json' with { type: 'json' };
-import { rooted, signRequest, signingRootOf } from './duties.ts';
+import { hashDuty, signRequest, computeSigningRoot } from './duties.ts';
 import { bitlistRoot, toHex, merkleize, uint64Root, vectorRoot } from './ssz.ts';
 
 /** Roots as @lodestar/types and @chainsafe/ssz compute them. */
@@ -38,8 +38,8 @@ const contribution = {
 const rootOf = (body: unknown): string => {
   const request = signRequest.parse(body);
   return toHex(
-    signingRootOf({
-      duty: rooted(request, epochOf),
+    computeSigningRoot({
+      duty: hashDuty(request, epochOf),
       fork: request.fork_info,
       genesisForkVersion: '0x00000000',
       capellaForkVersion: '0x03000001',

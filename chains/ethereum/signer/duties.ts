@@ -145,7 +145,7 @@ export const isForBuilders = ({ type }: SigningRequest): boolean =>
   type === 'VALIDATOR_REGISTRATION' || type === 'BUILDER_REQUEST_AUTH';
 
 /** The address that this signature instructs builders to pay. */
-export const feeRecipientOf = (request: SigningRequest): string | undefined => {
+export const getFeeRecipient = (request: SigningRequest): string | undefined => {
   if (request.type === 'VALIDATOR_REGISTRATION')
     return request.validator_registration.fee_recipient;
   return request.type === 'PROPOSER_PREFERENCES'
@@ -400,7 +400,10 @@ const hashObject = (request: SigningRequest, toEpoch: (slot: number) => number):
   }
 };
 
-export const rooted = (request: SigningRequest, toEpoch: (slot: number) => number): RootedDuty => ({
+export const hashDuty = (
+  request: SigningRequest,
+  toEpoch: (slot: number) => number,
+): RootedDuty => ({
   ...hashObject(request, toEpoch),
   domainType: domains[request.type],
 });
@@ -409,7 +412,7 @@ export const rooted = (request: SigningRequest, toEpoch: (slot: number) => numbe
  * The root that is signed. It combines the object with the domain, which binds it to its type, fork
  * and chain.
  */
-export const signingRootOf = (options: {
+export const computeSigningRoot = (options: {
   readonly duty: RootedDuty;
   readonly fork: z.infer<typeof forkInfo> | undefined;
   readonly genesisForkVersion: string;

@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { formatDistress } from '../../../core/guard/distress.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { ownersIn } from '../../../adapters/os/socket-owner.ts';
+import { parseOwners } from '../../../adapters/os/socket-owner.ts';
 import { beaconWorld, serveBeacon } from '../../../test/support/beacon.ts';
 import { amber, v } from '../../../test/support/core.ts';
 import {
@@ -21,10 +21,10 @@ import {
 } from '../../../test/support/ethereum.ts';
 import { StateFile } from '../../watermark-file.ts';
 import oracle from '../fixtures/roots.json' with { type: 'json' };
-import { nodeOf } from '../config.ts';
+import { parseNode } from '../config.ts';
 import { SignerDriver } from '../driver-signer.ts';
 import { EthereumMemberDriver } from '../member-driver.ts';
-import { rooted, signingRootOf, signRequest } from './duties.ts';
+import { hashDuty, computeSigningRoot, signRequest } from './duties.ts';
 
 /** What a user of the node gets from the signer, while the beacon node is at slot 40. */
 
@@ -53,7 +53,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
   ) => {
     const beacon = await serveBeacon(beaconWorld());
     const signerPort = await freePort();
-    const chain = nodeOf({
+    const chain = parseNode({
       kind: 'ethereum',
       mode: 'signer',
       publicKeys,
@@ -111,8 +111,8 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
   });
 
   test('a registration is signed for the network of the beacon node, unless the file names one', async () => {
-    const duty = rooted(signRequest.parse(registration(ours)), () => 0);
-    const root = signingRootOf({ duty, fork: undefined, genesisForkVersion: '0x00000001' });
+    const duty = hashDuty(signRequest.parse(registration(ours)), () => 0);
+    const root = computeSigningRoot({ duty, fork: undefined, genesisForkVersion: '0x00000001' });
     const asked = { ...registration(ours), signingRoot: `0x${root.toString('hex')}` };
     expect(await (await opened()).sign(asked)).toBe(200);
     expect(await (await opened({ genesisForkVersion: '0x00000000' })).sign(asked)).toBe(400);
@@ -172,6 +172,6 @@ test('a socket that was closed after its request is not root’s', () => {
   const row = (state: string, uid: number, inode: number) =>
     `  1: 0100007F:8000 0100007F:2328 ${state} 0:0 00:0 0 ${uid} 0 ${inode} 1`;
   expect(
-    ownersIn([row('01', 7, 99), row('05', 0, 0), row('01', 0, 0)].join('\n'), '0100007F'),
+    parseOwners([row('01', 7, 99), row('05', 0, 0), row('01', 0, 0)].join('\n'), '0100007F'),
   ).toEqual([['32768>9000', 7]]);
 });

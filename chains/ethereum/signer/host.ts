@@ -7,22 +7,22 @@ import { createEndpoint, type Endpoint } from '../../round-cache.ts';
 import type { SignState, StateFile } from '../../watermark-file.ts';
 import { beacon } from '../beacon.ts';
 import type { EthereumNode } from '../config.ts';
-import { beaconHealth } from '../health.ts';
-import { ethereumMark, type EthereumMark } from '../mark.ts';
+import { checkBeaconHealth } from '../health.ts';
+import { toEthereumWatermark, type EthereumWatermark } from '../mark.ts';
 import { Callers } from './callers.ts';
-import { feeRecipientOf, isForBuilders, signRequest } from './duties.ts';
-import { serveSigner, type Served } from './server.ts';
-import { EthereumSigner, slashable } from './signer.ts';
+import { getFeeRecipient, isForBuilders, signRequest } from './duties.ts';
+import { serveSigner, type SignerService } from './server.ts';
+import { EthereumSigner, getSlashablePosition } from './signer.ts';
 import { HistoryStore } from './store.ts';
 
 const mainnetForkVersion = '0x00000000';
 
-const markOf = (state: SignState | null): EthereumMark | null =>
-  state === null ? null : ethereumMark(state.watermark);
+const getWatermark = (state: SignState | null): EthereumWatermark | null =>
+  state === null ? null : toEthereumWatermark(state.watermark);
 
 /**
- * The signer of a node, whoever decides what leaves: with its record on the disk, served on
- * loopback, and how it is.
+ * A node's signer, with its on-disk history, loopback server and health. Used both under a lease
+ * and active-active.
  */
 export class SignerHost {
   readonly signer: EthereumSigner;
@@ -33,13 +33,13 @@ export class SignerHost {
   #capellaVersion: string | undefined;
   readonly #horizon: Horizon;
   readonly #callers: Callers;
-  #serves = false;
+  #isServing = false;
 
   /**
-   * @param of.isOpen the rule that holds before each block or vote, and again before its signature
-   * leaves.
+   * @param options.isOpen whether this node may sign. Checked before each block or vote, and again
+   * before its signature is released.
    */
-  constructor(of: {
+  constructor(options: {
     readonly chain: EthereumNode;
     readonly stateDir: string;
     readonly state: StateFile;
@@ -48,24 +48,24 @@ export class SignerHost {
     readonly unitUid?: DriverOptions['unitUid'];
     readonly containerUid?: DriverOptions['containerUid'];
   }) {
-    const { chain, stateDir, state, isOpen } = of;
+    const { chain, stateDir, state, isOpen } = options;
     this.#chain = chain;
-    this.#clock = of.clock;
+    this.#clock = options.clock;
     this.#forkVersion = chain.genesisForkVersion;
-    const { unitUid = async () => process.getuid?.() ?? null } = of;
+    const { unitUid = async () => process.getuid?.() ?? null } = options;
     const { clientUid } = chain;
     this.#callers = new Callers(
       clientUid === undefined
-        ? { clock: of.clock, unitUid, containerUid: of.containerUid }
-        : { clock: of.clock, unitUid: async () => clientUid },
+        ? { clock: options.clock, unitUid, containerUid: options.containerUid }
+        : { clock: options.clock, unitUid: async () => clientUid },
     );
     this.#horizon = new Horizon({
-      clock: of.clock,
+      clock: options.clock,
       slack: chain.slotsPerEpoch,
       minBlockMs: 4_000,
       passesWithoutBlocks: true,
       readHead: async (signal) => (await beacon.sync(createEndpoint(chain.beacon, signal))).nowSlot,
-      signed: () => this.#slotOf(this.signer.watermark()),
+      signed: () => this.#toSlot(this.signer.watermark()),
     });
     this.store = new HistoryStore({
       file: join(stateDir, 'signed.jsonl'),
@@ -78,9 +78,9 @@ export class SignerHost {
       capellaForkVersion: () => this.#capellaVersion,
       slotsPerEpoch: chain.slotsPerEpoch,
       store: this.store,
-      mark: {
-        load: () => markOf(state.load()),
-        known: () => markOf(state.loadPossiblyStale()),
+      watermarkFile: {
+        load: () => getWatermark(state.load()),
+        loadPossiblyStale: () => getWatermark(state.loadPossiblyStale()),
         save: (watermark) => {
           state.save({ watermark, detail: null });
         },
@@ -89,43 +89,50 @@ export class SignerHost {
     });
   }
 
-  #slotOf(mark: EthereumMark | null): number {
-    return mark === null
+  #toSlot(watermark: EthereumWatermark | null): number {
+    return watermark === null
       ? 0
-      : Math.max(mark.slot, Math.max(mark.source, mark.target) * this.#chain.slotsPerEpoch);
+      : Math.max(
+          watermark.slot,
+          Math.max(watermark.source, watermark.target) * this.#chain.slotsPerEpoch,
+        );
   }
 
   /**
-   * Why not even the client gets this signed, or null. The signer itself refuses what it cannot
-   * parse.
+   * Returns the reason to refuse this request even from the client, or null. The signer itself
+   * refuses what it cannot parse.
    */
-  async #objection(publicKey: string, body: unknown): Promise<string | null> {
+  async #checkPolicy(publicKey: string, body: unknown): Promise<string | null> {
     const { data: duty } = signRequest.safeParse(body);
     if (duty === undefined) return null;
-    const node = (): Endpoint =>
+    const createBeaconEndpoint = (): Endpoint =>
       createEndpoint(this.#chain.beacon, this.#clock.timeout(durationMs(1_000)));
     if (duty.type === 'VOLUNTARY_EXIT') {
       const key = `0x${publicKey.slice(-96).toLowerCase()}`;
       if (this.#chain.exitKeys?.includes(key) !== true) {
         return `${key} is not in chain.exitKeys of the guard: an exit cannot be taken back`;
       }
-      this.#capellaVersion ??= await beacon.capellaForkVersion(node()).catch(() => undefined);
+      this.#capellaVersion ??= await beacon
+        .capellaForkVersion(createBeaconEndpoint())
+        .catch(() => undefined);
     }
     if (isForBuilders(duty)) {
-      this.#forkVersion ??= await beacon.genesisForkVersion(node()).catch(() => undefined);
+      this.#forkVersion ??= await beacon
+        .genesisForkVersion(createBeaconEndpoint())
+        .catch(() => undefined);
     }
-    const recipient = feeRecipientOf(duty)?.toLowerCase();
+    const recipient = getFeeRecipient(duty)?.toLowerCase();
     if (recipient !== undefined) {
       const isAllowed =
-        this.#chain.feeRecipients?.some((one) => one.toLowerCase() === recipient) ?? true;
+        this.#chain.feeRecipients?.some((allowed) => allowed.toLowerCase() === recipient) ?? true;
       return isAllowed ? null : `${recipient} is not in chain.feeRecipients of the guard`;
     }
-    const mark = slashable(duty);
-    return mark ? this.#horizon.check(this.#slotOf(mark)) : null;
+    const position = getSlashablePosition(duty);
+    return position ? this.#horizon.check(this.#toSlot(position)) : null;
   }
 
-  /** Serves until the signal. */
-  async run(sign: Served['sign'], signal: AbortSignal): Promise<void> {
+  /** Serves until the signal aborts. */
+  async run(sign: SignerService['sign'], signal: AbortSignal): Promise<void> {
     const { signerPort: port } = this.#chain;
     if (port === undefined) throw new Error('signerPort is not set');
     const { ended } = await serveSigner({
@@ -133,30 +140,30 @@ export class SignerHost {
         publicKeys: this.signer.publicKeys,
         admits: (caller) => this.#callers.admits(caller),
         sign: async (publicKey, body) => {
-          const reason = await this.#objection(publicKey, body);
+          const reason = await this.#checkPolicy(publicKey, body);
           return reason === null ? sign(publicKey, body) : { ok: false, status: 412, reason };
         },
       },
       port,
       signal,
     });
-    this.#serves = true;
+    this.#isServing = true;
     await Promise.all([ended, untilAborted(signal)]);
-    this.#serves = false;
+    this.#isServing = false;
   }
 
   /**
-   * @param of.isOpened keys should be loaded.
-   * @param of.trouble what else keeps it from signing; told where nothing worse is.
+   * @param status.isActivated whether keys should be loaded.
+   * @param status.fault another reason why it cannot sign, reported if there is no worse one.
    */
   async health(
-    of: { readonly isOpened: boolean; readonly trouble: Distress | null },
+    status: { readonly isActivated: boolean; readonly fault: Distress | null },
     signal: AbortSignal,
   ): Promise<Health> {
     this.#callers.refresh();
-    const { synced, height, answers } = await beaconHealth(this.#chain.beacon, signal);
+    const { synced, height, isReachable } = await checkBeaconHealth(this.#chain.beacon, signal);
     this.#horizon.recordHead(height);
-    if (of.isOpened && !this.signer.loaded) {
+    if (status.isActivated && !this.signer.loaded) {
       return {
         synced,
         height,
@@ -167,7 +174,7 @@ export class SignerHost {
         },
       };
     }
-    if (!this.#serves) {
+    if (!this.#isServing) {
       return {
         synced,
         height,
@@ -178,9 +185,11 @@ export class SignerHost {
       synced,
       height,
       distress:
-        of.trouble ??
-        this.#callers.trouble ??
-        (answers ? null : { code: 'ValidatorDown', message: 'no answer from the beacon node.' }),
+        status.fault ??
+        this.#callers.fault ??
+        (isReachable
+          ? null
+          : { code: 'ValidatorDown', message: 'no answer from the beacon node.' }),
     };
   }
 }

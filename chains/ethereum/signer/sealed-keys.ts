@@ -12,7 +12,7 @@ export interface SealedKey extends BlsKey {
  * @throws BatonError KeyInvalid unless they are exactly `publicKeys`, each once. The secrets are
  * wiped in that case.
  */
-export const sealedKeys = (
+export const parseSealedKeys = (
   file: Buffer,
   publicKeys: readonly string[],
   bls: (secret: Buffer) => BlsKey,

@@ -30,14 +30,14 @@ const signPath = /^\/api\/v1\/eth2\/sign\/((?:0x)?[0-9a-fA-F]{96})$/;
 const localHostPattern = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/;
 
 /** What the server exposes: the public keys, and signatures for allowed duties. */
-export interface Served {
+export interface SignerService {
   readonly publicKeys: readonly string[];
   readonly admits: (caller: Socket) => Promise<boolean>;
   readonly sign: (publicKey: string, body: unknown) => BlsOutcome | Promise<BlsOutcome>;
 }
 
 const handleRequest = async (
-  signer: Served,
+  signer: SignerService,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> => {
@@ -82,7 +82,7 @@ const handleRequest = async (
  * port.
  */
 export const serveSigner = async (options: {
-  signer: Served;
+  signer: SignerService;
   port: number;
   signal: AbortSignal;
 }): Promise<{ port: number; ended: Promise<void> }> => {

@@ -1,23 +1,23 @@
 import { covers } from '../../../core/safety/watermark.ts';
 import {
-  join,
+  joinWatermarks,
   checkBlock,
   checkVote,
   noHistory,
   type KeyHistory,
   type SlashingVerdict,
 } from '../eip3076.ts';
-import { toEpoch, type EthereumMark } from '../mark.ts';
+import { toEpoch, type EthereumWatermark } from '../mark.ts';
 import type { BlsKey } from './bls.ts';
 import {
   isForBuilders,
-  rooted,
+  hashDuty,
   signRequest,
-  signingRootOf,
+  computeSigningRoot,
   type SigningRequest,
   type SignRequest,
 } from './duties.ts';
-import { sealedKeys } from './sealed-keys.ts';
+import { parseSealedKeys } from './sealed-keys.ts';
 import { toHex } from './ssz.ts';
 import type { HistoryStore } from './store.ts';
 
@@ -32,7 +32,7 @@ export interface Slashable {
   readonly key: string;
   readonly kind: 'block' | 'vote';
   /** Fields that do not apply are zero. */
-  readonly mark: EthereumMark;
+  readonly watermark: EthereumWatermark;
   /** `0x` and 64 hex digits. */
   readonly signingRoot: string;
 }
@@ -60,12 +60,12 @@ export interface SignerOptions {
    * The single watermark over all keys, which the fence document reads. It is raised to cover each
    * message before that is signed.
    */
-  readonly mark: {
+  readonly watermarkFile: {
     /** Null if it is missing or may be stale. */
-    load(): EthereumMark | null;
+    load(): EthereumWatermark | null;
     /** The value on disk, even if stale. */
-    known(): EthereumMark | null;
-    save(watermark: EthereumMark): void;
+    loadPossiblyStale(): EthereumWatermark | null;
+    save(watermark: EthereumWatermark): void;
   };
   /**
    * Whether this node may sign. Checked before each block or vote, and again before its signature
@@ -81,7 +81,7 @@ const refused = (status: 400 | 404 | 412 | 500, reason: string): BlsOutcome => (
 });
 
 /** The position of a block or vote; null for a duty that cannot be slashed. */
-export const slashable = (duty: SigningRequest): EthereumMark | null => {
+export const getSlashablePosition = (duty: SigningRequest): EthereumWatermark | null => {
   if (duty.type === 'BLOCK_V2') {
     return { kind: 'eip3076', slot: duty.beacon_block.block_header.slot, source: 0, target: 0 };
   }
@@ -98,7 +98,7 @@ export class EthereumSigner {
   readonly #options: SignerOptions;
   readonly #publicKeys: ReadonlySet<string>;
   #keys: ReadonlyMap<string, BlsKey> = new Map();
-  #watermark: EthereumMark | null = null;
+  #watermark: EthereumWatermark | null = null;
 
   constructor(options: SignerOptions) {
     this.#options = options;
@@ -109,11 +109,11 @@ export class EthereumSigner {
    * Raises the state on disk to at least `floor`.
    * @throws if the disk cannot be read or written.
    */
-  raise(floor: EthereumMark): void {
-    const { mark: watermarkFile } = this.#options;
-    const previous = watermarkFile.known();
+  raise(floor: EthereumWatermark): void {
+    const { watermarkFile } = this.#options;
+    const previous = watermarkFile.loadPossiblyStale();
     // A key without a history may have signed anything up to the watermark over all keys.
-    const unknown = join(previous, floor);
+    const unknown = joinWatermarks(previous, floor);
     if (unknown !== previous || watermarkFile.load() === null) watermarkFile.save(unknown);
     this.#watermark = unknown;
     this.#options.store.open({ keys: this.#options.publicKeys, floor, unknown });
@@ -123,9 +123,9 @@ export class EthereumSigner {
    * Loads the keys. The caller wipes `file`.
    * @throws BatonError KeyInvalid unless they are exactly this validator's keys, or a disk error.
    */
-  load(file: Buffer, floor: EthereumMark, bls: (secret: Buffer) => BlsKey): void {
+  load(file: Buffer, floor: EthereumWatermark, bls: (secret: Buffer) => BlsKey): void {
     this.raise(floor);
-    const keys = sealedKeys(file, this.#options.publicKeys, bls);
+    const keys = parseSealedKeys(file, this.#options.publicKeys, bls);
     this.#keys = new Map(
       keys.map((key) => [key.publicKey, { publicKey: key.publicKey, sign: key.sign }]),
     );
@@ -143,8 +143,8 @@ export class EthereumSigner {
   }
 
   /** The highest position that may have been signed here, or null if there is none. */
-  watermark(): EthereumMark | null {
-    return this.#watermark ?? this.#options.mark.load();
+  watermark(): EthereumWatermark | null {
+    return this.#watermark ?? this.#options.watermarkFile.load();
   }
 
   /** Also served on a standby, so that its clients have their duties ready. */
@@ -171,7 +171,7 @@ export class EthereumSigner {
     if (!Buffer.isBuffer(root)) return root;
     const key = this.#keys.get(keyId);
     if (key === undefined) return refused(412, 'this node does not hold the lease');
-    if (slashable(parsed.data) === null) {
+    if (getSlashablePosition(parsed.data) === null) {
       return { ok: true, signature: key.sign(root), slashable: null };
     }
     return this.#signOnce({ name: keyId, key, duty: parsed.data, root });
@@ -194,8 +194,8 @@ export class EthereumSigner {
     }
     let root: Buffer;
     try {
-      root = signingRootOf({
-        duty: rooted(request, (slot) => toEpoch(slot, slotsPerEpoch)),
+      root = computeSigningRoot({
+        duty: hashDuty(request, (slot) => toEpoch(slot, slotsPerEpoch)),
         fork,
         genesisForkVersion: genesisForkVersion(),
         capellaForkVersion: this.#options.capellaForkVersion?.(),
@@ -232,20 +232,20 @@ export class EthereumSigner {
     }
     const signature = options.key.sign(options.root);
     // The machine may have been frozen since the first check.
-    const position = slashable(options.duty);
+    const position = getSlashablePosition(options.duty);
     const kind = options.duty.type === 'BLOCK_V2' ? 'block' : 'vote';
     if (!isOpen() || position === null) return refused(412, 'the lease ran out while signing');
     return {
       ok: true,
       signature,
-      slashable: { key: options.name, kind, mark: position, signingRoot: toHex(options.root) },
+      slashable: { key: options.name, kind, watermark: position, signingRoot: toHex(options.root) },
     };
   }
 
   /**
    * Ensures that this key's last block or vote is never repeated. A failed write stops the signer.
    */
-  bar(keyId: string, kind: Slashable['kind']): void {
+  blockRepeat(keyId: string, kind: Slashable['kind']): void {
     const { store } = this.#options;
     const history = store.get(keyId) ?? noHistory;
     const last = history[kind];
@@ -279,11 +279,11 @@ export class EthereumSigner {
   // low.
   #advance(keyId: string, next: KeyHistory, duty: SigningRequest): void {
     const previous = this.#watermark;
-    const position = slashable(duty);
+    const position = getSlashablePosition(duty);
     if (previous === null || position === null) throw new Error('the mark is not loaded');
     if (!covers(previous, position)) {
-      const raised = join(previous, position);
-      this.#options.mark.save(raised);
+      const raised = joinWatermarks(previous, position);
+      this.#options.watermarkFile.save(raised);
       this.#watermark = raised;
     }
     this.#options.store.advance(keyId, next);

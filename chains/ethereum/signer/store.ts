@@ -14,7 +14,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { syncFolder } from '../../../adapters/os/durable.ts';
 import { Tag, tagDisk, type TagDisk } from '../../../adapters/os/tag.ts';
 import { toHistory, mergeHistories, noHistory, raiseHistory, type KeyHistory } from '../eip3076.ts';
-import type { EthereumMark } from '../mark.ts';
+import type { EthereumWatermark } from '../mark.ts';
 
 /**
  * The on-disk history of each key: one line per message, appended and synced before the signature
@@ -154,7 +154,11 @@ export class HistoryStore {
    * @param options.unknown the watermark for a key whose history is missing or may be stale.
    * @throws if the disk cannot be read or written, in which case nothing may be signed.
    */
-  open(options: { keys: readonly string[]; floor: EthereumMark; unknown: EthereumMark }): void {
+  open(options: {
+    keys: readonly string[];
+    floor: EthereumWatermark;
+    unknown: EthereumWatermark;
+  }): void {
     this.close();
     const text = this.#read();
     const histories =

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { hangUpOf } from '../../../chains/near/driver.ts';
+import { createHangUp } from '../../../chains/near/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { runCommand, Systemctl } from '../../../adapters/os/commands.ts';
 import { FakeNode, systemdVersions } from './fake-node.ts';
@@ -37,7 +37,7 @@ describe.each(systemdVersions)('systemd %i', (version) => {
   });
   test('tells neard to look for its key', async () => {
     expect(
-      await hangUpOf({ unit: 'x.service', run: runCommand, stopMs: durationMs(timeoutMs) })(),
+      await createHangUp({ unit: 'x.service', run: runCommand, stopMs: durationMs(timeoutMs) })(),
     ).toBe(true);
     expect(log()).toBe('kill x.service\n');
   });

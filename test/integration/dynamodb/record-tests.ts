@@ -7,7 +7,7 @@ import { validatorConfig } from '../../../core/config/config.ts';
 import { findFreeze } from '../../../core/failover/breaker.ts';
 import type { Decision } from '../../../core/safety/approval.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
-import { standsOn, type ReportCondition } from '../../../core/safety/sole-writer.ts';
+import { meetsReportCondition, type ReportCondition } from '../../../core/safety/sole-writer.ts';
 import { putQuestion } from '../../support/approvals-world.ts';
 import { alex, amber, birch, configOf, recordOf, reportOf, sam, t } from '../../support/core.ts';
 import { fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
@@ -98,7 +98,9 @@ const reportTests = (at: () => Bench): void => {
             height: 2,
           });
           const told = await records.writeReport(next, { me, base });
-          expect(told.outcome).toBe(standsOn(stored, { me, base }, sequence) ? 'done' : 'refused');
+          expect(told.outcome).toBe(
+            meetsReportCondition(stored, { me, base }, sequence) ? 'done' : 'refused',
+          );
         },
       ),
       { numRuns: 60 },

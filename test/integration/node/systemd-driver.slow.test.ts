@@ -10,7 +10,7 @@ import {
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { nodeOf } from '../../../chains/systemd/config.ts';
+import { parseNode } from '../../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../../chains/systemd/driver.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { guardConfig, loadGuardConfig } from '../../../guard/config.ts';
@@ -47,7 +47,7 @@ const json = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
 const driverOf = (of: Record<string, unknown> = {}): SystemdDriver => {
   const config = guardConfig.parse(json(of));
   return new SystemdDriver({
-    config: { ...config, chain: nodeOf(config.chain) },
+    config: { ...config, chain: parseNode(config.chain) },
     state: new StateFile(join(config.paths.stateDir, 'watermark.json')),
     clock: systemClock,
     systemctl: new Systemctl({ timeoutMs: 1_500 }),

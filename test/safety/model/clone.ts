@@ -10,7 +10,7 @@ import {
   onReportRead,
   onSent,
   buildReportCondition,
-  standsOn,
+  meetsReportCondition,
   checkTakeover,
   type WriterTiming,
   type ReportCondition,
@@ -264,7 +264,7 @@ const tableSteps = (world: CloneWorld, scope: CloneScope, index: number): Step<C
   if (!machine || !guard || !sent) return [];
   const name = names[index] ?? '';
   const idle = { ...guard, waits: null };
-  const taken = standsOn(world.item, sent.over, sent.report.sequence);
+  const taken = meetsReportCondition(world.item, sent.over, sent.report.sequence);
   const steps: Step<CloneWorld>[] = [
     {
       say: () => `The guard of ${name} waits no longer.`,
@@ -303,7 +303,7 @@ const lateSteps = (world: CloneWorld): Step<CloneWorld>[] =>
   world.late.flatMap((sent, at) => {
     const late = world.late.filter((_, other) => other !== at);
     const lost = { say: () => `Nothing comes of ${told(sent)}.`, to: { ...world, late } };
-    if (!standsOn(world.item, sent.over, sent.report.sequence)) return [lost];
+    if (!meetsReportCondition(world.item, sent.over, sent.report.sequence)) return [lost];
     return [
       lost,
       {

@@ -21,7 +21,7 @@ import {
   computeStartingWatermark,
   heightOf,
   maxWatermark,
-  isSameMark,
+  isSameWatermark,
   checkDuty,
   encodeWatermark,
   type LastDuty,
@@ -173,7 +173,7 @@ const moveSteps = (world: World, scope: NeededScope): Step<World>[] => {
     };
     const known = maxWatermark(disk?.watermark ?? null, lease.watermark ?? null);
     const handed = disk !== null && disk.content !== '' ? disk : null;
-    const namesVote = handed !== null && isSameMark(handed.watermark, markAt(world.head + 1));
+    const namesVote = handed !== null && isSameWatermark(handed.watermark, markAt(world.head + 1));
     const recordedBy = world.recordedBy ?? (namesVote ? holder : null);
     const word = disk && known && { mark: known, vote: handed?.watermark ?? null };
     steps.push(
@@ -333,7 +333,7 @@ const opened = (
     lowered !== null &&
     known !== null &&
     known.content === '' &&
-    isSameMark(known.watermark, lowered)
+    isSameWatermark(known.watermark, lowered)
   ) {
     const own =
       signer.own !== null && covers(signer.own.watermark, floor) && broken !== 'own'
@@ -343,13 +343,13 @@ const opened = (
   }
   const raised = maxWatermark(known?.watermark ?? null, floor) ?? floor;
   const disk =
-    known !== null && isSameMark(raised, known.watermark)
+    known !== null && isSameWatermark(raised, known.watermark)
       ? known
       : { watermark: raised, content: '' };
   if (
     handed === null ||
-    !isSameMark(handed.watermark, floor) ||
-    !isSameMark(disk.watermark, floor)
+    !isSameWatermark(handed.watermark, floor) ||
+    !isSameWatermark(disk.watermark, floor)
   ) {
     return { ...signer, open: true, disk };
   }

@@ -8,7 +8,7 @@ import type { Vote } from '../../../chains/cometbft/privval/read.ts';
 import { signBytes, type Signed } from '../../../chains/cometbft/privval/write.ts';
 import { attemptId, validatorId } from '../../../core/safety/ids.ts';
 import { compareWatermarks, dutyOf, type Watermark } from '../../../core/safety/watermark.ts';
-import { privateKeyOf, publicKeyOf, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, toPublicKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { block, vote } from '../../support/privval.ts';
 import { clientsFor, type Services } from './clients.ts';
 import { familyKinds, Faults, readPlanned } from './faults.ts';
@@ -60,8 +60,8 @@ const settledMs = 20_000;
 const firstHeight = 4;
 const steps = [1, 2] as const;
 const seedOfKey = Buffer.alloc(32, 11);
-const publicKey = rawPublicKeyOf(privateKeyOf(seedOfKey));
-const verifier = publicKeyOf(publicKey);
+const publicKey = rawPublicKeyOf(toPrivateKey(seedOfKey));
+const verifier = toPublicKey(publicKey);
 
 class ActiveActiveWorld {
   readonly scheduler = new Scheduler();
@@ -100,7 +100,7 @@ class ActiveActiveWorld {
     this.services = {
       dynamo: (action, input, caller) => this.table.handle(action, input, caller.actor, null),
       kms: (_action, input) => ({
-        Signature: sign(null, input['Message'] as Uint8Array, privateKeyOf(seedOfKey)),
+        Signature: sign(null, input['Message'] as Uint8Array, toPrivateKey(seedOfKey)),
       }),
       ssm: none,
       ec2: none,

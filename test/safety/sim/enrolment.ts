@@ -12,13 +12,13 @@ import { Proc } from './proc.ts';
 import type { Scheduler } from './scheduler.ts';
 import type { Table } from './table.ts';
 import { whole } from './wire.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 
 /** A validator as `baton seal` and `baton apply` leave it, with a key that everybody may know. */
 
 export const validator = validatorId.parse('hub-1');
 export const seed = Buffer.alloc(32, 3);
-export const publicKey = rawPublicKeyOf(privateKeyOf(seed)).toString('base64');
+export const publicKey = rawPublicKeyOf(toPrivateKey(seed)).toString('base64');
 const dataKey = Buffer.alloc(32, 7);
 
 const vault = ((): { box: string; dataKey: string } => {

@@ -1,11 +1,11 @@
 import { createRecords, type Records } from '../../../adapters/aws/records.ts';
 import { parseConfig, parseNode } from '../../../chains/cometbft/config.ts';
 import type { Driver } from '../../../chains/driver.ts';
-import { nodeOf as parseDaemonNode } from '../../../chains/systemd/config.ts';
+import { parseNode as parseDaemonNode } from '../../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../../chains/systemd/driver.ts';
 import type { ValidatorUnit } from '../../../guard/validator-unit.ts';
 import { launchOf, watchClient } from '../../../guard/client-watch.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { dirname } from 'node:path';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
@@ -133,7 +133,7 @@ const guardConfigOf = (machine: GuardHost): GuardConfig => {
 };
 
 export const derivePublicKey = (seed: Buffer): string =>
-  rawPublicKeyOf(privateKeyOf(seed)).toString('base64');
+  rawPublicKeyOf(toPrivateKey(seed)).toString('base64');
 
 const noBlock = { hash: new Uint8Array(), parts: { total: 0, hash: new Uint8Array() } };
 /**

@@ -5,7 +5,7 @@ import { base58, fromBase58 } from '../../../chains/base58.ts';
 import type { Driver } from '../../../chains/driver.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { NearBench, nearFacts } from './near.ts';
 
 /** The NEAR driver against a chain that sees two producers where one may be. */
@@ -65,7 +65,7 @@ describe('activation', () => {
     expect(made.chain.produced.at(0)?.height).toBeGreaterThan(floor.slot);
   });
   const otherSeed = Buffer.alloc(32, 7);
-  const otherPublic = rawPublicKeyOf(privateKeyOf(otherSeed));
+  const otherPublic = rawPublicKeyOf(toPrivateKey(otherSeed));
   const key = (of: object): Buffer => Buffer.from(JSON.stringify({ ...made.chain.key, ...of }));
   test.each<[string, () => Buffer, string]>([
     [

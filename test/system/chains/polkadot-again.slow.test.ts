@@ -89,7 +89,7 @@ const boot = (
     run: runCommand,
     clearWatermark: () => undefined,
     chain: node,
-    ask,
+    call: ask,
   });
   return { driver, stand, units };
 };

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { nodeOf } from '../../../chains/systemd/config.ts';
+import { parseNode } from '../../../chains/systemd/config.ts';
 import { SystemdDriver, type SystemdOptions } from '../../../chains/systemd/driver.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { timing } from '../../../core/safety/timing.ts';
@@ -45,7 +45,7 @@ const guarded = async (net: LightningNet, name: string, etcd = net.etcd) => {
     'lnd.service',
     await net.clusterId(),
   ];
-  const chain = nodeOf({
+  const chain = parseNode({
     kind: 'systemd',
     healthCommand: example('lnd-health.sh'),
     readinessCommand: example('lnd-ready.sh'),

@@ -5,7 +5,7 @@ import {
   fetchEpoch,
   fetchGenesisHash,
   healthAt,
-  identityAt,
+  fetchIdentity,
   fetchLeaderSlots,
   slotAt,
   fetchSlotMs,
@@ -45,7 +45,7 @@ export const readingsOf = async (
   return {
     epoch,
     version: await ask(url, { method: 'getVersion' }, signal),
-    identity: await identityAt(ask, url, signal),
+    identity: await fetchIdentity(ask, url, signal),
     genesis: await fetchGenesisHash(ask, url, signal),
     consensus: await consensusAt(ask, url, signal),
     finalized: await slotAt(ask, url, signal, 'finalized'),

@@ -1,4 +1,4 @@
-import { reachOf } from '../../../chains/ethereum/floor.ts';
+import { getBackfillRange } from '../../../chains/ethereum/floor.ts';
 import { Keymanager } from '../../../chains/ethereum/keymanager.ts';
 import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
 import type { PrysmNet } from './prysm/net.ts';
@@ -35,12 +35,12 @@ export const runOlderHistory = async (
     }),
   );
   const timeoutMs = 30_000;
-  await new Keymanager({ ...control.api, clock: systemClock, timeoutMs }).take({
+  await new Keymanager({ ...control.api, clock: systemClock, timeoutMs }).importKeys({
     publicKeys,
     keystores: await Promise.all(keystores),
     floor,
-    own: new Map(),
-    reach: reachOf(publicKeys.length, slotsPerEpoch),
+    histories: new Map(),
+    range: getBackfillRange(publicKeys.length, slotsPerEpoch),
     genesisValidatorsRoot,
     timeoutMs,
   });

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { KeymanagerPlace } from '../../../chains/ethereum/keymanager-api.ts';
+import type { KeymanagerEndpoint } from '../../../chains/ethereum/keymanager-api.ts';
 import { chains, type PreviousProbe } from '../../../chains/index.ts';
 import { closeServer, listen } from '../../../local/loopback.ts';
 import { ethereumClients } from './prysm/install.ts';
@@ -79,7 +79,7 @@ export const recordLook = async (
 };
 
 /** Keeps what a real client answers, for the test of its stand-in. */
-export const recordKeymanager = async (net: PrysmNet, api: KeymanagerPlace): Promise<void> => {
+export const recordKeymanager = async (net: PrysmNet, api: KeymanagerEndpoint): Promise<void> => {
   const exchanges = await keymanagerExchanges(api, net.genesisValidatorsRoot);
   writeFileSync(
     join(root, 'chains/ethereum/fixtures/prysm-keymanager.json'),

@@ -1,6 +1,6 @@
 import { cpSync, rmSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { ethereumMark } from '../../../chains/ethereum/mark.ts';
+import { toEthereumWatermark } from '../../../chains/ethereum/mark.ts';
 import { durationMs, elapsedMs } from '../../../core/safety/time.ts';
 import {
   maxWatermark,
@@ -213,8 +213,11 @@ const teamReport = (
     unknown: team.machines.reduce((sum, { proxy }) => sum + proxy.unknown, 0),
     conflicts: conflictsIn(all),
     belowFloor:
-      barredBy(ethereumMark(switched.floor), second.proxy.published.slice(switched.published[1])) +
-      barredBy(ethereumMark(crash.floor), first.proxy.published.slice(crash.published[1])),
+      barredBy(
+        toEthereumWatermark(switched.floor),
+        second.proxy.published.slice(switched.published[1]),
+      ) +
+      barredBy(toEthereumWatermark(crash.floor), first.proxy.published.slice(crash.published[1])),
     // The crashed machine has its power again, with the keys on its disk in mode keymanager.
     afterReturn: second.proxy.published.length - crash.published[0],
     isBack:

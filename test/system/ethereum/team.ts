@@ -4,10 +4,10 @@ import type { Driver, DriverConfig } from '../../../chains/driver.ts';
 import { type EthereumNode, node as nodeSchema } from '../../../chains/ethereum/config.ts';
 import { KeymanagerDriver } from '../../../chains/ethereum/driver-keymanager.ts';
 import { SignerDriver } from '../../../chains/ethereum/driver-signer.ts';
-import type { KeymanagerPlace } from '../../../chains/ethereum/keymanager-api.ts';
-import { lanesOf } from '../../../chains/ethereum/lanes.ts';
+import type { KeymanagerEndpoint } from '../../../chains/ethereum/keymanager-api.ts';
+import { buildLanes } from '../../../chains/ethereum/lanes.ts';
 import { EthereumMemberDriver } from '../../../chains/ethereum/member-driver.ts';
-import type { EthereumMark } from '../../../chains/ethereum/mark.ts';
+import type { EthereumWatermark } from '../../../chains/ethereum/mark.ts';
 import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { attemptId, validatorId, type NodeId, type Term } from '../../../core/safety/ids.ts';
@@ -46,10 +46,10 @@ export interface Machine {
 /** The guard's file names it in mode keymanager. */
 export const graffiti = 'moves with the key';
 
-export const zero: EthereumMark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
+export const zero: EthereumWatermark = { kind: 'eip3076', slot: 0, source: 0, target: 0 };
 
 /** How many of these duties the floor forbids. */
-export const barredBy = (floor: EthereumMark, duties: readonly PublishedDuty[]): number =>
+export const barredBy = (floor: EthereumWatermark, duties: readonly PublishedDuty[]): number =>
   duties.filter((one) =>
     one.kind === 'block'
       ? one.slot <= floor.slot
@@ -109,7 +109,7 @@ const nodeOf = async (of: Places, more: Record<string, unknown>): Promise<Ethere
   });
 
 /** The client's keymanager API, and the arguments that open it. */
-const apiOf = async (home: string): Promise<{ api: KeymanagerPlace; apiArgs: string[] }> => {
+const apiOf = async (home: string): Promise<{ api: KeymanagerEndpoint; apiArgs: string[] }> => {
   const port = await freePort();
   const tokenFile = join(home, 'api', 'token');
   return {
@@ -224,7 +224,7 @@ export const openLanes = async (
   indices: readonly number[],
   floor: Watermark,
 ): Promise<void> => {
-  for (const { lane, part } of lanesOf(await publicKeysOf(indices)).all) {
+  for (const { lane, part } of buildLanes(await publicKeysOf(indices)).all) {
     const opened = await arbiter.open({
       validator: activeActiveValidator,
       lane,
@@ -235,7 +235,7 @@ export const openLanes = async (
   }
 };
 
-type KeymanagerMachine = Machine & { readonly api: KeymanagerPlace };
+type KeymanagerMachine = Machine & { readonly api: KeymanagerEndpoint };
 
 /** Mode keymanager: keys are put into the client, and taken out of it. */
 export const keymanagerMachine = async (of: Places, name: string): Promise<KeymanagerMachine> => {

@@ -15,7 +15,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { scriptOf } from '../../../local/aws/ssm.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { Systemctl, readProperties } from '../../../adapters/os/commands.ts';
+import { Systemctl, parseProperties } from '../../../adapters/os/commands.ts';
 import { documentOf, environmentOf, ranOf } from '../../integration/documents/document.ts';
 import { RigMachine } from './machine.ts';
 import { missingFor, rootfs } from './rootfs.ts';
@@ -420,7 +420,7 @@ test('another user can take neither the guard’s lock nor a fence’s', async (
 test('systemd tells the user of a unit as the signer reads it', async () => {
   const systemctl = new Systemctl({ timeoutMs: 1 });
   systemctl.properties = async (name, names) =>
-    readProperties(await sh(`systemctl show -p ${names.join(',')} ${name}`));
+    parseProperties(await sh(`systemctl show -p ${names.join(',')} ${name}`));
   await sh(
     'systemd-run --unit as-root sleep 60; systemd-run --unit as-nobody -p Type=exec -p User=nobody sleep 60; sleep 1',
   );

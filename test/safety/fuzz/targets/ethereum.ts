@@ -6,7 +6,7 @@ import {
 } from '../../../../chains/ethereum/interchange.ts';
 import { Keymanager } from '../../../../chains/ethereum/keymanager.ts';
 import { openKeystore, sealKeystore } from '../../../../chains/ethereum/keystore.ts';
-import type { EthereumMark } from '../../../../chains/ethereum/mark.ts';
+import type { EthereumWatermark } from '../../../../chains/ethereum/mark.ts';
 import { EthereumSigner } from '../../../../chains/ethereum/signer/signer.ts';
 import { HistoryStore, type StoreDisk } from '../../../../chains/ethereum/signer/store.ts';
 import { systemClock } from '../../../../adapters/os/clock.ts';
@@ -22,7 +22,7 @@ import { hold, same, target, type Outcome, type Target } from '../target.ts';
 const keyOf = (fill: string): string => `0x${fill.repeat(48)}`;
 const keys = [keyOf('a1'), keyOf('b2')];
 const chain = `0x${'0a'.repeat(32)}`;
-const floor: EthereumMark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
+const floor: EthereumWatermark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
 
 /** A value as JSON, hostile unless `valid`. */
 export const jsonText = (random: Random, value: unknown, valid: boolean): string => {
@@ -53,7 +53,7 @@ const exported = (random: Random): unknown => ({
 });
 
 /** By hand: the highest of each part over all that was read. */
-const highestIn = (text: string): EthereumMark => {
+const highestIn = (text: string): EthereumWatermark => {
   const { data } = JSON.parse(text) as {
     data: {
       signed_blocks: { slot: string }[];
@@ -158,7 +158,7 @@ const keymanager = target<Replies>({
       timeoutMs: 1_000,
       call: async (_, { method }) => ({ status, text: method === 'GET' ? list : remove }),
     });
-    const given = await manager.give({
+    const given = await manager.deleteKeys({
       publicKeys: keys,
       floor,
       genesisValidatorsRoot: chain,
@@ -176,9 +176,9 @@ const keymanager = target<Replies>({
       ),
       'given up while it is listed',
     );
-    if (given.mark !== null) {
+    if (given.watermark !== null) {
       hold(
-        given.mark.slot >= floor.slot && given.mark.target >= floor.target,
+        given.watermark.slot >= floor.slot && given.watermark.target >= floor.target,
         'a mark below the floor',
       );
     }
@@ -236,7 +236,7 @@ const blockRequest = (slot: number, fill: string): unknown => ({
 
 interface Signed {
   readonly kind: 'block' | 'vote';
-  readonly mark: EthereumMark;
+  readonly mark: EthereumWatermark;
   readonly signingRoot: string;
 }
 
@@ -268,16 +268,16 @@ const web3signer = target<string[]>({
     });
   },
   run: (texts) => {
-    let mark: EthereumMark | null = null;
+    let mark: EthereumWatermark | null = null;
     const signer = new EthereumSigner({
       publicKeys: keys.slice(0, 1),
       genesisValidatorsRoot: chain,
       genesisForkVersion: () => '0x00000001',
       slotsPerEpoch: 8,
       store: new HistoryStore({ file: '/signed.jsonl', chain, disk: memoryDisk }),
-      mark: {
+      watermarkFile: {
         load: () => mark,
-        known: () => mark,
+        loadPossiblyStale: () => mark,
         save: (saved) => {
           mark = saved;
         },
@@ -307,7 +307,7 @@ const web3signer = target<string[]>({
       }
       outcome = 'accepted';
       if (found.slashable === null) continue;
-      const { mark: own, kind, signingRoot } = found.slashable;
+      const { watermark: own, kind, signingRoot } = found.slashable;
       hold(
         kind === 'block'
           ? own.slot > floor.slot
@@ -319,7 +319,7 @@ const web3signer = target<string[]>({
         'two signatures that conflict',
       );
       signed.push({ kind, mark: own, signingRoot });
-      const held = mark as EthereumMark | null;
+      const held = mark as EthereumWatermark | null;
       hold(
         held !== null &&
           held.slot >= own.slot &&

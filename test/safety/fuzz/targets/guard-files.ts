@@ -1,6 +1,6 @@
 import { fromSignState } from '../../../../chains/cometbft/sign-state.ts';
 import { guardConfigOf } from '../../../../guard/config.ts';
-import { readHealth, readSlot } from '../../../../chains/systemd/driver.ts';
+import { parseHealth, parseSlot } from '../../../../chains/systemd/driver.ts';
 import { signedFrame } from '../../../../chains/cometbft/privval/write.ts';
 import { parseSignState } from '../../../../chains/watermark-file.ts';
 import { vote } from '../../../support/privval.ts';
@@ -10,7 +10,7 @@ import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
 import { hold, target, type Target } from '../target.ts';
 import { canAsk, isTiming, safeTiming } from './validators-file.ts';
-import { privateKeyOf, rawPublicKeyOf } from '../../../../adapters/os/ed25519.ts';
+import { toPrivateKey, rawPublicKeyOf } from '../../../../adapters/os/ed25519.ts';
 import { cometbftKey } from '../../../../chains/cometbft/key-format.ts';
 
 /** Files and program output on a node, and the files that `baton seal` is given. */
@@ -288,7 +288,7 @@ const signState = target<Input>({
 const pairs = [1, 2, 3].map((fill) =>
   Buffer.concat([
     Buffer.alloc(32, fill),
-    rawPublicKeyOf(privateKeyOf(Buffer.alloc(32, fill))),
+    rawPublicKeyOf(toPrivateKey(Buffer.alloc(32, fill))),
   ]).toString('base64'),
 );
 const keyOf = (random: Random): { file: Plain } => {
@@ -364,7 +364,7 @@ const health = target<Input>({
     return { text: valid ? text : mutateText(random, text) };
   },
   run: ({ text }) => {
-    const slot = readSlot(text);
+    const slot = parseSlot(text);
     const digits = text.trim();
     hold(
       (slot !== null) ===
@@ -376,7 +376,7 @@ const health = target<Input>({
     if (slot !== null) {
       hold(slot.kind === 'slot' && BigInt(slot.slot) === BigInt(digits), 'another slot');
     }
-    const found = readHealth(text);
+    const found = parseHealth(text);
     if (found !== null) {
       const given = JSON.parse(text) as Plain;
       hold(check.isBool(found.synced) && given['synced'] === found.synced, 'another synced');

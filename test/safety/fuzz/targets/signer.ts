@@ -4,7 +4,7 @@ import { readRequest, type Proposal, type Vote } from '../../../../chains/cometb
 import { Signer } from '../../../../chains/cometbft/privval/signer.ts';
 import { signBytes, signedFrame } from '../../../../chains/cometbft/privval/write.ts';
 import type { SignState, StateFile } from '../../../../chains/watermark-file.ts';
-import { privateKeyOf } from '../../../../adapters/os/ed25519.ts';
+import { toPrivateKey } from '../../../../adapters/os/ed25519.ts';
 import { requestBytes } from '../privval.ts';
 import { mutateBytes } from '../mutate.ts';
 import { hold, target } from '../target.ts';
@@ -23,7 +23,7 @@ interface Input {
 }
 
 const seed = Buffer.alloc(32, 3);
-const publicKey = createPublicKey(privateKeyOf(seed));
+const publicKey = createPublicKey(toPrivateKey(seed));
 
 class Memory {
   state: SignState | null = null;
