@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { attempt, type Attempt, upsertAttempt } from '../../core/failover/attempts.ts';
 import { getNoteShard, surveyNote, type SurveyNote } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { toReportRef, reportRef, type ReportRef } from '../../core/watch/holder-word.ts';
+import { toReportRef, reportRef, type ReportRef } from '../../core/watch/holder-health.ts';
 import { outage, type Outage } from '../../core/watch/outage.ts';
 import { fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';

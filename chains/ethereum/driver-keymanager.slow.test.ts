@@ -18,7 +18,7 @@ import { TestClient, token } from '../../test/support/keymanager.ts';
 import { StateFile } from '../watermark-file.ts';
 import { node } from './config.ts';
 import { KeymanagerDriver } from './driver-keymanager.ts';
-import type { EthereumWatermark } from './mark.ts';
+import type { EthereumWatermark } from './watermark.ts';
 
 /**
  * A client with its faults: demoted is told only when no key can come back, and no mark is told

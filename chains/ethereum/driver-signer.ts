@@ -3,7 +3,7 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Declaration, Driver, DriverOptions, Health } from '../driver.ts';
 import type { EthereumNode } from './config.ts';
-import { toEthereumWatermark } from './mark.ts';
+import { toEthereumWatermark } from './watermark.ts';
 import { loadBls } from './signer/bls.ts';
 import { SourceCeiling } from './signer/ceiling.ts';
 import { signRequest } from './signer/duties.ts';

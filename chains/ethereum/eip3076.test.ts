@@ -12,7 +12,7 @@ import {
   raiseHistory,
   type KeyHistory,
 } from './eip3076.ts';
-import type { EthereumWatermark } from './mark.ts';
+import type { EthereumWatermark } from './watermark.ts';
 
 const rootOf = (fill: number): string => `0x${fill.toString(16).padStart(64, '0')}`;
 const [one, two] = [rootOf(1), rootOf(2)];

@@ -1,5 +1,5 @@
 import { maxWatermark } from '../../core/safety/watermark.ts';
-import type { EthereumWatermark } from './mark.ts';
+import type { EthereumWatermark } from './watermark.ts';
 
 /**
  * The slashing protection rules of EIP-3076, using only each key's highest messages instead of its

@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Endpoint } from '../round-cache.ts';
 import { beacon, type AttesterDuty, type Validator } from './beacon.ts';
 import { parseConfig } from './config.ts';
-import { toEpoch } from './mark.ts';
+import { toEpoch } from './watermark.ts';
 import { isActive, inclusionDelay, findLastSigned, readSync } from './probe.ts';
 
 /**

@@ -5,7 +5,7 @@ import { toHistory } from './eip3076.ts';
 import { isInterchange, getInterchangeWatermark, writeInterchange } from './interchange.ts';
 import { hashKeySet } from './key-set.ts';
 import { buildLanes } from './lanes.ts';
-import { toEthereumWatermark } from './mark.ts';
+import { toEthereumWatermark } from './watermark.ts';
 import { ethereumProbe } from './probe.ts';
 import { rules } from './rules.ts';
 

@@ -7,7 +7,7 @@ import {
   readInterchange,
   writeInterchange,
 } from './interchange.ts';
-import type { EthereumWatermark } from './mark.ts';
+import type { EthereumWatermark } from './watermark.ts';
 
 const chain = `0x${'0a'.repeat(32)}`;
 const [first, second] = [`0x${'b8'.repeat(48)}`, `0x${'b9'.repeat(48)}`];

@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { covers } from '../../core/safety/watermark.ts';
 import { getCoveringWatermark, mergeHistories, noHistory, type KeyHistory } from './eip3076.ts';
-import type { Messages } from './floor.ts';
-import type { EthereumWatermark } from './mark.ts';
+import type { Messages } from './backfill.ts';
+import type { EthereumWatermark } from './watermark.ts';
 
 /**
  * The EIP-3076 interchange format, version 5: the signing history that clients export, and import

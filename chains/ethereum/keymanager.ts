@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { noHistory, type KeyHistory } from './eip3076.ts';
-import { messagesUpTo, nextWatermark, type BackfillRange } from './floor.ts';
+import { messagesUpTo, nextWatermark, type BackfillRange } from './backfill.ts';
 import { getExportWatermark, readInterchange, writeMessages } from './interchange.ts';
 import { callKeymanager, type KeymanagerEndpoint } from './keymanager-api.ts';
-import type { EthereumWatermark } from './mark.ts';
+import type { EthereumWatermark } from './watermark.ts';
 
 /**
  * A validator client's keymanager API (ethereum/keymanager-APIs). Keys are imported with their

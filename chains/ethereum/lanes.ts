@@ -1,6 +1,6 @@
 import { maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import type { Lanes } from '../chain.ts';
-import { toEthereumWatermark } from './mark.ts';
+import { toEthereumWatermark } from './watermark.ts';
 
 /**
  * Active-active: each key has one lane for blocks and one for votes. Blocks are ordered by slot,

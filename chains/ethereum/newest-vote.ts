@@ -9,7 +9,7 @@ import {
 import type { Endpoint } from '../round-cache.ts';
 import { beacon } from './beacon.ts';
 import { parseConfig } from './config.ts';
-import { toEpoch } from './mark.ts';
+import { toEpoch } from './watermark.ts';
 import { isActive, inclusionDelay, findLastSigned, readSync, sampleKeys } from './probe.ts';
 
 /**

@@ -17,7 +17,7 @@ import {
   type BeaconVote,
 } from './beacon.ts';
 import { parseConfig, type EthereumConfig } from './config.ts';
-import { toEpoch } from './mark.ts';
+import { toEpoch } from './watermark.ts';
 
 /**
  * Probes Ethereum: are the keys' due votes included in blocks? The keys move together, so one that

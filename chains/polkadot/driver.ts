@@ -27,7 +27,7 @@ import {
 } from './node-rpc.ts';
 import { parseSessionKeys, requireOwnSessionKeys } from './session-keys.ts';
 import { babeAuthorities, nextKeysOf, queuedKeys } from './storage.ts';
-import { UnregisteredCache } from './unnamed.ts';
+import { UnregisteredCache } from './unregistered-cache.ts';
 
 /**
  * Polkadot. With distinct-keys, no key moves: a node can sign only while its keys are registered on

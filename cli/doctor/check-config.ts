@@ -4,7 +4,7 @@ import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { BatonError } from '../../core/errors.ts';
 import { personOf } from '../../core/safety/approval.ts';
-import { pluralize } from '../../core/view/words.ts';
+import { pluralize } from '../../core/view/format.ts';
 import { fail, diagnose, ok, checkObserved, type Observed, type Diagnosis } from './finding.ts';
 import { isGroup } from './proof-outlook.ts';
 

@@ -10,7 +10,7 @@ import {
 import { runbookByConcern } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
-import { formatList } from '../../core/view/words.ts';
+import { formatList } from '../../core/view/format.ts';
 import { root } from '../../adapters/os/installation.ts';
 import { formatPlannedMove } from '../failover/planned-move.ts';
 

@@ -2,7 +2,7 @@ import { nodeName } from '../config/config.ts';
 import { personOf } from '../safety/approval.ts';
 import type { Lease } from '../safety/lease.ts';
 import { dayMs, utcOf, type EpochMs } from '../safety/time.ts';
-import { isRepeat } from './asking.ts';
+import { isRepeat } from './repeat-request.ts';
 import type { AssessInput } from './assess-input.ts';
 import { mayFenceWhileFrozen } from './breaker.ts';
 import { isDrill } from './execution-names.ts';

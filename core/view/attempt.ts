@@ -1,6 +1,6 @@
 import type { Attempt } from '../failover/attempts.ts';
 import { personOf } from '../safety/approval.ts';
-import { endWithPeriod, formatDuration } from './words.ts';
+import { endWithPeriod, formatDuration } from './format.ts';
 
 /**
  * Describes an attempt: who requested it, who decided, how it ended, and how long the validator was

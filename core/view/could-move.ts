@@ -7,7 +7,7 @@ import { epochMs } from '../safety/time.ts';
 import type { NodeView } from './nodes.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './standing.ts';
-import { getNodeName, replaceIdsWithNames } from './words.ts';
+import { getNodeName, replaceIdsWithNames } from './format.ts';
 
 /** Whether Assess would accept a failover that an operator requested now. */
 export interface CouldMove {

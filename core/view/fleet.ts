@@ -1,6 +1,6 @@
 import { type Concern, levels } from './remarks.ts';
 import type { ValidatorStatus } from './status.ts';
-import { pluralize } from './words.ts';
+import { pluralize } from './format.ts';
 
 /**
  * The view of the whole fleet: a headline, then the validators that need attention, grouped by

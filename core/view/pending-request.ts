@@ -1,7 +1,7 @@
 import { commandsFor } from '../approvals/answer.ts';
 import { personOf, type WaitingRecord } from '../safety/approval.ts';
 import { formatDeadline } from './standing.ts';
-import { endWithPeriod, type Named, replaceIdsWithNames } from './words.ts';
+import { endWithPeriod, type Named, replaceIdsWithNames } from './format.ts';
 
 /** A request that waits for operators, with its deadline and the commands that decide it. */
 export interface PendingRequest {

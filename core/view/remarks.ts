@@ -1,4 +1,4 @@
-import { decideRepeat, hasYielded } from '../failover/asking.ts';
+import { decideRepeat, hasYielded } from '../failover/repeat-request.ts';
 import { personOf } from '../safety/approval.ts';
 import { utcOf } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
@@ -7,7 +7,7 @@ import type { NodeView } from './nodes.ts';
 import type { PendingRequest } from './pending-request.ts';
 import type { ValidatorSnapshot } from './snapshot.ts';
 import type { DisplayHealth } from './standing.ts';
-import { endWithPeriod } from './words.ts';
+import { endWithPeriod } from './format.ts';
 
 /** What is wrong with a validator, worst first, and what to do about each finding. */
 

@@ -3,7 +3,7 @@ import type { Lease } from '../safety/lease.ts';
 import { utcOf } from '../safety/time.ts';
 import { getOngoingOutage, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
-import { getNodeName, formatDuration } from './words.ts';
+import { getNodeName, formatDuration } from './format.ts';
 
 /**
  * Describes whether a validator signs, and which node may. Every message about either takes its

@@ -1,6 +1,6 @@
 import { parseOutputMessage, type HistoryEvent } from '../failover/history.ts';
 import { nodeId } from '../safety/ids.ts';
-import { describeStateFailure, replaceIdsWithNames } from './words.ts';
+import { describeStateFailure, replaceIdsWithNames } from './format.ts';
 import type { ShownStep } from './failover.ts';
 
 /** What an execution did, from the events of its history. */

@@ -9,7 +9,7 @@ import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { endingIn } from '../../core/view/standing.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
-import { formatDuration } from '../../core/view/words.ts';
+import { formatDuration } from '../../core/view/format.ts';
 import { stepsOf, forPeople } from '../../core/view/steps.ts';
 import type { FailoverView, Milestone, ShownStep } from '../../core/view/failover.ts';
 

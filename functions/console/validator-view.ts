@@ -4,7 +4,7 @@ import { heightOf } from '../../core/safety/watermark.ts';
 import { hypotheticalCause, simulateAssess } from '../../core/view/could-move.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../core/view/status.ts';
-import { getNodeName, replaceIdsWithNames } from '../../core/view/words.ts';
+import { getNodeName, replaceIdsWithNames } from '../../core/view/format.ts';
 import type { Fact, SimulatedRequest, ValidatorView } from '../../core/view/failover.ts';
 
 /** Builds the data for one validator's page. */

@@ -4,7 +4,7 @@ import { oneLine } from '../../core/safety/text.ts';
 import { getNextRequestMs, describeOutlook } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
-import { describeStateFailure, replaceIdsWithNames } from '../../core/view/words.ts';
+import { describeStateFailure, replaceIdsWithNames } from '../../core/view/format.ts';
 import { readSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { conclude as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';

@@ -5,7 +5,7 @@ import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { encodeWatermark } from '../../core/safety/watermark.ts';
-import { getNodeName } from '../../core/view/words.ts';
+import { getNodeName } from '../../core/view/format.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { rejoin as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';

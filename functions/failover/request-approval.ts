@@ -6,7 +6,7 @@ import { describeLoweringRisk } from '../../core/failover/lower-floor.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { slackMessageOf } from '../../core/slack/message.ts';
 import { describePendingRequest } from '../../core/view/pending-request.ts';
-import { getNodeName } from '../../core/view/words.ts';
+import { getNodeName } from '../../core/view/format.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import { requireConfig } from '../queries/validator.ts';

@@ -15,7 +15,7 @@ import {
 import type { NodeReport } from '../../core/safety/report.ts';
 import { checkLapseAllowed } from '../../core/safety/table-identity.ts';
 import { timing } from '../../core/safety/timing.ts';
-import { isSameReport, type ReportRef } from '../../core/watch/holder-word.ts';
+import { isSameReport, type ReportRef } from '../../core/watch/holder-health.ts';
 import { ec2Switch } from '../../adapters/power/ec2.ts';
 import type { PowerSwitch } from '../../adapters/power/switch.ts';
 import type { Deps } from '../middleware/deps.ts';

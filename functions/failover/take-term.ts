@@ -9,7 +9,7 @@ import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { replaceIdsWithNames } from '../../core/view/words.ts';
+import { replaceIdsWithNames } from '../../core/view/format.ts';
 import { requireClosedBreaker } from '../queries/breaker.ts';
 import { logVotes } from '../queries/recorded-votes.ts';
 import { requireSameTable } from '../queries/table-identity.ts';

@@ -3,7 +3,7 @@ import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { covers, dutyOf, heightOf } from '../../core/safety/watermark.ts';
-import { getNodeName } from '../../core/view/words.ts';
+import { getNodeName } from '../../core/view/format.ts';
 import { readLoweringInput } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { verify as contract } from '../contract.ts';

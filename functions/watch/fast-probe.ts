@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { getHolderHealth, type HolderHealth } from '../../core/watch/holder-word.ts';
+import { getHolderHealth, type HolderHealth } from '../../core/watch/holder-health.ts';
 import { evaluateSample, computeVerdict } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import {

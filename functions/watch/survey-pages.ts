@@ -2,7 +2,7 @@ import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { noteReports } from '../../core/guard/report-age.ts';
 import { findDuePages, updateProblems } from '../../core/view/pages.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
-import { formatList } from '../../core/view/words.ts';
+import { formatList } from '../../core/view/format.ts';
 import type { Reading } from '../queries/reading.ts';
 import { type FleetFacts, buildSnapshot, type SnapshotSources } from '../queries/snapshot.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';

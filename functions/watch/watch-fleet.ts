@@ -1,7 +1,7 @@
 import { RoundCache } from '../../chains/index.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
-import { isSameReport, type ReportRef } from '../../core/watch/holder-word.ts';
+import { isSameReport, type ReportRef } from '../../core/watch/holder-health.ts';
 import { evaluateSample } from '../../core/watch/verdict.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { ProbeVerdict } from './probe-history.ts';

@@ -1,7 +1,7 @@
 import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import type { RoundCache } from '../../chains/index.ts';
 import { type ValidatorConfig, chainLabel } from '../../core/config/config.ts';
-import { decideRepeat, getRepeatEpisode } from '../../core/failover/asking.ts';
+import { decideRepeat, getRepeatEpisode } from '../../core/failover/repeat-request.ts';
 import { maxDescriptionLength } from '../../core/failover/breaker.ts';
 import { failoverName } from '../../core/failover/execution-names.ts';
 import { getActivePause } from '../../core/failover/pause.ts';

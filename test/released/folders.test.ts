@@ -8,7 +8,7 @@ import type { Vote } from '../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../chains/cometbft/privval/signer.ts';
 import { HistoryStore } from '../../chains/ethereum/signer/store.ts';
 import { TermRecordFile } from '../../chains/term-record.ts';
-import { UnregisteredCache } from '../../chains/polkadot/unnamed.ts';
+import { UnregisteredCache } from '../../chains/polkadot/unregistered-cache.ts';
 import { StateFile } from '../../chains/watermark-file.ts';
 import { term } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';

@@ -1,7 +1,7 @@
 import type { Journal } from '../../adapters/aws/journal.ts';
 import { type Attempt, upsertAttempt } from '../../core/failover/attempts.ts';
 import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
-import { toReportRef, type ReportRef } from '../../core/watch/holder-word.ts';
+import { toReportRef, type ReportRef } from '../../core/watch/holder-health.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 
 /** What Baton notes for people, for handlers. */

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mergeHistories, noHistory, type KeyHistory } from '../../chains/ethereum/eip3076.ts';
-import type { Messages } from '../../chains/ethereum/floor.ts';
+import type { Messages } from '../../chains/ethereum/backfill.ts';
 import { readInterchange, writeMessages } from '../../chains/ethereum/interchange.ts';
 import { openKeystore } from '../../chains/ethereum/keystore.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';

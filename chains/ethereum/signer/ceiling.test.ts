@@ -4,7 +4,7 @@ import { computeStartingWatermark, getPromisedSource } from '../../../core/safet
 import { t } from '../../../test/support/core.ts';
 import type { Declaration } from '../../driver.ts';
 import { joinWatermarks } from '../eip3076.ts';
-import type { EthereumWatermark } from '../mark.ts';
+import type { EthereumWatermark } from '../watermark.ts';
 import { SourceCeiling } from './ceiling.ts';
 
 const vote = (source: number, target: number): EthereumWatermark => ({

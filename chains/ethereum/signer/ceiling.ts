@@ -1,7 +1,7 @@
 import type { Term } from '../../../core/safety/ids.ts';
 import type { Declaration } from '../../driver.ts';
 import { joinWatermarks } from '../eip3076.ts';
-import type { EthereumWatermark } from '../mark.ts';
+import type { EthereumWatermark } from '../watermark.ts';
 
 /**
  * The holder's commitment while the chain justifies no epoch: it signs no source above the ceiling.

@@ -8,7 +8,7 @@ import type { SignState, StateFile } from '../../watermark-file.ts';
 import { beacon } from '../beacon.ts';
 import type { EthereumNode } from '../config.ts';
 import { checkBeaconHealth } from '../health.ts';
-import { toEthereumWatermark, type EthereumWatermark } from '../mark.ts';
+import { toEthereumWatermark, type EthereumWatermark } from '../watermark.ts';
 import { Callers } from './callers.ts';
 import { getFeeRecipient, isForBuilders, signRequest } from './duties.ts';
 import { serveSigner, type SignerService } from './server.ts';

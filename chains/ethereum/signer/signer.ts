@@ -7,7 +7,7 @@ import {
   type KeyHistory,
   type SlashingVerdict,
 } from '../eip3076.ts';
-import { toEpoch, type EthereumWatermark } from '../mark.ts';
+import { toEpoch, type EthereumWatermark } from '../watermark.ts';
 import type { BlsKey } from './bls.ts';
 import {
   isForBuilders,

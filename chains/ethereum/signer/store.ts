@@ -14,7 +14,7 @@ import { BatonError } from '../../../core/errors.ts';
 import { syncFolder } from '../../../adapters/os/durable.ts';
 import { Tag, tagDisk, type TagDisk } from '../../../adapters/os/tag.ts';
 import { toHistory, mergeHistories, noHistory, raiseHistory, type KeyHistory } from '../eip3076.ts';
-import type { EthereumWatermark } from '../mark.ts';
+import type { EthereumWatermark } from '../watermark.ts';
 
 /**
  * The on-disk history of each key: one line per message, appended and synced before the signature

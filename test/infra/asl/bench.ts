@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeStateFailure } from '../../../core/view/words.ts';
+import { describeStateFailure } from '../../../core/view/format.ts';
 import {
   assess,
   executionInput,

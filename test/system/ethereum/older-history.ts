@@ -1,4 +1,4 @@
-import { getBackfillRange } from '../../../chains/ethereum/floor.ts';
+import { getBackfillRange } from '../../../chains/ethereum/backfill.ts';
 import { Keymanager } from '../../../chains/ethereum/keymanager.ts';
 import { sealKeystore } from '../../../chains/ethereum/keystore.ts';
 import type { PrysmNet } from './prysm/net.ts';

@@ -7,7 +7,7 @@ import { SignerDriver } from '../../../chains/ethereum/driver-signer.ts';
 import type { KeymanagerEndpoint } from '../../../chains/ethereum/keymanager-api.ts';
 import { buildLanes } from '../../../chains/ethereum/lanes.ts';
 import { EthereumMemberDriver } from '../../../chains/ethereum/member-driver.ts';
-import type { EthereumWatermark } from '../../../chains/ethereum/mark.ts';
+import type { EthereumWatermark } from '../../../chains/ethereum/watermark.ts';
 import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { attemptId, validatorId, type NodeId, type Term } from '../../../core/safety/ids.ts';

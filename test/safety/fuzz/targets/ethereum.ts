@@ -6,7 +6,7 @@ import {
 } from '../../../../chains/ethereum/interchange.ts';
 import { Keymanager } from '../../../../chains/ethereum/keymanager.ts';
 import { openKeystore, sealKeystore } from '../../../../chains/ethereum/keystore.ts';
-import type { EthereumWatermark } from '../../../../chains/ethereum/mark.ts';
+import type { EthereumWatermark } from '../../../../chains/ethereum/watermark.ts';
 import { EthereumSigner } from '../../../../chains/ethereum/signer/signer.ts';
 import { HistoryStore, type StoreDisk } from '../../../../chains/ethereum/signer/store.ts';
 import { systemClock } from '../../../../adapters/os/clock.ts';

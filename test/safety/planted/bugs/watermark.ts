@@ -139,7 +139,7 @@ export const watermarkBugs: readonly Bug[] = [
     name: 'one-block-is-the-whole-import',
     story:
       'Only the highest block is imported, as EIP-3076 allows, but Prysm compares with the lowest that it knows.',
-    edits: [edit('chains/ethereum/floor.ts', 'between(own.slot, slot, slots)', '[slot]')],
+    edits: [edit('chains/ethereum/backfill.ts', 'between(own.slot, slot, slots)', '[slot]')],
     catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
   },
   {
@@ -148,7 +148,7 @@ export const watermarkBugs: readonly Bug[] = [
       'A vote that the client already has is imported again, and Prysm bans the key for a double vote.',
     edits: [
       edit(
-        'chains/ethereum/floor.ts',
+        'chains/ethereum/backfill.ts',
         'return own.source >= floor.source ? [] : [{ source, target: own.target + 1, signingRoot }];',
         'return [{ source, target: floor.target, signingRoot }];',
       ),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { birch, cedar, robin, run, t } from '../../test/support/core.ts';
-import { decideRepeat, yieldsToPending } from './asking.ts';
+import { decideRepeat, yieldsToPending } from './repeat-request.ts';
 import { type Attempt, hashPlanBasis } from './attempts.ts';
 import type { Plan } from './plan.ts';
 

@@ -1,5 +1,5 @@
 import type { KeyHistory } from './eip3076.ts';
-import type { EthereumWatermark } from './mark.ts';
+import type { EthereumWatermark } from './watermark.ts';
 
 /**
  * Expresses a starting watermark as messages for a client that keeps its own history. Prysm reads
