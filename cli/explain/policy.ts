@@ -18,7 +18,7 @@ import {
   idleReportTimeoutMs,
   waitForNewReports,
 } from '../../functions/queries/reports.ts';
-import { lookHere } from '../../functions/queries/table-identity.ts';
+import { inspectTableIdentity } from '../../functions/queries/table-identity.ts';
 import { isClaimActive } from '../../functions/queries/validator.ts';
 import { loadConfig, nodeLabel, parseValidator, type Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
@@ -72,7 +72,7 @@ export const readAssessState = async (
       history,
       here:
         lease && config.custody === 'release'
-          ? await lookHere(
+          ? await inspectTableIdentity(
               context,
               { config, lease, relinquishes: acceptsEvidence(config.policy, 'relinquished') },
               signal,

@@ -6,7 +6,7 @@ import { v } from '../../test/support/core.ts';
 import { lookAt } from '../../test/support/looks.ts';
 import { LastReports } from './last-reports.ts';
 
-describe('the look before', () => {
+describe('the previous snapshot', () => {
   test.each([
     [
       'tells nothing before every guard that lives has reported since',
@@ -17,15 +17,15 @@ describe('the look before', () => {
     ['counts while its reports tell of now', 150_000, true],
     ['is forgotten after that', 150_001, false],
   ])('%s', (_, agoMs, counts) => {
-    const looks = new LastReports();
-    looks.save(v, lookAt(1), steadyMs(7_000));
-    expect(looks.getPrevious(v, steadyMs(7_000 + agoMs))).toEqual(counts ? lookAt(1) : undefined);
+    const cache = new LastReports();
+    cache.save(v, lookAt(1), steadyMs(7_000));
+    expect(cache.getPrevious(v, steadyMs(7_000 + agoMs))).toEqual(counts ? lookAt(1) : undefined);
   });
-  test('is that of this validator, and the last that was kept', () => {
-    const looks = new LastReports();
-    looks.save(v, lookAt(1), steadyMs(0));
-    looks.save(v, lookAt(2), steadyMs(0));
-    expect(looks.getPrevious(v, steadyMs(60_000))).toEqual(lookAt(2));
-    expect(looks.getPrevious(validatorId.parse('other-1'), steadyMs(60_000))).toBe(undefined);
+  test('is the last one saved for this validator', () => {
+    const cache = new LastReports();
+    cache.save(v, lookAt(1), steadyMs(0));
+    cache.save(v, lookAt(2), steadyMs(0));
+    expect(cache.getPrevious(v, steadyMs(60_000))).toEqual(lookAt(2));
+    expect(cache.getPrevious(validatorId.parse('other-1'), steadyMs(60_000))).toBe(undefined);
   });
 });

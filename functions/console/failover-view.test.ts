@@ -16,7 +16,7 @@ const running = (atMs = nowMs + 29_000) =>
   buildFailoverView(name, { status: 'RUNNING' }, eventsOf(true), atMs);
 
 describe('a failover', () => {
-  test('that ended well', () => {
+  test('that succeeded', () => {
     expect(ended()).toMatchObject({
       validator: 'hub-1',
       status: 'SUCCEEDED',
@@ -26,21 +26,21 @@ describe('a failover', () => {
       lengthMs: 31_390,
     });
   });
-  test('has its moments: evidence before release before the first signature', () => {
+  test('has milestones in order: evidence, release, first signature', () => {
     expect(ended().marks.map(({ name: mark, atMs }) => [mark, atMs])).toEqual([
       ['evidence', 25_870],
       ['release', 26_110],
       ['first signature', 29_010],
     ]);
   });
-  test('that runs tells the state it is in, and grows', () => {
+  test('that is running shows its current state and grows over time', () => {
     expect(running()).toMatchObject({
       headline: 'Waiting for the first signature for 3 s.',
       end: null,
       lengthMs: 29_000,
     });
     expect(running(nowMs + 31_000).lengthMs).toBe(31_000);
-    // By a clock behind that of the workflow service.
+    // The reader's clock is behind that of Step Functions.
     expect(running(nowMs).lengthMs).toBe(26_110);
   });
   test.each([
@@ -55,7 +55,7 @@ describe('a failover', () => {
       headline,
     );
   });
-  test('that failed before a release says so', () => {
+  test('that failed before the release shows that', () => {
     const events = eventsOf(false).slice(0, 5);
     const view = buildFailoverView(
       name,
@@ -70,7 +70,7 @@ describe('a failover', () => {
       evidence: null,
     });
   });
-  test('that is forgotten', () => {
+  test('that Step Functions no longer has', () => {
     expect(buildFailoverView('by-hand', undefined, [], nowMs)).toMatchObject({
       status: 'UNKNOWN',
       validator: 'by-hand',
@@ -78,7 +78,7 @@ describe('a failover', () => {
       startedMs: null,
     });
   });
-  test('whose outputs are no JSON has no moments', () => {
+  test('whose outputs are not JSON has no milestones', () => {
     const events = eventsOf(false).map((one) =>
       one.output === undefined ? one : { ...one, output: '{' },
     );
@@ -90,8 +90,8 @@ describe('a failover', () => {
   });
 });
 
-describe('its picture', () => {
-  test('joins the passes of one state, and leaves choices out', () => {
+describe('the timeline', () => {
+  test('merges the passes of one state and omits Choice states', () => {
     const lanes = buildLanes(ended().steps, 31_390);
     expect(lanes.map(({ state }) => state)).toEqual([
       'Assess',
@@ -112,7 +112,7 @@ describe('its picture', () => {
       sentence: 'amber is proven fenced: stopped.',
     });
   });
-  test('keeps apart what lies apart', () => {
+  test('keeps distant passes as separate bars', () => {
     const steps = [0, 10_000].map((startedMs) => ({
       state: 'Fence',
       startedMs,
@@ -124,7 +124,7 @@ describe('its picture', () => {
       { fromMs: 10_000, toMs: 11_000 },
     ]);
   });
-  test('hatches what waits for people, and says the same in words', () => {
+  test('hatches the time spent waiting for approvers, and describes it in text too', () => {
     const text = toHtmlString(
       renderTimeline(ended()) ??
         (() => {
@@ -146,7 +146,7 @@ describe('its picture', () => {
     }
     expect(getTicks(31_390)).toEqual([0, 10_000, 20_000, 30_000]);
   });
-  test('of nothing is none', () => {
+  test('is omitted when there are no steps', () => {
     expect(renderTimeline(buildFailoverView(name, undefined, [], nowMs))).toBeNull();
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { html, toHtmlString } from './html.ts';
 
-const shown = (value: string): string => toHtmlString(html`<p title="${value}">${value}</p>`);
+const render = (value: string): string => toHtmlString(html`<p title="${value}">${value}</p>`);
 
 describe('a value', () => {
   test.each([
@@ -10,22 +10,22 @@ describe('a value', () => {
     ['&lt;', '&amp;lt;'],
     ['</title></style>', '&lt;/title&gt;&lt;/style&gt;'],
   ])('%s never becomes markup', (value, escaped) => {
-    expect(shown(value)).toBe(`<p title="${escaped}">${escaped}</p>`);
+    expect(render(value)).toBe(`<p title="${escaped}">${escaped}</p>`);
   });
   test.each(['\u202egnp.exe', '\u0000', '\u200b', '\u2066', '\u001b[31m'])(
-    'that hides itself or turns the line is made visible: %j',
+    'with invisible or direction-changing characters is made visible: %j',
     (value) => {
-      expect(shown(value)).toContain('\ufffd');
-      expect(shown(value)).not.toContain(value.slice(0, 1));
+      expect(render(value)).toContain('\ufffd');
+      expect(render(value)).not.toContain(value.slice(0, 1));
     },
   );
-  test('keeps the lines of what somebody wrote', () => {
+  test('keeps its line breaks', () => {
     expect(toHtmlString(html`<p>${'one\n  two'}</p>`)).toBe('<p>one\n  two</p>');
   });
-  test('of nothing shows nothing; a zero is something', () => {
+  test('that is empty renders nothing, but zero is rendered', () => {
     expect(toHtmlString(html`<p>${null}${undefined}${false}${0}</p>`)).toBe('<p>0</p>');
   });
-  test('of other HTML, and lists of it, goes through as it is', () => {
+  test('that is HTML, or a list of HTML, is inserted unchanged', () => {
     expect(
       toHtmlString(
         html`<ul>
@@ -42,7 +42,7 @@ describe('a value', () => {
   });
 });
 
-test('the indents of the source are not sent', () => {
+test("the source code's indentation is removed", () => {
   expect(
     toHtmlString(
       html`<ul>

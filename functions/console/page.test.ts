@@ -12,20 +12,23 @@ import type { FleetFilter } from '../../core/view/failover.ts';
 const of = { watchAlive: true, atMs: nowMs, dryRun: false };
 const endpoint = 'arn:aws:lambda:us-east-1:123456789012:function:baton-console';
 const mode = { kind: 'widget', endpoint, theme: 'dark' } as const;
-const fleet = (seen: readonly ValidatorSnapshot[], asked: Partial<FleetFilter> = {}): PageView => ({
+const fleet = (
+  snapshots: readonly ValidatorSnapshot[],
+  filter: Partial<FleetFilter> = {},
+): PageView => ({
   page: 'fleet',
-  view: buildFleetView(seen, of),
-  asked: { ...defaultFilter, ...asked },
+  view: buildFleetView(snapshots, of),
+  asked: { ...defaultFilter, ...filter },
 });
-const one = (seen: ValidatorSnapshot): PageView => ({
+const one = (snapshots: ValidatorSnapshot): PageView => ({
   page: 'validator',
-  view: buildValidatorView(seen, of),
+  view: buildValidatorView(snapshots, of),
 });
 const failover: PageView = {
   page: 'failover',
   view: buildFailoverView('hub-1.t1.9c2e', { status: 'RUNNING' }, eventsOf(true), nowMs + 29_000),
 };
-const trouble: PageView = {
+const errorPage: PageView = {
   page: 'trouble',
   view: { atMs: nowMs, code: 'LeaseUnreachable', message: 'no answer', next: 'baton status' },
 };
@@ -37,11 +40,11 @@ const all: readonly [string, PageView][] = [
     one(make('hub-1')),
   ]),
   ['failover', failover],
-  ['trouble', trouble],
+  ['trouble', errorPage],
 ];
 
 describe.each(all)('the page of a %s', (_, view) => {
-  test('needs no script, and loads nothing, as a widget', () => {
+  test('needs no script and loads no resources as a widget', () => {
     const text = renderWidget(view, mode);
     expect(text).not.toMatch(
       /<script|<iframe|<use|<link|<img|\son\w+=|@import|url\((?!#)|href="http|src=/i,
@@ -49,7 +52,7 @@ describe.each(all)('the page of a %s', (_, view) => {
     expect(text).toMatch(/^<div class="cwdb-no-default-styles"><\/div>\s*<style>/);
     expect(text).toContain('data-theme="dark"');
   });
-  test('leads by calls of the function, and each call is JSON that the function takes', () => {
+  test('links by invoking the function, with JSON that the function accepts', () => {
     const text = renderWidget(view, mode);
     expect(text).not.toContain('<a href');
     for (const [, call = ''] of text.matchAll(
@@ -58,7 +61,7 @@ describe.each(all)('the page of a %s', (_, view) => {
       expect(JSON.parse(call.replaceAll('&quot;', '"'))).toHaveProperty('page');
     }
   });
-  test('has no style or handler of an element, as a document', () => {
+  test('has no inline styles or event handlers as a document', () => {
     const text = renderDocument(view, '/events?of=%2F');
     expect(text).not.toMatch(/\sstyle=|\son\w+=|<script(?! src="\/console\.js" defer><\/script>)/);
     for (const tagName of ['main', 'h1', 'header', 'nav']) {
@@ -67,11 +70,11 @@ describe.each(all)('the page of a %s', (_, view) => {
   });
 });
 
-describe('hostile words', () => {
+describe('hostile text', () => {
   const hostile = '</td><script>alert(1)</script><img src=x onerror=alert(2)>"\'`';
   const base = seenOf();
   const { token: _token, ...record } = recordOf({ sentence: hostile, expiresAtMs: nowMs + 1_000 });
-  const seen: ValidatorSnapshot = {
+  const snapshots: ValidatorSnapshot = {
     ...base,
     config: {
       ...configOf(),
@@ -99,14 +102,14 @@ describe('hostile words', () => {
     nowMs,
   );
   test.each<[string, PageView]>([
-    ['fleet', fleet([seen], { find: '"><script>alert(3)</script>' })],
-    ['validator', one(seen)],
+    ['fleet', fleet([snapshots], { find: '"><script>alert(3)</script>' })],
+    ['validator', one(snapshots)],
     ['failover', { page: 'failover', view }],
     [
       'trouble',
       { page: 'trouble', view: { atMs: nowMs, code: hostile, message: hostile, next: hostile } },
     ],
-  ])('on the page of a %s stay words', (_, page) => {
+  ])('is escaped on the page of a %s', (_, page) => {
     for (const text of [renderWidget(page, mode), renderDocument(page, null)]) {
       expect(text).not.toMatch(/<script>|<img/);
       expect(text).toContain('&lt;script&gt;alert');
@@ -115,7 +118,7 @@ describe('hostile words', () => {
 });
 
 describe('the fleet', () => {
-  test('asked for in words shows who has all of them', () => {
+  test('a search shows the validators that match every word', () => {
     const text = renderWidget(fleet(fleetOf(40), { find: 'HUB-4 birch' }), mode);
     expect(text).toContain('Showing 0 of 40.');
     expect(renderWidget(fleet(fleetOf(40), { find: 'HUB-4' }), mode)).toContain('Showing 2 of 40.');
@@ -128,7 +131,7 @@ describe('the fleet', () => {
   ] as const)('shows %s', (show, count) => {
     expect(renderWidget(fleet(fleetOf(12), { show }), mode)).toContain(`Showing ${count} of 12.`);
   });
-  test('stands in the order that was asked for', () => {
+  test('is sorted in the requested order', () => {
     const order = (sort: FleetFilter['sort']): string[] =>
       [...renderWidget(fleet(fleetOf(12), { sort }), mode).matchAll(/data-find="(\S+)/g)].map(
         ([, name = '']) => name,
@@ -137,7 +140,7 @@ describe('the fleet', () => {
     expect(order('name').slice(0, 3)).toEqual(['hub-1', 'hub-2', 'hub-3']);
     expect(order('last').at(-1)).toBe('hub-5');
   });
-  test('of a thousand, each in the worst words, is less than the two megabytes of a widget', () => {
+  test("of a thousand validators with worst-case text fits in a widget's two megabytes", () => {
     const long = 'x'.repeat(1_000);
     const worst = Array.from({ length: 1_000 }, (_, index) => ({
       ...states['broken']!(`validator-with-a-long-name-${index}`),
@@ -146,11 +149,11 @@ describe('the fleet', () => {
     expect(Buffer.byteLength(renderWidget(fleet(fleetOf(1_000)), mode))).toBeLessThan(1_300_000);
     expect(Buffer.byteLength(renderWidget(fleet(worst), mode))).toBeLessThan(2_000_000);
   });
-  test('says it when health is not known', () => {
+  test('shows a banner when health is unknown', () => {
     const view = buildFleetView([seenOf()], { ...of, watchAlive: false });
     expect(renderWidget({ page: 'fleet', view }, mode)).toContain('The watch is not running.');
   });
-  test('says it when nothing would be moved', () => {
+  test('shows a banner in a dry run', () => {
     const view = buildFleetView([seenOf()], { ...of, dryRun: true });
     expect(renderWidget({ page: 'fleet', view }, mode)).toContain(
       '<b>‖ Dry run.</b> Baton reports what it would do and moves nothing.',
@@ -158,7 +161,7 @@ describe('the fleet', () => {
   });
 });
 
-test('no colour stands without its word, for tones are set on signs that a word follows', () => {
+test('every colour comes with a symbol and a label', () => {
   for (const [, view] of all) {
     for (const [, after = ''] of renderWidget(view, mode).matchAll(
       /<span class="t \w+"><i aria-hidden="true">[^<]+<\/i>([^<]*)/g,
@@ -168,7 +171,7 @@ test('no colour stands without its word, for tones are set on signs that a word 
   }
 });
 
-test('the style knows both themes, less motion, and the place it is given', () => {
+test('the style supports both themes, reduced motion and container sizes', () => {
   for (const part of [
     'prefers-reduced-motion',
     '@container',

@@ -4,7 +4,7 @@ import { nowMs, seenOf } from '../../test/support/console.ts';
 import { robin } from '../../test/support/core.ts';
 import { buildFleetView } from './fleet-view.ts';
 
-test('the page begins with what stops all failovers, once for the whole fleet', () => {
+test('the page starts with the reason why all failovers are stopped, shown once for the fleet', () => {
   const none = { suspicions: undefined, clearance: undefined };
   const stop = createOperatorStop({ by: robin, reason: 'A wrong view.', atMs: nowMs });
   const frozen = findFreeze({ ...none, suspicions: addSuspicion(none, stop) ?? undefined });

@@ -6,12 +6,12 @@ import { alertTest as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { alertTest } from './alert-test.ts';
 
-const start = (world: World, sent: Notice[], took = true) => {
+const start = (world: World, sent: Notice[], accepted = true) => {
   const deps = world.deps();
   const notify = {
     send: async (notice: Notice): Promise<boolean> => {
       sent.push(notice);
-      return took;
+      return accepted;
     },
   };
   const handler = createHandler(
@@ -23,7 +23,7 @@ const start = (world: World, sent: Notice[], took = true) => {
 };
 
 describe('the schedule', () => {
-  test('sends a test whose code stands in the message alone', async () => {
+  test('sends a test whose code appears only in the message', async () => {
     const [world, sent] = [new World(), [] as Notice[]];
     const acknowledged = { code: 'ffffffff', atMs: 1, by: alex };
     world.alertTest = { code: 'ffffffff', sentAtMs: 0, by: alex, acknowledged };
@@ -48,10 +48,10 @@ describe('the schedule', () => {
       acknowledged,
     });
   });
-  test('fails when the topic does not take it, so that it is tried again', async () => {
+  test('fails when the topic rejects the message, so that it is retried', async () => {
     await expect(start(new World(), [], false)).rejects.toMatchObject({ code: 'AlertFailed' });
   });
-  test('sends nothing that could not be noted', async () => {
+  test('sends nothing if the test cannot be recorded', async () => {
     const [world, sent] = [new World(), [] as Notice[]];
     world.down.add('alert-test');
     await expect(start(world, sent)).rejects.toMatchObject({ code: 'LeaseUnreachable' });

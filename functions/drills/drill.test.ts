@@ -8,9 +8,7 @@ import { createHandler } from '../middleware/handler.ts';
 import { drill } from './drill.ts';
 
 const dayMs = 86_400_000;
-/**
- * Open all day but for its last minute, so that the window itself is never what a test is about.
- */
+/** Open all day except for the last minute, so that the window never affects a test. */
 const allDay = { everyDays: 30, window: { from: '00:00', to: '23:59' } };
 
 const dueWorld = (policy: Record<string, unknown> = {}): World => {
@@ -21,16 +19,16 @@ const dueWorld = (policy: Record<string, unknown> = {}): World => {
   world.history = [{ execution: 'one', atMs: world.clock.epochMs() - 30 * dayMs }];
   return world;
 };
-const look = (world: World, remainingMs: () => number = remaining) =>
+const runDrill = (world: World, remainingMs: () => number = remaining) =>
   world.clock.run(drill({}, world.deps(), never, remainingMs));
-const markOf = (world: World): string =>
+const getNameSuffix = (world: World): string =>
   new Date(world.clock.epochMs()).toISOString().slice(0, 10).replaceAll('-', '');
 
 describe('a drill', () => {
-  test('that is due is started as a plan like all others', async () => {
+  test('that is due starts like any other plan', async () => {
     const world = dueWorld();
-    const name = `hub-1.t1.drill-there-${markOf(world)}`;
-    expect(await look(world)).toEqual({
+    const name = `hub-1.t1.drill-there-${getNameSuffix(world)}`;
+    expect(await runDrill(world)).toEqual({
       execution: name,
       sentence: `Started ${name}. Drill: not moved for 30 days.`,
     });
@@ -43,7 +41,7 @@ describe('a drill', () => {
     expect(world.inputs).toEqual([input]);
     expect(contract.executionInput.parse(input)).toEqual(input);
   });
-  test('goes back to the node that was fenced', async () => {
+  test('moves back to the node that was fenced', async () => {
     const world = dueWorld();
     world.lease = leaseOf({
       term: t(2),
@@ -54,8 +52,8 @@ describe('a drill', () => {
     });
     world.reports.set(birch, { ...world.reports.get(birch)!, signing: true, armedTerm: t(2) });
     world.reports.set(amber, { ...world.reports.get(amber)!, signing: false });
-    const name = `hub-1.t2.drill-back-${markOf(world)}`;
-    expect(await look(world)).toEqual({
+    const name = `hub-1.t2.drill-back-${getNameSuffix(world)}`;
+    expect(await runDrill(world)).toEqual({
       execution: name,
       sentence: `Started ${name}. Drill: the way back to ${amber}.`,
     });
@@ -68,10 +66,10 @@ describe('a drill', () => {
       },
     ]);
   });
-  test('is tried once for each way and day, whatever became of it', async () => {
+  test('is attempted once per direction and day, whatever the result', async () => {
     const world = dueWorld();
-    await look(world);
-    expect(await look(world)).toEqual({
+    await runDrill(world);
+    expect(await runDrill(world)).toEqual({
       execution: null,
       sentence: 'Due: hub-1. Each was already tried in this window.',
     });
@@ -80,9 +78,9 @@ describe('a drill', () => {
 });
 
 describe('nothing is started', () => {
-  test('where no validator asks for it, and nothing more is read', async () => {
+  test('when no validator has drills configured, and nothing more is read', async () => {
     const world = dueWorld({ drill: undefined });
-    expect(await look(world)).toEqual({
+    expect(await runDrill(world)).toEqual({
       execution: null,
       sentence: 'No validator asks for drills.',
     });
@@ -133,17 +131,17 @@ describe('nothing is started', () => {
   ])('%s', async (_, change, sentence) => {
     const world = dueWorld();
     change(world);
-    expect(await look(world)).toEqual({ execution: null, sentence });
+    expect(await runDrill(world)).toEqual({ execution: null, sentence });
     expect(world.started).toEqual([]);
   });
-  test('when there was no time to watch the guards', async () => {
+  test('when there was no time to poll the guards', async () => {
     const world = dueWorld();
-    expect(await look(world, () => 14_999)).toEqual({
+    expect(await runDrill(world, () => 14_999)).toEqual({
       execution: null,
       sentence: 'No drill: hub-1 could not be checked.',
     });
   });
-  test('when nobody says what runs', async () => {
+  test('when the running executions cannot be listed', async () => {
     const world = dueWorld();
     const deps = world.deps();
     deps.workflow.list = () => Promise.reject(new Error('no answer'));
@@ -152,7 +150,7 @@ describe('nothing is started', () => {
   });
 });
 
-test('the handler takes the event of the schedule', async () => {
+test('the handler accepts the scheduled event', async () => {
   const world = dueWorld();
   const handler = createHandler(
     { name: 'Drill', ...contract.drill },
@@ -161,7 +159,7 @@ test('the handler takes the event of the schedule', async () => {
   );
   const context = { getRemainingTimeInMillis: () => 60_000 } as never;
   expect(await world.clock.run(handler({}, context))).toMatchObject({
-    execution: `hub-1.t1.drill-there-${markOf(world)}`,
+    execution: `hub-1.t1.drill-there-${getNameSuffix(world)}`,
   });
   expect(epochMs(world.clock.epochMs())).toBeGreaterThan(0);
 });

@@ -6,7 +6,7 @@ import { fenceTest } from './fence-test.ts';
 
 const call = (world: World, input: Parameters<typeof fenceTest>[0] = {}) =>
   world.clock.run(fenceTest(input, world.deps(), never, () => 500_000));
-const worldOf = (): World => {
+const createWorld = (): World => {
   const world = new World();
   world.lease = leaseOf();
   return world;
@@ -15,8 +15,8 @@ const codes = (world: World): string[] =>
   (world.fences.record?.results ?? []).map(({ node, kind, code }) => `${node} ${kind} ${code}`);
 
 describe('fence-test', () => {
-  test('tries every fence of every node, stops nothing, and notes what it found', async () => {
-    const world = worldOf();
+  test('tests every fence of every node, stops nothing, and records the results', async () => {
+    const world = createWorld();
     expect(await call(world)).toEqual({
       validators: 1,
       failed: 0,
@@ -43,8 +43,8 @@ describe('fence-test', () => {
     ],
     ['CommandUnusable', { outcome: 'done', output: inspectOutputOf({ nonce: 'f'.repeat(32) }) }],
     ['UnitMissing', undefined],
-  ] as const)('%s of the command is no success', async (code, result) => {
-    const world = worldOf();
+  ] as const)('a command result of %s is a failure', async (code, result) => {
+    const world = createWorld();
     world.fences.inspect = (nonce) =>
       result ?? { outcome: 'done', output: inspectOutputOf({ nonce, unitLoad: 'notfound' }) };
     const { failed, sentence } = await call(world);
@@ -52,20 +52,20 @@ describe('fence-test', () => {
     expect(sentence).toContain(`hub-1 ${amber} stopped (${code})`);
     expect(world.clock.steadyMs()).toBeLessThanOrEqual(76_000);
   });
-  test('a power that could not be cut is no success', async () => {
-    const world = worldOf();
+  test('a power switch that would not work is a failure', async () => {
+    const world = createWorld();
     world.fences.powerTest = {
       works: false,
       code: 'PowerNotAllowed',
       how: 'EC2 would not let it stop amber.',
     };
     expect((await call(world)).failed).toBe(2);
-    // Whoever says that it does not work is believed, whatever else it says.
+    // `works: false` takes precedence over the code.
     world.fences.powerTest = { works: false, code: 'works', how: 'So.' };
     expect((await call(world)).failed).toBe(2);
   });
-  test('a service that is away is no success of its fences, and none of the others’ trouble', async () => {
-    const world = worldOf();
+  test('an unreachable service fails its own fences and does not affect the others', async () => {
+    const world = createWorld();
     world.down.add('ssm');
     expect((await call(world)).failed).toBe(2);
     expect(codes(world)).toEqual([
@@ -75,8 +75,8 @@ describe('fence-test', () => {
       `${birch} powered-off works`,
     ]);
   });
-  test('a machine behind a controller is asked through it', async () => {
-    const world = worldOf();
+  test('a machine with a management controller is tested through it', async () => {
+    const world = createWorld();
     world.config = configOf((one) => {
       const power = { kind: 'webhook', url: 'https://hooks.example/power', parameter: 'amber' };
       (one['nodes'] as Record<string, unknown>[])[0] = {
@@ -87,8 +87,8 @@ describe('fence-test', () => {
     await call(world);
     expect(codes(world)[1]).toBe(`${amber} powered-off PowerUnreachable`);
   });
-  test('of one node leaves what is known of the others', async () => {
-    const world = worldOf();
+  test('testing one node keeps the results of the others', async () => {
+    const world = createWorld();
     await call(world);
     const before = world.fences.record?.results;
     world.fences.powerTest = { works: false, code: 'PowerUnreachable', how: 'No.' };
@@ -109,14 +109,14 @@ describe('fence-test', () => {
       { validator: v },
       'ValidatorUnknown: hub-1 is not enrolled',
     ],
-  ])('%s is told, and nothing is noted', async (_, input, words) => {
-    const world = worldOf();
+  ])('%s is reported, and nothing is recorded', async (_, input, message) => {
+    const world = createWorld();
     if (!('node' in input)) world.lease = undefined;
-    await expect(call(world, input)).rejects.toThrow(words);
+    await expect(call(world, input)).rejects.toThrow(message);
     expect(world.fences.record).toBeUndefined();
   });
-  test('a record that cannot be read is not written over', async () => {
-    const world = worldOf();
+  test('a record that cannot be read is not overwritten', async () => {
+    const world = createWorld();
     world.down.add('fence-tests');
     await expect(call(world)).rejects.toThrow('no fence could be tried');
     expect(world.fences.record).toBeUndefined();

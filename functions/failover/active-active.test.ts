@@ -6,7 +6,7 @@ import { startOnAlarm } from '../watch/start-on-alarm.ts';
 import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
 
-/** What the functions make of a validator of custody gate, which has no lease. */
+/** How the functions treat an active-active validator (`custody: gate`), which has no lease. */
 
 const activeActive = (): World => {
   const world = new World();
@@ -27,9 +27,9 @@ const activeActive = (): World => {
   return world;
 };
 
-test('Assess refuses by name: there is nothing to move', async () => {
+test('Assess refuses with a specific code, because there is nothing to move', async () => {
   const world = activeActive();
-  const asked = assess(
+  const assessment = assess(
     {
       validator: v,
       execution: run('hub-1.x'),
@@ -40,7 +40,7 @@ test('Assess refuses by name: there is nothing to move', async () => {
     never,
     () => 60_000,
   );
-  expect(await world.clock.run(asked)).toEqual({
+  expect(await world.clock.run(assessment)).toEqual({
     decision: 'refused',
     code: 'NothingToMove',
     sentence: 'hub-1 has custody gate: every member signs, so there is nothing to move.',
@@ -49,7 +49,7 @@ test('Assess refuses by name: there is nothing to move', async () => {
   });
 });
 
-test('an alarm starts nothing, and is no error', async () => {
+test('an alarm starts nothing and is not an error', async () => {
   const world = activeActive();
   const event = {
     id: 'a',
@@ -64,7 +64,7 @@ test('an alarm starts nothing, and is no error', async () => {
   expect(world.started).toEqual([]);
 });
 
-test('when no signature lands the watch starts nothing, and tells people once where to look', async () => {
+test('when no signature lands, Watch starts nothing and pages operators once with the command to run', async () => {
   const world = activeActive();
   world.observe = () => 'failing';
   const startMs = world.clock.steadyMs();
@@ -84,7 +84,7 @@ test('when no signature lands the watch starts nothing, and tells people once wh
   expect(messages).toEqual([expect.stringMatching(/Next: baton gate show hub-1$/)]);
 });
 
-test('a survey measures it without a lease: three that sign at once are as it must be', async () => {
+test('Survey measures it without a lease, and three concurrent signers are normal', async () => {
   const world = activeActive();
   await look(world);
   for (const name of [
@@ -98,7 +98,7 @@ test('a survey measures it without a lease: three that sign at once are as it mu
   }
   expect(world.measured.figures).not.toContain('LeaseTerm/hub-1 1');
 });
-test('a survey tells which member is down', async () => {
+test('Survey reports which member is down', async () => {
   const world = activeActive();
   world.silent.add(cedar);
   world.reports.set(

@@ -18,8 +18,8 @@ import type { Deps } from '../middleware/deps.ts';
 import { assess } from './assess.ts';
 
 /**
- * A planned move when its time has come: whatever happened meanwhile, it is judged as things are
- * then.
+ * A planned move is assessed against the state at the time its window opens, whatever happened
+ * since it was planned.
  */
 
 class World extends Plain {
@@ -35,7 +35,7 @@ class World extends Plain {
 
 const openMs = 1_700_000_000_000;
 const iso = (ms: number): string => `${new Date(openMs + ms).toISOString().slice(0, 19)}Z`;
-const asked = contract.input.parse({
+const request = contract.input.parse({
   validator: 'hub-1',
   kind: 'switchover',
   to: birch,
@@ -65,12 +65,12 @@ const world = (change: (of: World) => void = () => undefined): World => {
   change(of);
   return of;
 };
-const judged = async (of: World, input = asked) =>
+const runAssess = async (of: World, input = request) =>
   contract.output.parse(await of.clock.run(assess(input, of.deps(), never, () => 100_000)));
 
-describe('a planned move whose time has come', () => {
-  test('is planned afresh, and asks people no longer than its window', async () => {
-    expect(await judged(world())).toMatchObject({
+describe('a planned move whose window has opened', () => {
+  test('is planned again, and waits for approval no longer than its window', async () => {
+    expect(await runAssess(world())).toMatchObject({
       decision: 'proceed',
       plan: {
         term: 1,
@@ -90,7 +90,7 @@ describe('a planned move whose time has come', () => {
       of.reports.set(cedar, reportOf({ node: cedar }));
       of.history = [{ execution: 'watch', atMs: openMs - 1_000 }];
     });
-    expect(await judged(moved)).toMatchObject({
+    expect(await runAssess(moved)).toMatchObject({
       decision: 'proceed',
       plan: { term: 4, holder: cedar, candidate: birch },
     });
@@ -136,14 +136,17 @@ describe('a planned move whose time has come', () => {
       'DryRun',
     ],
   ])('%s is refused', async (_, change, code) => {
-    expect(await judged(world(change))).toMatchObject({ decision: 'refused', code });
+    expect(await runAssess(world(change))).toMatchObject({ decision: 'refused', code });
   });
-  test('and is over is refused, by a redrive for example', async () => {
-    const late = contract.input.parse({ ...asked, notAfter: iso(-1_000) });
-    expect(await judged(world(), late)).toMatchObject({ decision: 'refused', code: 'WindowOver' });
+  test('is refused once the window has closed, for example after a redrive', async () => {
+    const late = contract.input.parse({ ...request, notAfter: iso(-1_000) });
+    expect(await runAssess(world(), late)).toMatchObject({
+      decision: 'refused',
+      code: 'WindowOver',
+    });
   });
-  test('is told with every gate', async () => {
-    const { gates } = await judged(world());
+  test('reports every precondition', async () => {
+    const { gates } = await runAssess(world());
     expect(gates.find(({ gate }) => gate === 'window')).toMatchObject({
       verdict: 'open',
       required: 'before 2023-11-14 22:23:20 UTC',
@@ -151,10 +154,10 @@ describe('a planned move whose time has come', () => {
   });
 });
 
-test('what begins at once needs no record', async () => {
-  const { notBefore: _, notAfter: __, ...now } = asked;
+test('a move that starts immediately needs no record', async () => {
+  const { notBefore: _, notAfter: __, ...now } = request;
   expect(
-    await judged(
+    await runAssess(
       world((of) => (of.planned = undefined)),
       now,
     ),
@@ -162,19 +165,19 @@ test('what begins at once needs no record', async () => {
 });
 
 describe('the input of a planned move', () => {
-  const { execution, ...input } = asked;
+  const { execution, ...input } = request;
   test.each<[string, Record<string, unknown>]>([
     ['a failover', { kind: 'failover' }],
     ['a move to nobody in particular', { to: undefined }],
     ['one without an end', { notAfter: undefined }],
     ['one without a beginning', { notBefore: undefined }],
-    ['one that ends before it begins', { notAfter: asked.notBefore }],
+    ['one that ends before it begins', { notAfter: request.notBefore }],
     ['one at a moment that is none', { notBefore: '2023-11-31T25:13:20Z' }],
     ['one in another time zone', { notBefore: '2023-11-14T22:12:20+01:00' }],
   ])('is not %s', (_, of) => {
     expect(executionInput.safeParse({ ...input, ...of }).success).toBe(false);
-    expect(contract.input.safeParse({ ...asked, ...of }).success).toBe(false);
+    expect(contract.input.safeParse({ ...request, ...of }).success).toBe(false);
     expect(executionInput.safeParse(input).success).toBe(true);
-    expect(contract.input.parse({ ...input, execution })).toEqual(asked);
+    expect(contract.input.parse({ ...input, execution })).toEqual(request);
   });
 });

@@ -6,12 +6,13 @@ import { never, World } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
 
 /**
- * What Assess believes of the chain: a signature that landed before the failure is no sign of life.
+ * How Assess reads the chain: a signature from before the failure does not show that the validator
+ * is alive.
  */
 
 const operator = { kind: 'operator', by: robin, reason: 'It is dead.' } as const;
 const verdict = { kind: 'verdict', by: 'watch', reason: 'It is dead.' } as const;
-const asked = async (
+const runAssess = async (
   change: (world: World) => void,
   of: { kind?: 'failover' | 'switchover'; cause?: typeof operator | typeof verdict } = {},
 ) => {
@@ -28,7 +29,10 @@ const asked = async (
   return { decision, afterMs: world.clock.steadyMs() };
 };
 
-/** The last commits hold its signature until a block comes, after `blockMs`. */
+/**
+ * The latest commits contain the validator's signature until the next block arrives after
+ * `blockMs`.
+ */
 const signedUntil = (blockMs: number, then: 'signing' | 'failing') => (world: World) => {
   world.observe = () => (world.head === 100 ? 'signing' : then);
   void world.clock.sleep(durationMs(blockMs)).then(() => {
@@ -37,20 +41,20 @@ const signedUntil = (blockMs: number, then: 'signing' | 'failing') => (world: Wo
 };
 
 describe('a failover that begins before the next block', () => {
-  test('is not refused for what was signed before', async () => {
-    expect(await asked(signedUntil(5_900, 'failing'))).toEqual({
+  test('is not refused because of earlier signatures', async () => {
+    expect(await runAssess(signedUntil(5_900, 'failing'))).toEqual({
       decision: 'proceed',
       afterMs: 6_000,
     });
   });
-  test('is refused once the validator has signed anew', async () => {
-    expect(await asked(signedUntil(5_900, 'signing'))).toEqual({
+  test('is refused once the validator signs again', async () => {
+    expect(await runAssess(signedUntil(5_900, 'signing'))).toEqual({
       decision: 'refused',
       afterMs: 6_000,
     });
   });
   test('is refused when no block comes', async () => {
-    expect(await asked(signedUntil(600_000, 'failing'))).toEqual({
+    expect(await runAssess(signedUntil(600_000, 'failing'))).toEqual({
       decision: 'refused',
       afterMs: 20_000,
     });
@@ -58,16 +62,16 @@ describe('a failover that begins before the next block', () => {
 });
 
 test.each(['failover', 'switchover'] as const)(
-  'a %s that a person asks for waits for no block',
+  'a %s requested by an operator does not wait for a block',
   async (kind) => {
-    expect(await asked(signedUntil(5_900, 'signing'), { kind, cause: operator })).toEqual({
+    expect(await runAssess(signedUntil(5_900, 'signing'), { kind, cause: operator })).toEqual({
       decision: 'proceed',
       afterMs: 1_000,
     });
   },
 );
 
-describe('a first look', () => {
+describe('a first probe', () => {
   const dead = (world: World): void => {
     world.reports.set(amber, reportOf({ distress: formatDistress(unitDead) }));
   };
@@ -76,14 +80,17 @@ describe('a first look', () => {
     world.observe = () => (world.clock.steadyMs() === 0 ? 'failing' : 'unobservable');
     change(world);
   };
-  test('that shows a miss confirms the watch', async () => {
-    expect(await asked(quickly(() => undefined))).toEqual({ decision: 'proceed', afterMs: 1_000 });
+  test("that shows a missed duty confirms Watch's verdict", async () => {
+    expect(await runAssess(quickly(() => undefined))).toEqual({
+      decision: 'proceed',
+      afterMs: 1_000,
+    });
   });
-  test('that shows the last signature of a dead holder confirms the watch', async () => {
-    expect(await asked(dead)).toEqual({ decision: 'proceed', afterMs: 1_000 });
+  test("that shows the last signature of a dead holder confirms Watch's verdict", async () => {
+    expect(await runAssess(dead)).toEqual({ decision: 'proceed', afterMs: 1_000 });
   });
-  test('that shows nothing confirms nothing, whatever the holder says', async () => {
-    const { decision } = await asked((world) => {
+  test('that is unobservable confirms nothing, whatever the holder reports', async () => {
+    const { decision } = await runAssess((world) => {
       dead(world);
       world.observe = () => 'unobservable';
     });

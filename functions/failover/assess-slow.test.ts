@@ -3,7 +3,7 @@ import { birch, reportOf } from '../../test/support/core.ts';
 import { never, verdictRequest, World } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
 
-test('a standby that keeps up is not called behind because the verdict took long', async () => {
+test('a synced standby is not reported as lagging just because the verdict took long', async () => {
   const world = new World();
   world.observe = () => {
     const seconds = Math.floor(world.clock.steadyMs() / 1_000);

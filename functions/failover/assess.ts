@@ -14,7 +14,7 @@ import { readFreeze } from '../queries/breaker.ts';
 import { findQuarantined } from '../queries/quarantine.ts';
 import { readEarlierVotes } from '../queries/recorded-votes.ts';
 import { wakeAndWaitForReports, readReports } from '../queries/reports.ts';
-import { lookHere } from '../queries/table-identity.ts';
+import { inspectTableIdentity } from '../queries/table-identity.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
 import { assess as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -116,7 +116,7 @@ const decide: Task<
       readWindow(input, deps, signal),
       isClaimedByOther && deps.workflow.isRunning(lease.claim, signal),
       lease && config.custody === 'release'
-        ? lookHere(deps, { config, lease, relinquishes }, signal)
+        ? inspectTableIdentity(deps, { config, lease, relinquishes }, signal)
         : null,
     ]);
   const awaited =

@@ -23,7 +23,7 @@ import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 import { takeTerm } from './take-term.ts';
 
-/** The breaker of the fleet, at every place that could let somebody sign. */
+/** Checks the fleet's breaker at every point that could let a node sign. */
 
 const remaining = (): number => 100_000;
 const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
@@ -45,7 +45,7 @@ const clear = (world: World): void => {
     clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] },
   };
 };
-const byHand = {
+const manualTrip = {
   ...verdictRequest,
   cause: { kind: 'operator' as const, by: robin, reason: 'Two sign.' },
 };
@@ -63,8 +63,8 @@ const fenced = (): World => {
 const release = (world: World) => call(world, releaseKey, { ...driven, candidate: birch });
 
 describe('a frozen fleet: no failover starts', () => {
-  test('of any validator, whoever asks', async () => {
-    for (const request of [verdictRequest, byHand]) {
+  test('for any validator or requester', async () => {
+    for (const request of [verdictRequest, manualTrip]) {
       const world = failing();
       suspect(world);
       expect(await call(world, assess, request)).toMatchObject({
@@ -75,44 +75,46 @@ describe('a frozen fleet: no failover starts', () => {
       });
     }
   });
-  test('nor when nobody can tell whether it is frozen', async () => {
+  test('when the breaker cannot be read', async () => {
     const broken = failing();
     broken.broken.add('breaker');
-    expect(await call(broken, assess, byHand)).toMatchObject({
+    expect(await call(broken, assess, manualTrip)).toMatchObject({
       decision: 'refused',
       code: 'FleetFrozen',
     });
     const down = failing();
     down.down.add('breaker');
-    await expect(call(down, assess, byHand)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+    await expect(call(down, assess, manualTrip)).rejects.toMatchObject({
+      code: 'LeaseUnreachable',
+    });
   });
-  test('until a person clears it, and for no time that passes', async () => {
+  test('until an operator clears it, however much time passes', async () => {
     const world = failing();
     suspect(world);
-    // It was suspected at the beginning of the epoch.
+    // The suspicion was recorded at the start of the epoch.
     expect(world.clock.epochMs()).toBeGreaterThan(365 * day);
     expect(await call(world, assess, verdictRequest)).toMatchObject({ code: 'FleetFrozen' });
     clear(world);
     expect(await call(world, assess, verdictRequest)).toMatchObject({ decision: 'proceed' });
   });
-  test('but a person may have one fenced where two sign', async () => {
+  test('except that an operator may fence a validator with two signers', async () => {
     const world = failing();
     suspect(world, { kind: 'two-signers', validator: v });
     expect(await call(world, assess, verdictRequest)).toMatchObject({ code: 'FleetFrozen' });
-    expect(await call(world, assess, byHand)).toMatchObject({ decision: 'proceed' });
+    expect(await call(world, assess, manualTrip)).toMatchObject({ decision: 'proceed' });
   });
 });
 
 describe('a frozen fleet: no term is taken', () => {
-  const planned = async (world: World, request: typeof byHand | typeof verdictRequest) => {
+  const planned = async (world: World, request: typeof manualTrip | typeof verdictRequest) => {
     world.config = { ...world.config, policy: { ...world.config.policy, mode: 'auto' } };
     const found = await call(world, assess, request);
     if (found.decision !== 'proceed') throw new Error(found.code);
     return { plan: found.plan as Plan, planHash: found.planHash, approvalId: null };
   };
-  test.each(['operator', 'verdict'])('that was planned before, %s', async (who) => {
+  test.each(['operator', 'verdict'])('for a plan made before the freeze: %s', async (who) => {
     const world = failing();
-    const input = await planned(world, who === 'operator' ? byHand : verdictRequest);
+    const input = await planned(world, who === 'operator' ? manualTrip : verdictRequest);
     suspect(world);
     await expect(call(world, takeTerm, input)).rejects.toMatchObject({
       code: 'FleetFrozen',
@@ -128,15 +130,15 @@ describe('a frozen fleet: no term is taken', () => {
     ['down', 'LeaseUnreachable'],
   ] as const)('while the record is %s', async (how, code) => {
     const world = failing();
-    const input = await planned(world, byHand);
+    const input = await planned(world, manualTrip);
     world[how].add('breaker');
     await expect(call(world, takeTerm, input)).rejects.toMatchObject({ code });
     expect(world.lease).toEqual(leaseOf());
   });
-  test('but for a fence where two sign; the release waits all the same', async () => {
+  test('except to fence one of two signers, and the release still waits', async () => {
     const world = failing();
     suspect(world, { kind: 'two-signers', validator: v });
-    const input = await planned(world, byHand);
+    const input = await planned(world, manualTrip);
     expect(hashOf(input.plan)).toBe(input.planHash);
     expect(await call(world, takeTerm, input)).toMatchObject({ term: 2, holder: amber });
     const after = fenced();
@@ -145,7 +147,7 @@ describe('a frozen fleet: no term is taken', () => {
   });
 });
 
-describe('a frozen fleet: nobody is released', () => {
+describe('a frozen fleet: no key is released', () => {
   test.each([
     ['frozen', (world: World) => suspect(world), 'FleetFrozen'],
     ['not to be read', (world: World) => void world.broken.add('breaker'), 'FleetFrozen'],
@@ -164,7 +166,7 @@ describe('a frozen fleet: nobody is released', () => {
     });
     expect(alive.lease).toEqual(fencing());
   });
-  test('also when it freezes while the key is sealed', async () => {
+  test('even if it freezes while the key is being sealed', async () => {
     const world = fenced();
     const deps = world.deps();
     const releaseTo = deps.keys.releaseTo.bind(deps.keys);
@@ -177,7 +179,7 @@ describe('a frozen fleet: nobody is released', () => {
     ).rejects.toMatchObject({ code: 'FleetFrozen' });
     expect(world.lease?.phase).toBe('FENCED');
   });
-  test('after it was cleared, the same execution releases', async () => {
+  test('after the breaker is cleared, the same execution releases the key', async () => {
     const world = fenced();
     suspect(world);
     await expect(release(world)).rejects.toMatchObject({ code: 'FleetFrozen' });
@@ -186,8 +188,8 @@ describe('a frozen fleet: nobody is released', () => {
   });
 });
 
-describe('what freezes it', () => {
-  test('two signers, by the survey, once; a person is needed until it is cleared', async () => {
+describe('what freezes the fleet', () => {
+  test('Survey freezes it once on two signers, and needs an operator until it is cleared', async () => {
     const world = wellWorld();
     world.reports.set(birch, reportOf({ node: birch }));
     await look(world);
@@ -206,7 +208,7 @@ describe('what freezes it', () => {
     expect(world.breaker.suspicions?.last).toBe(1);
     expect(world.measured.figures).toContain('NeedsPerson 1');
   });
-  test('a survey that cannot write it fails, so that its alarm rings', async () => {
+  test('Survey fails if it cannot write the freeze, so that its alarm fires', async () => {
     const world = wellWorld();
     world.reports.set(birch, reportOf({ node: birch }));
     const deps = world.deps();
@@ -216,7 +218,7 @@ describe('what freezes it', () => {
     await expect(look(world, deps)).rejects.toThrow('no answer');
     expect(world.measured.figures).toContain('TwoSigners 1');
   });
-  test('evidence on the chain, by the watch; people are told once, signing or not', async () => {
+  test('Watch freezes it on slashing evidence and notifies once, whether or not the validator signs', async () => {
     for (const observed of ['signing', 'failing'] as const) {
       const world = new World();
       world.observe = () => observed;

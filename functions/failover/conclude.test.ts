@@ -58,13 +58,13 @@ test.each([
   });
 });
 
-test('a lease that cannot be read names nobody', async () => {
+test('names no signer if the lease cannot be read', async () => {
   const world = new World();
   world.down.add('lease');
   expect((await end(world)).who).toMatch(/^not known/);
 });
 
-test('the attempt is noted once, and the page of its unanswered question closes', async () => {
+test('records the attempt once, and resolves the page of its open approval request', async () => {
   const world = new World();
   world.approvals.set('a', recordOf());
   await end(world, 'Expired');

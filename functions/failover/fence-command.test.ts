@@ -11,12 +11,12 @@ import {
 } from './fence-command.ts';
 
 /**
- * The fence commands of one term: what comes to nothing is followed by another, and each is proof
- * for itself alone.
+ * The fence commands of one term: a failed command is followed by another, and each result is a
+ * proof only for its own command.
  */
 
 let world: World;
-/** What SSM says of each command, by its id. */
+/** SSM's result for each command, by id. */
 let results: Record<string, CommandResult>;
 const timedOut: CommandResult = { outcome: 'unknown', reason: 'SSM says TimedOut' };
 const nonces = (count: number): string[] =>
@@ -26,8 +26,8 @@ const done = (attempt: number): CommandResult => ({
   output: fenceOutputOf({ nonce: deriveFenceNonce(fencing(), attempt) }),
 });
 
-/** One look, as an invocation that begins with it would have it. */
-const look = async (waitedMs: number, tries?: SentCommands) => {
+/** One poll, as the first of a new invocation. */
+const poll = async (waitedMs: number, commands?: SentCommands) => {
   const deps = world.deps();
   deps.fenceCommand.result = async ({ commandId }) => results[commandId] ?? { outcome: 'pending' };
   const of = {
@@ -38,7 +38,7 @@ const look = async (waitedMs: number, tries?: SentCommands) => {
     waitedMs,
     signal: never,
   };
-  return stopByCommand(of, tries ?? (await readSentCommands(of)));
+  return stopByCommand(of, commands ?? (await readSentCommands(of)));
 };
 const sent = (): string[] => world.sent.map((one) => one.replace(`${amber}/`, ''));
 
@@ -47,105 +47,105 @@ beforeEach(() => {
   results = {};
 });
 
-describe('a command that came to nothing', () => {
+describe('a command that gave no proof', () => {
   test.each<[string, CommandResult]>([
     ['was given up', timedOut],
     ['failed', { outcome: 'failed', reason: 'another command of this validator is at work' }],
     ['printed what is no proof', { outcome: 'done', output: { ok: true } }],
-  ])('because it %s is followed by others, further and further apart', async (_, end) => {
+  ])('because it %s is retried with increasing delays', async (_, end) => {
     for (let index = 1; index <= 10; index += 1) results[`c-${index}`] = end;
     const sentMs: number[] = [];
     for (let waitedMs = 2_000; waitedMs < 1_000_000; waitedMs += 1_000) {
       const before = world.sent.length;
-      expect((await look(waitedMs)).outcome).toBe('none');
+      expect((await poll(waitedMs)).outcome).toBe('none');
       if (world.sent.length > before) sentMs.push(waitedMs);
     }
     expect(sentMs).toEqual([2_000, 12_000, 32_000, 72_000, 152_000, 312_000]);
     expect(sent()).toEqual(nonces(maxFenceCommands));
   });
-  test('says why, and when the next one is sent', async () => {
-    await look(2_000);
+  test('reports why, and when the next one is sent', async () => {
+    await poll(2_000);
     results['c-1'] = { outcome: 'failed', reason: 'process 7 (x) is in the way: kill 7' };
-    expect(await look(3_000)).toEqual({
+    expect(await poll(3_000)).toEqual({
       outcome: 'none',
       reason:
         'the command failed: process 7 (x) is in the way: kill 7 (command 1 of 6; the next one is sent in 9 s)',
     });
   });
-  test('is proof when it ends well after all', async () => {
+  test('is a proof if it succeeds late', async () => {
     results['c-1'] = timedOut;
-    await look(2_000);
-    await look(12_000);
+    await poll(2_000);
+    await poll(12_000);
     expect(sent()).toEqual(nonces(2));
     results['c-1'] = done(0);
-    expect(await look(13_000)).toMatchObject({
+    expect(await poll(13_000)).toMatchObject({
       outcome: 'proof',
       evidence: { kind: 'stopped', by: 'SSM command c-1' },
     });
   });
-  test('lends its proof to no other, nor takes one', async () => {
+  test('shares no proof with another command', async () => {
     results['c-1'] = timedOut;
-    await look(2_000);
-    await look(12_000);
+    await poll(2_000);
+    await poll(12_000);
     results['c-2'] = done(0);
-    expect((await look(13_000)).outcome).toBe('none');
+    expect((await poll(13_000)).outcome).toBe('none');
     results['c-2'] = done(1);
-    expect(await look(14_000)).toMatchObject({
+    expect(await poll(14_000)).toMatchObject({
       outcome: 'proof',
       evidence: { by: 'SSM command c-2' },
     });
   });
-  test('is asked for once by each invocation', async () => {
-    await look(2_000);
-    const tries = { sent: [...world.intents], ends: new Map<number, string>() };
+  test('is queried once per invocation', async () => {
+    await poll(2_000);
+    const commands = { sent: [...world.intents], ends: new Map<number, string>() };
     results['c-1'] = timedOut;
-    await look(3_000, tries);
+    await poll(3_000, commands);
     results['c-1'] = done(0);
-    expect((await look(4_000, tries)).outcome).toBe('none');
-    expect((await look(5_000)).outcome).toBe('proof');
+    expect((await poll(4_000, commands)).outcome).toBe('none');
+    expect((await poll(5_000)).outcome).toBe('proof');
   });
 });
 
-describe('never a storm', () => {
-  test('while a command is on its way none is sent, but after SSM must have given it up', async () => {
-    await look(2_000);
-    await look(101_000);
+describe('rate limits', () => {
+  test('no command is sent while one is pending, until SSM must have timed it out', async () => {
+    await poll(2_000);
+    await poll(101_000);
     expect(world.sent.length).toBe(1);
-    await look(102_000);
+    await poll(102_000);
     expect(sent()).toEqual(nonces(2));
   });
-  test('a function that ends between the intent and the command sends the same command', async () => {
+  test('after a crash between the intent and the command, the same command is sent', async () => {
     world.down.add('ssm');
-    await expect(look(2_000)).rejects.toThrow('ssm');
+    await expect(poll(2_000)).rejects.toThrow('ssm');
     expect(world.intents).toEqual([{ nonce: deriveFenceNonce(fencing()) }]);
     world.down.delete('ssm');
-    await look(60_000);
-    await look(61_000);
+    await poll(60_000);
+    await poll(61_000);
     expect(sent()).toEqual(nonces(1));
   });
-  test('a service that refuses to send is asked once a second', async () => {
+  test('a service that rejects the send is retried once a second', async () => {
     world.down.add('ssm');
-    const tries: SentCommands = { sent: [], ends: new Map() };
-    await expect(look(2_000, tries)).rejects.toThrow('ssm gives no answer');
-    expect(await look(2_250, tries)).toEqual({ outcome: 'none', reason: 'ssm gives no answer' });
+    const commands: SentCommands = { sent: [], ends: new Map() };
+    await expect(poll(2_000, commands)).rejects.toThrow('ssm gives no answer');
+    expect(await poll(2_250, commands)).toEqual({ outcome: 'none', reason: 'ssm gives no answer' });
     world.down.delete('ssm');
-    await look(2_999, tries);
+    await poll(2_999, commands);
     expect(world.sent).toEqual([]);
-    await look(3_000, tries);
+    await poll(3_000, commands);
     expect(sent()).toEqual(nonces(1));
   });
-  test('a command that cannot be sent hides no proof of one before it', async () => {
+  test('a command that cannot be sent does not hide the proof of an earlier one', async () => {
     results['c-1'] = timedOut;
-    await look(2_000);
+    await poll(2_000);
     world.down.add('ssm');
-    await expect(look(12_000)).rejects.toThrow('ssm');
+    await expect(poll(12_000)).rejects.toThrow('ssm');
     results['c-1'] = done(0);
-    expect((await look(13_000)).outcome).toBe('proof');
+    expect((await poll(13_000)).outcome).toBe('proof');
   });
-  test('in a term that another execution fences nothing is sent', async () => {
+  test('nothing is sent in a term that another execution is fencing', async () => {
     world.intents = [{ nonce: deriveFenceNonce(fencing({ claim: run('two') })), commandId: 'c-9' }];
     results['c-9'] = timedOut;
-    expect(await look(500_000)).toEqual({
+    expect(await poll(500_000)).toEqual({
       outcome: 'none',
       reason: 'another execution sent the command of this term',
     });
@@ -153,15 +153,15 @@ describe('never a storm', () => {
   });
 });
 
-test('what a release before this one has stored and sent goes on', async () => {
+test('a command stored and sent by an earlier release is picked up', async () => {
   world.intents = [{ nonce: deriveFenceNonce(fencing()), commandId: 'old' }];
   results['old'] = timedOut;
-  expect((await look(5_000)).outcome).toBe('none');
+  expect((await poll(5_000)).outcome).toBe('none');
   expect(world.sent).toEqual([]);
-  await look(12_000);
+  await poll(12_000);
   expect(sent()).toEqual([deriveFenceNonce(fencing(), 1)]);
   results['old'] = done(0);
-  expect(await look(13_000)).toMatchObject({
+  expect(await poll(13_000)).toMatchObject({
     outcome: 'proof',
     evidence: { by: 'SSM command old' },
   });

@@ -4,7 +4,7 @@ import { amber, configOf, fencing, run, t, v } from '../../test/support/core.ts'
 import { never, World } from '../../test/support/deps.ts';
 import { fence } from './fence.ts';
 
-/** What a whole pass of Fence makes of power that is said to be off. */
+/** How a whole Fence pass treats a machine that is reported as powered off. */
 
 const input = {
   validator: v,
@@ -18,7 +18,7 @@ const input = {
 };
 const remaining = (): number => 100_000;
 
-const worldOf = (): World => {
+const createWorld = (): World => {
   const world = new World();
   world.lease = fencing();
   world.config = configOf((one) => {
@@ -32,7 +32,7 @@ test.each<[string, Partial<Ec2InstanceState>, string]>([
   ['a view of EC2 that its answer to the order contradicts', {}, 'stopping'],
   ['a machine that may have kept its memory', { hibernates: true }, 'stopped'],
 ])('%s releases nothing', async (_, shown, answer) => {
-  const world = worldOf();
+  const world = createWorld();
   const deps = world.deps();
   deps.power.off = async () => answer;
   deps.power.look = async () => ({ ...stopped, ...shown });
@@ -42,8 +42,8 @@ test.each<[string, Partial<Ec2InstanceState>, string]>([
   expect(world.lease?.phase).toBe('FENCING');
 });
 
-test('a machine that is set up to hibernate is not even told to stop: it would cost its signatures for nothing', async () => {
-  const world = worldOf();
+test('a machine configured to hibernate is not stopped, because that would cost signatures and prove nothing', async () => {
+  const world = createWorld();
   const deps = world.deps();
   deps.power.look = async () => ({ ...stopped, state: 'running', hibernates: true });
   expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
@@ -53,8 +53,8 @@ test('a machine that is set up to hibernate is not even told to stop: it would c
   expect(world.powerOffs).toBe(0);
 });
 
-test('EC2 gets an order a second at most, however often it is looked at', async () => {
-  const world = worldOf();
+test('EC2 receives at most one stop order per second, however often it is polled', async () => {
+  const world = createWorld();
   const deps = world.deps();
   const ordered: number[] = [];
   deps.power.off = async () => {
@@ -69,8 +69,8 @@ test('EC2 gets an order a second at most, however often it is looked at', async 
   }
 });
 
-test('what a pass kept open with a controller ends with it, also when it fails', async () => {
-  const world = worldOf();
+test('a pass closes its controller sessions, even when it fails', async () => {
+  const world = createWorld();
   let ended = 0;
   const deps = world.deps();
   const remotePower = {

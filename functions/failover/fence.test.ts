@@ -32,7 +32,9 @@ describe('fence', () => {
     waitedMs: 0,
     approvalId: null,
   };
-  const worldOf = (policy: Record<string, unknown> = { approvers: ['role/approver'] }): World => {
+  const createWorld = (
+    policy: Record<string, unknown> = { approvers: ['role/approver'] },
+  ): World => {
     const world = new World();
     world.config = configOf((one) => {
       one['policy'] = policy;
@@ -42,8 +44,8 @@ describe('fence', () => {
   };
   const goodOutput = (of: Record<string, unknown> = {}) =>
     fenceOutputOf({ nonce: deriveFenceNonce(fencing()), unit: 'x.service', ...of });
-  test('takes a relinquish at once, before anything is sent', async () => {
-    const world = worldOf();
+  test('accepts a relinquish immediately, before sending any command', async () => {
+    const world = createWorld();
     world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
     expect(await call(world, fence, input)).toMatchObject({
       state: 'fenced',
@@ -62,7 +64,7 @@ describe('fence', () => {
     ['at the usual pace after half a second', 620, false, 750],
     ['at the usual pace when the watch saw the guard silent', 120, true, 250],
   ])('sees a relinquish %s', async (_, atMs, isSilent, waitedMs) => {
-    const world = worldOf();
+    const world = createWorld();
     if (isSilent) world.journal.silence = reportOf();
     void world.clock.sleep(durationMs(atMs)).then(() => {
       const relinquished = { term: t(2), watermark: null };
@@ -75,14 +77,14 @@ describe('fence', () => {
     ['holds when the guard has reported since', { sequence: 6 }, {}, 0, false],
     ['holds when another node was silent', { node: birch }, {}, 0, false],
     ['holds where the operator has made it longer', {}, { powerOffAfterMs: 10_001 }, 0, true],
-  ])('the wait before the power is cut %s', async (_, noted, timing, offs, sentAtOnce) => {
-    const world = worldOf();
+  ])('the wait before the power is cut %s', async (_, recorded, timing, offs, sentImmediately) => {
+    const world = createWorld();
     Object.assign(world.config.timing, timing);
-    world.journal.silence = reportOf(noted);
+    world.journal.silence = reportOf(recorded);
     const passing = fence(input, world.deps(), never, remaining);
     await world.clock.run(world.clock.sleep(durationMs(100)));
-    expect(world.sent.length > 0).toBe(sentAtOnce);
-    // An order is no proof, however early it is given.
+    expect(world.sent.length > 0).toBe(sentImmediately);
+    // An order is not a proof, however early it is sent.
     expect(await world.clock.run(passing)).toMatchObject({ state: 'pending' });
     expect([world.powerOffs, world.lease?.phase]).toEqual([offs, 'FENCING']);
   });
@@ -94,14 +96,14 @@ describe('fence', () => {
   ])(
     'a machine that EC2 shows as %s after %i ms, with %j, is %s',
     async (shown, waitedMs, evidence, state) => {
-      const world = worldOf();
+      const world = createWorld();
       Object.assign(world.config.policy, { evidence });
       world.powerState = shown;
       expect(await call(world, fence, { ...input, waitedMs })).toMatchObject({ state });
     },
   );
   test('sends the command once, two seconds later, and the power-off after ten', async () => {
-    const world = worldOf();
+    const world = createWorld();
     expect(await call(world, fence, { ...input, waitedMs: 0 })).toMatchObject({
       state: 'pending',
       pass: 2,
@@ -118,15 +120,15 @@ describe('fence', () => {
       kind: 'powered-off',
     });
   });
-  test('the power-off is ordered once in a pass, however often its state is asked for, and again in the next', async () => {
-    const world = worldOf();
+  test('the power-off is ordered once per pass, however often its state is polled', async () => {
+    const world = createWorld();
     await call(world, fence, { ...input, waitedMs: 10_000 });
     expect(world.powerOffs).toBe(1);
     await call(world, fence, { ...input, pass: 2, waitedMs: 13_000 });
     expect(world.powerOffs).toBe(2);
   });
-  test('a verified stop is proof; each of these is not', async () => {
-    const world = worldOf();
+  test('only a verified stop is a proof', async () => {
+    const world = createWorld();
     world.commandResult = { outcome: 'done', output: goodOutput() };
     expect(await call(world, fence, { ...input, waitedMs: 2_000 })).toMatchObject({
       state: 'fenced',
@@ -140,57 +142,57 @@ describe('fence', () => {
       { outcome: 'done' as const, output: goodOutput({ term: 3 }) },
       { outcome: 'done' as const, output: undefined },
     ]) {
-      const other = worldOf({ approvers: ['role/approver'], evidence: ['stopped'] });
+      const other = createWorld({ approvers: ['role/approver'], evidence: ['stopped'] });
       other.commandResult = result;
       expect((await call(other, fence, { ...input, waitedMs: 2_000 })).state).toBe('pending');
       expect(other.lease?.phase).toBe('FENCING');
     }
   });
-  test('the recorded active is fenced, not the first of the configuration', async () => {
-    const world = worldOf();
+  test('the holder is fenced, not the first node in the configuration', async () => {
+    const world = createWorld();
     world.lease = fencing({ holder: birch, candidate: amber });
-    const asked: string[] = [];
+    const targets: string[] = [];
     const deps = world.deps();
     deps.power.state = async (node) => {
-      asked.push(node);
+      targets.push(node);
       return 'running';
     };
     deps.power.off = async (node) => {
-      asked.push(`off ${node}`);
+      targets.push(`off ${node}`);
       return 'stopping';
     };
     deps.fenceCommand.result = async ({ node }) => {
-      asked.push(`result ${node}`);
+      targets.push(`result ${node}`);
       return { outcome: 'pending' };
     };
     await world.clock.run(
       fence({ ...input, holder: birch, waitedMs: 20_000 }, deps, never, remaining),
     );
     expect(world.sent.map((one) => one.split('/')[0])).toEqual([birch]);
-    expect(asked.filter((one) => !one.endsWith(birch))).toEqual([]);
-    expect(asked).toContain(`off ${birch}`);
+    expect(targets.filter((one) => !one.endsWith(birch))).toEqual([]);
+    expect(targets).toContain(`off ${birch}`);
   });
   test('only accepted kinds are tried', async () => {
-    const world = worldOf({ approvers: ['role/approver'], evidence: ['stopped'] });
+    const world = createWorld({ approvers: ['role/approver'], evidence: ['stopped'] });
     world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
     world.powerState = 'stopped';
     expect((await call(world, fence, { ...input, waitedMs: 60_000 })).state).toBe('pending');
     expect(world.powerOffs).toBe(0);
   });
-  test('trouble with one kind does not stop the others and is no proof', async () => {
-    const world = worldOf();
+  test('an error in one kind does not stop the others and is not a proof', async () => {
+    const world = createWorld();
     world.down.add('ssm');
     world.powerState = 'stopped';
     expect(await call(world, fence, { ...input, waitedMs: 20_000 })).toMatchObject({
       state: 'fenced',
       kind: 'powered-off',
     });
-    const blind = worldOf({ approvers: ['role/approver'], evidence: ['relinquished'] });
+    const blind = createWorld({ approvers: ['role/approver'], evidence: ['relinquished'] });
     blind.down.add('reports');
     expect((await call(blind, fence, { ...input, waitedMs: 20_000 })).state).toBe('pending');
   });
   test('a lapse counts only measured time', async () => {
-    const world = worldOf({
+    const world = createWorld({
       approvers: ['role/approver'],
       evidence: ['lapsed'],
       assumptions: { lapsed: 'Clocks run within five percent.' },
@@ -199,7 +201,7 @@ describe('fence', () => {
       state: 'pending',
       waitedMs: 3_000,
     });
-    // A pass waits for a lapse that is near, and takes it at its very moment.
+    // A pass waits for an imminent lapse and accepts it the moment it is due.
     expect(await call(world, fence, { ...input, waitedMs: 4_000 })).toMatchObject({
       state: 'fenced',
       waitedMs: 18_579,
@@ -210,14 +212,14 @@ describe('fence', () => {
       kind: 'lapsed',
     });
   });
-  test('a lapse of a holder that asks needs the word of its candidate, read anew', async () => {
+  test('the lapse of a holder that asks its peers needs a fresh report from the candidate', async () => {
     const policy = {
       approvers: ['role/approver'],
       evidence: ['lapsed'],
       assumptions: { lapsed: 'Clocks run within five percent.' },
       onControlPlaneLoss: 'ask',
     };
-    const world = worldOf(policy);
+    const world = createWorld(policy);
     world.reports.set(amber, reportOf({ asks: [birch] }));
     world.reports.set(birch, reportOf({ node: birch, floor: 2, promised: true }));
     const late = { ...input, waitedMs: 18_579 };
@@ -237,14 +239,14 @@ describe('fence', () => {
     });
     expect(await call(world, fence, late)).toMatchObject({ state: 'fenced', kind: 'lapsed' });
   });
-  test('at the deadline it tells whether the recorded active is alive', async () => {
-    const silent = worldOf();
+  test('at the deadline it reports whether the holder is alive', async () => {
+    const silent = createWorld();
     expect(await call(silent, fence, { ...input, waitedMs: 119_000 })).toMatchObject({
       state: 'exhausted',
       attestable: false,
       holderAlive: false,
     });
-    const alive = worldOf({
+    const alive = createWorld({
       approvers: ['role/approver'],
       evidence: ['stopped', 'attested'],
       assumptions: { attested: 'Whoever attests has pulled the plug.' },
@@ -261,7 +263,7 @@ describe('fence', () => {
     });
   });
   test('an attestation is taken from the record itself', async () => {
-    const world = worldOf({
+    const world = createWorld({
       approvers: ['role/approver'],
       evidence: ['attested'],
       assumptions: { attested: 'Whoever attests has pulled the plug.' },
@@ -280,12 +282,12 @@ describe('fence', () => {
     });
   });
   test('another execution’s term is stale', async () => {
-    const world = worldOf();
+    const world = createWorld();
     world.lease = fencing({ term: t(3), claim: run('two') });
     await expect(call(world, fence, input)).rejects.toMatchObject({ name: 'StaleTerm' });
   });
-  test('what was proven before is told again after a lost reply', async () => {
-    const world = worldOf();
+  test('an existing proof is returned again after a lost response', async () => {
+    const world = createWorld();
     world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
     world.loseReply = true;
     await expect(call(world, fence, input)).rejects.toMatchObject({ name: 'LeaseUnreachable' });
@@ -296,7 +298,7 @@ describe('fence', () => {
   });
 });
 
-describe('power that is not EC2’s', () => {
+describe('a power switch outside EC2', () => {
   const input = {
     ...driven,
     holder: amber,
@@ -318,12 +320,12 @@ describe('power that is not EC2’s', () => {
     });
     return world;
   };
-  const asked = { validator: v, node: amber, term: 2, nonce: 'n' };
+  const request = { validator: v, node: amber, term: 2, nonce: 'n' };
   const off = {
     kind: 'webhook' as const,
     host: 'hooks.example',
-    asked,
-    answered: { ...asked, state: 'off' },
+    asked: request,
+    answered: { ...request, state: 'off' },
     wasOn: true,
   };
   const withPower = (
@@ -336,7 +338,7 @@ describe('power that is not EC2’s', () => {
       remotePower: { ...deps.remotePower, webhook: { ...deps.remotePower.webhook, ...webhook } },
     };
   };
-  test('is ordered, then asked for, and its word is proof', async () => {
+  test('is ordered off, then polled, and its confirmation is a proof', async () => {
     const world = remote();
     const heard: string[] = [];
     const deps = withPower(world, {
@@ -353,7 +355,7 @@ describe('power that is not EC2’s', () => {
     expect(heard).toEqual([`off ${amber}`, `state ${amber}`]);
     expect([world.powerOffs, world.lease?.evidence?.by]).toEqual([0, 'webhook hooks.example']);
   });
-  test('is no proof when no order was taken, nor when the order throws', async () => {
+  test('gives no proof if the order was not accepted or throws', async () => {
     for (const order of [async () => false, () => Promise.reject(new Error('no'))]) {
       const world = remote();
       const deps = withPower(world, { off: order, state: async () => off });
@@ -363,7 +365,7 @@ describe('power that is not EC2’s', () => {
       expect(world.lease?.phase).toBe('FENCING');
     }
   });
-  test('a power that is slow to answer holds up no other proof, and is told to end', async () => {
+  test('that responds slowly delays no other proof, and is cancelled', async () => {
     const world = remote();
     world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
     let ended = false;

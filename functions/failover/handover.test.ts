@@ -5,7 +5,7 @@ import type { Action } from '../middleware/handler.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 
-/** The way of what a fenced holder hands over, to whoever is released after it. */
+/** How the fenced holder's handover data reaches the next holder. */
 
 const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, () => 100_000));
@@ -18,7 +18,7 @@ const tower = (signedIn: number, term = 2) =>
       handover: { term: t(signedIn), bytes: 'dG93ZXI=' },
     },
   });
-test('what the fenced holder handed over goes with the key, when the proof is its own word of this term', async () => {
+test('the handover data goes with the key if the holder relinquished in this term', async () => {
   const sealedAfter = async (
     of: Parameters<typeof proof>[0],
     report = tower(1),
@@ -35,7 +35,7 @@ test('what the fenced holder handed over goes with the key, when the proof is it
   expect(await sealedAfter({}, tower(1, 1))).toBe(undefined);
   expect(await sealedAfter({}, reportOf())).toBe(undefined);
 });
-test('and goes back to the holder that is reinstated', async () => {
+test('the handover data returns to a holder that is reinstated', async () => {
   const world = new World();
   world.lease = fencing();
   world.reports.set(amber, tower(1));

@@ -20,8 +20,8 @@ import { reinstate } from './reinstate.ts';
 import { takeTerm } from './take-term.ts';
 
 /**
- * A floor that keeps the holder silent while the chain waits for it: a person asks, another
- * approves, and it falls once.
+ * A starting watermark that blocks the holder while the chain waits for it: one operator requests
+ * lowering it, another approves, and it is lowered once.
  */
 
 const at = (height: number, round: number, step: number): Watermark => ({
@@ -34,7 +34,10 @@ const high = at(102, 2_147_483_647, 3);
 const awaited = at(101, 0, 2);
 const operator = { kind: 'operator', by: robin, reason: 'birch burned down.' } as const;
 
-/** Amber was released with a floor above what the chain waits for, and was never seen signing. */
+/**
+ * Amber was released with a watermark above the duty that the chain waits for, and was never seen
+ * signing.
+ */
 const stuck = (change: (world: World) => void = () => undefined): World => {
   const world = new World();
   Object.assign(world, {
@@ -48,7 +51,7 @@ const stuck = (change: (world: World) => void = () => undefined): World => {
   return world;
 };
 
-const assessed = (world: World, cause: Parameters<typeof assess>[0]['cause'] = operator) =>
+const runAssess = (world: World, cause: Parameters<typeof assess>[0]['cause'] = operator) =>
   world.clock.run(
     assess(
       { validator: v, kind: 'failover', lowerFloor: true, execution: run('one'), cause },
@@ -58,20 +61,20 @@ const assessed = (world: World, cause: Parameters<typeof assess>[0]['cause'] = o
     ),
   );
 
-const planOf = async (world: World): Promise<Plan> => {
-  const found = await assessed(world);
+const getPlan = async (world: World): Promise<Plan> => {
+  const found = await runAssess(world);
   if (found.decision !== 'proceed') throw new Error(found.sentence);
   return found.plan as Plan;
 };
 
 describe('Assess', () => {
-  test('plans it for the holder itself, tells what is at stake, and asks people whatever the policy is', async () => {
+  test('plans it for the current holder, states the risk, and requires approval under any policy', async () => {
     const world = stuck((one) => {
       one.config = configOf((config) => {
         config['policy'] = { mode: 'auto' };
       });
     });
-    const found = await assessed(world);
+    const found = await runAssess(world);
     expect(found).toMatchObject({
       decision: 'proceed',
       approvalRequired: true,
@@ -105,21 +108,21 @@ describe('Assess', () => {
       { kind: 'verdict', by: 'watch', reason: 'It is silent.' },
     ],
   ])('refuses it when %s', async (_, change, cause = operator) => {
-    expect(await assessed(stuck(change), cause)).toMatchObject({
+    expect(await runAssess(stuck(change), cause)).toMatchObject({
       decision: 'refused',
       code: 'FloorStays',
     });
   });
 });
 
-/** As far as Reinstate, with what these people have said. */
-const reinstated = async (of: {
+/** Runs the workflow up to Reinstate, with approvals from the given approvers. */
+const runReinstate = async (of: {
   approvedBy: readonly string[];
   change?: (world: World, plan: Plan) => Plan | undefined;
   later?: (world: World) => void;
 }) => {
   const world = stuck();
-  const plan = await planOf(world);
+  const plan = await getPlan(world);
   const record: ApprovalRecord = {
     id: 'a'.repeat(32),
     purpose: 'approval',
@@ -169,8 +172,8 @@ const reinstated = async (of: {
 const approver = 'arn:aws:sts::123456789012:assumed-role/approver/alex';
 
 describe('Reinstate', () => {
-  test('gives the holder a new term with the floor that was approved, and tells its guard', async () => {
-    const found = await reinstated({ approvedBy: [approver] });
+  test('gives the holder a new term with the approved watermark, and passes the order to its guard', async () => {
+    const found = await runReinstate({ approvedBy: [approver] });
     expect(found).toMatchObject({ floor: at(101, 0, 1), term: 5, holder: amber });
     expect(JSON.parse(found.order)).toEqual({
       lowerFloor: { term: 5, from: high, to: at(101, 0, 1) },
@@ -180,39 +183,39 @@ describe('Reinstate', () => {
     ['the chain has gone on since', (world) => (world.head = 101)],
     ['the vantages agree on it no more', (world) => (world.awaited = null)],
     ['they show another duty', (world) => (world.awaited = at(101, 1, 2))],
-  ])('leaves the floor where it is when %s', async (_, later) => {
-    const found = await reinstated({ approvedBy: [approver], later });
+  ])('keeps the watermark when %s', async (_, later) => {
+    const found = await runReinstate({ approvedBy: [approver], later });
     expect(found).toMatchObject({ term: 5, holder: amber, order: '' });
     expect(found.floor).toMatchObject({
       round: high.kind === 'consensus' ? high.round : 0,
       step: 3,
     });
   });
-  test('leaves the floor where it is when another node has told of that vote since', async () => {
+  test('keeps the watermark when another node has since reported that vote', async () => {
     const relinquished = {
       term: t(2),
       watermark: awaited,
       handover: { term: t(1), bytes: 'eA==' },
     };
-    const found = await reinstated({
+    const found = await runReinstate({
       approvedBy: [approver],
       later: (world) => world.reports.set(birch, reportOf({ node: birch, relinquished })),
     });
     expect(found).toMatchObject({ term: 5, order: '' });
   });
-  test('takes no other floor than the one that was approved', async () => {
+  test('accepts only the watermark that was approved', async () => {
     const change = (_: World, plan: Plan): Plan => ({
       ...plan,
       lower: { from: high, to: at(90, 0, 1), head: 100 },
     });
-    await expect(reinstated({ approvedBy: [approver], change })).rejects.toThrow(
+    await expect(runReinstate({ approvedBy: [approver], change })).rejects.toThrow(
       'the floor of hub-1 stays: it was given to another plan',
     );
   });
 });
 
-test('who asks for it cannot approve it, also in another role', async () => {
+test('the requester cannot approve it, even under another role', async () => {
   await expect(
-    reinstated({ approvedBy: ['arn:aws:sts::123456789012:assumed-role/approver/robin'] }),
+    runReinstate({ approvedBy: ['arn:aws:sts::123456789012:assumed-role/approver/robin'] }),
   ).rejects.toThrow('0 of 1 people approved');
 });

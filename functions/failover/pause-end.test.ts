@@ -7,11 +7,11 @@ import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
 
-/** A pause with an end, as each of those who ask for it sees it. */
+/** A pause with an end time, as seen by each function that checks for one. */
 
 const remaining = (): number => 100_000;
 
-/** Ends so long after now, by the clock of whoever asks. */
+/** Ends this long from now, on the reader's clock. */
 const pausedFor = (world: World, lengthMs: number): void => {
   world.paused = {
     by: robin,
@@ -42,7 +42,7 @@ describe('a pause that has not ended', () => {
     pausedFor(world, 60_000);
     expect((await look(world)).sentence).toBe('Looked at 1 of 1 validators, 1 paused.');
   });
-  test('that began after the plan was approved takes no term; over, it does', async () => {
+  test('that began after approval blocks TakeTerm until it ends', async () => {
     const world = failing();
     world.config = configOf((one) => (one['policy'] = { approvers: ['role/approver'] }));
     const found = await world.clock.run(assess(request, world.deps(), never, remaining));
@@ -64,7 +64,7 @@ describe('a pause that has not ended', () => {
 });
 
 describe('a pause that has ended', () => {
-  test('starts what it kept back', async () => {
+  test('lets the delayed failover start', async () => {
     const world = failing();
     pausedFor(world, 40_000);
     await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.steadyMs()));

@@ -17,7 +17,7 @@ import { assess } from './assess.ts';
 import { rejoin } from './rejoin.ts';
 import { releaseKey } from './release-key.ts';
 
-/** A fenced node is no candidate until rejoin or a person has brought it back. */
+/** A fenced node is not a candidate until Rejoin or an operator has readmitted it. */
 
 const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, () => 100_000));
@@ -31,7 +31,7 @@ const release = (world: World) => call(world, releaseKey, { ...driven, candidate
 const record = { term: t(1), kind: 'relinquished' as const, atMs: 1 };
 
 describe('a node that was fenced', () => {
-  test('is in quarantine before its successor is released', async () => {
+  test('is quarantined before its successor gets the key', async () => {
     const world = fenced();
     await release(world);
     expect(world.quarantines.get(amber)).toEqual({
@@ -49,7 +49,7 @@ describe('a node that was fenced', () => {
     ).rejects.toThrow('no answer');
     expect(down.lease?.phase).toBe('FENCED');
   });
-  test('is no candidate, however well its guard is', async () => {
+  test('is not a candidate, however healthy its guard is', async () => {
     const world = new World();
     world.observe = () => 'failing';
     world.lease = leaseOf({ holder: birch, candidate: birch });
@@ -73,7 +73,7 @@ describe('a node that was fenced', () => {
       code: 'LeaseUnreachable',
     });
   });
-  test('is not released, when it came into quarantine after the plan', async () => {
+  test('does not get the key if it was quarantined after the plan was made', async () => {
     const world = fenced();
     world.quarantines.set(birch, record);
     await expect(release(world)).rejects.toMatchObject({ code: 'CandidateNotReady' });
@@ -95,14 +95,14 @@ describe('a node that rejoins', () => {
     await call(world, rejoin, { ...driven, node: amber });
     return world;
   };
-  test('is back, and it is known by whom', async () => {
+  test('leaves quarantine, and the record shows who ended it', async () => {
     expect((await rejoining(record)).quarantines.get(amber)).toMatchObject({
       term: 1,
       ended: { by: 'rejoin' },
     });
     expect((await rejoining(undefined)).quarantines.size).toBe(0);
   });
-  test('is not, when the command did not verify it, or when a newer term has fenced it', async () => {
+  test('stays quarantined if the command did not verify it, or if a newer term has fenced it', async () => {
     expect((await rejoining(record, false)).quarantines.get(amber)).toEqual(record);
     const newer = { ...record, term: t(3) };
     expect((await rejoining(newer)).quarantines.get(amber)).toEqual(newer);

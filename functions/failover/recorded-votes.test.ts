@@ -25,7 +25,9 @@ import { releaseKey } from './release-key.ts';
 import { takeTerm } from './take-term.ts';
 import { verify } from './verify.ts';
 
-/** The chain stands at 100 and waits for a prevote that amber signed before it went down. */
+/**
+ * The chain is halted at height 100, waiting for a prevote that amber signed before it went down.
+ */
 
 const at = (height: number, round: number, step: number): Watermark => ({
   kind: 'consensus',
@@ -181,7 +183,7 @@ describe.each<[string, (world: World) => Promise<unknown>]>([
     },
   ],
 ])('a vote recorded by %s', (_, history) => {
-  test('keeps the floor, and Assess advises failing back', async () => {
+  test('keeps the watermark, and Assess advises failing back', async () => {
     const world = haltedWorld();
     await history(world);
     expect(await requestLowering(world)).toMatchObject({
@@ -191,7 +193,7 @@ describe.each<[string, (world: World) => Promise<unknown>]>([
       next: 'baton failover hub-1 --to amber',
     });
   });
-  test('makes Verify advise failing back, not lowering the floor', async () => {
+  test('makes Verify advise failing back instead of lowering the watermark', async () => {
     const world = haltedWorld();
     await history(world);
     const message = await verifyMessage(world);
@@ -200,7 +202,7 @@ describe.each<[string, (world: World) => Promise<unknown>]>([
   });
 });
 
-describe('the floor stays, with no node to fail back to,', () => {
+describe('the watermark stays, with no node to fail back to,', () => {
   test.each<[string, (world: World) => void]>([
     [
       'for the vote in an imported sign state',
@@ -232,7 +234,7 @@ describe('the floor stays, with no node to fail back to,', () => {
   });
 });
 
-test('a vote that was left only in the floor survives the next estimate', async () => {
+test('a vote recorded only in the starting watermark survives the next estimate', async () => {
   const world = haltedWorld();
   world.lease = leaseOf({ term: t(4), watermark: prevote });
   await failOver(world, birch, 'powered-off');
@@ -240,7 +242,7 @@ test('a vote that was left only in the floor survives the next estimate', async 
   expect(await requestLowering(world)).toMatchObject({ code: 'FloorStays' });
 });
 
-test('after a fail-back, the floor falls to the recorded vote and no further', async () => {
+test('after a fail-back, the watermark is lowered to the recorded vote and no further', async () => {
   const world = haltedWorld();
   await failOver(world, birch, 'stopped', prevote);
   await failOver(world, amber, 'powered-off');
@@ -249,7 +251,7 @@ test('after a fail-back, the floor falls to the recorded vote and no further', a
   });
 });
 
-describe('the floor may fall', () => {
+describe('the watermark may be lowered', () => {
   test.each<[string, (world: World) => Promise<unknown>]>([
     ['when no proof names a vote', (world) => failOver(world, birch, 'powered-off')],
     [
@@ -282,7 +284,7 @@ describe('the floor may fall', () => {
   });
 });
 
-test('a second proof from an older disk does not put the floor below the first', async () => {
+test('a second proof from an older disk does not put the watermark below the first', async () => {
   const world = haltedWorld();
   await take(world, birch);
   prove(world, 'stopped', prevote);

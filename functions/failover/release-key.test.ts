@@ -45,42 +45,42 @@ describe('release-key', () => {
     });
     expect(world.released).toEqual([{ node: birch, term: 2 }]);
   });
-  test('a disk from a snapshot tells an old watermark: then the head counts', async () => {
+  test('uses the head if a disk restored from a snapshot reports a stale watermark', async () => {
     const old = { watermark: { kind: 'consensus', height: 90, round: 1, step: 2 } } as const;
     for (const signedAbove of [true, null]) {
       const world = fenced(old);
       world.signedAbove = signedAbove;
       expect(await call(world, releaseKey, input)).toMatchObject({ watermark: { height: 102 } });
     }
-    const belowItsOwnFloor = fenced(old);
-    belowItsOwnFloor.lease = fencing({
+    const belowStartingWatermark = fenced(old);
+    belowStartingWatermark.lease = fencing({
       phase: 'FENCED',
       evidence: proof(old),
       watermark: { kind: 'consensus', height: 95, round: 0, step: 3 },
     });
-    expect(await call(belowItsOwnFloor, releaseKey, input)).toMatchObject({
+    expect(await call(belowStartingWatermark, releaseKey, input)).toMatchObject({
       watermark: { height: 102 },
     });
   });
-  test('a watermark that the chain contradicts still counts where it is the highest', async () => {
+  test('a watermark that the chain contradicts still counts if it is the highest', async () => {
     const world = fenced({ watermark: { kind: 'consensus', height: 103, round: 1, step: 2 } });
     world.signedAbove = true;
     expect(await call(world, releaseKey, input)).toMatchObject({
       watermark: { height: 103, round: 1 },
     });
   });
-  test('without an exact one, the head and a margin', async () => {
+  test('uses the head plus a margin if the proof has no exact watermark', async () => {
     expect(await call(fenced(), releaseKey, input)).toMatchObject({
       watermark: { height: 102, round: 2_147_483_647, step: 3 },
     });
   });
-  test('the head is read anew for each release', async () => {
+  test('the head is read again for each release', async () => {
     await call(fenced(), releaseKey, input);
     const later = fenced();
     later.head = 104;
     expect(await call(later, releaseKey, input)).toMatchObject({ watermark: { height: 106 } });
   });
-  test('vantages that lag behind the fenced node or the candidate do not put the floor below what was signed', async () => {
+  test('vantages that lag behind the fenced node or the candidate do not put the watermark below what was signed', async () => {
     const ofFenced = fenced();
     ofFenced.reports.set(amber, reportOf({ height: 104 }));
     expect(await call(ofFenced, releaseKey, input)).toMatchObject({ watermark: { height: 106 } });
@@ -90,7 +90,7 @@ describe('release-key', () => {
       watermark: { height: 107 },
     });
   });
-  test('a fenced node that never reported, or what nobody can read, is no obstacle', async () => {
+  test('a missing or malformed report of the fenced node does not block the release', async () => {
     const world = fenced();
     world.reports.delete(amber);
     expect(await call(world, releaseKey, input)).toMatchObject({ watermark: { height: 102 } });
@@ -105,9 +105,9 @@ describe('release-key', () => {
         if (node === amber) throw new BatonError(code, 'no', { fix: 'Wait.' });
         return readReport(validator, node, signal);
       };
-      const answer = other.clock.run(releaseKey(input, deps, never, remaining));
-      if (released) expect(await answer).toMatchObject({ watermark: { height: 102 } });
-      else await expect(answer).rejects.toMatchObject({ name: code });
+      const result = other.clock.run(releaseKey(input, deps, never, remaining));
+      if (released) expect(await result).toMatchObject({ watermark: { height: 102 } });
+      else await expect(result).rejects.toMatchObject({ name: code });
     }
   });
   test('the grant goes to the principal of the candidate', async () => {
@@ -232,7 +232,7 @@ describe('release-key', () => {
     await expect(call(world, releaseKey, input)).rejects.toMatchObject({ name: code });
     expect(world.lease).toBe(before);
   });
-  test('after a lost reply it answers what was released', async () => {
+  test('after a lost response it returns the existing release', async () => {
     const world = fenced();
     world.loseReply = true;
     await expect(call(world, releaseKey, input)).rejects.toMatchObject({
@@ -250,7 +250,7 @@ describe('after the release', () => {
     return world;
   };
   const verifyInput = { ...driven, holder: birch, pass: 1, waitedMs: 0, baseline: null };
-  test('verify sees signatures above its first look, from two vantages', async () => {
+  test('verify sees signatures above its baseline from two vantages', async () => {
     const world = released();
     expect(await call(world, verify, verifyInput)).toMatchObject({
       state: 'pending',
@@ -271,7 +271,7 @@ describe('after the release', () => {
       baseline: null,
     });
   });
-  test('settle holds the term and remembers the failover', async () => {
+  test('settle returns the lease to HELD and records the failover', async () => {
     const world = released();
     expect(await call(world, settle, driven)).toEqual({
       sentence: `${birch} holds term 2 of hub-1.`,
@@ -279,7 +279,7 @@ describe('after the release', () => {
     expect(world.lease?.phase).toBe('HELD');
     expect(world.history).toEqual([{ execution: 'one', atMs: 1_700_000_000_000 }]);
   });
-  test('rejoin: back as a standby, or in quarantine, never an error', async () => {
+  test('rejoin ends as standby or quarantined, never with an error', async () => {
     const world = released();
     world.rejoinResult = { outcome: 'done', output: { ok: true } };
     expect(await call(world, rejoin, { ...driven, node: amber })).toMatchObject({
@@ -304,18 +304,18 @@ describe('after the release', () => {
       sentence: expect.stringContaining('the holder itself') as string,
     });
   });
-  test('rejoin tells the node between what its own record must lie', async () => {
-    const marks = {
+  test('rejoin sends the node the bounds for its own watermark', async () => {
+    const watermarks = {
       least: { kind: 'consensus', height: 90, round: 1, step: 2 },
       most: { kind: 'slot', slot: 102 },
     } as const;
-    const told = async (kind: 'stopped' | 'relinquished', node = amber) => {
+    const getBounds = async (kind: 'stopped' | 'relinquished', node = amber) => {
       const world = released();
       world.lease = fencing({
         phase: 'HELD',
         holder: birch,
-        watermark: marks.most,
-        evidence: proof({ kind, node, watermark: marks.least }),
+        watermark: watermarks.most,
+        evidence: proof({ kind, node, watermark: watermarks.least }),
       });
       const deps = world.deps();
       const sent: unknown[] = [];
@@ -326,12 +326,13 @@ describe('after the release', () => {
       await world.clock.run(rejoin({ ...driven, node: amber }, deps, never, remaining));
       return sent;
     };
-    expect(await told('stopped')).toEqual([{ Least: 'consensus-90-1-2', Most: 'slot-102' }]);
-    // What a guard gives up may be the floor of a term that it never opened.
-    expect(await told('relinquished')).toEqual([{ Least: 'none', Most: 'slot-102' }]);
-    expect(await told('stopped', birch)).toEqual([{ Least: 'none', Most: 'slot-102' }]);
+    expect(await getBounds('stopped')).toEqual([{ Least: 'consensus-90-1-2', Most: 'slot-102' }]);
+    // A guard may relinquish with the starting watermark of a term in which it never opened its
+    // gate.
+    expect(await getBounds('relinquished')).toEqual([{ Least: 'none', Most: 'slot-102' }]);
+    expect(await getBounds('stopped', birch)).toEqual([{ Least: 'none', Most: 'slot-102' }]);
   });
-  test('reinstate gives the recorded active a new term, once', async () => {
+  test('reinstate gives the holder a new term, once', async () => {
     const world = new World();
     world.lease = fencing();
     world.loseReply = true;
@@ -350,7 +351,7 @@ describe('after the release', () => {
       sealed: { node: amber, term: 3 },
     });
   });
-  test('reinstate is for the recorded active alone', async () => {
+  test('reinstate applies only to the holder', async () => {
     const world = new World();
     world.lease = fencing();
     await expect(call(world, reinstate, { ...driven, holder: birch })).rejects.toMatchObject({

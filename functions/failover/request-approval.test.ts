@@ -36,7 +36,7 @@ const attestation: Input = {
   seconds: 900,
   token,
 };
-const ask = async (world: World, input: Input = approval) => {
+const request = async (world: World, input: Input = approval) => {
   const { approvalId, sentence } = await requestApproval(input, world.deps(), never, () => 10_000);
   return { approvalId, sentence, record: world.approvals.get(approvalId) };
 };
@@ -46,10 +46,10 @@ const withSlack = (): World => {
   return world;
 };
 
-describe('what waits is posted', () => {
-  test('with its buttons and without its token, and where it is is kept', async () => {
+describe('an approval request is posted to Slack', () => {
+  test('with buttons and without the task token, and its location is stored', async () => {
     const world = withSlack();
-    const { approvalId, record, sentence } = await ask(world);
+    const { approvalId, record, sentence } = await request(world);
     expect(sentence).toBe('Waiting up to 900 s for the approval.');
     expect(world.notices).toEqual(['Baton: approval needed for hub-1']);
     const [message] = world.slack.posted;
@@ -80,15 +80,15 @@ describe('what waits is posted', () => {
         'arn:aws:states:us-east-1:123456789012:execution:baton-failover:hub-1.t1.e|hub-1.t1.e>',
     );
   });
-  test('about a node whose name stands in the question, and with a first look at the chain beside it', async () => {
+  test("with the node's name in the text, and with a baseline probe of the chain", async () => {
     const world = new World();
-    const { record } = await ask(world, attestation);
+    const { record } = await request(world, attestation);
     expect(nodeNamesOf(record as ApprovalRecord)).toEqual(['amber', amber]);
     expect(Object.keys(world.looks.get(record?.id ?? '') ?? {})).toEqual(['east', 'west']);
   });
-  test('without a yes by one press when it is an attestation', async () => {
+  test('without a one-click approve button if it is an attestation', async () => {
     const world = withSlack();
-    const { record } = await ask(world, attestation);
+    const { record } = await request(world, attestation);
     expect(world.slack.posted[0]?.text).toBe('Attestation needed: hub-1');
     const shown = JSON.stringify(world.slack.posted);
     expect([
@@ -100,10 +100,10 @@ describe('what waits is posted', () => {
   });
 });
 
-describe('what waits is stored and told', () => {
-  test('when Slack takes nothing', async () => {
+describe('an approval request is stored and announced', () => {
+  test('when Slack rejects it', async () => {
     const world = new World();
-    const { record, sentence } = await ask(world);
+    const { record, sentence } = await request(world);
     expect([record?.version, world.slack.threads.size, world.notices.length, sentence]).toEqual([
       1,
       0,
@@ -111,29 +111,29 @@ describe('what waits is stored and told', () => {
       'Waiting up to 900 s for the approval.',
     ]);
   });
-  test('when where the message is cannot be kept', async () => {
+  test("when the message's location cannot be stored", async () => {
     const world = withSlack();
     world.down.add('threads');
-    const { record } = await ask(world);
+    const { record } = await request(world);
     expect([record?.version, world.slack.posted.length]).toEqual([1, 1]);
   });
   test.each([
     [true, ''],
     [false, '; the message could not be sent'],
-  ])('when the topic takes nothing and Slack does: %s', async (up, end) => {
+  ])('when the topic rejects it and Slack is up: %s', async (up, end) => {
     const world = withSlack();
     world.slack.up = up;
     const deps = { ...world.deps(), notify: { send: async () => false } };
     const { sentence } = await requestApproval(approval, deps, never, () => 10_000);
     expect(sentence).toBe(`Waiting up to 900 s for the approval${end}.`);
   });
-  test('not at all when nobody may answer', async () => {
+  test('but not when there is no approver', async () => {
     const world = withSlack();
     const nobody = {
       ...approval,
       plan: { ...plan, approval: { ...plan.approval, approvers: [] } },
     };
-    await expect(ask(world, nobody)).rejects.toMatchObject({
+    await expect(request(world, nobody)).rejects.toMatchObject({
       code: 'ApproverNotAllowed',
       field: 'policy.approvers',
     });
@@ -157,7 +157,7 @@ test.each([
     'us-gov-west-1',
     'https://us-gov-west-1.console.amazonaws-us-gov.com/states/home?region=us-gov-west-1#',
   ],
-])('an execution in %s is found in the console of its partition', (partition, region, begin) => {
+])('an execution in %s links to the console of its partition', (partition, region, begin) => {
   const arn = (kind: string) =>
     `arn:${partition}:states:${region}:123456789012:${kind}:baton-failover`;
   expect(buildExecutionUrl(arn('stateMachine'), 'hub-1.t1.e')).toBe(

@@ -16,8 +16,8 @@ const old: CommandResult = {
   code: 'OldTerm',
 };
 
-/** Each command ends with the next of these; the last one goes on. */
-const tryWith = async (ends: readonly CommandResult[], limitMs = 45_000) => {
+/** Each command ends with the next of these results. The last one repeats. */
+const tryWith = async (results: readonly CommandResult[], limitMs = 45_000) => {
   const clock = new VirtualClock();
   const sentMs: number[] = [];
   const result = await clock.run(
@@ -27,7 +27,7 @@ const tryWith = async (ends: readonly CommandResult[], limitMs = 45_000) => {
         sentMs.push(clock.steadyMs());
         return String(attempt);
       },
-      result: async (commandId) => ends[Number(commandId)] ?? { outcome: 'pending' },
+      result: async (commandId) => results[Number(commandId)] ?? { outcome: 'pending' },
       isFinal: (ended) => ended.outcome === 'failed' && ended.code === 'OldTerm',
       limitMs,
       signal: never,
@@ -47,9 +47,9 @@ test.each<[string, CommandResult[], CommandResult, number[]]>([
   ['three are enough', [busy, busy, busy, done], busy, [0, 3_000, 9_000]],
   ['one that can end in no other way is sent once', [old, done], old, [0]],
   ['one without an end is waited for', [], { outcome: 'pending' }, [0]],
-])('%s', async (_, ends, result, sentMs) => {
-  expect(await tryWith(ends)).toEqual({ result, sentMs });
+])('%s', async (_, results, result, sentMs) => {
+  expect(await tryWith(results)).toEqual({ result, sentMs });
 });
-test('no other is sent when there is no time for it', async () => {
+test('does not retry when there is no time left', async () => {
   expect(await tryWith([busy, done], 3_000)).toEqual({ result: busy, sentMs: [0] });
 });

@@ -25,8 +25,8 @@ import { releaseKey } from './release-key.ts';
 import { takeTerm } from './take-term.ts';
 
 /**
- * Each function that takes a term or releases, in a table that was restored and that not every node
- * rests on.
+ * Every function that takes a term or releases a key, on a restored table that some node does not
+ * use yet.
  */
 
 const copy: TableFacts = { id: 'table-2', restored: { from: null, atMs: 0 } };
@@ -50,7 +50,7 @@ const restoredWorld = (missing: typeof amber = birch): World => {
 };
 const fenced = leaseOf({ ...fencing(), phase: 'FENCED', evidence: proof({ kind: 'stopped' }) });
 
-const planOf = (world: World): Plan => ({
+const buildPlan = (world: World): Plan => ({
   validator: v,
   kind: 'failover',
   execution: run('one'),
@@ -65,7 +65,7 @@ const planOf = (world: World): Plan => ({
 });
 const take = (world: World) => {
   world.config = { ...world.config, policy: { ...world.config.policy, mode: 'auto' } };
-  const plan = planOf(world);
+  const plan = buildPlan(world);
   return takeTerm(
     { plan, planHash: hashOf(plan), approvalId: null },
     world.deps(),
@@ -77,7 +77,7 @@ const release = (world: World) => {
   world.lease = fenced;
   return releaseKey({ ...driven, candidate: birch }, world.deps(), never, () => 20_000);
 };
-const again = (world: World) => {
+const runReinstate = (world: World) => {
   world.lease = fencing();
   return reinstate({ ...driven, holder: amber }, world.deps(), never, () => 20_000);
 };
@@ -85,9 +85,9 @@ const again = (world: World) => {
 describe.each([
   ['TakeTerm takes nothing', take],
   ['ReleaseKey releases nobody', release],
-  ['Reinstate releases nobody', again],
+  ['Reinstate releases nobody', runReinstate],
 ] as const)('%s', (_, act) => {
-  test('while a node is not known to rest on the restored table', async () => {
+  test('while a node is not known to use the restored table', async () => {
     const world = restoredWorld();
     const before = world.lease;
     await expect(act(world)).rejects.toMatchObject({
@@ -97,7 +97,7 @@ describe.each([
     expect(world.released).toEqual([]);
     expect([before?.term, 2]).toContain(world.lease?.term);
   });
-  test('while nobody can tell which table it is', async () => {
+  test("while the table's identity cannot be read", async () => {
     const world = new World();
     world.identity = null;
     await expect(act(world)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
@@ -105,7 +105,7 @@ describe.each([
   });
 });
 
-test('ReleaseKey releases nobody for a proof that does not tell which table the recorded active reads', async () => {
+test('ReleaseKey releases nothing on a proof that does not show which table the holder reads', async () => {
   await expect(release(restoredWorld(amber))).rejects.toMatchObject({ code: 'TableReplaced' });
   const world = restoredWorld(amber);
   world.lease = { ...fenced, evidence: proof() };
@@ -137,7 +137,7 @@ test('TakeTerm sends exactly the write that the kernel builds from the reports',
   expect(write.mock.calls).toEqual([[expected]]);
 });
 
-test('Assess says so before anybody is fenced, and sends people to the command', async () => {
+test('Assess refuses before any node is fenced, and names the command to run', async () => {
   const world = restoredWorld();
   const request = {
     validator: v,
@@ -153,8 +153,8 @@ test('Assess says so before anybody is fenced, and sends people to the command',
   });
 });
 
-describe('a recorded active that has given up its term', () => {
-  const ask = async (of: (world: World) => void, to?: typeof amber) => {
+describe('a holder that has relinquished its term', () => {
+  const runAssess = async (of: (world: World) => void, to?: typeof amber) => {
     const world = restoredWorld(cedar);
     world.silent.clear();
     world.reports.set(
@@ -174,33 +174,33 @@ describe('a recorded active that has given up its term', () => {
     const [only] = world.config.nodes;
     world.config = { ...world.config, nodes: only ? [only] : [] };
   };
-  test('gets a new one when it is asked for, and where it is the only node', async () => {
+  test('gets a new term when it is the requested target or the only node', async () => {
     const sentence = `Plan: give amber (${amber}), which has given up its term, a new one for hub-1 in term 5. Reason: The table was restored.`;
-    expect(await ask(() => undefined, amber)).toMatchObject({
+    expect(await runAssess(() => undefined, amber)).toMatchObject({
       decision: 'proceed',
       plan: { holder: amber, candidate: amber },
       sentence,
     });
-    expect(await ask(alone)).toMatchObject({
+    expect(await runAssess(alone)).toMatchObject({
       decision: 'proceed',
       plan: { holder: amber, candidate: amber },
     });
   });
-  test('is not preferred to a standby, and one that holds its term gets none', async () => {
-    expect(await ask(() => undefined)).toMatchObject({
+  test('is not preferred to a standby, and a holder that still has its term gets no new one', async () => {
+    expect(await runAssess(() => undefined)).toMatchObject({
       decision: 'proceed',
       plan: { candidate: birch },
     });
     const holds = (world: World): void =>
       void world.reports.set(amber, reportOf({ rest: { table: copy.id, term: 1 } }));
-    expect(await ask(holds, amber)).toMatchObject({
+    expect(await runAssess(holds, amber)).toMatchObject({
       decision: 'refused',
       code: 'CandidateIsHolder',
     });
   });
 });
 
-test('Survey tells the next command, and rings', async () => {
+test('Survey reports the next command and raises the alarm', async () => {
   const world = wellWorld();
   world.table = {
     state: 'unsafe',
@@ -213,11 +213,11 @@ test('Survey tells the next command, and rings', async () => {
   expect(world.measured.figures).toContain('TableUnsafe 1');
 });
 
-test('Fence takes no time for proof of a guard that is not known to read this table', async () => {
+test('Fence does not accept a lapse from a guard that is not known to read this table', async () => {
   const world = restoredWorld(amber);
   world.lease = fencing();
   world.config = { ...world.config, policy: { ...world.config.policy, evidence: ['lapsed'] } };
-  const asked = {
+  const input = {
     ...driven,
     holder: amber,
     planHash: 'f'.repeat(64),
@@ -225,7 +225,7 @@ test('Fence takes no time for proof of a guard that is not known to read this ta
     waitedMs: 100_000,
     approvalId: null,
   };
-  const found = await world.clock.run(fence(asked, world.deps(), never, () => 20_000));
+  const found = await world.clock.run(fence(input, world.deps(), never, () => 20_000));
   expect(found).toMatchObject({ state: 'pending' });
   expect(found.sentence).toContain('lapsed: its guard is not known to read this table');
 });

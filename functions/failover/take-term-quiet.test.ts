@@ -18,9 +18,7 @@ import { takeTerm as contract } from '../contract.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
 
-/**
- * A switchover waits for a time in which nothing is due of the validator, before anything is taken.
- */
+/** A switchover waits for a time without duties before it takes the term. */
 
 const openMs = 1_700_000_000_000;
 const iso = (ms: number): string => `${new Date(openMs + ms).toISOString().slice(0, 19)}Z`;
@@ -31,7 +29,7 @@ const systemd = {
   headPath: '/',
   headPointer: '/h',
 };
-const at = async (
+const setUp = async (
   change: (world: World) => void = () => undefined,
   kind: 'switchover' | 'failover' = 'switchover',
 ) => {
@@ -71,8 +69,8 @@ const at = async (
 };
 
 describe('a switchover', () => {
-  test('wakes the guards before anything is judged: a pause that comes meanwhile counts', async () => {
-    const { world, take } = await at();
+  test('wakes the guards before its checks, so a pause set in the meantime counts', async () => {
+    const { world, take } = await setUp();
     world.heads = [100, 101];
     const before = [world.calls.length, world.clock.steadyMs()];
     await take();
@@ -80,7 +78,7 @@ describe('a switchover', () => {
       world.calls.length - (before[0] ?? 0),
       world.clock.steadyMs() - (before[1] ?? 0),
     ]).toEqual([1, 3_225]);
-    const late = await at();
+    const late = await setUp();
     const paused = late.world.clock.sleep(durationMs(3_000)).then(() => {
       late.world.paused = { by: robin, reason: 'x', atMs: 1 };
     });
@@ -108,23 +106,23 @@ describe('a switchover', () => {
       (world) => (world.config = { ...world.config, chain: systemd }),
     ],
   ])('begins %s, when the guards are awake', async (_, waitedMs, change) => {
-    const { world, take } = await at(change);
+    const { world, take } = await setUp(change);
     const beforeMs = world.clock.steadyMs();
     expect(await take()).toMatchObject({ state: 'taken', term: 2 });
     expect(world.clock.steadyMs() - beforeMs).toBe(3_200 + waitedMs);
   });
   test('waits for no block in a failover', async () => {
-    const { world, asked } = await at(undefined, 'failover');
+    const { world, asked: input } = await setUp(undefined, 'failover');
     const beforeMs = world.clock.steadyMs();
     expect(
       await world.clock.run(
-        takeTerm(contract.input.parse(asked), world.deps(), never, () => 100_000),
+        takeTerm(contract.input.parse(input), world.deps(), never, () => 100_000),
       ),
     ).toMatchObject({ state: 'taken' });
     expect(world.clock.steadyMs() - beforeMs).toBe(0);
   });
-  test('waits while something is due, and leaves the lease as it is', async () => {
-    const { world, take } = await at();
+  test('waits while a duty is due, and leaves the lease unchanged', async () => {
+    const { world, take } = await setUp();
     world.quietIn = [20_400];
     expect(await take({})).toEqual({
       state: 'later',
@@ -146,23 +144,23 @@ describe('a switchover', () => {
     ['not for more than a minute at a time', 3_000_000, 0, 60, 60_000],
     ['no longer than the configuration allows in all', 40_000, 30_000, 30, 60_000],
   ])('waits %s', async (_, inMs, waited, seconds, waitedMs) => {
-    const { world, take } = await at();
+    const { world, take } = await setUp();
     world.quietIn = [inMs];
     expect(await take({ waitedMs: waited })).toMatchObject({ state: 'later', seconds, waitedMs });
   });
   test('waits no longer than its window is open', async () => {
-    const { world, take } = await at();
+    const { world, take } = await setUp();
     world.quietIn = [40_000];
     world.heads = [100, 101];
-    const told = await take({ notAfter: iso(world.clock.epochMs() - openMs + 12_000) });
-    // The guards took 3.2 s of it to wake, and a block came at once.
-    expect(told).toMatchObject({ state: 'later', seconds: 8 });
+    const result = await take({ notAfter: iso(world.clock.epochMs() - openMs + 12_000) });
+    // Waking the guards took 3.2 s of the window, and a block arrived immediately.
+    expect(result).toMatchObject({ state: 'later', seconds: 8 });
   });
   test.each<[string, { waitedMs?: number; notAfter?: string | null }]>([
     ['it has waited as long as it may', { waitedMs: 56_000 }],
     ['its window is over', { notAfter: iso(-1_000) }],
-  ])('is begun when %s', async (_, quiet) => {
-    const { world, take } = await at();
+  ])('starts when %s', async (_, quiet) => {
+    const { world, take } = await setUp();
     world.quietIn = [40_000];
     expect(await take(quiet)).toMatchObject({
       state: 'taken',
@@ -171,19 +169,19 @@ describe('a switchover', () => {
       ) as string,
     });
   });
-  test('is begun at once where nobody tells, where nothing is to be waited, and by a workflow that knows of no wait', async () => {
-    expect(await (await at()).take({})).toMatchObject({ state: 'taken' });
-    const off = await at(({ config }) => {
+  test('starts immediately if the chain gives no schedule, if no wait is configured, or if the workflow passes no wait state', async () => {
+    expect(await (await setUp()).take({})).toMatchObject({ state: 'taken' });
+    const off = await setUp(({ config }) => {
       Object.assign(config.timing, { quietWaitMs: 0 });
     });
     off.world.quietIn = [40_000];
     expect(await off.take({})).toMatchObject({ state: 'taken' });
-    const old = await at();
+    const old = await setUp();
     old.world.quietIn = [40_000];
     expect(await old.take()).toMatchObject({ state: 'taken' });
   });
-  test('whose plan, pause or term is not what it was is refused while it waits', async () => {
-    const { world, take } = await at();
+  test('is refused while it waits if its plan, pause or term has changed', async () => {
+    const { world, take } = await setUp();
     world.quietIn = [40_000, 40_000, 40_000];
     world.paused = { by: robin, reason: 'Holidays.', atMs: 1 };
     await expect(take({})).rejects.toMatchObject({ name: 'Paused' });
@@ -192,8 +190,8 @@ describe('a switchover', () => {
     await expect(take({})).rejects.toMatchObject({ name: 'StaleTerm' });
     expect(world.quietIn).toHaveLength(3);
   });
-  test('that was taken and lost the reply is told again, and does not wait', async () => {
-    const { world, take } = await at();
+  test('whose response was lost returns the taken term without waiting', async () => {
+    const { world, take } = await setUp();
     world.loseReply = true;
     await expect(take({})).rejects.toMatchObject({ name: 'LeaseUnreachable' });
     world.quietIn = [40_000];
@@ -202,7 +200,7 @@ describe('a switchover', () => {
 });
 
 test('a failover never waits', async () => {
-  const { world, asked } = await at();
+  const { world, asked } = await setUp();
   world.quietIn = [40_000];
   const plan: Plan = { ...asked.plan, kind: 'failover' };
   const input = { ...asked, plan, planHash: hashOf(plan), quiet: { waitedMs: 0, notAfter: null } };

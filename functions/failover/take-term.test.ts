@@ -42,7 +42,7 @@ const approvedFor = (planHash: string, plan: Plan) =>
   });
 
 describe('assess', () => {
-  test('in a stack that moves nothing, tells what it would do', async () => {
+  test('in a dry run, reports what it would do', async () => {
     const world = new World();
     world.observe = () => 'failing';
     world.settings = { dryRun: true, approvalRequired: true };
@@ -51,7 +51,7 @@ describe('assess', () => {
       code: 'DryRun',
     });
   });
-  test('in a stack that asks people for everything, asks for a policy that asks nobody', async () => {
+  test('requires approval if the stack does, even when the policy does not', async () => {
     const world = new World();
     world.observe = () => 'failing';
     world.config = configOf((one) => {
@@ -64,16 +64,16 @@ describe('assess', () => {
       plan: { approval: { required: true } },
     });
   });
-  test('looks until a signature is missing, and plans', async () => {
+  test('probes until a signature is missing, then makes a plan', async () => {
     const world = new World();
-    let looks = 0;
-    world.observe = () => ((looks += 1) > 6 ? 'failing' : 'unobservable');
+    let probes = 0;
+    world.observe = () => ((probes += 1) > 6 ? 'failing' : 'unobservable');
     expect(await call(world, assess, request)).toMatchObject({
       decision: 'proceed',
       plan: { holder: amber, candidate: birch },
     });
   });
-  test('refuses as data when it signs again, and when nobody can tell', async () => {
+  test('returns a refusal if the validator signs again or is unobservable', async () => {
     const world = new World();
     expect(await call(world, assess, request)).toMatchObject({
       decision: 'refused',
@@ -85,7 +85,7 @@ describe('assess', () => {
       code: 'Unobservable',
     });
   });
-  test('a standby whose report stands still is not ready, however good the report', async () => {
+  test('a standby whose report does not change is not ready, however good the report is', async () => {
     const world = new World();
     world.observe = () => 'failing';
     world.silent.add(birch);
@@ -106,20 +106,20 @@ describe('assess', () => {
       sentence: 'birch is not ready: its guard is silent.',
     });
   });
-  test('calls the guards before it waits for their reports', async () => {
+  test('wakes the guards before it waits for their reports', async () => {
     const world = new World();
     world.observe = () => 'failing';
     await call(world, assess, request);
     expect(world.calls).toEqual(['hub-1']);
   });
-  test('waits no longer than a called guard may need', async () => {
+  test('waits no longer than a woken guard may need', async () => {
     const world = new World();
     world.observe = () => 'failing';
     world.silent.add(birch);
     await call(world, assess, request);
     expect(world.clock.steadyMs()).toBe(6_000);
   });
-  test('a standby whose guard reports while it is watched is ready', async () => {
+  test('a standby whose guard reports during the wait is ready', async () => {
     const world = new World();
     world.observe = () => 'failing';
     world.silent.add(birch);
@@ -136,7 +136,7 @@ describe('assess', () => {
     );
     expect((await found)[0]).toMatchObject({ decision: 'proceed' });
   });
-  test('asks whether the claim is still driven', async () => {
+  test('checks whether the claiming execution is still running', async () => {
     const world = new World();
     world.lease = fencing({ claim: run('other') });
     world.running = true;
@@ -169,13 +169,13 @@ describe('take-term', () => {
     });
     expect(world.lease).toMatchObject({ phase: 'FENCING', claim: 'one' });
   });
-  test('does not let a failover wait for the guards', async () => {
+  test('does not make a failover wait for the guards', async () => {
     const { world, input } = await setUp();
     const beforeMs = world.clock.steadyMs();
     await call(world, takeTerm, input);
     expect(world.clock.steadyMs()).toBe(beforeMs);
   });
-  test('after a lost reply, finds that it was done', async () => {
+  test('after a lost response, detects that the term was taken', async () => {
     const { world, input } = await setUp();
     world.loseReply = true;
     await expect(call(world, takeTerm, input)).rejects.toMatchObject({ name: 'LeaseUnreachable' });
@@ -268,14 +268,14 @@ describe('take-term', () => {
     await expect(call(world, takeTerm, input)).rejects.toMatchObject({ name: code });
     expect(world.lease).toBe(before);
   });
-  test('a plan that says it needs no approval does not help when the policy asks for one', async () => {
+  test('requires approval if the policy does, even when the plan says otherwise', async () => {
     const { world, input } = await setUp();
     const plan = { ...input.plan, approval: { ...input.plan.approval, required: false } };
     await expect(
       call(world, takeTerm, { plan, planHash: hashOf(plan), approvalId: null }),
     ).rejects.toMatchObject({ name: 'ApprovalInvalid' });
   });
-  test('a policy that asks nobody does not help in a stack that asks people for everything', async () => {
+  test('requires approval if the stack does, even when the policy does not', async () => {
     const world = new World();
     world.config = configOf((one) => {
       one['policy'] = { mode: 'auto' };
@@ -293,7 +293,7 @@ describe('take-term', () => {
   });
 });
 
-test('request-approval stores one record per token and tells people, without the token', async () => {
+test('request-approval stores one record per token and notifies approvers without the token', async () => {
   const world = new World();
   const { plan, planHash } = await planned(world);
   const input = {

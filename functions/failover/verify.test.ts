@@ -13,7 +13,7 @@ const input = {
   baseline: null,
 };
 
-/** The chain's newest commit with a signature of the validator, whoever made it. */
+/** The chain's newest commit with the validator's signature, from whichever node. */
 const verifyWith = (newest: number) => {
   const world = new World();
   world.lease = leaseOf({
@@ -35,32 +35,32 @@ const verifyWith = (newest: number) => {
   return world.clock.run(verify(input, { ...deps, chains }, never, () => 30_000));
 };
 
-test('a signature of the holder before, which landed after the release, does not count', async () => {
+test('a signature of the previous holder that landed after the release does not count', async () => {
   expect(await verifyWith(101)).toMatchObject({ state: 'pending', baseline: 100 });
 });
 
-test('a signature above the floor does', async () => {
+test('a signature above the starting watermark counts', async () => {
   expect(await verifyWith(102)).toMatchObject({ state: 'signing', baseline: 100 });
 });
 
-test('a holder that its floor keeps silent is told apart, with the way out', async () => {
+test('a holder blocked by its watermark is reported as such, with the remedy', async () => {
   const world = new World();
-  const floor = { kind: 'consensus', height: 103, round: 0, step: 3 } as const;
+  const watermark = { kind: 'consensus', height: 103, round: 0, step: 3 } as const;
   world.lease = leaseOf({
     term: t(2),
     phase: 'RELEASED',
     holder: birch,
     claim: run('one'),
-    watermark: floor,
+    watermark,
   });
-  const told = async (waitedMs: number): Promise<string> =>
+  const getMessage = async (waitedMs: number): Promise<string> =>
     (await world.clock.run(verify({ ...input, waitedMs }, world.deps(), never, () => 30_000)))
       .sentence;
-  expect(await told(1_000_000)).not.toContain('lower-floor');
+  expect(await getMessage(1_000_000)).not.toContain('lower-floor');
   world.awaited = { kind: 'consensus', height: 101, round: 0, step: 2 };
-  expect(await told(0)).not.toContain('lower-floor');
-  expect(await told(1_000_000)).toContain('The chain waits for height 101, round 0, step 2');
-  expect(await told(1_000_000)).toContain('(baton lower-floor hub-1)');
-  world.awaited = { ...floor, height: 104 };
-  expect(await told(1_000_000)).not.toContain('lower-floor');
+  expect(await getMessage(0)).not.toContain('lower-floor');
+  expect(await getMessage(1_000_000)).toContain('The chain waits for height 101, round 0, step 2');
+  expect(await getMessage(1_000_000)).toContain('(baton lower-floor hub-1)');
+  world.awaited = { ...watermark, height: 104 };
+  expect(await getMessage(1_000_000)).not.toContain('lower-floor');
 });

@@ -11,7 +11,7 @@ import type { Deps } from './deps.ts';
 import { createHandler } from './handler.ts';
 import { createHttpHandler } from './http.ts';
 
-/** A warm-up of each function as it is deployed, and what all of AWS is asked for by it. */
+/** Sends a warm-up to each function as deployed, and records every AWS request that it makes. */
 
 type Handler = (event: unknown, context: object) => Promise<unknown>;
 
@@ -24,14 +24,14 @@ const context = { getRemainingTimeInMillis: (): number => 30_000 };
 const warm = { warm: true };
 const driven = { validator: v, term: t(2), claim: run('one') };
 
-const asked: string[] = [];
+const requests: string[] = [];
 const server = createServer((request, response) => {
   void bytesOf(request, 100_000, () => new Error('too large')).then((body) => {
     const { TableName: _table, ...of } = JSON.parse(body.toString('utf8') || '{}') as Record<
       string,
       unknown
     >;
-    asked.push(`${String(request.headers['x-amz-target'])} ${JSON.stringify(of)}`);
+    requests.push(`${String(request.headers['x-amz-target'])} ${JSON.stringify(of)}`);
     const missing = String(request.headers['x-amz-target']).startsWith('AmazonSSM');
     response
       .writeHead(missing ? 400 : 200, { 'content-type': 'application/x-amz-json-1.0' })
@@ -62,7 +62,7 @@ afterAll(async () => {
   await closeServer(server);
 });
 beforeEach(() => {
-  asked.length = 0;
+  requests.length = 0;
 });
 
 const get = (key: string): string =>
@@ -87,9 +87,9 @@ describe('a warm-up', () => {
       deployment.functions.map(({ handler: [stem] }) => stem).toSorted(),
     );
   });
-  // The console is held to its contract, which knows no such event.
+  // The console validates its input against a contract that has no warm-up event.
   test.each(modules.filter((name) => name !== 'console'))(
-    'of %s reads once at most, tells nobody and does nothing else',
+    'of %s performs at most one read and has no other effect',
     async (name) => {
       const { handler } = (await import(String(files.get(name)))) as { handler: Handler };
       const written = vi.spyOn(process.stdout, 'write');
@@ -99,18 +99,18 @@ describe('a warm-up', () => {
       } finally {
         written.mockRestore();
       }
-      // A parameter that is missing is looked for under the name of its copy too.
-      expect(asked.filter((one) => !one.includes('.moving'))).toEqual(
+      // A missing parameter is also looked up under the name of its copy.
+      expect(requests.filter((one) => !one.includes('.moving'))).toEqual(
         reads[name] === undefined ? [] : [reads[name]],
       );
     },
   );
-  test('of the console is no page', async () => {
+  test('of the console is rejected', async () => {
     const { handler } = (await import('../operators/console.ts')) as unknown as {
       handler: Handler;
     };
     expect(await handler(warm, context)).toContain('InputInvalid');
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
 });
 
@@ -118,7 +118,7 @@ describe('the template', () => {
   const warmUps = deployment.schedules.filter(
     ({ input }) => JSON.stringify(input) === JSON.stringify(warm),
   );
-  test('warms exactly those that read for it, every five minutes', () => {
+  test('warms exactly the functions that have a warm-up read, every five minutes', () => {
     const stems = new Map(deployment.functions.map(({ arn, handler: [stem] }) => [arn, stem]));
     expect(warmUps.map(({ target }) => stems.get(target)).toSorted()).toEqual(
       Object.keys(reads).toSorted(),
@@ -144,12 +144,12 @@ const settleIn = (change: (world: World, deps: Deps) => void = () => undefined) 
   return { handler, acts, figures: world.measured.figures };
 };
 
-describe('what goes wrong in a warm-up is nobody’s concern', () => {
-  test('a table that refuses', async () => {
+describe('a warm-up ignores failures', () => {
+  test('a table that rejects the read', async () => {
     const { handler, figures } = settleIn((world) => world.down.add('config'));
     expect([await handler(warm, context), figures]).toEqual([warm, []]);
   });
-  test('a part that cannot be made', async () => {
+  test('a dependency that cannot be created', async () => {
     const records = () => {
       throw new Error('no variable');
     };
@@ -161,7 +161,7 @@ describe('what goes wrong in a warm-up is nobody’s concern', () => {
     );
     expect(await (handler as unknown as Handler)(warm, context)).toEqual(warm);
   });
-  test('a table that does not answer is waited for two seconds', async () => {
+  test('a table that does not respond, after waiting two seconds', async () => {
     const given: number[] = [];
     const { handler } = settleIn((_, { clock, records }) => {
       vi.spyOn(clock, 'timeout').mockImplementation((lengthMs) => {
@@ -176,7 +176,7 @@ describe('what goes wrong in a warm-up is nobody’s concern', () => {
   });
 });
 
-describe('nothing but the schedule’s event is one', () => {
+describe('only the scheduled event is a warm-up', () => {
   test.each<[string, unknown]>([
     ['another field beside it', { ...driven, term: 0, warm: true }],
     ['another field alone beside it', { warm: true, validator: 'hub-1' }],
@@ -185,17 +185,17 @@ describe('nothing but the schedule’s event is one', () => {
     ['text', '{"warm":true}'],
     ['a list', [{ warm: true }]],
     ['nothing', {}],
-  ])('%s is held to the contract', async (_, event) => {
+  ])('%s is validated against the contract', async (_, event) => {
     const { handler, acts, figures } = settleIn();
     await expect(handler(event, context)).rejects.toMatchObject({ name: 'InputInvalid' });
     expect([acts, figures[0]]).toEqual([[], 'Failed/Settle 1']);
   });
-  test('what the verb is asked for is done', async () => {
+  test('a normal event runs the handler', async () => {
     const { handler, acts } = settleIn();
     expect(await handler(driven, context)).toEqual({ sentence: 'Settled.' });
     expect(acts).toEqual([driven]);
   });
-  test('the body of a request is none', async () => {
+  test('an HTTP request body is not a warm-up', async () => {
     const read = vi.fn(() => driven);
     const handler = createHttpHandler(
       { name: 'Slack', ...contract.settle },

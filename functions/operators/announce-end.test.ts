@@ -40,7 +40,7 @@ describe('a failover that ended', () => {
     world.events = story;
     return world;
   };
-  test('is summed up under its message: who signs, what proved it, how long it took, what to type', async () => {
+  test('is summarized in its thread: the signer, the proof, the duration and the next command', async () => {
     const world = done();
     expect(await tell(world, ended())).toEqual({
       posted: 1,
@@ -63,7 +63,7 @@ describe('a failover that ended', () => {
       expect(shown).toContain(line);
     }
   });
-  test('is posted once, and again only when it ended again', async () => {
+  test('is posted once, and again only if it ends again', async () => {
     const world = done();
     await tell(world, ended());
     expect((await tell(world, ended())).sentence).toBe(
@@ -73,7 +73,7 @@ describe('a failover that ended', () => {
     await tell(world, ended({ stopDate: nowMs + 90_000 }));
     expect(posted(world).length).toBe(2);
   });
-  test('without anybody’s approval is posted into the channel', async () => {
+  test('without an approval request is posted to the channel', async () => {
     const world = done();
     world.slack.threads.clear();
     await tell(world, ended());
@@ -83,7 +83,7 @@ describe('a failover that ended', () => {
       [],
     ]);
   });
-  test('badly says in its own words what happened, who may sign and what is next', async () => {
+  test('in failure reports what happened, who may sign and what to do next', async () => {
     const world = waiting({ state: 'approved' });
     const cause =
       'No <proof>. Who may sign now: nobody new; i-0a must stop. Next: Stop i-0a, then: baton failover hub-1 (execution hub-1.t1.e)';
@@ -101,24 +101,27 @@ describe('a failover that ended', () => {
     }
     expect(shown).not.toContain('From start');
   });
-  test.each(['TIMED_OUT', 'ABORTED'])('%s withdraws what still waits', async (status) => {
-    const world = waiting();
-    world.described = { status };
-    await tell(world, ended({ status }));
-    expect([edits(world), posted(world)]).toEqual([
-      [[message, 'Withdrawn: hub-1']],
-      [`hub-1: ${status}`],
-    ]);
-    expect(blocksOf(world)).toContain('*Who may sign now* ask: baton status hub-1');
-    expect(world.slack.threads.get(execution)?.messages).toEqual(shownIn(id, true).messages);
-  });
-  test('FAILED and never shown is posted by its notice alone', async () => {
+  test.each(['TIMED_OUT', 'ABORTED'])(
+    'as %s withdraws the open approval request',
+    async (status) => {
+      const world = waiting();
+      world.described = { status };
+      await tell(world, ended({ status }));
+      expect([edits(world), posted(world)]).toEqual([
+        [[message, 'Withdrawn: hub-1']],
+        [`hub-1: ${status}`],
+      ]);
+      expect(blocksOf(world)).toContain('*Who may sign now* ask: baton status hub-1');
+      expect(world.slack.threads.get(execution)?.messages).toEqual(shownIn(id, true).messages);
+    },
+  );
+  test('as FAILED without a Slack message is posted only through its notice', async () => {
     const world = waiting();
     world.slack.threads.clear();
     expect((await tell(world, ended({ status: 'FAILED' }))).posted).toBe(0);
     expect(world.slack.posted).toEqual([]);
   });
-  test('expired shows so', async () => {
+  test('by expiry shows that it expired', async () => {
     const world = waiting({ expiresAtMs: nowMs - 1 });
     world.described = {
       status: 'FAILED',
@@ -135,12 +138,12 @@ describe('a failover that ended', () => {
     ['no input', null],
     ['half an input', '{'],
     ['another input', '{"validator":"<hub>"}'],
-  ])('with %s is named by its name', async (_, input) => {
+  ])('with %s takes the validator from the execution name', async (_, input) => {
     const world = done();
     await tell(world, ended({ input }));
     expect(posted(world)).toEqual(['hub-1: failed over']);
   });
-  test('that Slack does not take is said when the event comes again', async () => {
+  test('is posted on redelivery if Slack rejected it', async () => {
     const world = done();
     world.slack.up = false;
     expect((await tell(world, ended())).sentence).toBe(

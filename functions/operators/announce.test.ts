@@ -18,22 +18,22 @@ import { alex, recordOf, run, sam } from '../../test/support/core.ts';
 import { never, type World } from '../../test/support/deps.ts';
 import { announce } from './announce.ts';
 
-describe('what is published to the topic', () => {
+describe('a message published to the topic', () => {
   test.each(['trouble', 'ended', 'test'])(
-    '%s is posted under the message of its execution',
+    "%s is posted in its execution's thread",
     async (kind) => {
       const world = waiting();
-      const told = await tell(
+      const result = await tell(
         world,
         notice({ attributes: { kind, validator: 'hub-1', execution } }),
       );
-      expect(told).toEqual({ posted: 1, edited: 0, sentence: 'Baton: trouble: posted.' });
+      expect(result).toEqual({ posted: 1, edited: 0, sentence: 'Baton: trouble: posted.' });
       expect([posted(world), world.slack.under]).toEqual([['Baton: trouble'], [message]]);
       expect(blocksOf(world)).toContain('hub-1 signs nothing.');
       expect(blocksOf(world)).toContain(link);
     },
   );
-  test('is posted under what waits for its validator when it names no execution', async () => {
+  test("is posted in the thread of its validator's open request if it names no execution", async () => {
     const world = waiting();
     await tell(world, notice({ attributes: { kind: 'trouble', validator: 'hub-1' } }));
     expect(world.slack.under).toEqual([message]);
@@ -53,25 +53,25 @@ describe('what is published to the topic', () => {
       (world) => world.slack.threads.clear(),
       { kind: 'ended', validator: 'hub-1', execution },
     ],
-  ])('is posted into the channel when %s', async (_, change, attributes) => {
+  ])('is posted to the channel when %s', async (_, change, attributes) => {
     const world = waiting();
     change(world);
     expect((await tell(world, notice({ attributes }))).posted).toBe(1);
     expect(world.slack.under).toEqual([undefined]);
   });
-  test('what waits is not posted a second time', async () => {
+  test('is not posted a second time if it is an approval request', async () => {
     const world = waiting();
-    const told = await tell(
+    const result = await tell(
       world,
       notice({ attributes: { kind: 'waiting', validator: 'hub-1', execution } }),
     );
-    expect([told, posted(world), edits(world)]).toEqual([
+    expect([result, posted(world), edits(world)]).toEqual([
       { posted: 0, edited: 0, sentence: 'RequestApproval posts open questions.' },
       [],
       [],
     ]);
   });
-  test('an alarm of CloudWatch is posted in short', async () => {
+  test('is posted as a summary if it is a CloudWatch alarm', async () => {
     const world = waiting();
     const alarm = {
       AlarmName: 'baton-<GuardSilent>',
@@ -112,7 +112,7 @@ describe('what is published to the topic', () => {
       { subject: '<!channel>', message: '<https://evil.example|click> &' },
       '&lt;!channel&gt;',
     ],
-  ])('with %s it is posted as it came, as text', async (_, of, head) => {
+  ])('with %s is posted unchanged, as text', async (_, of, head) => {
     const world = waiting();
     expect((await tell(world, notice(of))).posted).toBe(1);
     expect(posted(world)).toEqual([head]);
@@ -134,7 +134,7 @@ describe('what is published to the topic', () => {
     );
     expect(posted(world).length).toBe(2);
   });
-  test('that Slack does not take stops nothing, and is said when it is delivered again', async () => {
+  test('that Slack rejects causes no failure, and is posted on redelivery', async () => {
     const world = waiting();
     world.slack.up = false;
     const event = notice({ attributes: { kind: 'ended', validator: 'hub-1', execution } });
@@ -146,7 +146,7 @@ describe('what is published to the topic', () => {
     world.slack.up = true;
     expect((await tell(world, event)).posted).toBe(1);
   });
-  test('is tried again by Lambda when the table gives no answer, and nothing is said unclaimed', async () => {
+  test('is retried by Lambda if the table is unreachable, and is never posted without a claim', async () => {
     const world = waiting();
     world.down.add('threads');
     await expect(tell(world, notice({ attributes: { kind: 'test' } }))).rejects.toMatchObject({
@@ -156,9 +156,9 @@ describe('what is published to the topic', () => {
   });
 });
 
-describe('an answer at the command line', () => {
+describe('a decision made on the command line', () => {
   const answered = notice({ attributes: { kind: 'answered', validator: 'hub-1', execution } });
-  test('edits the message into what it is now, once it is over for the last time', async () => {
+  test('updates the message, for the last time once the request is closed', async () => {
     const world = waiting({
       state: 'approved',
       decisions: [{ by: alex, answer: 'approve', atMs: nowMs }],
@@ -173,7 +173,7 @@ describe('an answer at the command line', () => {
     expect(world.slack.threads.get(execution)).toEqual(shownIn(id, true));
     expect((await tell(world, answered)).edited).toBe(0);
   });
-  test('of two needed leaves the buttons', async () => {
+  test('keeps the buttons if a second approval is needed', async () => {
     const world = waiting({ quorum: 2, decisions: [{ by: sam, answer: 'approve', atMs: nowMs }] });
     await tell(world, answered);
     expect([edits(world), world.slack.threads.get(execution)]).toEqual([
@@ -182,7 +182,7 @@ describe('an answer at the command line', () => {
     ]);
     expect(JSON.stringify(world.slack.updated)).toContain('1 of 2 have approved');
   });
-  test('whose edit is lost is shown later', async () => {
+  test('whose update is lost is shown later', async () => {
     const world = waiting({ state: 'denied' });
     world.slack.up = false;
     expect((await tell(world, answered)).edited).toBe(0);
@@ -191,7 +191,7 @@ describe('an answer at the command line', () => {
     world.executions = [execution];
     expect((await tell(world, { refresh: true })).edited).toBe(1);
   });
-  test('about nothing that is shown changes nothing', async () => {
+  test('changes nothing if there is no Slack message', async () => {
     const world = waiting();
     world.approvals.clear();
     expect((await tell(world, answered)).edited).toBe(0);
@@ -201,7 +201,7 @@ describe('an answer at the command line', () => {
 });
 
 describe('each minute', () => {
-  test('the time that is left is shown, for what runs and for nothing else', async () => {
+  test('the remaining time is updated, for running executions only', async () => {
     const world = waiting();
     world.executions = [execution, run('hub-2.t7.e')];
     expect(await tell(world, { refresh: true })).toEqual({
@@ -213,23 +213,23 @@ describe('each minute', () => {
     world.executions = [];
     expect((await tell(world, { refresh: true })).edited).toBe(0);
   });
-  test('what has expired is shown as over, once', async () => {
+  test('an expired request is shown as closed, once', async () => {
     const world = waiting({ expiresAtMs: nowMs });
     world.executions = [execution];
     expect((await tell(world, { refresh: true })).edited).toBe(1);
     expect(edits(world)).toEqual([[message, 'Expired: hub-1']]);
     expect((await tell(world, { refresh: true })).edited).toBe(0);
   });
-  test('ends in time', async () => {
+  test('stops before the invocation times out', async () => {
     const world = waiting();
     world.executions = [execution];
-    const told = await announce({ refresh: true }, world.deps(), never, () => 12_999);
-    expect([told.sentence, world.slack.updated]).toEqual([
+    const result = await announce({ refresh: true }, world.deps(), never, () => 12_999);
+    expect([result.sentence, world.slack.updated]).toEqual([
       'Checked 0 of 1 running executions. Messages edited: 0.',
       [],
     ]);
   });
-  test('fails where nobody can say what runs', async () => {
+  test('fails if the running executions cannot be listed', async () => {
     const world = waiting();
     world.down.add('workflow');
     await expect(tell(world, { refresh: true })).rejects.toMatchObject({

@@ -9,10 +9,10 @@ import { answer, parseEvent } from './answer.ts';
 const id = 'a'.repeat(32);
 const secret = 'task-token-7f3a';
 const plan = 'f'.repeat(12);
-const asked = { validator: v, purpose: 'approval', answer: 'approve', plan };
+const approval = { validator: v, purpose: 'approval', answer: 'approve', plan };
 const lambda = { getRemainingTimeInMillis: () => 10_000 };
 
-const eventOf = (
+const buildEvent = (
   by: unknown,
   body: unknown,
   of: Record<string, unknown> = {},
@@ -29,7 +29,7 @@ const eventOf = (
   isBase64Encoded: false,
   ...of,
 });
-const waiting = (of: Parameters<typeof recordOf>[0] = {}): World => {
+const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): World => {
   const world = new World();
   world.approvals.set(id, recordOf({ expiresAtMs: 2_000_000_000_000, token: secret, ...of }));
   return world;
@@ -56,10 +56,10 @@ const call = async (
   return { ...response, told: JSON.parse(response.body) as Record<string, unknown> };
 };
 
-test('an answer that counts is told in five fields', async () => {
-  const world = waiting({ createdAtMs: 1_700_000_000_000 - 1_500 });
-  const { statusCode, told } = await call(world, eventOf(alex, asked));
-  expect([statusCode, told]).toEqual([
+test('an accepted decision returns five fields', async () => {
+  const world = withOpenRequest({ createdAtMs: 1_700_000_000_000 - 1_500 });
+  const { statusCode, told: response } = await call(world, buildEvent(alex, approval));
+  expect([statusCode, response]).toEqual([
     200,
     { state: 'approved', counted: 1, quorum: 1, execution: 'one', validator: 'hub-1' },
   ]);
@@ -70,22 +70,22 @@ test('an answer that counts is told in five fields', async () => {
   ]);
 });
 
-test('a body in base64 is read as well', async () => {
-  const body = Buffer.from(JSON.stringify({ ...asked, statement: 'é😀' })).toString('base64');
-  const world = waiting({ quorum: 2 });
-  expect(await call(world, eventOf(alex, body, { isBase64Encoded: true }))).toMatchObject({
+test('a base64 body is accepted too', async () => {
+  const body = Buffer.from(JSON.stringify({ ...approval, statement: 'é😀' })).toString('base64');
+  const world = withOpenRequest({ quorum: 2 });
+  expect(await call(world, buildEvent(alex, body, { isBase64Encoded: true }))).toMatchObject({
     statusCode: 200,
     told: { state: 'pending', counted: 1 },
   });
   expect(world.approvals.get(id)?.decisions[0]?.statement).toBe('é😀');
 });
 
-describe('who answers is whom the authorizer names, and nobody else', () => {
+describe('the approver is identified only by the authorizer', () => {
   const strange = 'arn:aws:sts::123456789012:assumed-role/visitor/max';
-  test('not the body, not a header, not a query', async () => {
-    const world = waiting();
+  test('not by the body, a header or the query', async () => {
+    const world = withOpenRequest();
     const headers = { 'x-user-arn': alex, 'x-amz-user-arn': alex, userarn: alex, by: alex };
-    const event = eventOf(strange, asked, {
+    const event = buildEvent(strange, approval, {
       headers,
       queryStringParameters: { by: alex },
       by: alex,
@@ -95,32 +95,34 @@ describe('who answers is whom the authorizer names, and nobody else', () => {
       statusCode: 403,
       told: { code: 'ApproverNotAllowed', message: `${strange} is not among the approvers` },
     });
-    expect((await call(world, eventOf(strange, { ...asked, by: alex }))).statusCode).toBe(400);
+    expect((await call(world, buildEvent(strange, { ...approval, by: alex }))).statusCode).toBe(
+      400,
+    );
     expect(world.approvals.get(id)?.decisions).toEqual([]);
   });
   test.each<[string, unknown]>([
-    ['no request context', { body: JSON.stringify(asked) }],
-    ['no authorizer', eventOf(alex, asked, { requestContext: {} })],
+    ['no request context', { body: JSON.stringify(approval) }],
+    ['no authorizer', buildEvent(alex, approval, { requestContext: {} })],
     [
       'another authorizer',
-      eventOf(alex, asked, {
+      buildEvent(alex, approval, {
         requestContext: {
           authorizer: { jwt: { claims: { sub: alex } }, lambda: { userArn: alex } },
         },
       }),
     ],
-    ['no ARN', eventOf(undefined, asked)],
-    ['an empty ARN', eventOf('', asked)],
-    ['null', eventOf(null, asked)],
-    ['a list', eventOf([alex], asked)],
-    ['a name', eventOf('alex', asked)],
-    ['an ARN of something else', eventOf('arn:aws:s3:::bucket/alex', asked)],
-    ['an ARN without end', eventOf(`${alex}${'x'.repeat(3_000)}`, asked)],
-    ['two lines', eventOf(`${alex}\n${alex}`, asked)],
+    ['no ARN', buildEvent(undefined, approval)],
+    ['an empty ARN', buildEvent('', approval)],
+    ['null', buildEvent(null, approval)],
+    ['a list', buildEvent([alex], approval)],
+    ['a name', buildEvent('alex', approval)],
+    ['an ARN of something else', buildEvent('arn:aws:s3:::bucket/alex', approval)],
+    ['an ARN without end', buildEvent(`${alex}${'x'.repeat(3_000)}`, approval)],
+    ['two lines', buildEvent(`${alex}\n${alex}`, approval)],
     ['nothing at all', undefined],
     ['no object', 'POST'],
-  ])('%s is nobody', async (_, event) => {
-    const world = waiting();
+  ])('%s is unauthenticated', async (_, event) => {
+    const world = withOpenRequest();
     expect(await call(world, event)).toMatchObject({
       statusCode: 401,
       told: { code: 'ApproverNotAllowed', message: 'the request is not signed' },
@@ -130,18 +132,18 @@ describe('who answers is whom the authorizer names, and nobody else', () => {
   });
 });
 
-describe('what was sent is held to its form', () => {
+describe('the request body is validated', () => {
   const long = (letters: number): string =>
-    JSON.stringify({ ...asked, statement: 'x'.repeat(letters) });
+    JSON.stringify({ ...approval, statement: 'x'.repeat(letters) });
   test.each<[string, Record<string, unknown>, RegExp]>([
     ['no body', { body: undefined }, /^the request has no body$/],
-    ['a body that is no text', { body: asked }, /^the request has no body$/],
+    ['a body that is no text', { body: approval }, /^the request has no body$/],
     ['a flag that is no flag', { isBase64Encoded: 'yes' }, /^the request has no body$/],
     ['an empty body', { body: '' }, /^the body is not JSON$/],
-    ['half of it', { body: JSON.stringify(asked).slice(0, -3) }, /^the body is not JSON$/],
+    ['half of it', { body: JSON.stringify(approval).slice(0, -3) }, /^the body is not JSON$/],
     [
       'base64 that is not said to be',
-      { body: Buffer.from(JSON.stringify(asked)).toString('base64') },
+      { body: Buffer.from(JSON.stringify(approval)).toString('base64') },
       /^the body is not JSON$/,
     ],
     [
@@ -163,8 +165,11 @@ describe('what was sent is held to its form', () => {
       /^body: statement is "x{79}…: /,
     ],
   ])('%s is 400', async (_, change, message) => {
-    const { statusCode, told } = await call(waiting(), eventOf(alex, asked, change));
-    expect([statusCode, told['code'], told['message']]).toEqual([
+    const { statusCode, told: response } = await call(
+      withOpenRequest(),
+      buildEvent(alex, approval, change),
+    );
+    expect([statusCode, response['code'], response['message']]).toEqual([
       400,
       'InputInvalid',
       expect.stringMatching(message),
@@ -181,16 +186,18 @@ describe('what was sent is held to its form', () => {
     ['another name', { validator: '../x' }, 'validator'],
     ['an empty statement', { statement: '' }, 'statement'],
     ['one field more', { token: 'x' }, 'body'],
-  ])('%s is 400, and is named', async (_, change, field) => {
-    expect(await call(waiting(), eventOf(alex, { ...asked, ...change }))).toMatchObject({
+  ])('%s is 400, and the field is named', async (_, change, field) => {
+    expect(
+      await call(withOpenRequest(), buildEvent(alex, { ...approval, ...change })),
+    ).toMatchObject({
       statusCode: 400,
       told: { code: 'InputInvalid', field },
     });
   });
-  test('a name of a field that has no end is not sent back', async () => {
+  test('an overlong field name is not echoed back', async () => {
     const { statusCode, body } = await call(
-      waiting(),
-      eventOf(alex, { ...asked, ['k'.repeat(15_000)]: 1 }),
+      withOpenRequest(),
+      buildEvent(alex, { ...approval, ['k'.repeat(15_000)]: 1 }),
     );
     expect([statusCode, body.length < 1_500]).toEqual([400, true]);
   });
@@ -198,29 +205,29 @@ describe('what was sent is held to its form', () => {
 
 describe('every refusal has its status', () => {
   test.each<[number, string, string, (world: World) => void, unknown]>([
-    [403, 'ApproverNotAllowed', robin, () => undefined, asked],
-    [404, 'ApprovalUnknown', alex, (world) => void world.approvals.clear(), asked],
+    [403, 'ApproverNotAllowed', robin, () => undefined, approval],
+    [404, 'ApprovalUnknown', alex, (world) => void world.approvals.clear(), approval],
     [
       404,
       'ApprovalUnknown',
       alex,
       () => undefined,
-      { ...asked, purpose: 'attestation', statement: 'x' },
+      { ...approval, purpose: 'attestation', statement: 'x' },
     ],
-    [409, 'PlanChanged', alex, () => undefined, { ...asked, plan: 'e'.repeat(12) }],
+    [409, 'PlanChanged', alex, () => undefined, { ...approval, plan: 'e'.repeat(12) }],
     [
       409,
       'ApprovalInvalid',
       alex,
       (world) => void world.approvals.set(id, recordOf({ state: 'denied', token: secret })),
-      asked,
+      approval,
     ],
     [
       410,
       'ApprovalExpired',
       alex,
       (world) => void world.approvals.set(id, recordOf({ expiresAtMs: 1, token: secret })),
-      asked,
+      approval,
     ],
     [
       410,
@@ -230,16 +237,16 @@ describe('every refusal has its status', () => {
         void world.handOver.push(
           new BatonError('ApprovalExpired', 'too late', { fix: 'baton status' }),
         ),
-      asked,
+      approval,
     ],
-    [503, 'LeaseUnreachable', alex, (world) => void world.down.add('approvals'), asked],
+    [503, 'LeaseUnreachable', alex, (world) => void world.down.add('approvals'), approval],
     [
       503,
       'WorkflowFailed',
       alex,
       (world) =>
         void world.handOver.push(new BatonError('WorkflowFailed', 'no answer', { fix: 'Again.' })),
-      asked,
+      approval,
     ],
     [
       500,
@@ -247,24 +254,24 @@ describe('every refusal has its status', () => {
       alex,
       (world) =>
         void world.handOver.push(new BatonError('LeaseInvalid', 'by hand', { fix: 'Look.' })),
-      asked,
+      approval,
     ],
   ])('%i for %s', async (statusCode, code, by, prepare, body) => {
-    const world = waiting();
+    const world = withOpenRequest();
     prepare(world);
-    const response = await call(world, eventOf(by, body));
+    const response = await call(world, buildEvent(by, body));
     expect(response).toMatchObject({
       statusCode,
       told: { code, message: expect.any(String) as string, fix: expect.any(String) as string },
     });
     expect(world.measured.figures.slice(-2)).toEqual(['Failed/Answer 1', 'StepMs/Answer 0']);
   });
-  test('500 for what nobody foresaw, and its words stay in the log', async () => {
+  test('500 for an unexpected error, whose message stays in the log', async () => {
     const logged = vi.spyOn(console, 'error').mockImplementation(() => undefined);
-    const world = waiting();
+    const world = withOpenRequest();
     world.handOver.push(new TypeError(`cannot read ${secret} of undefined`));
-    const { statusCode, told } = await call(world, eventOf(alex, asked));
-    expect([statusCode, told]).toEqual([
+    const { statusCode, told: response } = await call(world, buildEvent(alex, approval));
+    expect([statusCode, response]).toEqual([
       500,
       {
         code: 'Unexpected',
@@ -277,14 +284,14 @@ describe('every refusal has its status', () => {
 });
 
 test('a second invocation of the same container measures its own time', async () => {
-  const world = waiting({ quorum: 2 });
+  const world = withOpenRequest({ quorum: 2 });
   const handler = createHttpHandler(
     { name: 'Answer', ...contract },
     parseEvent,
     answer,
     makersOf(world.deps()),
   );
-  await handler(eventOf(alex, asked), lambda, undefined as never);
+  await handler(buildEvent(alex, approval), lambda, undefined as never);
   await world.clock.run(world.clock.sleep(90_000 as never));
   await handler(undefined, lambda, undefined as never);
   expect(world.measured.figures).toEqual([

@@ -16,7 +16,7 @@ const context = (remainingMs = 25_000) =>
     invokedFunctionArn: endpoint,
   }) as unknown as Context;
 
-/** A world whose watch takes a round each second. */
+/** A fixture whose watcher runs a round every second. */
 const watched = (): { world: World; deps: Deps } => {
   const world = wellWorld();
   const deps = world.deps();
@@ -42,7 +42,7 @@ const show = async (
   return world.clock.run(handler(event, context(remainingMs)));
 };
 
-test('a dashboard that asks is told the parameters', async () => {
+test('a describe request returns the parameter documentation', async () => {
   expect(await show({ describe: true, widgetContext: { theme: 'dark' } })).toEqual({
     markdown: expect.stringContaining('| page |') as string,
   });
@@ -57,13 +57,13 @@ describe('the fleet', () => {
     expect(text).toContain(`endpoint="${endpoint}"`);
     expect(at.world.clock.steadyMs()).toBe(0);
   });
-  test('whose watch is dead is unknown, however healthy it was', async () => {
+  test('has unknown health if the watcher is dead, however healthy it was', async () => {
     const world = wellWorld();
     const text = await show({}, { world, deps: world.deps() });
     expect(text).toContain('hub-1 is in an unknown state.');
     expect(text).toContain('The watch is not running.');
   });
-  test('links to the runbooks where the stack knows their address', async () => {
+  test('links to the runbooks if the stack has their URL', async () => {
     const world = wellWorld();
     const deps = { ...world.deps(), runbooks: 'https://wiki.example.com/baton/' };
     expect(await show({}, { world, deps })).toContain(
@@ -73,18 +73,18 @@ describe('the fleet', () => {
       'Runbook: docs/runbooks/WatcherSilent.md',
     );
   });
-  test('of a thousand is bounded, and read but twenty at a time', async () => {
+  test('of a thousand has a bounded page, and is read twenty at a time', async () => {
     const at = watched();
     const deps = fleetOf(at.world, 1_000);
     deps.records.readWatcher = (vantage) => at.deps.records.readWatcher(vantage);
-    let [now, most] = [0, 0];
+    let [now, peak] = [0, 0];
     const read: Deps['lease']['read'] = (id) => deps.lease.read(id);
     const counted: Deps = {
       ...deps,
       lease: {
         ...deps.lease,
         read: async (id) => {
-          most = Math.max(most, (now += 1));
+          peak = Math.max(peak, (now += 1));
           const found = await read(id);
           now -= 1;
           return found;
@@ -94,18 +94,18 @@ describe('the fleet', () => {
     const text = await show({}, { world: at.world, deps: counted });
     expect(text).toContain('All 1000 validators sign.');
     expect(Buffer.byteLength(text)).toBeLessThan(2_000_000);
-    expect(most).toBeLessThanOrEqual(20);
+    expect(peak).toBeLessThanOrEqual(20);
   });
-  test('can be asked by the form of the page, which counts before the parameters', async () => {
+  test("can be filtered by the page's form, which overrides the parameters", async () => {
     const forms = { all: { find: 'birch', show: 'waiting', sort: 'nonsense' } };
     expect(await show({ find: 'hub', widgetContext: { forms } })).toContain('value="birch"');
     expect(await show({ find: 'hub', show: 'stuck' })).toContain('value="hub"');
   });
 });
 
-describe('what is never on a page', () => {
+describe('secrets never appear on a page', () => {
   test.each(['fleet', 'validator', 'failover'])(
-    'a task token, a grant, or a box: %s',
+    'a task token, a grant or a sealed key: %s',
     async (page) => {
       const at = watched();
       at.world.lease = leaseOf({
@@ -140,7 +140,7 @@ describe('what is never on a page', () => {
 });
 
 describe('a failover', () => {
-  test('is shown by its history', async () => {
+  test('is rendered from its history', async () => {
     const at = watched();
     at.world.execution = { status: 'SUCCEEDED', sentence: 'birch signs.' };
     at.world.events = eventsOf(false).map((one, id) => ({ id, ...one }));
@@ -148,14 +148,14 @@ describe('a failover', () => {
       'Timeline of hub-1.t1.9c2e',
     );
   });
-  test('that the service has forgotten is said to be', async () => {
+  test('that Step Functions no longer has is reported as such', async () => {
     expect(await show({ page: 'failover', execution: 'hub-1.t1.old' })).toContain(
       'Step Functions has no such execution',
     );
   });
 });
 
-describe('what is wrong is a page that says so', () => {
+describe('an error is rendered as a page', () => {
   test.each([
     ['a parameter that there is not', { pages: 'fleet' }, 'InputInvalid', 'docs/console.md'],
     ['a page that there is not', { page: 'keys' }, 'InputInvalid', 'docs/console.md'],
@@ -185,7 +185,7 @@ describe('what is wrong is a page that says so', () => {
     expect(text).toContain(next);
     expect(text).not.toMatch(/<script/);
   });
-  test.each(['fleet', 'breaker', 'executions'])('no answer to %s', async (service) => {
+  test.each(['fleet', 'breaker', 'executions'])('%s is unreachable', async (service) => {
     const world = wellWorld();
     world.down.add(service);
     const text = await show(
@@ -195,21 +195,21 @@ describe('what is wrong is a page that says so', () => {
     expect(text).toContain('LeaseUnreachable: this page could not be loaded.');
     expect(world.measured.figures).toContain('Failed/Console 1');
   });
-  test('an unexpected failure tells nothing of itself', async () => {
+  test('an unexpected failure reveals no details', async () => {
     const at = watched();
     at.deps.records.readFleet = () => Promise.reject(new Error('SECRET'));
     const text = await show({}, at);
     expect(text).toContain('Unexpected: this page could not be loaded.');
     expect(text).not.toContain('SECRET');
   });
-  test("one validator's trouble leaves the others their page", async () => {
+  test('a read error for one validator does not hide the others', async () => {
     const at = watched();
     at.world.broken.add('lease');
     const text = await show({}, at);
     expect(text).toContain('hub-1 is in an unknown state.');
     expect(text).toContain('Cannot be read: lease cannot be read.');
   });
-  test('an item of the watch that cannot be read tells nothing', async () => {
+  test('an unreadable watcher item is treated as unknown', async () => {
     const world = wellWorld();
     world.broken.add('watcher');
     expect(await show({}, { world, deps: world.deps() })).toContain('Health is unknown.');
@@ -227,12 +227,12 @@ describe('several watchers', () => {
     });
     return show(page, { world, deps: { ...deps, watchShards: 3 } });
   };
-  test('all alive: nothing is said', async () => {
+  test('all alive: no banner', async () => {
     const text = await withSilent([]);
     expect(text).toContain('hub-1 signs.');
     expect(text).not.toContain('WatcherSilent');
   });
-  test('one silent is named, whichever it is, and health is known by the others', async () => {
+  test('a silent one is named, and health is known from the others', async () => {
     for (const one of ['home', 'home#2']) {
       const text = await withSilent([one]);
       expect(text).toContain(`Silent: ${one}.`);

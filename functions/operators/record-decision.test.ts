@@ -12,19 +12,19 @@ import { recordDecision } from './record-decision.ts';
 const id = 'a'.repeat(32);
 const later = 2_000_000_000_000;
 const nowMs = 1_700_000_000_000;
-const yes: DecisionRequest = {
+const approval: DecisionRequest = {
   validator: v,
   purpose: 'approval',
   answer: 'approve',
   plan: 'f'.repeat(12),
 };
-const waiting = (of: Parameters<typeof recordOf>[0] = {}): World => {
+const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): World => {
   const world = new World();
   world.approvals.set(id, recordOf({ expiresAtMs: later, ...of }));
   return world;
 };
-const give = (world: World, by: string, of: Partial<DecisionRequest> = {}) =>
-  recordDecision({ by, request: { ...yes, ...of } }, world.deps(), never);
+const submit = (world: World, by: string, of: Partial<DecisionRequest> = {}) =>
+  recordDecision({ by, request: { ...approval, ...of } }, world.deps(), never);
 /** As RequestApproval writes it. */
 const attestation = {
   purpose: 'attestation',
@@ -33,14 +33,14 @@ const attestation = {
   sentence: `Nothing proves that amber (${amber}) cannot sign for hub-1.`,
 } as const;
 const lost = new BatonError('WorkflowFailed', 'no answer', { fix: 'Answer again.' });
-const over = new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
+const expired = new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
   fix: 'baton status',
 });
 
-describe('an answer', () => {
-  test('that completes the quorum closes the record, and then tells the execution', async () => {
-    const world = waiting({ createdAtMs: nowMs - 90_000 });
-    expect(await give(world, alex)).toEqual({
+describe('a decision', () => {
+  test('that completes the quorum closes the record and then resumes the execution', async () => {
+    const world = withOpenRequest({ createdAtMs: nowMs - 90_000 });
+    expect(await submit(world, alex)).toEqual({
       state: 'approved',
       counted: 1,
       quorum: 1,
@@ -64,14 +64,14 @@ describe('an answer', () => {
     ]);
     expect(world.measured.figures).toEqual(['ApprovalWaitMs 90000']);
   });
-  test('of two needed waits for the second, of another person', async () => {
-    const world = waiting({ quorum: 2, createdAtMs: nowMs + 5 });
-    expect(await give(world, alex)).toMatchObject({ state: 'pending', counted: 1, quorum: 2 });
+  test('waits for a different approver if two are needed', async () => {
+    const world = withOpenRequest({ quorum: 2, createdAtMs: nowMs + 5 });
+    expect(await submit(world, alex)).toMatchObject({ state: 'pending', counted: 1, quorum: 2 });
     expect([world.handed, world.measured.figures]).toEqual([[], []]);
-    await expect(give(world, alex.replace('/approver/', '/Approver2/'))).rejects.toMatchObject({
+    await expect(submit(world, alex.replace('/approver/', '/Approver2/'))).rejects.toMatchObject({
       code: 'ApproverNotAllowed',
     });
-    expect(await give(world, sam)).toMatchObject({ state: 'approved', counted: 2 });
+    expect(await submit(world, sam)).toMatchObject({ state: 'approved', counted: 2 });
     expect(world.handed[0]?.answer).toMatchObject({
       by: [alex, sam],
       sentence: 'Approved by alex, sam.',
@@ -79,9 +79,12 @@ describe('an answer', () => {
     // The other machine's clock was ahead.
     expect(world.measured.figures).toEqual(['ApprovalWaitMs 0']);
   });
-  test('that denies ends it, whatever was said before', async () => {
-    const world = waiting({ quorum: 3, decisions: [{ by: sam, answer: 'approve', atMs: 1 }] });
-    expect(await give(world, alex, { answer: 'deny' })).toMatchObject({
+  test('that denies closes the request despite earlier approvals', async () => {
+    const world = withOpenRequest({
+      quorum: 3,
+      decisions: [{ by: sam, answer: 'approve', atMs: 1 }],
+    });
+    expect(await submit(world, alex, { answer: 'deny' })).toMatchObject({
       state: 'denied',
       counted: 1,
       quorum: 3,
@@ -94,28 +97,31 @@ describe('an answer', () => {
     });
     expect(world.measured.figures).toEqual([]);
   });
-  test('to an attestation holds what was done', async () => {
-    const world = stopped(waiting(attestation));
-    await expect(give(world, alex, { purpose: 'attestation' })).rejects.toMatchObject({
+  test('on an attestation stores the statement', async () => {
+    const world = stopped(withOpenRequest(attestation));
+    await expect(submit(world, alex, { purpose: 'attestation' })).rejects.toMatchObject({
       code: 'ApprovalInvalid',
       message: 'an attestation needs a statement of what was done',
     });
     expect(world.handed).toEqual([]);
     expect(
-      await give(world, alex, { purpose: 'attestation', statement: 'I cut the power of amber.' }),
+      await submit(world, alex, { purpose: 'attestation', statement: 'I cut the power of amber.' }),
     ).toMatchObject({ state: 'approved' });
     expect(world.approvals.get(id)?.decisions[0]?.statement).toBe('I cut the power of amber.');
   });
-  test('by very long names still tells a sentence that the workflow takes', async () => {
+  test('with very long approver names still produces a message that the workflow accepts', async () => {
     const by = (name: string): string =>
       `arn:aws:sts::123456789012:assumed-role/approver/${name.repeat(1_500)}`;
-    const world = waiting({ quorum: 2, decisions: [{ by: by('a'), answer: 'approve', atMs: 1 }] });
-    expect((await give(world, by('b'))).sentence.length).toBeLessThanOrEqual(2_000);
+    const world = withOpenRequest({
+      quorum: 2,
+      decisions: [{ by: by('a'), answer: 'approve', atMs: 1 }],
+    });
+    expect((await submit(world, by('b'))).sentence.length).toBeLessThanOrEqual(2_000);
     expect(world.handed[0]?.answer['sentence']).toHaveLength(2_000);
   });
 });
 
-describe('what does not count', () => {
+describe('refused decisions', () => {
   test.each<
     [
       string,
@@ -199,33 +205,30 @@ describe('what does not count', () => {
         fix: 'baton status hub-1',
       },
     ],
-  ])(
-    '%s is refused, nothing is written and nobody is told',
-    async (_, by, asked, record, failure) => {
-      const world = waiting(record);
-      const before = world.approvals.get(id);
-      await expect(give(world, by, asked)).rejects.toMatchObject(failure);
-      expect(world.approvals.get(id)).toBe(before);
-      expect([world.handed, world.measured.figures]).toEqual([[], []]);
-    },
-  );
-  test('an answer to another record than the one that waits is refused, whatever its plan', async () => {
-    const world = waiting();
+  ])('%s is refused, with no write and no notification', async (_, by, input, record, failure) => {
+    const world = withOpenRequest(record);
+    const before = world.approvals.get(id);
+    await expect(submit(world, by, input)).rejects.toMatchObject(failure);
+    expect(world.approvals.get(id)).toBe(before);
+    expect([world.handed, world.measured.figures]).toEqual([[], []]);
+  });
+  test('a decision for a record other than the pending one is refused, whatever its plan', async () => {
+    const world = withOpenRequest();
     await expect(
-      recordDecision({ by: alex, request: yes, id: 'b'.repeat(32) }, world.deps(), never),
+      recordDecision({ by: alex, request: approval, id: 'b'.repeat(32) }, world.deps(), never),
     ).rejects.toMatchObject({ code: 'ApprovalUnknown', message: 'this question is closed' });
     expect(world.approvals.get(id)?.decisions).toEqual([]);
-    expect(await recordDecision({ by: alex, request: yes, id }, world.deps(), never)).toMatchObject(
-      {
-        state: 'approved',
-      },
-    );
+    expect(
+      await recordDecision({ by: alex, request: approval, id }, world.deps(), never),
+    ).toMatchObject({
+      state: 'approved',
+    });
   });
-  test('an answer where nothing was ever asked is refused', async () => {
-    await expect(give(new World(), alex)).rejects.toMatchObject({ code: 'ApprovalUnknown' });
+  test('a decision is refused if approval was never requested', async () => {
+    await expect(submit(new World(), alex)).rejects.toMatchObject({ code: 'ApprovalUnknown' });
   });
-  test('an answer that the table did not take tells nobody', async () => {
-    const world = waiting();
+  test('a decision that the table rejected sends no notification', async () => {
+    const world = withOpenRequest();
     const deps = world.deps();
     const approvals = Object.assign(Object.create(deps.approvals), {
       decide: async () => {
@@ -233,69 +236,69 @@ describe('what does not count', () => {
       },
     }) as typeof deps.approvals;
     await expect(
-      recordDecision({ by: alex, request: yes }, { ...deps, approvals }, never),
+      recordDecision({ by: alex, request: approval }, { ...deps, approvals }, never),
     ).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(world.handed).toEqual([]);
   });
 });
 
-describe('the same answer again', () => {
-  test('hands over what did not reach the execution, without counting anew', async () => {
-    const world = waiting({ createdAtMs: nowMs - 7 });
+describe('a repeated decision', () => {
+  test('is delivered to the execution if the first delivery failed, and is not counted twice', async () => {
+    const world = withOpenRequest({ createdAtMs: nowMs - 7 });
     world.handOver = [lost];
-    await expect(give(world, alex)).rejects.toMatchObject({ code: 'WorkflowFailed' });
+    await expect(submit(world, alex)).rejects.toMatchObject({ code: 'WorkflowFailed' });
     expect([world.handed, world.approvals.get(id)?.state]).toEqual([[], 'approved']);
-    await expect(give(world, alex, { answer: 'deny' })).rejects.toMatchObject({
+    await expect(submit(world, alex, { answer: 'deny' })).rejects.toMatchObject({
       code: 'ApprovalInvalid',
       message: 'it is approved already',
     });
-    await expect(give(world, sam)).rejects.toMatchObject({ code: 'ApprovalInvalid' });
-    const told: unknown = await give(world, alex).catch((error: unknown) => error);
-    expect(told).toMatchObject({ state: 'approved', counted: 1 });
+    await expect(submit(world, sam)).rejects.toMatchObject({ code: 'ApprovalInvalid' });
+    const result: unknown = await submit(world, alex).catch((error: unknown) => error);
+    expect(result).toMatchObject({ state: 'approved', counted: 1 });
     expect(world.handed.length).toBe(1);
     expect(world.approvals.get(id)?.decisions.length).toBe(1);
     expect(world.measured.figures).toEqual(['ApprovalWaitMs 7']);
   });
-  test('after the execution has it is told as counted', async () => {
-    const world = waiting();
-    await give(world, alex);
-    world.handOver = [over];
-    expect(await give(world, alex)).toMatchObject({ state: 'approved', counted: 1 });
+  test('is reported as counted if the execution already has it', async () => {
+    const world = withOpenRequest();
+    await submit(world, alex);
+    world.handOver = [expired];
+    expect(await submit(world, alex)).toMatchObject({ state: 'approved', counted: 1 });
     expect(world.approvals.get(id)?.version).toBe(2);
   });
-  test('while others are waited for is counted once, and is told again', async () => {
-    const world = waiting({ quorum: 2 });
-    const first = await give(world, alex);
-    expect(await give(world, alex)).toEqual(first);
+  test('is counted once and reported again while other approvals are pending', async () => {
+    const world = withOpenRequest({ quorum: 2 });
+    const first = await submit(world, alex);
+    expect(await submit(world, alex)).toEqual(first);
     expect(world.approvals.get(id)).toMatchObject({ version: 2, decisions: [{ by: alex }] });
     expect(world.handed).toEqual([]);
   });
-  test('of who was not the last hands over nothing', async () => {
-    const world = waiting({ quorum: 2 });
-    await give(world, alex);
-    await give(world, sam);
-    await expect(give(world, alex)).rejects.toMatchObject({ code: 'ApprovalInvalid' });
+  test('from an approver who was not the last delivers nothing', async () => {
+    const world = withOpenRequest({ quorum: 2 });
+    await submit(world, alex);
+    await submit(world, sam);
+    await expect(submit(world, alex)).rejects.toMatchObject({ code: 'ApprovalInvalid' });
     expect(world.handed.length).toBe(1);
   });
 });
 
-describe('people are told that somebody has answered', () => {
+describe('approvers are notified of a decision', () => {
   const withNotices = (of: Parameters<typeof recordOf>[0] = {}) => {
-    const world = waiting(of);
+    const world = withOpenRequest(of);
     const notices: Notice[] = [];
     const send = async (notice: Notice): Promise<boolean> => notices.push(notice) > 0;
-    const giving = (by: string, request: Partial<DecisionRequest> = {}) =>
+    const submitting = (by: string, request: Partial<DecisionRequest> = {}) =>
       recordDecision(
-        { by, request: { ...yes, ...request } },
+        { by, request: { ...approval, ...request } },
         { ...world.deps(), notify: { send } },
         never,
       );
-    return { world, notices, giving };
+    return { world, notices, giving: submitting };
   };
-  test('once, with what it is about', async () => {
-    const { notices, giving } = withNotices({ quorum: 2 });
-    await giving(alex);
-    await giving(alex);
+  test('once, with the details of the request', async () => {
+    const { notices, giving: submitting } = withNotices({ quorum: 2 });
+    await submitting(alex);
+    await submitting(alex);
     expect(notices).toEqual([
       {
         kind: 'answered',
@@ -307,40 +310,40 @@ describe('people are told that somebody has answered', () => {
         message: `${alex} answers approve to the approval of hub-1: 1 of 2, pending.`,
       },
     ]);
-    await giving(sam, { answer: 'deny' });
+    await submitting(sam, { answer: 'deny' });
     expect(notices.map(({ subject }) => subject)).toEqual([
       'Baton: approval of hub-1 is pending',
       'Baton: approval of hub-1 is denied',
     ]);
   });
-  test('also when the execution gives no answer, and not for an answer that is refused', async () => {
-    const { world, notices, giving } = withNotices();
-    await expect(giving(robin)).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
+  test('even if the execution is unreachable, but not for a refused decision', async () => {
+    const { world, notices, giving: submitting } = withNotices();
+    await expect(submitting(robin)).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
     expect(notices).toEqual([]);
     world.handOver = [lost];
-    await expect(giving(alex)).rejects.toBe(lost);
+    await expect(submitting(alex)).rejects.toBe(lost);
     expect(notices.map(({ subject }) => subject)).toEqual(['Baton: approval of hub-1 is approved']);
   });
-  test('and an answer counts when they cannot be told', async () => {
-    const world = waiting();
+  test('and the decision counts even if the notification fails', async () => {
+    const world = withOpenRequest();
     const mute = { ...world.deps(), notify: { send: async () => false } };
-    expect(await recordDecision({ by: alex, request: yes }, mute, never)).toMatchObject({
+    expect(await recordDecision({ by: alex, request: approval }, mute, never)).toMatchObject({
       state: 'approved',
     });
     expect(world.handed.length).toBe(1);
   });
 });
 
-describe('an attestation is held against what the chain shows', () => {
-  const asked = {
+describe('an attestation is checked against the chain', () => {
+  const input = {
     purpose: 'attestation',
     statement: 'I cut the power of amber at the PDU.',
   } as const;
   const attest = (world: World, of: Partial<DecisionRequest> = {}) =>
-    world.clock.run(give(world, alex, { ...asked, ...of }));
+    world.clock.run(submit(world, alex, { ...input, ...of }));
   const stake =
     'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
-  /** A block each second. */
+  /** One block per second. */
   const moving = (world: World, observe: World['observe']): World => {
     Object.defineProperty(world, 'head', {
       get: () => 100 + Math.floor(world.clock.steadyMs() / 1_000),
@@ -349,8 +352,8 @@ describe('an attestation is held against what the chain shows', () => {
     return world;
   };
 
-  test('while it signs nothing counts, and the person is told from where it was seen and what is at stake', async () => {
-    const world = moving(waiting(attestation), (vantage) =>
+  test('it is refused while the validator signs, naming the vantage and the risk', async () => {
+    const world = moving(withOpenRequest(attestation), (vantage) =>
       vantage === 'west' ? 'signing' : 'failing',
     );
     await expect(attest(world)).rejects.toMatchObject({
@@ -362,15 +365,15 @@ describe('an attestation is held against what the chain shows', () => {
     });
     expect([world.approvals.get(id)?.decisions, world.handed]).toEqual([[], []]);
   });
-  test('a second look that shows that it has stopped lets the same words count', async () => {
+  test('the same statement is accepted once a second probe shows that signing has stopped', async () => {
     let signs = true;
-    const world = moving(waiting(attestation), () => (signs ? 'signing' : 'failing'));
+    const world = moving(withOpenRequest(attestation), () => (signs ? 'signing' : 'failing'));
     await expect(attest(world)).rejects.toMatchObject({ code: 'HolderSigns' });
     signs = false;
     expect(await attest(world)).toMatchObject({ state: 'approved' });
   });
-  test('one look is not enough, however silent it is', async () => {
-    const world = waiting(attestation);
+  test('a single probe is not enough, even without signatures', async () => {
+    const world = withOpenRequest(attestation);
     world.observe = () => 'failing';
     await expect(attest(world)).rejects.toMatchObject({
       code: 'HolderSigns',
@@ -381,9 +384,9 @@ describe('an attestation is held against what the chain shows', () => {
     ['that stands still', () => 'halted', /The chain has halted\. east: halted west: halted/],
     ['that nobody sees', () => 'unobservable', /Too few vantages can tell whether it signs/],
   ])(
-    'a chain %s clears nobody: the word of a person counts once they say to know it',
+    'a chain %s confirms nothing, so the statement counts only if it acknowledges that',
     async (_, observe, why) => {
-      const world = waiting(attestation);
+      const world = withOpenRequest(attestation);
       if (observe('east') === 'unobservable') world.head = null;
       world.observe = observe;
       const refusal = (await attest(world).catch((error: unknown) => error)) as BatonError;
@@ -397,73 +400,76 @@ describe('an attestation is held against what the chain shows', () => {
       );
       expect(world.approvals.get(id)?.decisions).toEqual([]);
       expect(
-        await attest(world, { statement: `${asked.statement} Chain not seen.` }),
+        await attest(world, { statement: `${input.statement} Chain not seen.` }),
       ).toMatchObject({ state: 'approved' });
     },
   );
-  test('who says to know that the chain shows nothing is refused all the same while it shows a signature', async () => {
-    const world = moving(waiting(attestation), () => 'signing');
+  test('a statement with that acknowledgement is still refused while the chain shows a signature', async () => {
+    const world = moving(withOpenRequest(attestation), () => 'signing');
     await expect(
-      attest(world, { statement: `${asked.statement} Chain not seen.` }),
+      attest(world, { statement: `${input.statement} Chain not seen.` }),
     ).rejects.toMatchObject({ code: 'HolderSigns' });
   });
-  test('a vantage that falls silent takes nothing back', async () => {
-    const world = waiting(attestation);
-    let looks = 0;
-    world.observe = () => ((looks += 1) <= 2 ? 'signing' : 'unobservable');
-    Object.defineProperty(world, 'head', { get: () => (looks <= 2 ? 100 : null) });
+  test('a vantage that stops responding does not invalidate what it showed', async () => {
+    const world = withOpenRequest(attestation);
+    let probes = 0;
+    world.observe = () => ((probes += 1) <= 2 ? 'signing' : 'unobservable');
+    Object.defineProperty(world, 'head', { get: () => (probes <= 2 ? 100 : null) });
     await expect(
-      attest(world, { statement: `${asked.statement} Chain not seen.` }),
+      attest(world, { statement: `${input.statement} Chain not seen.` }),
     ).rejects.toMatchObject({ code: 'HolderSigns' });
   });
-  test('a denial needs neither words nor the chain', async () => {
-    const world = moving(waiting(attestation), () => 'signing');
+  test('a denial needs neither a statement nor a probe', async () => {
+    const world = moving(withOpenRequest(attestation), () => 'signing');
     expect(await attest(world, { answer: 'deny', statement: undefined as never })).toMatchObject({
       state: 'denied',
     });
   });
-  test('the same words again, after their reply was lost, need no further look', async () => {
-    const world = stopped(waiting(attestation));
+  test('the same statement after a lost response needs no further probe', async () => {
+    const world = stopped(withOpenRequest(attestation));
     world.handOver = [lost];
     await expect(attest(world)).rejects.toMatchObject({ code: 'WorkflowFailed' });
     world.observe = () => 'signing';
     expect(await attest(world)).toMatchObject({ state: 'approved', counted: 1 });
   });
-  test('a vantage that has no time to answer is not one that sees nothing: the terminal has the time', async () => {
-    const world = waiting(attestation);
+  test('a vantage that ran out of time does not count as seeing nothing, and the terminal allows more time', async () => {
+    const world = withOpenRequest(attestation);
     const deps = world.deps();
-    const look: typeof deps.chains.probe = (_config, _vantage, before, signal) =>
+    const probe: typeof deps.chains.probe = (_config, _vantage, before, signal) =>
       new Promise((resolve) => {
         signal.addEventListener('abort', () => {
           resolve(unobservable('TimeoutError', before));
         });
       });
-    const request = { ...yes, ...asked, statement: `${asked.statement} Chain not seen.` };
-    const given = (lookMs: number) =>
+    const request = { ...approval, ...input, statement: `${input.statement} Chain not seen.` };
+    const submitWithin = (probeMs: number) =>
       world.clock.run(
         recordDecision(
-          { by: alex, request, probeMs: durationMs(lookMs) },
-          { ...deps, chains: { ...deps.chains, probe: look } },
+          { by: alex, request, probeMs: durationMs(probeMs) },
+          { ...deps, chains: { ...deps.chains, probe } },
           never,
         ),
       );
-    await expect(given(1_800)).rejects.toMatchObject({
+    await expect(submitWithin(1_800)).rejects.toMatchObject({
       code: 'ProbeFailed',
       fix: 'Slack leaves too little time for this check. Answer at a terminal: baton attest hub-1',
     });
-    expect(await given(10_000)).toMatchObject({ state: 'approved' });
+    expect(await submitWithin(10_000)).toMatchObject({ state: 'approved' });
   });
-  test('an answer whose time ended while the chain was looked at does not count', async () => {
-    const world = moving(waiting({ ...attestation, expiresAtMs: nowMs + 2_000 }), () => 'failing');
+  test('a decision that expired while the chain was being probed does not count', async () => {
+    const world = moving(
+      withOpenRequest({ ...attestation, expiresAtMs: nowMs + 2_000 }),
+      () => 'failing',
+    );
     await expect(attest(world)).rejects.toMatchObject({ code: 'ApprovalExpired' });
     expect([world.approvals.get(id)?.decisions, world.handed]).toEqual([[], []]);
   });
-  test('a stranger makes nobody look at the chain', async () => {
-    const world = moving(waiting(attestation), () => {
+  test('an unauthorized caller triggers no probe', async () => {
+    const world = moving(withOpenRequest(attestation), () => {
       throw new Error('looked');
     });
     await expect(
-      world.clock.run(give(world, 'arn:aws:iam::123456789012:user/eve', asked)),
+      world.clock.run(submit(world, 'arn:aws:iam::123456789012:user/eve', input)),
     ).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
   });
 });

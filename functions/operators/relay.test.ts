@@ -8,8 +8,7 @@ import { createHandler } from '../middleware/handler.ts';
 import { relay } from './relay.ts';
 
 /**
- * The real handler against stand-ins of the services. Whatever happens, no secret is in a log, an
- * error or a result.
+ * Runs the real handler against fake services. No secret may appear in a log, an error or a result.
  */
 
 let receivers: Receivers;
@@ -23,7 +22,7 @@ beforeEach(async () => {
   world = new World();
   world.relay = { hosts: receivers.hosts(), settings: receivers.settings(), taken: new Map() };
   logged = [];
-  // The logger writes past the console that tests usually watch.
+  // The logger writes to the streams directly, bypassing the console that tests usually spy on.
   for (const stream of [process.stdout, process.stderr]) {
     const write = (text: string | Uint8Array): boolean => {
       logged.push(String(text));
@@ -37,19 +36,19 @@ afterEach(async () => {
   await receivers.close();
 });
 
-interface Ended {
+interface Delivery {
   readonly sentence?: string;
   readonly message?: string;
   readonly code?: string;
 }
-const deliver = async (event: unknown, remainingMs = 28_000): Promise<Ended> => {
+const deliver = async (event: unknown, remainingMs = 28_000): Promise<Delivery> => {
   const handler = createHandler({ name: 'Relay', ...contract }, relay, makersOf(world.deps()));
   const work = Promise.resolve(
     handler(event, { getRemainingTimeInMillis: () => remainingMs }, undefined as never),
   );
   const ended = await world.clock.run(work).then(
-    (result): Ended => result ?? {},
-    (error: unknown): Ended => error as Ended,
+    (result): Delivery => result ?? {},
+    (error: unknown): Delivery => error as Delivery,
   );
   const everything = [
     ...logged,
@@ -61,7 +60,7 @@ const deliver = async (event: unknown, remainingMs = 28_000): Promise<Ended> => 
   expect(logged.length).toBeGreaterThan(0);
   return ended;
 };
-const told = (): number[] => [
+const deliveryCounts = (): number[] => [
   receivers.pagerduty.size,
   receivers.opsgenie.size,
   receivers.telegram.length,
@@ -75,9 +74,9 @@ const ended = eventOf(
 );
 
 describe('an alert', () => {
-  test('goes to all of them', async () => {
+  test('goes to every destination', async () => {
     expect(await deliver(ended)).toEqual({ sentence: 'Passed on to on-call, ops, chat, hook.' });
-    expect(told()).toEqual([1, 1, 1, 1]);
+    expect(deliveryCounts()).toEqual([1, 1, 1, 1]);
     expect(world.measured.figures).toEqual(
       expect.arrayContaining([
         'RelaySent/pagerduty 1',
@@ -93,40 +92,40 @@ describe('an alert', () => {
       'hook',
     ]);
   });
-  test('of CloudWatch is opened and closed', async () => {
+  test('from CloudWatch is opened and resolved', async () => {
     await deliver(eventOf(alarmOf('baton-ValidatorNeedsHuman')));
     expect([...receivers.pagerduty.keys()]).toEqual(['baton:alarm:baton-ValidatorNeedsHuman']);
     await deliver(eventOf({ ...alarmOf('baton-ValidatorNeedsHuman', 'OK'), MessageId: 'another' }));
-    expect(told()).toEqual([0, 0, 2, 2]);
+    expect(deliveryCounts()).toEqual([0, 0, 2, 2]);
   });
-  test('that is delivered twice goes out once', async () => {
+  test('that is delivered twice is sent once', async () => {
     await deliver(ended);
     expect(await deliver(ended)).toEqual({ sentence: 'Passed on to on-call, ops, chat, hook.' });
-    expect([told(), receivers.received.length]).toEqual([[1, 1, 1, 1], 4]);
+    expect([deliveryCounts(), receivers.received.length]).toEqual([[1, 1, 1, 1], 4]);
   });
-  test('of several in one event goes out each', async () => {
+  test('is sent for each record of an event', async () => {
     await deliver(
       eventOf(
         snsOf({ id: 'a' }, { kind: 'trouble', validator: 'hub-1' }),
         snsOf({ id: 'b' }, { kind: 'trouble', validator: 'hub-2' }),
       ),
     );
-    expect(told()).toEqual([2, 2, 2, 2]);
+    expect(deliveryCounts()).toEqual([2, 2, 2, 2]);
   });
 });
 
-describe('a destination that does not take it', () => {
+describe('a destination that rejects an alert', () => {
   const message = 'not taken by chat (telegram): refused it (status 500)';
   const down = (): void => {
     receivers.scripts['telegram'] = [{ status: 500 }, { status: 500 }, { status: 500 }];
   };
-  test('fails the function after the others have it', async () => {
+  test('fails the function after the others have received it', async () => {
     down();
     expect(await deliver(ended)).toMatchObject({ code: 'AlertFailed', message });
-    expect(told()).toEqual([1, 1, 0, 1]);
+    expect(deliveryCounts()).toEqual([1, 1, 0, 1]);
     expect(world.measured.figures).toContain('RelayFailed/telegram 1');
   });
-  test('is asked again with the same message, and nobody else is', async () => {
+  test('is the only one retried, with the same message', async () => {
     down();
     await deliver(ended);
     const before = receivers.received.length;
@@ -134,21 +133,21 @@ describe('a destination that does not take it', () => {
     expect(receivers.received.slice(before).map(({ path }) => path.split('/')[1])).toEqual([
       'telegram',
     ]);
-    expect(told()).toEqual([1, 1, 1, 1]);
+    expect(deliveryCounts()).toEqual([1, 1, 1, 1]);
   });
-  test('is asked again when nobody can say who has taken it: then by the key of each service nothing doubles but in the chat', async () => {
+  test('is retried with all others if the delivery log is unreadable, and dedupe keys prevent duplicates except in chat', async () => {
     world.down.add('relay-log');
     down();
     expect(await deliver(ended)).toMatchObject({ message });
     expect(await deliver(ended)).toEqual({ sentence: 'Passed on to on-call, ops, chat, hook.' });
-    expect(told()).toEqual([1, 1, 1, 1]);
+    expect(deliveryCounts()).toEqual([1, 1, 1, 1]);
     expect(
       [...receivers.pagerduty.values(), ...receivers.opsgenie.values()].map(({ count }) => count),
     ).toEqual([2, 2]);
     await deliver(ended);
-    expect(told()).toEqual([1, 1, 2, 1]);
+    expect(deliveryCounts()).toEqual([1, 1, 2, 1]);
   });
-  test('is named together with the others', async () => {
+  test('is named together with the other failures', async () => {
     receivers.scripts['hook'] = [{ status: 302, headers: { location: 'http://169.254.169.254/' } }];
     receivers.scripts['pagerduty'] = [{ status: 400, body: everySecret.join() }];
     expect(await deliver(ended)).toMatchObject({
@@ -157,12 +156,12 @@ describe('a destination that does not take it', () => {
       fix: 'Correct that destination in the parameter as docs/alerts.md says, then: baton alert-test --wait',
     });
   });
-  test('holds nobody up for longer than the invocation has', async () => {
+  test("delays nothing beyond the invocation's time limit", async () => {
     receivers.scripts['opsgenie-eu'] = ['silent', 'silent', 'silent'];
     expect(await deliver(ended, 4_000)).toMatchObject({
       message: 'not taken by ops (opsgenie): no answer in time',
     });
-    expect(told()).toEqual([1, 0, 1, 1]);
+    expect(deliveryCounts()).toEqual([1, 0, 1, 1]);
   });
 });
 
@@ -178,7 +177,7 @@ describe('an alert test', () => {
     world.alertTest = { id, code: '0123abcd', sentAtMs: 1, by: robin };
   });
   const atMs = expect.any(Number) as number;
-  test('has what each destination made of it', async () => {
+  test("records each destination's outcome", async () => {
     receivers.scripts['telegram'] = [
       { status: 401, body: '{"ok":false,"error_code":401,"description":"Unauthorized"}' },
     ];
@@ -196,15 +195,15 @@ describe('an alert test', () => {
       hook: { taken: true, how: 'taken before' },
     });
   });
-  test('of an older time changes nothing', async () => {
+  test('that is outdated changes nothing', async () => {
     world.alertTest = { id: 'f'.repeat(16), code: 'ffffffff', sentAtMs: 2, by: robin };
     expect(await deliver(event)).toHaveProperty('sentence');
     expect(world.alertTest.relays).toBeUndefined();
   });
-  test('that cannot be noted is sent all the same', async () => {
+  test('that cannot be recorded is still sent', async () => {
     world.down.add('note');
     expect(await deliver(event)).toHaveProperty('sentence');
-    expect(told()).toEqual([1, 1, 1, 1]);
+    expect(deliveryCounts()).toEqual([1, 1, 1, 1]);
   });
 });
 

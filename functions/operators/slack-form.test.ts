@@ -20,7 +20,9 @@ import { slack as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
 import { parseEvent, getReply, slack } from './slack.ts';
 
-/** The dialog of an attestation: opened by a press, sent with a person's own words. */
+/**
+ * The attestation dialog: opened by a button click, and submitted with the approver's statement.
+ */
 
 const id = 'a'.repeat(32);
 const plan = 'f'.repeat(64);
@@ -31,9 +33,9 @@ const alexInSlack = 'slack/T0BATON/U0ALEX/alex';
 const samInSlack = 'slack/T0BATON/U0SAM/sam';
 const lambda = { getRemainingTimeInMillis: () => 10_000 };
 const message = { channel, ts: '1700000000.000100' };
-const words = 'I pulled the plug of rack 7.';
+const typedStatement = 'I pulled the plug of rack 7.';
 
-const waiting = (of: Partial<ApprovalRecord> = {}): World => {
+const withOpenRequest = (of: Partial<ApprovalRecord> = {}): World => {
   const world = new World();
   world.slack.up = true;
   world.slack.settings = settings;
@@ -72,7 +74,7 @@ const send = async (world: World, payload: Record<string, unknown>) => {
   };
 };
 const [button] = payloadOf()['actions'] as [Record<string, unknown>];
-const press = (world: World, of: { user?: string; action?: string; value?: string } = {}) =>
+const click = (world: World, of: { user?: string; action?: string; value?: string } = {}) =>
   send(
     world,
     payloadOf({
@@ -93,13 +95,14 @@ const counted = (world: World) =>
     answer,
     statement,
   ]);
-const heads = (world: World): string[] => world.slack.updated.map(({ message: { text } }) => text);
+const headers = (world: World): string[] =>
+  world.slack.updated.map(({ message: { text } }) => text);
 const replies = (world: World): string[] => world.slack.replies.map(({ text }) => text);
 
-describe('a press of Attest', () => {
-  test('opens the dialog, counts nothing and edits nothing', async () => {
-    const world = waiting({ sentence: `No proof that <amber (${amber}) cannot sign.` });
-    expect(await press(world)).toEqual({ status: 200, body: '' });
+describe('a click on Attest', () => {
+  test('opens the dialog, and records and edits nothing', async () => {
+    const world = withOpenRequest({ sentence: `No proof that <amber (${amber}) cannot sign.` });
+    expect(await click(world)).toEqual({ status: 200, body: '' });
     expect([counted(world), world.handed, world.slack.updated, world.slack.replies]).toEqual([
       [],
       [],
@@ -128,7 +131,7 @@ describe('a press of Attest', () => {
     }
     expect(shown).toContain('"min_length":10,"max_length":940');
   });
-  test.each<[string, Partial<ApprovalRecord>, Parameters<typeof press>[1], string]>([
+  test.each<[string, Partial<ApprovalRecord>, Parameters<typeof click>[1], string]>([
     ['a stranger', {}, { user: 'U0EVE' }, 'T0BATON/U0EVE is not among the approvers'],
     [
       'who asked for the failover',
@@ -138,7 +141,10 @@ describe('a press of Attest', () => {
     ],
     [
       'who has attested',
-      { quorum: 2, decisions: [{ by: sam, answer: 'approve', statement: words, atMs: 1 }] },
+      {
+        quorum: 2,
+        decisions: [{ by: sam, answer: 'approve', statement: typedStatement, atMs: 1 }],
+      },
       { user: 'U0SAM' },
       'has answered already',
     ],
@@ -152,24 +158,26 @@ describe('a press of Attest', () => {
     ['what nobody knows', {}, { value: `${'b'.repeat(32)}.${plan}` }, 'there is no such approval'],
     ['what has expired', { expiresAtMs: nowMs }, {}, 'the time to answer has passed'],
     ['what is denied', { state: 'denied' }, {}, 'it is denied already'],
-  ])('by or about %s opens none and says why', async (_, of, how, why) => {
-    const world = waiting(of);
+  ])('by or about %s opens no dialog and explains why', async (_, of, how, reason) => {
+    const world = withOpenRequest(of);
     const before = world.approvals.get(id);
-    expect(await press(world, how)).toEqual({ status: 200, body: '' });
-    expect(replies(world)).toEqual([expect.stringMatching(new RegExp(`^Not counted: .*${why}`))]);
+    expect(await click(world, how)).toEqual({ status: 200, body: '' });
+    expect(replies(world)).toEqual([
+      expect.stringMatching(new RegExp(`^Not counted: .*${reason}`)),
+    ]);
     expect([world.slack.opened, world.approvals.get(id)]).toEqual([[], before]);
   });
-  test('says so when Slack opens no dialog', async () => {
-    const world = waiting();
+  test('reports it when Slack does not open the dialog', async () => {
+    const world = withOpenRequest();
     world.slack.up = false;
-    expect((await press(world)).status).toBe(200);
+    expect((await click(world)).status).toBe(200);
     expect(replies(world)).toEqual([
       'Not counted: the dialog could not be opened. Press Attest again; or type: baton attest hub-1',
     ]);
     expect(counted(world)).toEqual([]);
   });
-  test('when the table gives no answer is 503, and says so', async () => {
-    const world = waiting();
+  test('returns 503 and tells the user when the table is unreachable', async () => {
+    const world = withOpenRequest();
     world.down.add('approvals');
     const down = {
       ...world.deps().approvals,
@@ -194,19 +202,19 @@ describe('a press of Attest', () => {
   });
 });
 
-describe('a press of the wrong button', () => {
-  test('a yes without words attests nothing', async () => {
-    const world = waiting();
-    await press(world, { action: 'baton_approve' });
+describe('a click on the wrong button', () => {
+  test('an approval without a statement attests nothing', async () => {
+    const world = withOpenRequest();
+    await click(world, { action: 'baton_approve' });
     expect([counted(world), replies(world)]).toEqual([
       [],
       ['Not counted: hub-1 is not waiting for an approval. baton status hub-1'],
     ]);
   });
   test('a denial ends an attestation', async () => {
-    const world = waiting();
-    expect(await press(world, { action: 'baton_deny' })).toEqual({ status: 200, body: '' });
-    expect([counted(world), world.handed[0]?.answer['answer'], heads(world)]).toEqual([
+    const world = withOpenRequest();
+    expect(await click(world, { action: 'baton_deny' })).toEqual({ status: 200, body: '' });
+    expect([counted(world), world.handed[0]?.answer['answer'], headers(world)]).toEqual([
       [[alexInSlack, 'deny', undefined]],
       'denied',
       ['Denied: hub-1'],
@@ -214,12 +222,12 @@ describe('a press of the wrong button', () => {
   });
 });
 
-describe('a dialog that was sent', () => {
+describe('a submitted dialog', () => {
   const about = { validator: `This is about the node amber, ${amber}. Type exactly that name.` };
-  test('counts in a person’s own words, wakes the execution, closes and ends the message', async () => {
-    const world = waiting();
+  test('records the statement, resumes the execution, closes the dialog and finalizes the message', async () => {
+    const world = withOpenRequest();
     expect(await submit(world)).toEqual({ status: 200, body: { response_action: 'clear' } });
-    expect(counted(world)).toEqual([[alexInSlack, 'approve', `amber: ${words}`]]);
+    expect(counted(world)).toEqual([[alexInSlack, 'approve', `amber: ${typedStatement}`]]);
     expect(world.handed.map(({ token, answer }) => [token, answer['answer']])).toEqual([
       [secret, 'approved'],
     ]);
@@ -229,8 +237,8 @@ describe('a dialog that was sent', () => {
     expect(world.notices).toEqual(['Baton: attestation of hub-1 is approved']);
     expect(world.measured.figures.slice(-2)).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
   });
-  test('of two needed waits for a second person', async () => {
-    const world = waiting({ quorum: 2 });
+  test('waits for a second approver if two are needed', async () => {
+    const world = withOpenRequest({ quorum: 2 });
     await submit(world);
     await submit(world);
     expect([counted(world).length, world.handed]).toEqual([1, []]);
@@ -239,7 +247,7 @@ describe('a dialog that was sent', () => {
       [alexInSlack, samInSlack],
       1,
     ]);
-    expect(heads(world).at(-1)).toBe('Attested: hub-1');
+    expect(headers(world).at(-1)).toBe('Attested: hub-1');
   });
   test.each<[string, Parameters<typeof submit>[1], Record<string, string>]>([
     ['another node', { node: 'birch' }, about],
@@ -259,8 +267,8 @@ describe('a dialog that was sent', () => {
       { statement: 'Not counted: it has more than 1000 letters.' },
     ],
     ['neither', { statement: null, node: '' }, about],
-  ])('with %s is shown what is wrong, at its field', async (_, of, errors) => {
-    const world = waiting();
+  ])('with %s shows the error at its field', async (_, of, errors) => {
+    const world = withOpenRequest();
     expect(await submit(world, of)).toEqual({
       status: 200,
       body: { response_action: 'errors', errors },
@@ -292,7 +300,10 @@ describe('a dialog that was sent', () => {
     ],
     [
       'who answers twice',
-      { quorum: 2, decisions: [{ by: sam, answer: 'approve', statement: words, atMs: 1 }] },
+      {
+        quorum: 2,
+        decisions: [{ by: sam, answer: 'approve', statement: typedStatement, atMs: 1 }],
+      },
       { user: 'U0SAM' },
       'has answered already',
     ],
@@ -301,8 +312,8 @@ describe('a dialog that was sent', () => {
     ['an approval', { purpose: 'approval' }, {}, 'hub-1 is not waiting for an attestation'],
     ['what has expired', { expiresAtMs: nowMs }, {}, 'the time to answer has passed'],
     ['what is denied', { state: 'denied' }, {}, 'it is denied already'],
-  ])('by or about %s becomes a dialog that says why', async (_, of, how, why) => {
-    const world = waiting(of);
+  ])('by or about %s is replaced by a dialog that explains why', async (_, of, how, reason) => {
+    const world = withOpenRequest(of);
     const before = world.approvals.get(id);
     const { status, body } = await submit(world, how);
     expect([status, world.approvals.get(id), world.handed]).toEqual([200, before, []]);
@@ -313,11 +324,11 @@ describe('a dialog that was sent', () => {
     expect(action).toBe('update');
     expect(asSlackTakesIt.safeParse(view).error?.issues).toBe(undefined);
     expect(JSON.stringify(view)).toContain('Not counted: ');
-    expect(JSON.stringify(view)).toContain(why);
+    expect(JSON.stringify(view)).toContain(reason);
     expect(world.measured.figures).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
   });
-  test('that nobody can say was counted stays as it is; the same words again count once', async () => {
-    const world = waiting();
+  test('stays open if the outcome is unknown, and resubmitting counts once', async () => {
+    const world = withOpenRequest();
     world.handOver = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
     const statement =
       'Your answer may not have been counted. Send it again; it counts only once: no &lt;answer&gt;. Answer again.';
@@ -340,32 +351,32 @@ describe('a dialog that was sent', () => {
       () => 'unobservable',
       'add the words "chain not seen" to what you did.',
     ],
-  ])('while %s keeps the words, and says what to do', async (_, observe, why) => {
-    const world = waiting();
+  ])('while %s keeps the statement and explains what to do', async (_, observe, reason) => {
+    const world = withOpenRequest();
     world.observe = observe;
     if (observe('east') === 'unobservable') world.head = null;
     const { body } = await submit(world);
     expect(body).toMatchObject({
       response_action: 'errors',
-      errors: { statement: expect.stringContaining(why) as string },
+      errors: { statement: expect.stringContaining(reason) as string },
     });
     expect([counted(world), world.handed]).toEqual([[], []]);
     stopped(world).head = 100;
     expect((await submit(world)).body).toEqual({ response_action: 'clear' });
   });
-  test('counts when Slack takes no edit', async () => {
-    const world = waiting();
+  test('counts even if Slack rejects the edit', async () => {
+    const world = withOpenRequest();
     world.slack.up = false;
     expect((await submit(world)).body).toEqual({ response_action: 'clear' });
     expect([counted(world).length, world.handed.length]).toEqual([1, 1]);
   });
 });
 
-describe('of two edits that overtake each other', () => {
+describe('when two edits race', () => {
   test('the one that lands last is followed by the newest', async () => {
-    const world = waiting({ quorum: 2 });
+    const world = withOpenRequest({ quorum: 2 });
     let answered = false;
-    // While our first edit is on its way, somebody else has answered and shown it.
+    // While the first edit is in flight, another approver decides and updates the message.
     world.slack.editing = () => {
       if (answered) return;
       answered = true;
@@ -382,15 +393,15 @@ describe('of two edits that overtake each other', () => {
       });
     };
     await submit(world);
-    expect(heads(world)).toEqual(['Attestation needed: hub-1', 'Denied: hub-1']);
+    expect(headers(world)).toEqual(['Attestation needed: hub-1', 'Denied: hub-1']);
   });
-  test('edits end, however often the record changes', async () => {
-    const world = waiting({ quorum: 2 });
+  test('editing stops eventually, however often the record changes', async () => {
+    const world = withOpenRequest({ quorum: 2 });
     world.slack.editing = () => {
       const record = world.approvals.get(id) as ApprovalRecord;
       world.approvals.set(id, { ...record, version: record.version + 1 });
     };
     await submit(world);
-    expect(heads(world).length).toBe(4);
+    expect(headers(world).length).toBe(4);
   });
 });

@@ -29,7 +29,7 @@ const robinInSlack = 'slack/T0BATON/U0ROBIN/robin';
 const lambda = { getRemainingTimeInMillis: () => 10_000 };
 const message = { channel, ts: '1700000000.000100' };
 
-const waiting = (of: Parameters<typeof recordOf>[0] = {}): World => {
+const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): World => {
   const world = new World();
   world.slack.up = true;
   world.slack.settings = settings;
@@ -41,7 +41,7 @@ const waiting = (of: Parameters<typeof recordOf>[0] = {}): World => {
   return world;
 };
 const [button] = payloadOf()['actions'] as [Record<string, unknown>];
-const pressed = (
+const clickPayload = (
   of: {
     user?: string;
     answer?: 'approve' | 'deny';
@@ -62,7 +62,7 @@ const pressed = (
       ...of.more,
     }),
   );
-const handlerOf = (world: World) =>
+const buildHandler = (world: World) =>
   createHttpHandler(
     { name: 'Slack', ...contract },
     parseEvent,
@@ -74,39 +74,39 @@ const send = async (
   world: World,
   event: unknown,
 ): Promise<{ status: number; told: Record<string, unknown> }> => {
-  const response = (await handlerOf(world)(event, lambda, undefined as never)) as HttpResponse;
+  const response = (await buildHandler(world)(event, lambda, undefined as never)) as HttpResponse;
   const everything = JSON.stringify([response, world.slack]);
   expect(everything).not.toContain(secret);
   expect(response.body).not.toContain(signingSecret);
   expect(response.body.length).toBeLessThan(4_000);
-  // What was pressed gets an empty answer: Slack would show any other.
+  // A click gets an empty response, because Slack would display anything else.
   return {
     status: response.statusCode,
     told: response.body === '' ? {} : (JSON.parse(response.body) as Record<string, unknown>),
   };
 };
-const press = (
+const click = (
   world: World,
-  of: Parameters<typeof pressed>[0] = {},
+  of: Parameters<typeof clickPayload>[0] = {},
   event: Parameters<typeof eventOf>[2] = {},
-) => send(world, eventOf(pressed(of), nowMs, event));
-const people = (world: World): string[] =>
+) => send(world, eventOf(clickPayload(of), nowMs, event));
+const decisions = (world: World): string[] =>
   (world.approvals.get(id)?.decisions ?? []).map(({ by, answer }) => `${by} ${answer}`);
-const untouched = (world: World): void => {
-  expect([people(world), world.handed, world.slack.posted]).toEqual([[], [], []]);
+const expectUnchanged = (world: World): void => {
+  expect([decisions(world), world.handed, world.slack.posted]).toEqual([[], [], []]);
   expect(world.approvals.get(id)?.version ?? 1).toBe(1);
 };
-const head = (world: World): unknown[] =>
+const headers = (world: World): unknown[] =>
   world.slack.updated.map(({ at, message: { text, blocks } }) => [
     at,
     text,
     JSON.stringify(blocks).includes('baton_approve'),
   ]);
 
-describe('a press that counts', () => {
-  test('approves in the name of the whole entry, tells the execution and ends the message', async () => {
-    const world = waiting({ createdAtMs: nowMs - 1_500 });
-    expect(await press(world)).toEqual({ status: 200, told: {} });
+describe('an accepted click', () => {
+  test('approves under the full approver entry, resumes the execution and finalizes the message', async () => {
+    const world = withOpenRequest({ createdAtMs: nowMs - 1_500 });
+    expect(await click(world)).toEqual({ status: 200, told: {} });
     expect(world.approvals.get(id)?.decisions).toEqual([
       { by: alexInSlack, answer: 'approve', atMs: nowMs },
     ]);
@@ -121,7 +121,7 @@ describe('a press that counts', () => {
         },
       },
     ]);
-    expect(head(world)).toEqual([[message, 'Approved: hub-1', false]]);
+    expect(headers(world)).toEqual([[message, 'Approved: hub-1', false]]);
     expect(JSON.stringify(world.slack.updated)).toContain('Approved by alex, ');
     expect(world.slack.replies).toEqual([]);
     expect(world.measured.figures).toEqual([
@@ -131,108 +131,111 @@ describe('a press that counts', () => {
     ]);
   });
   test('denies', async () => {
-    const world = waiting({ quorum: 2 });
-    expect((await press(world, { answer: 'deny' })).status).toBe(200);
-    expect([people(world), world.handed[0]?.answer['answer'], head(world)]).toEqual([
+    const world = withOpenRequest({ quorum: 2 });
+    expect((await click(world, { answer: 'deny' })).status).toBe(200);
+    expect([decisions(world), world.handed[0]?.answer['answer'], headers(world)]).toEqual([
       [`${alexInSlack} deny`],
       'denied',
       [[message, 'Denied: hub-1', false]],
     ]);
   });
-  test('of two needed shows who has approved, and waits for another person', async () => {
-    const world = waiting({ quorum: 2 });
-    await press(world);
-    expect([head(world), world.handed]).toEqual([[[message, 'Approve or deny: hub-1', true]], []]);
+  test('shows who has approved and waits for another approver if two are needed', async () => {
+    const world = withOpenRequest({ quorum: 2 });
+    await click(world);
+    expect([headers(world), world.handed]).toEqual([
+      [[message, 'Approve or deny: hub-1', true]],
+      [],
+    ]);
     expect(JSON.stringify(world.slack.updated)).toContain('1 of 2 have approved');
-    await press(world, { user: 'U0SAM' });
-    expect(people(world)).toEqual([`${alexInSlack} approve`, `${samInSlack} approve`]);
-    expect(head(world).at(-1)).toEqual([message, 'Approved: hub-1', false]);
+    await click(world, { user: 'U0SAM' });
+    expect(decisions(world)).toEqual([`${alexInSlack} approve`, `${samInSlack} approve`]);
+    expect(headers(world).at(-1)).toEqual([message, 'Approved: hub-1', false]);
   });
-  test('also edits the message that the record knows, when it is another', async () => {
+  test('also updates the stored message if that is a different one', async () => {
     const known = (at: typeof message, approval = id) => ({
       said: [],
       messages: [{ ...at, approval, closed: false }],
     });
-    const world = waiting();
+    const world = withOpenRequest();
     world.slack.threads.set('one', known({ channel: 'C0OTHER', ts: '1.1' }));
-    await press(world);
+    await click(world);
     expect(world.slack.updated.map(({ at }) => at)).toEqual([
       message,
       { channel: 'C0OTHER', ts: '1.1' },
     ]);
-    const another = waiting();
+    const another = withOpenRequest();
     another.slack.threads.set('one', known({ channel: 'C0OTHER', ts: '1.1' }, 'b'.repeat(32)));
-    await press(another);
+    await click(another);
     expect(another.slack.updated.map(({ at }) => at)).toEqual([message]);
-    const same = waiting();
+    const same = withOpenRequest();
     same.slack.threads.set('one', known(message));
-    await press(same);
+    await click(same);
     expect(same.slack.updated.map(({ at }) => at)).toEqual([message]);
   });
-  test('counts when Slack takes nothing any more', async () => {
-    const world = waiting();
+  test('counts even if Slack rejects every call', async () => {
+    const world = withOpenRequest();
     world.slack.up = false;
-    expect([(await press(world)).status, people(world), world.handed.length]).toEqual([
+    expect([(await click(world)).status, decisions(world), world.handed.length]).toEqual([
       200,
       [`${alexInSlack} approve`],
       1,
     ]);
   });
-  test('doubled, or sent again by Slack, counts once', async () => {
-    const world = waiting({ quorum: 2 });
-    const body = eventOf(pressed(), nowMs, {
+  test('counts once if it is doubled or redelivered by Slack', async () => {
+    const world = withOpenRequest({ quorum: 2 });
+    const body = eventOf(clickPayload(), nowMs, {
       headers: { 'x-slack-retry-num': '1', 'x-slack-retry-reason': 'http_timeout' },
     });
-    await press(world);
+    await click(world);
     expect((await send(world, body)).status).toBe(200);
-    expect([people(world), world.slack.replies]).toEqual([[`${alexInSlack} approve`], []]);
+    expect([decisions(world), world.slack.replies]).toEqual([[`${alexInSlack} approve`], []]);
   });
-  test('again after everything is over is not called uncounted, and shows how it ended', async () => {
-    const world = waiting();
-    await press(world);
+  test('repeated after the end is not reported as uncounted, and shows the final state', async () => {
+    const world = withOpenRequest();
+    await click(world);
     world.handOver = [
       new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
         fix: 'baton status',
       }),
     ];
-    expect((await press(world)).status).toBe(200);
+    expect((await click(world)).status).toBe(200);
     expect(world.slack.replies.map(({ text }) => text)).toEqual([]);
-    expect([people(world), head(world).at(-1)]).toEqual([
+    expect([decisions(world), headers(world).at(-1)]).toEqual([
       [`${alexInSlack} approve`],
       [message, 'Approved: hub-1', false],
     ]);
   });
 });
 
-describe('nothing is read that Slack has not signed', () => {
-  const good = (): ReturnType<typeof eventOf> => eventOf(pressed(), nowMs);
+describe('nothing is parsed unless Slack has signed it', () => {
+  const good = (): ReturnType<typeof eventOf> => eventOf(clickPayload(), nowMs);
   const headers = (of: Record<string, unknown>) => ({
     ...good(),
     headers: { ...(good()['headers'] as Record<string, unknown>), ...of },
   });
   const at = (offsetMs: number) =>
-    eventOf(pressed(), nowMs, { timestamp: String((nowMs + offsetMs) / 1_000) });
+    eventOf(clickPayload(), nowMs, { timestamp: String((nowMs + offsetMs) / 1_000) });
   test.each<[string, unknown]>([
     ['no signature', headers({ 'x-slack-signature': undefined })],
     ['an empty signature', headers({ 'x-slack-signature': '' })],
     [
       'two signatures',
-      headers({ 'x-slack-signature': [signatureOf(signingSecret, '1700000000', pressed())] }),
+      headers({ 'x-slack-signature': [signatureOf(signingSecret, '1700000000', clickPayload())] }),
     ],
     ['no time', headers({ 'x-slack-request-timestamp': undefined })],
-    ['another secret', eventOf(pressed(), nowMs, { secret: 'another-secret-0123456789' })],
-    ['the bot token as secret', eventOf(pressed(), nowMs, { secret: botToken })],
+    ['another secret', eventOf(clickPayload(), nowMs, { secret: 'another-secret-0123456789' })],
+    ['the bot token as secret', eventOf(clickPayload(), nowMs, { secret: botToken })],
     ['an old request', at(-301_000)],
     ['a request from further ahead', at(301_000)],
     ['another time than was signed', headers({ 'x-slack-request-timestamp': '1700000001' })],
     [
       'another body than was signed',
-      { ...good(), body: Buffer.from(pressed({ answer: 'deny' })).toString('base64') },
+      { ...good(), body: Buffer.from(clickPayload({ answer: 'deny' })).toString('base64') },
     ],
-    ['one byte more', { ...good(), body: Buffer.from(`${pressed()}&`).toString('base64') }],
+    ['one byte more', { ...good(), body: Buffer.from(`${clickPayload()}&`).toString('base64') }],
     [
       'the same form in other letters',
-      { ...good(), body: Buffer.from(pressed().replaceAll('%7B', '%7b')).toString('base64') },
+      { ...good(), body: Buffer.from(clickPayload().replaceAll('%7B', '%7b')).toString('base64') },
     ],
     ['the bytes as text', { ...good(), isBase64Encoded: false }],
     [
@@ -243,7 +246,7 @@ describe('nothing is read that Slack has not signed', () => {
     ['nothing at all', undefined],
     ['no object', 'POST'],
   ])('%s is 401', async (_, event) => {
-    const world = waiting();
+    const world = withOpenRequest();
     expect(await send(world, event)).toEqual({
       status: 401,
       told: {
@@ -252,45 +255,45 @@ describe('nothing is read that Slack has not signed', () => {
         fix: 'Check the signing secret in the parameter and the clock.',
       },
     });
-    untouched(world);
+    expectUnchanged(world);
     expect([world.slack.updated, world.slack.replies]).toEqual([[], []]);
   });
   test.each([-300_000, 300_000])('%i ms from now still counts', async (offsetMs) => {
-    const world = waiting();
-    expect([(await send(world, at(offsetMs))).status, people(world).length]).toEqual([200, 1]);
+    const world = withOpenRequest();
+    expect([(await send(world, at(offsetMs))).status, decisions(world).length]).toEqual([200, 1]);
   });
-  test('either of two secrets counts, and neither when there is no Slack', async () => {
-    const world = waiting();
+  test('either of two secrets is accepted, and none if Slack is not configured', async () => {
+    const world = withOpenRequest();
     world.slack.settings = {
       ...settings,
       signingSecrets: ['next-secret-0123456789', signingSecret],
     };
-    expect((await press(world)).status).toBe(200);
-    const off = waiting();
+    expect((await click(world)).status).toBe(200);
+    const off = withOpenRequest();
     off.slack.settings = null;
-    expect((await press(off)).status).toBe(401);
-    untouched(off);
+    expect((await click(off)).status).toBe(401);
+    expectUnchanged(off);
   });
-  test('without the settings nobody is known: 503', async () => {
-    const world = waiting();
+  test('returns 503 if the settings cannot be read', async () => {
+    const world = withOpenRequest();
     world.down.add('slack');
-    expect((await press(world)).status).toBe(503);
-    untouched(world);
+    expect((await click(world)).status).toBe(503);
+    expectUnchanged(world);
   });
   test.each<[string, Record<string, unknown>, RegExp]>([
     ['no body', { body: undefined }, /^the request has no body$/],
     ['more than anybody sends', { body: 'A'.repeat(174_768) }, /^the body is too long$/],
-  ])('%s is 400', async (_, change, told) => {
-    const world = waiting();
+  ])('%s is 400', async (_, change, expected) => {
+    const world = withOpenRequest();
     expect(await send(world, { ...good(), ...change })).toMatchObject({
       status: 400,
-      told: { message: expect.stringMatching(told) as string },
+      told: { message: expect.stringMatching(expected) as string },
     });
-    untouched(world);
+    expectUnchanged(world);
   });
 });
 
-describe('what Slack has signed and is no press of ours is 400', () => {
+describe('a signed request that is not a click on a Baton message is 400', () => {
   test.each<[string, string, string]>([
     ['half a payload', 'payload=%7B', 'body'],
     ['a shortcut', formOf({ type: 'shortcut', team: { id: team } }), 'type'],
@@ -301,23 +304,23 @@ describe('what Slack has signed and is no press of ours is 400', () => {
     ],
     ['a dialog that was closed', formOf(submissionOf({ more: { type: 'view_closed' } })), 'type'],
   ])('%s', async (_, body, field) => {
-    const world = waiting();
+    const world = withOpenRequest();
     expect(await send(world, eventOf(body, nowMs))).toMatchObject({
       status: 400,
       told: { code: 'InputInvalid', field },
     });
-    untouched(world);
+    expectUnchanged(world);
   });
 });
 
-describe('who may not, or what is over, is told to whoever pressed; nothing is counted', () => {
+describe('an unauthorized or late click is explained to the user and not counted', () => {
   const not = (message: string, fix: string): string => `Not counted: ${message}. ${fix}`;
   const asStranger = (who: string): string =>
     not(
       `${who} is not among the approvers`,
       'List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.',
     );
-  test.each<[string, Parameters<typeof recordOf>[0], Parameters<typeof pressed>[0], string]>([
+  test.each<[string, Parameters<typeof recordOf>[0], Parameters<typeof clickPayload>[0], string]>([
     ['a stranger', {}, { user: 'U0EVE' }, asStranger('T0BATON/U0EVE')],
     [
       'an approver by IAM alone',
@@ -371,9 +374,9 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
     ],
     ['what nobody answered', { state: 'expired' }, {}, not('it is expired already', 'x')],
   ])('%s', async (_, record, of, reply) => {
-    const world = waiting(record);
+    const world = withOpenRequest(record);
     const before = world.approvals.get(id);
-    expect(await press(world, of)).toEqual({ status: 200, told: {} });
+    expect(await click(world, of)).toEqual({ status: 200, told: {} });
     expect([world.approvals.get(id), world.handed]).toEqual([before, []]);
     expect(world.slack.replies).toEqual([
       {
@@ -383,23 +386,26 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
     ]);
     expect(world.measured.figures).toEqual(['Done/Slack 1', 'StepMs/Slack 0']);
   });
-  test('one person with two identities is one person', async () => {
-    const world = waiting({ quorum: 2, decisions: [{ by: alex, answer: 'approve', atMs: 1 }] });
-    await press(world);
+  test('an approver with two identities counts once', async () => {
+    const world = withOpenRequest({
+      quorum: 2,
+      decisions: [{ by: alex, answer: 'approve', atMs: 1 }],
+    });
+    await click(world);
     expect(world.slack.replies.map(({ text }) => text)).toEqual([
       not('alex has answered already', 'x'),
     ]);
-    expect([people(world), world.handed]).toEqual([[`${alex} approve`], []]);
+    expect([decisions(world), world.handed]).toEqual([[`${alex} approve`], []]);
   });
-  test('a press in an old message of the same plan is not one in the new', async () => {
-    const world = waiting();
+  test('a click on an old message for the same plan does not count for the new request', async () => {
+    const world = withOpenRequest();
     const old = 'c'.repeat(32);
     world.approvals = new Map([
       [old, recordOf({ id: old, expiresAtMs: nowMs + 60_000, approvers: [alexInSlack] })],
       [id, world.approvals.get(id) ?? recordOf()],
     ]);
-    await press(world, { value: `${old}.${plan}` });
-    expect([people(world), world.approvals.get(old)?.decisions, world.handed]).toEqual([
+    await click(world, { value: `${old}.${plan}` });
+    expect([decisions(world), world.approvals.get(old)?.decisions, world.handed]).toEqual([
       [],
       [],
       [],
@@ -408,43 +414,43 @@ describe('who may not, or what is over, is told to whoever pressed; nothing is c
       not('this question is closed', 'The open one is below. Or type: baton status hub-1'),
     ]);
   });
-  test('what is over is shown as over, and a stranger changes nothing that is shown', async () => {
-    const over = waiting({ expiresAtMs: nowMs });
-    await press(over);
-    expect(head(over)).toEqual([[message, 'Expired: hub-1', false]]);
-    const world = waiting();
-    await press(world, { user: 'U0EVE' });
-    await press(world, { value: `${'b'.repeat(32)}.${plan}` });
+  test('a closed request is shown as closed, and an unauthorized user changes no message', async () => {
+    const over = withOpenRequest({ expiresAtMs: nowMs });
+    await click(over);
+    expect(headers(over)).toEqual([[message, 'Expired: hub-1', false]]);
+    const world = withOpenRequest();
+    await click(world, { user: 'U0EVE' });
+    await click(world, { value: `${'b'.repeat(32)}.${plan}` });
     expect(world.slack.updated).toEqual([]);
   });
 });
 
-describe('when nobody can say whether it was counted', () => {
-  test('the person is asked to press again, and the function has failed', async () => {
-    const world = waiting();
+describe('when it is unknown whether the decision was recorded', () => {
+  test('the user is asked to click again, and the function fails', async () => {
+    const world = withOpenRequest();
     world.handOver = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
-    expect(await press(world)).toMatchObject({ status: 503, told: { code: 'WorkflowFailed' } });
+    expect(await click(world)).toMatchObject({ status: 503, told: { code: 'WorkflowFailed' } });
     expect(world.slack.replies.map(({ text }) => text)).toEqual([
       'Your answer may not have been counted. Send it again; it counts only once: no &lt;answer&gt;. Answer again.',
     ]);
-    expect(head(world)).toEqual([[message, 'Approved: hub-1', false]]);
+    expect(headers(world)).toEqual([[message, 'Approved: hub-1', false]]);
     expect(world.measured.figures.slice(-2)).toEqual(['Failed/Slack 1', 'StepMs/Slack 0']);
-    expect([(await press(world)).status, people(world).length, world.handed.length]).toEqual([
+    expect([(await click(world)).status, decisions(world).length, world.handed.length]).toEqual([
       200, 1, 1,
     ]);
   });
-  test('a table that gives no answer is told too', async () => {
-    const world = waiting();
+  test('an unreachable table is reported too', async () => {
+    const world = withOpenRequest();
     world.down.add('approvals');
-    expect(await press(world)).toMatchObject({ status: 503, told: { code: 'LeaseUnreachable' } });
+    expect(await click(world)).toMatchObject({ status: 503, told: { code: 'LeaseUnreachable' } });
     expect(world.slack.replies.length).toBe(1);
-    untouched(world);
+    expectUnchanged(world);
   });
-  test('what nobody foresaw is 500, and its words stay in the log', async () => {
+  test('an unexpected error is 500, and its message stays in the log', async () => {
     const logged = vi.spyOn(console, 'error').mockImplementation(() => undefined);
-    const world = waiting();
+    const world = withOpenRequest();
     world.handOver = [new TypeError(`cannot read ${secret} of undefined`)];
-    expect((await press(world)).status).toBe(500);
+    expect((await click(world)).status).toBe(500);
     expect(world.slack.replies).toEqual([]);
     logged.mockRestore();
   });

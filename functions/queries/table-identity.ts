@@ -38,7 +38,7 @@ export const readPlacedReports = async (
  * @param options.relinquishes see the field of the same name in core/safety/table-identity.ts.
  * @throws BatonError LeaseUnreachable if the table's identity cannot be determined.
  */
-export const lookHere = async (
+export const inspectTableIdentity = async (
   deps: TableSources,
   options: {
     readonly config: ValidatorConfig;
@@ -84,10 +84,10 @@ export const lookHere = async (
  */
 export const requireSameTable = async (
   deps: TableSources & Pick<Sources, 'lease'>,
-  options: Parameters<typeof lookHere>[1],
+  options: Parameters<typeof inspectTableIdentity>[1],
   signal: AbortSignal,
 ): Promise<TableCheck['reports']> => {
-  const { problem, reports } = await lookHere(deps, options, signal);
+  const { problem, reports } = await inspectTableIdentity(deps, options, signal);
   if (problem === null) return reports;
   const currentLease = await deps.lease.read(options.config.id, signal);
   // The reports came from a later term than the lease that was checked.

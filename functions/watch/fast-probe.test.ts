@@ -6,29 +6,29 @@ import { amber, birch, configOf, fencing, reportOf } from '../../test/support/co
 import { never, World } from '../../test/support/deps.ts';
 import { watch } from './watch.ts';
 
-/** The validator fails just after a round. Rounds alone would find that 14.9 s later. */
+/** The validator fails just after a round. Regular rounds alone would detect that 14.9 s later. */
 
 const faultMs = 5_100;
 
-const failing = async (change: (world: World) => void, rings = true) => {
+const failing = async (change: (world: World) => void, sendsWakeUp = true) => {
   const world = new World();
   const deps = world.deps();
   const start = deps.workflow.start.bind(deps.workflow);
   let afterMs: number | null = null;
-  deps.workflow.start = (...asked) => {
+  deps.workflow.start = (...args) => {
     afterMs ??= world.clock.steadyMs() - faultMs;
-    return start(...asked);
+    return start(...args);
   };
   const states: string[] = [];
   const write = deps.records.writeWatch.bind(deps.records);
-  deps.records.writeWatch = (...asked) => {
-    if (asked[2] && asked[2].state !== states.at(-1)) states.push(asked[2].state);
-    return write(...asked);
+  deps.records.writeWatch = (...args) => {
+    if (args[2] && args[2].state !== states.at(-1)) states.push(args[2].state);
+    return write(...args);
   };
   const fault = async (): Promise<void> => {
     await world.clock.sleep(durationMs(faultMs));
     world.observe = () => 'failing';
-    if (rings) await deps.records.journal.ring(reportOf({ node: birch }));
+    if (sendsWakeUp) await deps.records.journal.ring(reportOf({ node: birch }));
     change(world);
   };
   const watching = watch({}, deps, never, () => 45_000 - world.clock.steadyMs());
@@ -55,17 +55,20 @@ test.each<[string, (world: World) => void, number, string]>([
   ['has a node that is not synced', reports({ synced: false }), 14_900, '3 of the last 4'],
   ['is held by its floor', reports({ distress: 'FloorHolds: x' }), 14_900, '3 of the last 4'],
   ['has never reported', (world) => world.reports.delete(amber), 14_900, '3 of the last 4'],
-])('after a ring, one failover starts when the holder’s guard %s', async (_, change, ms, why) => {
-  const { world, afterMs, states } = await failing(change);
-  expect(afterMs).toBe(ms);
-  expect(world.inputs).toMatchObject([
-    { cause: { reason: expect.stringContaining(why) as string } },
-  ]);
-  expect(states.slice(states.indexOf('failing'))).toEqual(['failing']);
-  expect(world.journal.silence?.node).toBe(why === 'does not answer' ? amber : undefined);
-});
+])(
+  'after a wake-up signal, one failover starts when the holder’s guard %s',
+  async (_, change, ms, reason) => {
+    const { world, afterMs, states } = await failing(change);
+    expect(afterMs).toBe(ms);
+    expect(world.inputs).toMatchObject([
+      { cause: { reason: expect.stringContaining(reason) as string } },
+    ]);
+    expect(states.slice(states.indexOf('failing'))).toEqual(['failing']);
+    expect(world.journal.silence?.node).toBe(reason === 'does not answer' ? amber : undefined);
+  },
+);
 
-test('a dead holder is failing before the commit that lacks it is final', async () => {
+test('a dead holder is failing before the commit without its signature is final', async () => {
   const { afterMs, states } = await failing((world) => {
     reports({ distress: formatDistress(unitDead) })(world);
     world.observe = () => (world.clock.steadyMs() < faultMs + 11_000 ? 'signing' : 'failing');
@@ -74,11 +77,11 @@ test('a dead holder is failing before the commit that lacks it is final', async 
   expect(states).toEqual(['failing', 'suspect', 'failing']);
 });
 
-test('without a ring the first bad round begins the closer look', async () => {
+test('without a wake-up signal, the first bad round starts the fast probe', async () => {
   expect((await failing(() => undefined, false)).afterMs).toBe(4_900 + 3_300);
 });
 
-test('the operator’s K of N counts for close looks too', async () => {
+test('the operator’s K of N rule applies to fast probes too', async () => {
   const { afterMs } = await failing((world) => {
     Object.assign(world.config.policy.verdict, { failing: 6, window: 6 });
     reports({ distress: 'DiskFull: x' })(world);
@@ -110,7 +113,7 @@ test.each<[string, (world: World) => void]>([
     (world) => (world.config = configOf((one) => (one['policy'] = { mode: 'watch' }))),
   ],
   ['another watcher has taken over', (world) => (world.watcher.owner = 'next')],
-])('a ring and a dead holder start nothing when %s', async (name, change) => {
+])('a wake-up signal and a dead holder start nothing when %s', async (name, change) => {
   const { world } = await failing((own) => {
     reports({ distress: formatDistress(unitDead) })(own);
     change(own);
@@ -118,7 +121,7 @@ test.each<[string, (world: World) => void]>([
   expect([name, world.started]).toEqual([name, []]);
 });
 
-test('a ring from before this watcher calls nobody', async () => {
+test('a wake-up signal from before this watcher started is ignored', async () => {
   const world = new World();
   world.journal.bell = reportOf();
   await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.steadyMs()));

@@ -17,7 +17,8 @@ import { startOnAlarm } from './start-on-alarm.ts';
 import { watch } from './watch.ts';
 
 /**
- * Failovers that start by themselves: a wrong view moves a few validators of a chain, and not all.
+ * The limit on automatic failovers: faulty vantages move a few validators of a chain, not all of
+ * them.
  */
 
 const names = (count: number): ValidatorId[] =>
@@ -25,9 +26,9 @@ const names = (count: number): ValidatorId[] =>
 const hub = chainLabel(configOf().chain);
 
 /**
- * Many validators of one chain. Each call of `deps` is a process of its own; they share the table.
+ * Many validators on one chain. Each call of `deps` is a separate process, and all share the table.
  */
-const chainOf = (count: number, change: (world: World) => void = () => undefined) => {
+const createChain = (count: number, change: (world: World) => void = () => undefined) => {
   const world = new World();
   world.observe = () => 'failing';
   change(world);
@@ -44,7 +45,7 @@ const chainOf = (count: number, change: (world: World) => void = () => undefined
       const config = { ...world.config, id };
       return { config, hash: hashOf(config) };
     };
-    // Each holder's guard lives, and says that it signs.
+    // Every holder's guard is alive and reports that it signs.
     made.records.readReport = async (validator, node) =>
       reportOf({ validator, node, signing: true, sequence: (reports += 1) });
     const lease: Deps['lease'] = {
@@ -63,17 +64,17 @@ const chainOf = (count: number, change: (world: World) => void = () => undefined
   };
   return { world, notices, writes, fleet, deps };
 };
-type Chain = ReturnType<typeof chainOf>;
+type Chain = ReturnType<typeof createChain>;
 
-const look = (of: Chain, forMs: number, input = {}, deps = of.deps()) => {
+const runWatch = (of: Chain, forMs: number, input = {}, deps = of.deps()) => {
   const endsMs = of.world.clock.steadyMs() + forMs;
   return watch(input, deps, never, () => endsMs - of.world.clock.steadyMs());
 };
 
-describe('two vantages that are wrong in the same way', () => {
-  test('about 300 validators move five of them, and people are told once', async () => {
-    const chain = chainOf(300);
-    const { started } = await chain.world.clock.run(look(chain, 62_000));
+describe('two vantages with the same fault', () => {
+  test('move five of 300 validators, and operators are notified once', async () => {
+    const chain = createChain(300);
+    const { started } = await chain.world.clock.run(runWatch(chain, 62_000));
     expect(started).toHaveLength(5);
     expect(chain.world.started).toHaveLength(5);
     expect(chain.writes).toEqual([]);
@@ -91,8 +92,8 @@ describe('two vantages that are wrong in the same way', () => {
       'To stop all failovers: baton breaker --trip --reason "…"',
     ]);
   });
-  test('seen from two Regions by several watchers, move no more than one watcher would', async () => {
-    const chain = chainOf(60);
+  test('move no more with several watchers in two Regions than with one', async () => {
+    const chain = createChain(60);
     const inputs = [
       {},
       { shard: 1, shards: 2 },
@@ -100,34 +101,34 @@ describe('two vantages that are wrong in the same way', () => {
       { vantage: 'north' },
       { vantage: 'south' },
     ];
-    await chain.world.clock.run(Promise.all(inputs.map((input) => look(chain, 42_000, input))));
+    await chain.world.clock.run(Promise.all(inputs.map((input) => runWatch(chain, 42_000, input))));
     expect(chain.world.started).toHaveLength(5);
     expect(chain.notices).toHaveLength(1);
   });
-  test('the next watcher counts on, and tells nobody again', async () => {
-    const chain = chainOf(30);
-    await chain.world.clock.run(look(chain, 42_000));
-    await chain.world.clock.run(look(chain, 42_000));
+  test('do not reset the count or notify again when the next watcher takes over', async () => {
+    const chain = createChain(30);
+    await chain.world.clock.run(runWatch(chain, 42_000));
+    await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(5);
     expect(chain.notices).toHaveLength(1);
   });
-  test('of one chain keep no failover of another away', async () => {
-    const chain = chainOf(30);
-    await chain.world.clock.run(look(chain, 42_000));
+  test('on one chain do not block failovers on another', async () => {
+    const chain = createChain(30);
+    await chain.world.clock.run(runWatch(chain, 42_000));
     chain.world.config = configOf((one) =>
       Object.assign(one['chain'] as object, { chainId: 'other' }),
     );
-    await chain.world.clock.run(look(chain, 42_000));
+    await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(10);
   });
-  test('with another setting of the stack move as many as it says', async () => {
-    const chain = chainOf(30, (world) => (world.limits.most = 12));
-    await chain.world.clock.run(look(chain, 42_000));
+  test("move as many as the stack's setting allows", async () => {
+    const chain = createChain(30, (world) => (world.limits.most = 12));
+    await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(12);
   });
 });
 
-describe('what is only told', () => {
+describe('a page without a failover', () => {
   test.each<[string, (world: World) => void, string]>([
     ['a chain that stands still', (world) => (world.observe = () => 'halted'), 'halted'],
     ['a chain that nobody sees', (world) => (world.observe = () => 'unobservable'), 'unobservable'],
@@ -136,9 +137,9 @@ describe('what is only told', () => {
       (world) => (world.config = configOf((one) => (one['policy'] = { mode: 'watch' }))),
       'failing',
     ],
-  ])('of 300 validators is one message: %s', async (_, change, state) => {
-    const chain = chainOf(300, change);
-    await chain.world.clock.run(look(chain, 62_000));
+  ])('for 300 validators is one message: %s', async (_, change, state) => {
+    const chain = createChain(300, change);
+    await chain.world.clock.run(runWatch(chain, 62_000));
     expect(chain.world.started).toEqual([]);
     expect(chain.notices.map(({ subject }) => subject)).toEqual([
       `Baton: 300 validators of ${hub} are ${state}`,
@@ -148,18 +149,18 @@ describe('what is only told', () => {
     );
   });
   test('that could not be sent is sent in the next round', async () => {
-    const chain = chainOf(3, (world) => (world.observe = () => 'halted'));
+    const chain = createChain(3, (world) => (world.observe = () => 'halted'));
     const deps = chain.deps();
     const sent: string[] = [];
     const notify: Deps['notify'] = { send: async ({ subject }) => sent.push(subject) > 1 };
-    await chain.world.clock.run(look(chain, 62_000, {}, { ...deps, notify }));
+    await chain.world.clock.run(runWatch(chain, 62_000, {}, { ...deps, notify }));
     expect(sent).toEqual(
       Array.from({ length: 2 }, () => `Baton: 3 validators of ${hub} are halted`),
     );
   });
 });
 
-test('the state machine calls a person of exactly those refusals that keep a place', () => {
+test('the state machine pages an operator for exactly the refusals that keep their slot', () => {
   const machine = readFileSync(
     new URL('../../statemachines/failover.asl.json', import.meta.url),
     'utf8',
@@ -171,36 +172,36 @@ test('the state machine calls a person of exactly those refusals that keep a pla
   expect(listed?.toSorted()).toEqual(pagingRefusals.toSorted());
 });
 
-describe('as many as fail', () => {
-  test('start when there are few: nobody is asked, and nobody is told', async () => {
-    const chain = chainOf(5);
-    await chain.world.clock.run(look(chain, 42_000));
+describe('the failovers of failing validators', () => {
+  test('all start when there are few, with no approval or notification', async () => {
+    const chain = createChain(5);
+    await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(5);
     expect(chain.notices).toEqual([]);
   });
-  test('start after a person lifts the limit, by the watch itself, and for an hour only', async () => {
-    const chain = chainOf(30);
-    await chain.world.clock.run(look(chain, 42_000));
+  test('are started by Watch after an operator lifts the limit, for one hour only', async () => {
+    const chain = createChain(30);
+    await chain.world.clock.run(runWatch(chain, 42_000));
     const { clock } = chain.world;
     await chain
       .deps()
       .limits.lift(hub, { by: robin, reason: 'The data centre is down.', atMs: clock.epochMs() });
-    await clock.run(look(chain, 42_000));
+    await clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(30);
     await clock.run(clock.sleep(durationMs(hourMs)));
     chain.fleet.now = names(60).slice(30);
-    await clock.run(look(chain, 42_000));
+    await clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(35);
   });
-  test('start five an hour', async () => {
-    const chain = chainOf(30);
+  test('start at five per hour', async () => {
+    const chain = createChain(30);
     const { clock } = chain.world;
-    await clock.run(look(chain, 42_000));
+    await clock.run(runWatch(chain, 42_000));
     await clock.run(clock.sleep(durationMs(hourMs - 60_000)));
-    await clock.run(look(chain, 17_000));
+    await clock.run(runWatch(chain, 17_000));
     expect(chain.world.started).toHaveLength(5);
     await clock.run(clock.sleep(durationMs(60_000)));
-    await clock.run(look(chain, 42_000));
+    await clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(10);
     expect(chain.notices).toHaveLength(2);
   });
@@ -210,25 +211,25 @@ describe('the count', () => {
   test.each(['down', 'broken'] as const)(
     'that is %s starts nothing, and the round shows it',
     async (how) => {
-      const chain = chainOf(3);
+      const chain = createChain(3);
       chain.world[how].add('limits');
-      await chain.world.clock.run(look(chain, 42_000));
+      await chain.world.clock.run(runWatch(chain, 42_000));
       expect(chain.world.started).toEqual([]);
       expect(chain.world.measured.figures).toContain('FleetUnobservable 3');
       chain.world[how].clear();
-      await chain.world.clock.run(look(chain, 42_000));
+      await chain.world.clock.run(runWatch(chain, 42_000));
       expect(chain.world.started).toHaveLength(3);
     },
   );
   test('that cannot be written starts nothing either', async () => {
-    const chain = chainOf(3);
+    const chain = createChain(3);
     const deps = chain.deps();
     deps.limits.count = () => Promise.reject(new Error('no answer'));
-    await chain.world.clock.run(look(chain, 42_000, {}, deps));
+    await chain.world.clock.run(runWatch(chain, 42_000, {}, deps));
     expect(chain.world.started).toEqual([]);
   });
   test('of a start whose reply was lost is taken over by the next round', async () => {
-    const chain = chainOf(1);
+    const chain = createChain(1);
     const deps = chain.deps();
     const start = deps.workflow.start.bind(deps.workflow);
     let tries = 0;
@@ -237,15 +238,15 @@ describe('the count', () => {
       if (tries === 1) throw new Error('no answer');
       return start(...of);
     };
-    await chain.world.clock.run(look(chain, 62_000, {}, deps));
+    await chain.world.clock.run(runWatch(chain, 62_000, {}, deps));
     expect(chain.world.started).toHaveLength(1);
   });
-  test('holds no place for what was started before this hour', async () => {
-    const chain = chainOf(6);
+  test('holds no slot for an execution started before this hour', async () => {
+    const chain = createChain(6);
     const { clock } = chain.world;
-    await clock.run(look(chain, 42_000));
+    await clock.run(runWatch(chain, 42_000));
     await clock.run(clock.sleep(durationMs(hourMs)));
-    await clock.run(look(chain, 42_000));
+    await clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(6);
   });
 });
@@ -260,45 +261,45 @@ describe('assess', () => {
     change(world);
     return world;
   };
-  const judge = (world: World, request: Parameters<typeof assess>[0]) =>
+  const runAssess = (world: World, request: Parameters<typeof assess>[0]) =>
     world.clock.run(assess(request, world.deps(), never, () => 60_000));
   test('counts what a watcher of an earlier release started, and refuses what is over the limit', async () => {
     const world = failing();
-    expect(await judge(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
-    expect(await judge(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
-    expect(await judge(world, of(run('two')))).toMatchObject({
+    expect(await runAssess(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
+    expect(await runAssess(world, of(run('one')))).toMatchObject({ decision: 'proceed' });
+    expect(await runAssess(world, of(run('two')))).toMatchObject({
       decision: 'refused',
       code: 'HeldBack',
       next: 'baton breaker',
     });
   });
-  test('never holds up a person', async () => {
+  test("never limits an operator's request", async () => {
     const world = failing();
-    await judge(world, of(run('one')));
+    await runAssess(world, of(run('one')));
     const byHand = {
       ...of(run('two')),
       cause: { kind: 'operator' as const, by: robin, reason: 'It burns.' },
     };
-    expect(await judge(world, byHand)).toMatchObject({ decision: 'proceed' });
+    expect(await runAssess(world, byHand)).toMatchObject({ decision: 'proceed' });
   });
   test.each<[string, (world: World) => void, boolean]>([
     ['that the validator signs after all', (world) => (world.observe = () => 'signing'), false],
     ['a pause', (world) => (world.paused = { by: robin, reason: 'x', atMs: 1 }), false],
     ['a dry run', (world) => (world.settings.dryRun = true), true],
-  ])('gives the place back when it refuses: %s', async (_, change, kept) => {
+  ])('releases the slot when it refuses: %s', async (_, change, keepsSlot) => {
     const world = failing(change);
     const { limits, clock } = world.deps();
     await limits.count(hub, { execution: run('one'), nowMs: clock.epochMs() });
-    expect(await judge(world, of(run('one')))).toMatchObject({ decision: 'refused' });
-    expect((await counted(world)).map(({ refused }) => refused)).toEqual(kept ? [true] : []);
+    expect(await runAssess(world, of(run('one')))).toMatchObject({ decision: 'refused' });
+    expect((await counted(world)).map(({ refused }) => refused)).toEqual(keepsSlot ? [true] : []);
     expect(
       await limits.count(hub, { execution: run('two'), nowMs: clock.epochMs() }),
     ).toMatchObject({ isNew: true });
   });
 });
 
-test('refusals that call people end with the hour, and the message says so', async () => {
-  const chain = chainOf(60);
+test('refusals that page operators expire with the hour, and the message says so', async () => {
+  const chain = createChain(60);
   const { clock } = chain.world;
   const { limits } = chain.deps();
   for (let index = 0; index < maxRefused; index += 1) {
@@ -306,15 +307,15 @@ test('refusals that call people end with the hour, and the message says so', asy
     await limits.count(hub, { execution, nowMs });
     await limits.giveBack(hub, { execution, calls: true, nowMs });
   }
-  await clock.run(look(chain, 42_000));
+  await clock.run(runWatch(chain, 42_000));
   expect(chain.world.started).toEqual([]);
   expect(chain.notices[0]?.message).toContain(
     'Baton started 0 failovers within an hour. It refused 20 others, and a person was told of each.\n',
   );
 });
 
-describe('300 alarms at once', () => {
-  const ring = (validator: string) =>
+describe('300 simultaneous alarms', () => {
+  const fireAlarm = (validator: string) =>
     contract.input.parse({
       id: `event-${validator}`,
       source: 'aws.cloudwatch',
@@ -324,16 +325,16 @@ describe('300 alarms at once', () => {
         state: { value: 'ALARM', reason: 'It fell silent.' },
       },
     });
-  test('start five failovers, and people are told once', async () => {
-    const chain = chainOf(300);
-    const told = await Promise.all(
+  test('start five failovers, and operators are notified once', async () => {
+    const chain = createChain(300);
+    const results = await Promise.all(
       names(300).map((validator) =>
-        startOnAlarm(ring(validator), chain.deps(), never, () => 10_000),
+        startOnAlarm(fireAlarm(validator), chain.deps(), never, () => 10_000),
       ),
     );
     expect(chain.world.started).toHaveLength(5);
-    expect(told.filter(({ execution }) => execution !== null)).toHaveLength(5);
-    expect(told.find(({ execution }) => execution === null)?.sentence).toMatch(
+    expect(results.filter(({ execution }) => execution !== null)).toHaveLength(5);
+    expect(results.find(({ execution }) => execution === null)?.sentence).toMatch(
       /^baton-failover-hub-\d+ fired, but hub-\d+ is not moved: the hourly limit on automatic failovers of cometbft hub is reached\.$/,
     );
     expect(chain.notices).toHaveLength(1);
@@ -343,7 +344,7 @@ describe('300 alarms at once', () => {
   });
 });
 
-describe('while a person has stopped all failovers', () => {
+describe('while an operator has stopped all failovers', () => {
   const stop = (world: World): void => {
     const suspicions = addSuspicion(
       world.breaker,
@@ -351,9 +352,9 @@ describe('while a person has stopped all failovers', () => {
     );
     if (suspicions) world.breaker = { suspicions, clearance: undefined };
   };
-  test('nothing starts, people are told once for the chain, and the rest follows when it is over', async () => {
-    const chain = chainOf(4, stop);
-    await chain.world.clock.run(look(chain, 42_000));
+  test('nothing starts, operators are notified once per chain, and failovers resume afterwards', async () => {
+    const chain = createChain(4, stop);
+    await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toEqual([]);
     expect(chain.notices.map(({ message }) => message)).toEqual([
       [
@@ -366,12 +367,12 @@ describe('while a person has stopped all failovers', () => {
       ...chain.world.breaker,
       clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] },
     };
-    await chain.world.clock.run(look(chain, 42_000));
+    await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(4);
   });
 });
 
-test('what could not be told is told by the next who tries', async () => {
+test('a failed notification is sent by the next caller', async () => {
   const world = new World();
   const deps = world.deps();
   const sent: string[] = [];

@@ -10,36 +10,34 @@ import { watch as contract } from '../contract.ts';
 import { watch } from './watch.ts';
 
 /**
- * Several watchers share a fleet: each validator is looked at by one of them, also while watchers
- * come and go.
+ * Several watchers share a fleet. Each validator is probed by one of them, even while watchers
+ * start and stop.
  */
 
-const fleetOf = (count: number): ValidatorId[] =>
+const buildFleet = (count: number): ValidatorId[] =>
   Array.from({ length: count }, (_, index) => validatorId.parse(`v-${index}`));
 
-interface Looked {
+interface ProbeRecord {
   readonly validator: ValidatorId;
   readonly by: number;
   readonly atMs: number;
 }
 
-/**
- * What a watcher reads of the fleet: all of it, ten validators of each chain, when it is not said.
- */
-interface Read {
+/** The fleet as one watcher reads it. By default all of it, with ten validators per chain. */
+interface FleetAsRead {
   readonly fleet?: readonly ValidatorId[];
   readonly chainOf?: (validator: ValidatorId) => number | null;
 }
 const tenEach = (validator: ValidatorId): number => Math.floor(Number(validator.slice(2)) / 10);
 
 /** Watchers over one table and one clock. Every hundredth validator fails. */
-const rig = (fleet: readonly ValidatorId[]) => {
+const createHarness = (fleet: readonly ValidatorId[]) => {
   const world = new World();
   const watchers = new Map<
     string,
     { owner: string; plan?: string | undefined; generation: number; round: number }
   >();
-  const looks: Looked[] = [];
+  const looks: ProbeRecord[] = [];
   const figures: string[] = [];
   const failing = new Set(fleet.filter((_, index) => index % 100 === 0));
   const configs = new Map(fleet.map((id) => [id, { ...configOf(), id }]));
@@ -47,7 +45,7 @@ const rig = (fleet: readonly ValidatorId[]) => {
   const start = (
     of: { shard: number; shards: number },
     lastMs: number,
-    { fleet: read = fleet, chainOf = tenEach }: Read = {},
+    { fleet: read = fleet, chainOf = tenEach }: FleetAsRead = {},
   ) => {
     const deps = world.deps();
     deps.lease.read = async (validator) => leaseOf({ validator });
@@ -99,45 +97,42 @@ const rig = (fleet: readonly ValidatorId[]) => {
     const fromMs = world.clock.steadyMs();
     return watch(of, own, never, () => fromMs + lastMs - world.clock.steadyMs());
   };
-  /**
-   * The longest time that a validator was not looked at between these two moments, over all of
-   * them.
-   */
+  /** The longest time that any validator went unprobed between these two moments. */
   const longestGapMs = (fromMs: number, toMs: number): number => {
     const last = new Map(fleet.map((id) => [id, fromMs]));
-    let longest = 0;
+    let maxGap = 0;
     const note = (validator: ValidatorId, atMs: number): void => {
-      longest = Math.max(longest, atMs - (last.get(validator) ?? 0));
+      maxGap = Math.max(maxGap, atMs - (last.get(validator) ?? 0));
       last.set(validator, atMs);
     };
     for (const { validator, atMs } of looks) {
       if (last.has(validator) && atMs >= fromMs && atMs <= toMs) note(validator, atMs);
     }
     for (const validator of fleet) note(validator, toMs);
-    return longest;
+    return maxGap;
   };
   return { world, looks, figures, start, longestGapMs, failing };
 };
 
-const counts = (looks: readonly Looked[]): Map<string, number> => {
+const counts = (looks: readonly ProbeRecord[]): Map<string, number> => {
   const found = new Map<string, number>();
   for (const { validator } of looks) found.set(validator, (found.get(validator) ?? 0) + 1);
   return found;
 };
 
 describe('ten watchers', () => {
-  test('of 10,000 validators: each is looked at once in each round, by one and always the same; all that fail are found', async () => {
-    const fleet = fleetOf(10_000);
-    const { world, looks, start, failing } = rig(fleet);
+  test('probe each of 10,000 validators once per round, always from the same watcher, and find all failures', async () => {
+    const fleet = buildFleet(10_000);
+    const { world, looks, start, failing } = createHarness(fleet);
     world.limits.most = failing.size;
     const ten = Array.from({ length: 10 }, (_, shard) => start({ shard, shards: 10 }, 41_000));
     const results = await world.clock.run(Promise.all(ten));
-    // They begin together after 10 s, and know of each other from their second round on.
+    // They start together after 10 s, and know of each other from their second round.
     for (const atMs of [15_000, 20_000, 25_000, 30_000]) {
       const round = looks.filter((one) => one.atMs === atMs);
-      // One that fails also gets closer looks.
-      const well = round.filter(({ validator }) => !failing.has(validator));
-      expect(well.length).toBe(10_000 - failing.size);
+      // A failing validator also gets fast probes.
+      const healthy = round.filter(({ validator }) => !failing.has(validator));
+      expect(healthy.length).toBe(10_000 - failing.size);
       expect(new Set(round.map(({ validator }) => validator)).size).toBe(10_000);
     }
     const by = new Map(
@@ -152,9 +147,9 @@ describe('ten watchers', () => {
   }, 60_000);
 });
 
-test('validators of one chain are looked at by one watcher', async () => {
-  const fleet = fleetOf(300);
-  const { world, looks, start } = rig(fleet);
+test('probe all validators of one chain from the same watcher', async () => {
+  const fleet = buildFleet(300);
+  const { world, looks, start } = createHarness(fleet);
   await world.clock.run(
     Promise.all(Array.from({ length: 5 }, (_, shard) => start({ shard, shards: 5 }, 41_000))),
   );
@@ -165,27 +160,30 @@ test('validators of one chain are looked at by one watcher', async () => {
   ]);
 });
 
-describe('watchers that have read different things', () => {
-  const fleet = fleetOf(300);
+describe('watchers that have read different fleets', () => {
+  const fleet = buildFleet(300);
   const three = [0, 1, 2].map((shard) => ({ shard, shards: 3 }));
-  const others: [string, Read][] = [
+  const others: [string, FleetAsRead][] = [
     ['a fleet that is shorter', { fleet: fleet.slice(0, 240) }],
     ['other chains', { chainOf: (id) => tenEach(id) % 7 }],
     ['no configuration of some', { chainOf: (id) => (tenEach(id) < 9 ? null : tenEach(id)) }],
     ['no configuration at all', { chainOf: () => null }],
   ];
-  test.each(others)('%s: nobody of whom all know is left out, in no round', async (_, read) => {
-    const { world, looks, start, longestGapMs } = rig(read.fleet ?? fleet);
-    await world.clock.run(
-      Promise.all(three.map((of) => start(of, 61_000, of.shard === 1 ? read : { fleet }))),
-    );
-    expect(longestGapMs(10_000, 45_000)).toBe(5_000);
-    // More than once, by some: that is harmless.
-    expect(looks.filter(({ atMs }) => atMs === 30_000).length).toBeGreaterThan(300);
-  });
-  test('when they have read the same again, each is looked at once', async () => {
-    const { world, looks, start, longestGapMs } = rig(fleet);
-    const both = async (minute: number, read: Read): Promise<void> => {
+  test.each(others)(
+    '%s: no validator known to all of them is skipped in any round',
+    async (_, read) => {
+      const { world, looks, start, longestGapMs } = createHarness(read.fleet ?? fleet);
+      await world.clock.run(
+        Promise.all(three.map((of) => start(of, 61_000, of.shard === 1 ? read : { fleet }))),
+      );
+      expect(longestGapMs(10_000, 45_000)).toBe(5_000);
+      // Some are probed more than once, which is harmless.
+      expect(looks.filter(({ atMs }) => atMs === 30_000).length).toBeGreaterThan(300);
+    },
+  );
+  test('each validator is probed once when they agree again', async () => {
+    const { world, looks, start, longestGapMs } = createHarness(fleet);
+    const both = async (minute: number, read: FleetAsRead): Promise<void> => {
       await world.clock.sleep(durationMs(minute * 60_000));
       await Promise.all(three.map((of) => start(of, 120_000, of.shard === 1 ? read : {})));
     };
@@ -195,9 +193,9 @@ describe('watchers that have read different things', () => {
       new Map(fleet.map((id) => [id, 1])),
     );
   });
-  test('a configuration that none can read: its validator is looked at once', async () => {
-    const { world, looks, start } = rig(fleet);
-    const read: Read = { chainOf: (id) => (id === 'v-7' ? null : tenEach(id)) };
+  test('a validator whose configuration is unreadable is probed once', async () => {
+    const { world, looks, start } = createHarness(fleet);
+    const read: FleetAsRead = { chainOf: (id) => (id === 'v-7' ? null : tenEach(id)) };
     await world.clock.run(Promise.all(three.map((of) => start(of, 61_000, read))));
     expect(counts(looks.filter(({ atMs }) => atMs === 30_000))).toEqual(
       new Map(fleet.map((id) => [id, 1])),
@@ -205,10 +203,10 @@ describe('watchers that have read different things', () => {
   });
 });
 
-describe('watchers that come and go', () => {
-  const fleet = fleetOf(300);
-  test('one that is not there is covered by the others, and rounds beside it do not count', async () => {
-    const { world, looks, figures, start, longestGapMs } = rig(fleet);
+describe('watchers that start and stop', () => {
+  const fleet = buildFleet(300);
+  test('a missing watcher is covered by the others, whose rounds are not counted meanwhile', async () => {
+    const { world, looks, figures, start, longestGapMs } = createHarness(fleet);
     await world.clock.run(
       Promise.all([0, 1, 3].map((shard) => start({ shard, shards: 4 }, 61_000))),
     );
@@ -218,14 +216,14 @@ describe('watchers that come and go', () => {
     expect(longestGapMs(10_000, 45_000)).toBe(5_000);
     expect(figures.filter((one) => one.includes('WatchRounds'))).toEqual([]);
   });
-  test('when all are there, their rounds count', async () => {
-    const { world, figures, start } = rig(fleet);
+  test('rounds are counted when all are alive', async () => {
+    const { world, figures, start } = createHarness(fleet);
     await world.clock.run(Promise.all([0, 1].map((shard) => start({ shard, shards: 2 }, 41_000))));
     expect(figures.filter((one) => one === '0 WatchRounds 1').length).toBeGreaterThanOrEqual(4);
     expect(figures.filter((one) => one === '1 WatchRounds 1').length).toBeGreaterThanOrEqual(4);
   });
   test('from one to two: no validator misses a round, and about half of them move', async () => {
-    const { world, looks, start, longestGapMs } = rig(fleet);
+    const { world, looks, start, longestGapMs } = createHarness(fleet);
     const grow = async (): Promise<void> => {
       const alone = start({ shard: 0, shards: 1 }, 120_000);
       await world.clock.sleep(durationMs(30_000));
@@ -239,7 +237,7 @@ describe('watchers that come and go', () => {
     expect(late.filter(({ by }) => by === 1).length).toBeGreaterThan(120);
   });
   test('from two to one: no validator misses a round', async () => {
-    const { world, start, longestGapMs } = rig(fleet);
+    const { world, start, longestGapMs } = createHarness(fleet);
     const shrink = async (): Promise<void> => {
       const both = [0, 1].map((shard) => start({ shard, shards: 2 }, 90_000));
       await world.clock.sleep(durationMs(40_000));
@@ -249,8 +247,8 @@ describe('watchers that come and go', () => {
     expect(longestGapMs(10_000, 85_000)).toBeLessThanOrEqual(10_000);
   });
   test('one that dies is covered as soon as its silence shows', async () => {
-    const { world, start, longestGapMs } = rig(fleet);
-    // The second ends by itself after 45 s, and nobody takes it over.
+    const { world, start, longestGapMs } = createHarness(fleet);
+    // The second watcher ends after 45 s, and no successor takes over.
     await world.clock.run(
       Promise.all([
         start({ shard: 0, shards: 2 }, 120_000),
@@ -260,8 +258,8 @@ describe('watchers that come and go', () => {
     expect(longestGapMs(10_000, 100_000)).toBeLessThanOrEqual(20_000);
     expect(longestGapMs(60_000, 100_000)).toBe(5_000);
   });
-  test('the next one of a watcher takes over without a gap', async () => {
-    const { world, start, longestGapMs } = rig(fleet);
+  test("a watcher's successor takes over without a gap", async () => {
+    const { world, start, longestGapMs } = createHarness(fleet);
     const both = async (minute: number): Promise<void> => {
       await world.clock.sleep(durationMs(minute * 60_000));
       await Promise.all([0, 1].map((shard) => start({ shard, shards: 2 }, 120_000)));
@@ -271,7 +269,7 @@ describe('watchers that come and go', () => {
   });
 });
 
-test('a shard that is none of them is refused', () => {
+test('a shard index that is out of range is refused', () => {
   expect(contract.input.safeParse({ vantage: 'home', shard: 1, shards: 2 }).success).toBe(true);
   expect(contract.input.safeParse({ vantage: 'home' }).success).toBe(true);
   for (const wrong of [

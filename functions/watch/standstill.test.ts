@@ -6,8 +6,8 @@ import { assess } from '../failover/assess.ts';
 import { watch } from './watch.ts';
 
 /**
- * A chain that stands still: the watch and Assess ask whether it waits for this validator, whatever
- * the vantages can tell.
+ * A halted chain: Watch and Assess determine whether it is waiting for this validator, even when
+ * the vantages cannot tell.
  */
 
 const halted = (change: (world: World) => void = () => undefined): World => {
@@ -24,12 +24,12 @@ const silent = (world: World): void => {
   world.silent = new Set([amber]);
 };
 
-describe('the watch', () => {
+describe('Watch', () => {
   const startedIn = async (world: World): Promise<string[]> => {
     await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.steadyMs()));
     return world.started;
   };
-  test('starts a failover when the guard of the holder says that it does not sign', async () => {
+  test("starts a failover when the holder's guard reports that it is not signing", async () => {
     const world = halted(distressed('ValidatorDown: it is down.'));
     expect(await startedIn(world)).toHaveLength(1);
     expect(JSON.stringify(world.inputs)).toContain(
@@ -39,18 +39,18 @@ describe('the watch', () => {
   test('starts one when that guard is silent', async () => {
     expect(await startedIn(halted(silent))).toHaveLength(1);
   });
-  test('starts none while the guard reports and signs, and tells people', async () => {
+  test('pages instead while the guard reports that it is signing', async () => {
     const world = halted();
     expect(await startedIn(world)).toEqual([]);
     expect(world.notices).toEqual(['Baton: hub-1 is halted']);
   });
-  test('starts none where the floor holds the holder: the next one would be held as well', async () => {
+  test('starts none if the holder is blocked by its watermark, because the next one would be too', async () => {
     expect(await startedIn(halted(distressed('FloorHolds: the chain waits.')))).toEqual([]);
   });
-  test('knows a halt that is longer than one watcher lives', async () => {
+  test("detects a halt that takes longer than one watcher's lifetime", async () => {
     const world = halted(silent);
     const deps = world.deps();
-    const look: typeof deps.chains.probe = async (config, _, before) =>
+    const probe: typeof deps.chains.probe = async (config, _, before) =>
       before === null
         ? advancedHead(100, 100, true, 'It signed the last.')
         : unchangedHead(before, 100, config.policy.haltAfterMs);
@@ -59,7 +59,7 @@ describe('the watch', () => {
         const beganMs = world.clock.steadyMs();
         await watch(
           {},
-          { ...deps, chains: { ...deps.chains, probe: look } },
+          { ...deps, chains: { ...deps.chains, probe } },
           never,
           () => 55_000 - (world.clock.steadyMs() - beganMs),
         );
@@ -73,7 +73,7 @@ describe('the watch', () => {
 describe('Assess', () => {
   const operator = { kind: 'operator', by: robin, reason: 'It is dead.' } as const;
   const verdict = { kind: 'verdict', by: 'watch', reason: 'It is dead.' } as const;
-  const asked = async (world: World, cause: typeof operator | typeof verdict) => {
+  const runAssess = async (world: World, cause: typeof operator | typeof verdict) => {
     const input = {
       validator: world.config.id,
       execution: run('one'),
@@ -83,22 +83,24 @@ describe('Assess', () => {
     const found = await world.clock.run(assess(input, world.deps(), never, () => 100_000));
     return found.decision === 'refused' ? found.code : found.decision;
   };
-  test('goes on when the guard of the holder is silent or says that it does not sign', async () => {
-    expect(await asked(halted(silent), verdict)).toBe('proceed');
-    expect(await asked(halted(distressed('ValidatorDown: it is down.')), verdict)).toBe('proceed');
+  test("proceeds when the holder's guard is silent or reports that it is not signing", async () => {
+    expect(await runAssess(halted(silent), verdict)).toBe('proceed');
+    expect(await runAssess(halted(distressed('ValidatorDown: it is down.')), verdict)).toBe(
+      'proceed',
+    );
   });
-  test('refuses the watch, and not a person, when nothing shows for whom the chain waits', async () => {
-    expect(await asked(halted(), verdict)).toBe('ChainHalted');
-    expect(await asked(halted(), operator)).toBe('proceed');
+  test('refuses Watch but not an operator when it is unknown whom the chain waits for', async () => {
+    expect(await runAssess(halted(), verdict)).toBe('ChainHalted');
+    expect(await runAssess(halted(), operator)).toBe('proceed');
   });
-  test('takes the word of the watch for a halt that takes longer to show than it may look', async () => {
-    const stands = (state: 'halted' | 'suspect') => (world: World) => {
+  test('trusts Watch about a halt that takes longer to detect than Assess may probe', async () => {
+    const withVerdict = (state: 'halted' | 'suspect') => (world: World) => {
       silent(world);
-      // What its last commits hold, for as long as no other comes.
+      // The latest commits keep showing its signature until a new block arrives.
       world.observe = () => 'signing';
       world.watched.set('hub-1', { samples: [], state, episode: 'e', paged: true });
     };
-    expect(await asked(halted(stands('halted')), verdict)).toBe('proceed');
-    expect(await asked(halted(stands('suspect')), verdict)).toBe('Recovered');
+    expect(await runAssess(halted(withVerdict('halted')), verdict)).toBe('proceed');
+    expect(await runAssess(halted(withVerdict('suspect')), verdict)).toBe('Recovered');
   });
 });

@@ -6,7 +6,7 @@ import { createHandler } from '../middleware/handler.ts';
 import { startOnAlarm } from './start-on-alarm.ts';
 
 const reason = 'Threshold Crossed: 3 datapoints were greater than the threshold (0.0).';
-const alarmed = (of: { id?: string; name?: string; value?: string; reason?: string } = {}) =>
+const alarmEvent = (of: { id?: string; name?: string; value?: string; reason?: string } = {}) =>
   contract.input.parse({
     version: '0',
     id: of.id ?? 'c4c1c1c9-6542-e61b-6ef0-8c4d36933a92',
@@ -27,7 +27,7 @@ const alarmed = (of: { id?: string; name?: string; value?: string; reason?: stri
       previousState: { value: 'OK' },
     },
   });
-const start = (world: World, event = alarmed()) =>
+const start = (world: World, event = alarmEvent()) =>
   startOnAlarm(event, world.deps(), never, () => 10_000);
 
 test('an alarm starts an execution with its name and reason as the cause', async () => {
@@ -71,19 +71,19 @@ describe('one event', () => {
     });
     expect(world.started).toEqual([first.execution]);
   });
-  test('is not another: the next one starts its own', async () => {
+  test('does not suppress the next event, which starts its own execution', async () => {
     const world = new World();
     await start(world);
-    await start(world, alarmed({ id: 'another' }));
+    await start(world, alarmEvent({ id: 'another' }));
     expect(new Set(world.started).size).toBe(2);
   });
 });
 
 test.each(['OK', 'INSUFFICIENT_DATA'])(
-  'the state %s starts nothing, of whatever alarm',
+  'the state %s starts nothing, for any alarm',
   async (value) => {
     const world = new World();
-    expect(await start(world, alarmed({ value, name: 'x' }))).toEqual({
+    expect(await start(world, alarmEvent({ value, name: 'x' }))).toEqual({
       execution: null,
       sentence: `The alarm x is ${value}: nothing to do.`,
     });
@@ -95,10 +95,10 @@ test.each([
   ['none', '', 'The alarm gave no reason.'],
   ['one that is longer than a cause may be', 'x'.repeat(1_023), 'x'.repeat(1_000)],
   ['one that is cut within a character', `${'x'.repeat(999)}😀`, `${'x'.repeat(999)}\u{fffd}`],
-])('a reason that is %s is put into bounds', async (_, given, told) => {
+])('a reason that is %s is normalized', async (_, given, expected) => {
   const world = new World();
-  await start(world, alarmed({ reason: given }));
-  expect(world.inputs).toMatchObject([{ cause: { reason: told } }]);
+  await start(world, alarmEvent({ reason: given }));
+  expect(world.inputs).toMatchObject([{ cause: { reason: expected } }]);
 });
 
 describe('nothing is started', () => {
@@ -110,7 +110,7 @@ describe('nothing is started', () => {
     `baton-failover-${'x'.repeat(41)}`,
   ])('by the alarm %s, which names no validator', async (name) => {
     const world = new World();
-    await expect(start(world, alarmed({ name }))).rejects.toMatchObject({
+    await expect(start(world, alarmEvent({ name }))).rejects.toMatchObject({
       code: 'ValidatorUnknown',
       message: `the alarm ${name} names no validator`,
       field: 'detail.alarmName',
@@ -127,13 +127,13 @@ describe('nothing is started', () => {
     });
     const deps = world.deps();
     deps.records.readConfig = async () => undefined;
-    await expect(startOnAlarm(alarmed(), deps, never, () => 1)).rejects.toMatchObject({
+    await expect(startOnAlarm(alarmEvent(), deps, never, () => 1)).rejects.toMatchObject({
       code: 'ValidatorUnknown',
     });
     expect(world.inputs).toEqual([]);
   });
   test.each(['config', 'lease', 'workflow'])(
-    'without an answer (%s), which is an error: the event comes again',
+    'when a service is unreachable (%s), which throws so that the event is redelivered',
     async (service) => {
       const world = new World();
       world.down.add(service);
@@ -143,7 +143,7 @@ describe('nothing is started', () => {
   );
 });
 
-test('the policy is not judged here', async () => {
+test('the policy is not evaluated here', async () => {
   const world = new World();
   world.config = configOf((one) => {
     one['policy'] = { mode: 'watch' };
@@ -161,8 +161,8 @@ describe('an event', () => {
   );
   const invoke = (event: unknown) =>
     handler(event, { getRemainingTimeInMillis: () => 10_000 }, undefined as never);
-  test('as EventBridge sends it is taken', async () => {
-    expect(await invoke(alarmed())).toMatchObject({
+  test('as EventBridge sends it is accepted', async () => {
+    expect(await invoke(alarmEvent())).toMatchObject({
       sentence: expect.stringMatching(/^Started hub-1/) as string,
     });
   });
@@ -174,14 +174,16 @@ describe('an event', () => {
     ['without a detail', { detail: {} }],
     [
       'of a state that does not exist',
-      { detail: { ...alarmed().detail, state: { value: 'RINGING' } } },
+      { detail: { ...alarmEvent().detail, state: { value: 'RINGING' } } },
     ],
-    ['of an alarm without a name', { detail: { ...alarmed().detail, alarmName: '' } }],
+    ['of an alarm without a name', { detail: { ...alarmEvent().detail, alarmName: '' } }],
     [
       'of an alarm whose name has no end',
-      { detail: { ...alarmed().detail, alarmName: 'x'.repeat(256) } },
+      { detail: { ...alarmEvent().detail, alarmName: 'x'.repeat(256) } },
     ],
   ])('%s is refused', async (_, of) => {
-    await expect(invoke({ ...alarmed(), ...of })).rejects.toMatchObject({ code: 'InputInvalid' });
+    await expect(invoke({ ...alarmEvent(), ...of })).rejects.toMatchObject({
+      code: 'InputInvalid',
+    });
   });
 });

@@ -6,7 +6,7 @@ import { never } from '../../test/support/deps.ts';
 import { fleetOf, wellWorld } from '../../test/support/survey.ts';
 import { survey } from './survey.ts';
 
-const rig = async () => {
+const createHarness = async () => {
   const world = wellWorld();
   const deps = fleetOf(world, 30);
   const fleet = await deps.records.readFleet();
@@ -24,8 +24,8 @@ const rig = async () => {
     round: 1,
     atMs: world.clock.epochMs(),
   });
-  /** What is sent within the next minutes. */
-  const minutes = async (count: number): Promise<Notice[]> => {
+  /** Returns the notices sent during the next minutes. */
+  const runForMinutes = async (count: number): Promise<Notice[]> => {
     const sent: Notice[] = [];
     const notify = { send: async (one: Notice) => state.takes && sent.push(one) > 0 };
     for (let minute = 0; minute < count; minute += 1) {
@@ -38,20 +38,20 @@ const rig = async () => {
     }
     return sent;
   };
-  return { world, deps, fleet, state, minutes };
+  return { world, deps, fleet, state, minutes: runForMinutes };
 };
 
-test('each problem pages once, whatever else rings, and a common cause is one page', async () => {
+test('each problem pages once regardless of other problems, and a common cause is one page', async () => {
   const {
     fleet: [first = '', second = '', ...others],
     state,
-    minutes,
-  } = await rig();
-  expect(await minutes(3)).toEqual([]);
+    minutes: runForMinutes,
+  } = await createHarness();
+  expect(await runForMinutes(3)).toEqual([]);
   state.silent.add(first);
-  expect(await minutes(8)).toMatchObject([{ subject: `Baton: ${first} is missing a guard` }]);
+  expect(await runForMinutes(8)).toMatchObject([{ subject: `Baton: ${first} is missing a guard` }]);
   state.down.add(second);
-  const down = await minutes(8);
+  const down = await runForMinutes(8);
   expect(down).toMatchObject([
     {
       subject: `Baton: ${second} is down`,
@@ -59,49 +59,49 @@ test('each problem pages once, whatever else rings, and a common cause is one pa
     },
   ]);
   for (const id of others.slice(0, 20)) state.silent.add(id);
-  const many = await minutes(8);
+  const many = await runForMinutes(8);
   expect(many.map(({ subject }) => subject)).toEqual([
     expect.stringMatching(/^Baton: 20 validators of .* are missing a guard$/),
   ]);
 
   state.down.clear();
   for (const id of others.slice(1)) state.silent.delete(id);
-  expect(await minutes(3)).toMatchObject([{ page: down[0]?.page, over: true }]);
+  expect(await runForMinutes(3)).toMatchObject([{ page: down[0]?.page, over: true }]);
   state.silent = new Set([first]);
-  expect(await minutes(3)).toMatchObject([{ page: many[0]?.page, over: true }]);
+  expect(await runForMinutes(3)).toMatchObject([{ page: many[0]?.page, over: true }]);
 });
 
-test('a page that did not leave is sent at the next survey, and so is its end', async () => {
+test('a page or resolution that failed to send is retried by the next survey', async () => {
   const {
     fleet: [first = ''],
     state,
-    minutes,
-  } = await rig();
+    minutes: runForMinutes,
+  } = await createHarness();
   for (const down of [[first], []]) {
     Object.assign(state, { down: new Set(down), takes: false });
-    await minutes(3);
+    await runForMinutes(3);
     state.takes = true;
-    expect((await minutes(3)).map(({ over }) => over === true)).toEqual([down.length === 0]);
+    expect((await runForMinutes(3)).map(({ over }) => over === true)).toEqual([down.length === 0]);
   }
 });
 
-test('a short outage and a paused validator page nobody', async () => {
+test('a short outage and a paused validator cause no page', async () => {
   const {
     world,
     fleet: [first = ''],
     state,
-    minutes,
-  } = await rig();
+    minutes: runForMinutes,
+  } = await createHarness();
   state.down.add(first);
-  expect(await minutes(1)).toEqual([]);
+  expect(await runForMinutes(1)).toEqual([]);
   world.paused = { by: robin, reason: 'Work.', atMs: 1 };
-  expect(await minutes(5)).toEqual([]);
+  expect(await runForMinutes(5)).toEqual([]);
 });
 
-test('the page of a retired validator closes', async () => {
-  const { deps, fleet, state, minutes } = await rig();
+test('the page of a retired validator is resolved', async () => {
+  const { deps, fleet, state, minutes: runForMinutes } = await createHarness();
   state.down.add(String(fleet[0]));
-  expect(await minutes(8)).toHaveLength(1);
+  expect(await runForMinutes(8)).toHaveLength(1);
   deps.records.readFleet = async () => fleet.slice(1);
-  expect(await minutes(2)).toMatchObject([{ over: true }]);
+  expect(await runForMinutes(2)).toMatchObject([{ over: true }]);
 });

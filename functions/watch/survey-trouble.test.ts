@@ -5,9 +5,9 @@ import { birch, fencing, leaseOf, reportOf } from '../../test/support/core.ts';
 import { figureOf, fleetOf, look, wellWorld } from '../../test/support/survey.ts';
 import type { Deps } from '../middleware/deps.ts';
 
-describe('trouble', () => {
+describe('read errors', () => {
   test.each(['config', 'pause', 'history', 'watch', 'approvals', 'reports'])(
-    'an item (%s) that cannot be used needs a person',
+    'a malformed item (%s) needs an operator',
     async (service) => {
       const world = wellWorld();
       world.broken.add(service);
@@ -18,7 +18,7 @@ describe('trouble', () => {
     },
   );
   test.each(['config', 'pause', 'lease', 'history', 'watch', 'approvals', 'reports'])(
-    'no answer (%s) is no finding, and the survey is not done',
+    'a failed read (%s) is not a finding, and the survey counts as incomplete',
     async (service) => {
       const world = wellWorld();
       world.down.add(service);
@@ -30,7 +30,7 @@ describe('trouble', () => {
       ).toEqual([0, 0, 1]);
     },
   );
-  test('no answer of the workflow leaves open whether an execution has ended', async () => {
+  test('an unreachable Step Functions leaves it unknown whether an execution has ended', async () => {
     const world = wellWorld();
     world.down.add('workflow');
     world.lease = fencing();
@@ -66,10 +66,10 @@ describe('trouble', () => {
       }),
       'lease#hub-1: term is 0',
     ],
-  ])('a validator without a %s needs a person', async (_, change, why) => {
+  ])('a validator without a %s needs an operator', async (_, change, reason) => {
     const world = wellWorld();
     expect((await look(world, change(world.deps()))).sentence).toContain(
-      `Needs a person: hub-1 (${why}).`,
+      `Needs a person: hub-1 (${reason}).`,
     );
     expect(figureOf(world, 'NeedsPerson')).toBe(1);
   });
@@ -81,28 +81,31 @@ describe('trouble', () => {
     await look(world, { ...deps, lease: { ...deps.lease, read } });
     expect(['TwoSigners', 'NeedsPerson'].map((name) => figureOf(world, name))).toEqual([1, 1]);
   });
-  test('reports that come to nothing while they are watched are no finding', async () => {
+  test('reports that become unreadable during polling are not a finding', async () => {
     const world = wellWorld();
     const work = look(world);
     await world.clock.sleep(durationMs(1_000)).then(() => world.down.add('reports'));
     expect((await work).sentence).toContain('Could not be checked: hub-1.');
   });
-  test.each(['down', 'broken'] as const)('with the verdict (%s) is no verdict', async (how) => {
-    const world = wellWorld();
-    world[how].add('watch');
-    await look(world);
-    expect(world.measured.figures.filter((one) => one.includes('/'))).toEqual([
-      'LeaseTerm/hub-1 1',
-      'LeasePhase/hub-1 0',
-    ]);
-  });
-  test('with the lease leaves out what is in it', async () => {
+  test.each(['down', 'broken'] as const)(
+    'on the verdict (%s) give no verdict metric',
+    async (how) => {
+      const world = wellWorld();
+      world[how].add('watch');
+      await look(world);
+      expect(world.measured.figures.filter((one) => one.includes('/'))).toEqual([
+        'LeaseTerm/hub-1 1',
+        'LeasePhase/hub-1 0',
+      ]);
+    },
+  );
+  test('on the lease omit the lease metrics', async () => {
     const world = wellWorld();
     world.down.add('lease');
     await look(world);
     expect(world.measured.figures.filter((one) => one.includes('/'))).toEqual([]);
   });
-  test('of one validator leaves the others as they are', async () => {
+  test('for one validator do not affect the others', async () => {
     const world = wellWorld();
     const deps = fleetOf(world, 30);
     const readPause = deps.records.readPause.bind(deps.records);
@@ -119,7 +122,7 @@ describe('trouble', () => {
         'Looked at 29 of 30 validators. Needs a person: hub-3 (pause#hub-3: by is 5). Could not be checked: hub-4.',
     });
   });
-  test('with the alert test: a broken item tests nothing, no answer is an error', async () => {
+  test('on the alert test: a malformed item counts as no test, and a failed read throws', async () => {
     const world = wellWorld();
     world.broken.add('alert-test');
     await look(world);
@@ -129,7 +132,7 @@ describe('trouble', () => {
     await expect(look(down)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(down.measured.figures).toEqual([]);
   });
-  test('with the fleet itself is an error: the silence of the survey rings', async () => {
+  test("on the fleet list throw, so that the survey's silence raises an alarm", async () => {
     const world = wellWorld();
     world.down.add('fleet');
     await expect(look(world)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
@@ -138,13 +141,13 @@ describe('trouble', () => {
 });
 
 describe('a large fleet', () => {
-  test('is read by twenty at a time, and only the first fifty have figures of their own', async () => {
+  test('is read twenty at a time, and only the first fifty get their own metrics', async () => {
     const world = wellWorld();
     const deps = fleetOf(world, 75);
-    let [now, most] = [0, 0];
+    let [now, peak] = [0, 0];
     deps.records.readPause = async () => {
       now += 1;
-      most = Math.max(most, now);
+      peak = Math.max(peak, now);
       await world.clock.sleep(durationMs(10));
       now -= 1;
       return undefined;
@@ -153,7 +156,7 @@ describe('a large fleet', () => {
       validators: 75,
       sentence: 'Looked at 75 of 75 validators.',
     });
-    expect(most).toBe(20);
+    expect(peak).toBe(20);
     const terms = world.measured.figures.filter((one) => one.startsWith('LeaseTerm/'));
     expect([terms.length, terms[0], terms[49]]).toEqual([
       50,
@@ -161,14 +164,14 @@ describe('a large fleet', () => {
       'LeaseTerm/hub-49 1',
     ]);
   });
-  test('for which there is no time is said not to have been seen', async () => {
+  test('is reported as not seen if time runs out', async () => {
     const world = wellWorld();
     expect((await look(world, world.deps(), () => 9_999)).sentence).toBe(
       'Looked at 0 of 1 validators. Could not be checked: hub-1.',
     );
     expect(world.clock.steadyMs()).toBe(0);
   });
-  test('is watched no longer than there is time; of whom too little was seen, nothing is told', async () => {
+  test('is polled only while there is time, and validators with too few polls are not reported on', async () => {
     const world = wellWorld();
     world.silent = new Set([birch]);
     await look(world, world.deps(), () => 40_000 - world.clock.steadyMs());

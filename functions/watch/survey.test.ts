@@ -21,7 +21,7 @@ import { survey } from './survey.ts';
 
 const dayMs = 86_400_000;
 
-test('a fleet that is well is measured in full', async () => {
+test('a healthy fleet produces every metric', async () => {
   const world = wellWorld();
   expect(await look(world)).toEqual({ validators: 1, sentence: 'Looked at 1 of 1 validators.' });
   expect(world.measured.figures).toEqual([
@@ -45,7 +45,7 @@ test('a fleet that is well is measured in full', async () => {
     'LeasePhase/hub-1 0',
     'Verdict/hub-1 0',
   ]);
-  // Every guard was seen to rise at the second look.
+  // Every guard had written a new report by the second poll.
   expect(world.clock.steadyMs()).toBe(12_000);
 });
 
@@ -64,24 +64,24 @@ describe('the second survey of a process', () => {
     await look(world, deps);
     return world.clock.steadyMs() - startedMs;
   };
-  test('waits for nobody: who has reported since the first one lives', async () => {
+  test('does not wait for guards that have reported since the first survey', async () => {
     const world = wellWorld();
     expect(await twice(world, 48_000)).toBe(0);
     expect(
       ['SurveyDone', 'GuardsSilent', 'StandbysNotReady'].map((name) => figureOf(world, name)),
     ).toEqual([1, 0, 0]);
   });
-  test('waits for nobody who has not, either', async () => {
+  test('does not wait for guards that have not reported either', async () => {
     const world = wellWorld();
     expect(await twice(world, 48_000, () => world.silent.add(birch))).toBe(0);
     expect(figureOf(world, 'GuardsSilent')).toBe(1);
   });
-  test('looks as the first one when it comes late', async () => {
+  test('polls like the first survey if it runs late', async () => {
     const world = wellWorld();
     expect(await twice(world, 200_000, () => world.silent.add(birch))).toBe(36_000);
     expect(figureOf(world, 'GuardsSilent')).toBe(1);
   });
-  test('looks four times when two nodes sign', async () => {
+  test('polls four times when two nodes sign', async () => {
     const world = wellWorld();
     expect(
       await twice(world, 48_000, () => world.reports.set(birch, reportOf({ node: birch }))),
@@ -90,7 +90,7 @@ describe('the second survey of a process', () => {
   });
 });
 
-test('an empty fleet is looked at, too', async () => {
+test('an empty fleet is surveyed too', async () => {
   const world = wellWorld();
   const deps = world.deps();
   deps.records.readFleet = async () => [];
@@ -102,7 +102,7 @@ test('an empty fleet is looked at, too', async () => {
   expect(world.clock.steadyMs()).toBe(0);
 });
 
-describe('what a person should know', () => {
+describe('findings for operators', () => {
   test('guards that are silent, unarmed, and a standby that is not ready', async () => {
     const world = wellWorld();
     world.silent = new Set([birch]);
@@ -113,7 +113,7 @@ describe('what a person should know', () => {
     expect(
       ['GuardsSilent', 'GuardsUnarmed', 'StandbysNotReady'].map((name) => figureOf(world, name)),
     ).toEqual([1, 1, 1]);
-    // It was looked for as long as it takes.
+    // It polled for the full time.
     expect(world.clock.steadyMs()).toBe(36_000);
   });
   test('two nodes that sign', async () => {
@@ -124,7 +124,7 @@ describe('what a person should know', () => {
     );
     expect(figureOf(world, 'TwoSigners')).toBe(1);
   });
-  test('a hand-over while it looks is none', async () => {
+  test('a handover during polling is not two signers', async () => {
     const world = wellWorld();
     world.reports.set(birch, reportOf({ node: birch }));
     const work = look(world);
@@ -137,15 +137,15 @@ describe('what a person should know', () => {
   test.each([
     ['has ended', false, 1],
     ['runs', true, 0],
-  ])('a term whose execution %s', async (_, running, persons) => {
+  ])('a term whose execution %s', async (_, running, needsPerson) => {
     const world = wellWorld();
     world.lease = fencing();
     world.running = running;
     await look(world);
-    expect(figureOf(world, 'NeedsPerson')).toBe(persons);
+    expect(figureOf(world, 'NeedsPerson')).toBe(needsPerson);
     expect(world.measured.figures).toContain('LeasePhase/hub-1 1');
   });
-  test('a term that was settled after it was read needs nobody', async () => {
+  test('a term that was settled after it was read needs no operator', async () => {
     const world = wellWorld();
     const deps = world.deps();
     const reads = [fencing({ phase: 'RELEASED', version: 4 }), leaseOf({ term: t(2), version: 5 })];
@@ -153,7 +153,7 @@ describe('what a person should know', () => {
     expect(figureOf(world, 'NeedsPerson')).toBe(0);
     expect(reads).toEqual([]);
   });
-  test('an approval that waits, from when it was asked for', async () => {
+  test('a pending approval, measured from when it was requested', async () => {
     const world = wellWorld();
     const nowMs = world.clock.epochMs();
     world.approvals.set(
@@ -163,7 +163,7 @@ describe('what a person should know', () => {
     expect((await look(world)).sentence).toContain('Waiting for a person: hub-1 (67 s).');
     expect(figureOf(world, 'ApprovalWaitingSeconds')).toBe(67);
   });
-  test('drills and alert tests that were long ago, or never', async () => {
+  test('drills and alert tests that are old or never ran', async () => {
     const world = wellWorld();
     const agoMs = world.clock.epochMs() - 12 * dayMs;
     world.history = [{ execution: 'one', atMs: agoMs }];
@@ -200,7 +200,7 @@ describe('what a person should know', () => {
     [0, 0],
     [-5, 0],
     [2_000_000, 9_999],
-  ])('an alert test that nobody has answered for %d hours', async (hours, figure) => {
+  ])('an alert test that has been unacknowledged for %d hours', async (hours, expected) => {
     const world = wellWorld();
     const nowMs = world.clock.epochMs();
     expect(world.alertTest).toBeDefined();
@@ -216,14 +216,14 @@ describe('what a person should know', () => {
     expect([
       figureOf(world, 'AlertTestUnansweredHours'),
       figureOf(world, 'AlertTestAgeDays'),
-    ]).toEqual([figure, 0]);
+    ]).toEqual([expected, 0]);
   });
-  test('an alert test that was answered waits for nobody', async () => {
+  test('an acknowledged alert test is not pending', async () => {
     const world = wellWorld();
     await look(world);
     expect(figureOf(world, 'AlertTestUnansweredHours')).toBe(0);
   });
-  test('a table that is no lock', async () => {
+  test('a table that is unsafe as a lock', async () => {
     const world = wellWorld();
     world.table = { state: 'unsafe', sentence: 'The table is no lock.' };
     expect((await look(world)).sentence).toBe('Looked at 1 of 1 validators. The table is no lock.');
@@ -232,19 +232,19 @@ describe('what a person should know', () => {
   test('the verdict that the watcher of the named vantage stored', async () => {
     const world = wellWorld();
     const deps = world.deps();
-    const asked: string[] = [];
+    const vantages: string[] = [];
     deps.records.readWatch = async (_, vantage) => {
-      asked.push(vantage);
+      vantages.push(vantage);
       return { samples: [], state: 'failing', episode: 'e', paged: false };
     };
     await world.clock.run(survey({ vantage: 'south' }, deps, never, remaining));
     await world.clock.run(survey({}, deps, never, remaining));
-    expect(asked).toEqual(['south', 'home']);
+    expect(vantages).toEqual(['south', 'home']);
     expect(world.measured.figures).toContain('Verdict/hub-1 2');
   });
 });
 
-test('of a paused validator only two signers count', async () => {
+test('for a paused validator, only two signers are reported', async () => {
   const world = wellWorld();
   world.paused = { by: robin, reason: 'Upgrade.', atMs: 1 };
   world.silent = new Set([birch]);
@@ -301,7 +301,7 @@ test('it changes nothing', async () => {
   ).toBe(before);
 });
 
-test('the schedule’s event is taken, and a vantage without end is not', async () => {
+test('the scheduled event is accepted, and an overlong vantage name is not', async () => {
   const world = wellWorld();
   const handler = createHandler(
     { name: 'Survey', ...contract.survey },
@@ -329,12 +329,12 @@ describe('the fences', () => {
     figureOf(world, 'FencesFailed'),
     figureOf(world, 'FenceTestAgeHours'),
   ];
-  test('of which no test is known are old for ever', async () => {
+  test('that were never tested have the maximum age', async () => {
     const world = wellWorld();
     await look(world);
     expect(figures(world)).toEqual([0, 9_999]);
   });
-  test('are as old as their last success, and a failed one counts at once', async () => {
+  test('are as old as their last success, and a failure counts immediately', async () => {
     const world = wellWorld();
     await tested(world);
     await look(world);
@@ -346,7 +346,7 @@ describe('the fences', () => {
     await world.clock.run(survey({}, world.deps(), never, remaining), 200_000_000);
     expect(figures(world)).toEqual([2, 27]);
   });
-  test('whose record gives no answer have no figures', async () => {
+  test('produce no metrics if their record cannot be read', async () => {
     const world = wellWorld();
     world.down.add('fence-tests');
     await look(world);

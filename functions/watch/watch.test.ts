@@ -13,19 +13,19 @@ import { watch } from './watch.ts';
 const driven = { validator: v, term: t(2), claim: run('one') };
 
 describe('watch', () => {
-  const look = (world: World, remainingMs: () => number) =>
+  const runWatch = (world: World, remainingMs: () => number) =>
     watch({}, world.deps(), never, remainingMs);
   test('three bad rounds of four start one execution, and only one, for the episode', async () => {
     const world = new World();
     world.observe = () => 'failing';
     const startMs = world.clock.steadyMs();
     const left = (): number => 60_000 - (world.clock.steadyMs() - startMs);
-    const result = await world.clock.run(look(world, left));
+    const result = await world.clock.run(runWatch(world, left));
     expect(result.started.length).toBe(1);
     expect(world.started[0]).toMatch(/^hub-1\.t1\.[a-f0-9]{8}$/);
     expect(result.rounds).toBe(10);
     const again = await world.clock.run(
-      look(world, () => 60_000 - (world.clock.steadyMs() - 50_000)),
+      runWatch(world, () => 60_000 - (world.clock.steadyMs() - 50_000)),
     );
     expect(again.started).toEqual([]);
     expect(world.started.length).toBe(1);
@@ -131,17 +131,17 @@ describe('watch', () => {
   ])('%s', async (_, change, pages) => {
     const world = new World();
     change(world);
-    const result = await world.clock.run(look(world, () => 60_000 - world.clock.steadyMs()));
+    const result = await world.clock.run(runWatch(world, () => 60_000 - world.clock.steadyMs()));
     expect(result.started).toEqual([]);
     expect(world.notices.length).toBe(pages);
   });
-  test('the guards are called at the first bad round, at the verdict, and again each quarter of a minute, and health calls nobody', async () => {
+  test('the guards are woken at the first bad round, at the verdict and every 15 s after, but never while healthy', async () => {
     const world = new World();
-    await world.clock.run(look(world, () => 22_000 - world.clock.steadyMs()));
+    await world.clock.run(runWatch(world, () => 22_000 - world.clock.steadyMs()));
     expect(world.calls).toEqual([]);
     world.observe = () => 'failing';
-    await world.clock.run(look(world, () => 80_000 - world.clock.steadyMs()));
-    // The closer look calls once more.
+    await world.clock.run(runWatch(world, () => 80_000 - world.clock.steadyMs()));
+    // The fast probe sends one more wake-up signal.
     expect(world.calls).toEqual(Array(6).fill('hub-1'));
   });
   test.each<[string, 'signing' | 'failing', number]>([
@@ -162,7 +162,7 @@ describe('watch', () => {
     expect(rounds).toBe(17);
     expect(read).toHaveBeenCalledTimes(reads);
   });
-  test('a change to mode watch is followed before the verdict falls', async () => {
+  test('a change to mode watch takes effect before the verdict', async () => {
     const world = new World();
     world.observe = () => (world.clock.steadyMs() < 20_000 ? 'signing' : 'failing');
     const deps = world.deps();
@@ -179,28 +179,30 @@ describe('watch', () => {
     expect(started).toEqual([]);
     expect(world.notices).toHaveLength(1);
   });
-  test('a streak that is not healthy is handed to the next watcher, and forgotten when it ends', async () => {
+  test('an unhealthy streak is passed to the next watcher, and deleted when it ends', async () => {
     const world = new World();
     world.observe = () => 'failing';
-    await world.clock.run(look(world, () => 22_000 - world.clock.steadyMs()));
+    await world.clock.run(runWatch(world, () => 22_000 - world.clock.steadyMs()));
     const episode = world.watched.get('hub-1')?.episode;
     expect(episode).toMatch(/^[a-f0-9]{8}$/);
     world.observe = () => 'signing';
-    await world.clock.run(look(world, () => 90_000 - world.clock.steadyMs()));
+    await world.clock.run(runWatch(world, () => 90_000 - world.clock.steadyMs()));
     expect(world.watched.size).toBe(0);
   });
 });
 
-describe('the figures of a round', () => {
-  const figuresOf = async (change: (world: World) => void): Promise<string[]> => {
+describe('the metrics of a round', () => {
+  const collectMetrics = async (change: (world: World) => void): Promise<string[]> => {
     const world = new World();
     change(world);
     await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.steadyMs()));
     return [...new Set(world.measured.figures.filter((one) => /^Fleet.* 1$/.test(one)))];
   };
   test('a validator is counted by its verdict', async () => {
-    expect(await figuresOf(() => undefined)).toEqual(['FleetHealthy 1']);
-    expect(await figuresOf((world) => (world.observe = () => 'halted'))).toEqual(['FleetHalted 1']);
+    expect(await collectMetrics(() => undefined)).toEqual(['FleetHealthy 1']);
+    expect(await collectMetrics((world) => (world.observe = () => 'halted'))).toEqual([
+      'FleetHalted 1',
+    ]);
   });
   test('one that cannot be read is not counted as healthy', async () => {
     const world = new World();
@@ -213,13 +215,13 @@ describe('the figures of a round', () => {
     expect(world.measured.figures).not.toContain('FleetHealthy 1');
   });
   test('one that is paused is not counted', async () => {
-    const figures = await figuresOf((world) => {
+    const figures = await collectMetrics((world) => {
       world.observe = () => 'halted';
       world.paused = { by: robin, reason: 'upgrade', atMs: 1 };
     });
     expect(figures).toEqual([]);
   });
-  test('each look takes its time', async () => {
+  test("each probe's duration is measured", async () => {
     const world = new World();
     await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.steadyMs()));
     expect(world.measured.figures.slice(0, 2)).toEqual(['ProbeMs 0', 'WatchRounds 1']);
@@ -227,7 +229,7 @@ describe('the figures of a round', () => {
 });
 
 describe('a vantage', () => {
-  const lookFrom = (world: World, vantage: string) =>
+  const watchFrom = (world: World, vantage: string) =>
     world.clock.run(watch({ vantage }, world.deps(), never, () => 22_000 - world.clock.steadyMs()));
   test('that sees the same streak as home starts the same execution', async () => {
     const world = new World();
@@ -238,23 +240,23 @@ describe('a vantage', () => {
       episode: 'feedbeef',
       paged: false,
     });
-    const { started } = await lookFrom(world, 'north');
+    const { started } = await watchFrom(world, 'north');
     expect(started).toEqual(['hub-1.t1.feedbeef']);
   });
   test('that sees a failure which home does not see starts one of its own', async () => {
     const world = new World();
     world.observe = () => 'failing';
-    const { started } = await lookFrom(world, 'north');
+    const { started } = await watchFrom(world, 'north');
     expect(started).toEqual([`hub-1.t1.${world.watched.get('hub-1#north')?.episode}`]);
     world.started = [];
     const other = new World();
     other.observe = () => 'failing';
     other.watched.set('hub-1', { samples: [], state: 'suspect', episode: '', paged: false });
-    expect((await lookFrom(other, 'north')).started[0]).toMatch(/^hub-1\.t1\.[a-f0-9]{8}$/);
+    expect((await watchFrom(other, 'north')).started[0]).toMatch(/^hub-1\.t1\.[a-f0-9]{8}$/);
   });
 });
 
-describe('the frame of every function', () => {
+describe('the handler middleware', () => {
   const context = { getRemainingTimeInMillis: (): number => 30_000 };
   const invoke = async (event: unknown): Promise<unknown> => {
     const world = new World();
@@ -283,14 +285,14 @@ describe('the frame of every function', () => {
     });
   });
   test.each([{}, { step: 'last' }])(
-    'a good one answers a sentence, also to a workflow of a newer build: %j',
+    'a valid event returns a message, even from a workflow of a newer build: %j',
     async (more) => {
       expect(await invoke({ ...driven, ...more, claim: executionName.parse('one') })).toEqual({
         sentence: `${birch} holds term 2 of hub-1.`,
       });
     },
   );
-  test('the figures of a verb leave with those of its frame', async () => {
+  test("a handler's metrics are flushed with those of the middleware", async () => {
     const made: Measured[] = [];
     const measure = (): Measured => {
       const one = measuring();
@@ -310,7 +312,7 @@ describe('the frame of every function', () => {
       ['ReleaseToSignatureMs 7', 'Done/Settle 1', 'StepMs/Settle 0'],
     ]);
   });
-  test('an output that is not of the contract is a defect, not an answer', async () => {
+  test('an output that violates the contract is reported as a defect', async () => {
     const handler = createHandler(
       { name: 'Settle', ...contract.settle },
       async () => ({ sentence: '' }),
@@ -327,7 +329,7 @@ test.each([
   ['hub-1,hub-9', 1],
   ['hub-10', 0],
 ])(
-  'the watcher of canaries %s looks at them alone, under its own name, and counts no round',
+  'the canary watcher for %s probes only those, under its own name, and counts no round',
   async (canaries, started) => {
     const world = new World();
     world.observe = () => 'failing';
