@@ -3,7 +3,7 @@ import { AlertTests } from '../adapters/aws/alert-test.ts';
 import { Approvals } from '../adapters/aws/approvals.ts';
 import { ApprovalsEndpoint, RouteMissing } from '../adapters/aws/approvals-endpoint.ts';
 import { ArbiterStore } from '../adapters/aws/arbiter.ts';
-import { carryOut } from '../adapters/aws/carry-out.ts';
+import { executeRequest } from '../adapters/aws/carry-out.ts';
 import { dynamo, ec2, kms, sfn, sns, ssm, sts } from '../adapters/aws/clients.ts';
 import { FenceTester } from '../adapters/aws/fence-tester.ts';
 import { FenceTests } from '../adapters/aws/fence-tests.ts';
@@ -15,7 +15,7 @@ import { KmsKeys } from '../adapters/aws/kms-key.ts';
 import { LeaseStore } from '../adapters/aws/lease.ts';
 import { MemberStore } from '../adapters/aws/members.ts';
 import { Notify } from '../adapters/aws/notify.ts';
-import { elsewhere, type Home, homeBy } from '../adapters/aws/reach.ts';
+import { createRemoteClients, type Home, parseHome } from '../adapters/aws/reach.ts';
 import { Records } from '../adapters/aws/records.ts';
 import { StackSecrets } from '../adapters/aws/secrets.ts';
 import { TableCheck } from '../adapters/aws/table.ts';
@@ -65,7 +65,7 @@ export interface Context {
   readonly workflow: Workflow;
   /** Submits a requester's request for a move or a notification. */
   readonly requests: RequestClient;
-  readonly secrets: Pick<StackSecrets, 'look' | 'lock'>;
+  readonly secrets: Pick<StackSecrets, 'inspect' | 'lock'>;
   readonly clock: Clock;
   readonly output: Output;
   /** The caller's ARN, from STS. */
@@ -143,7 +143,7 @@ const runWithCallerRights = async (
   const topic = findTopicArn();
   if (topic === undefined && request.want !== 'move') throw notSet('BATON_TOPIC');
   const notify = new Notify({ client: sns(), topic: topic ?? '' });
-  return carryOut(await context.whoAmI(), request, { ...context, randomHex, notify });
+  return executeRequest(await context.whoAmI(), request, { ...context, randomHex, notify });
 };
 
 /** A script that only starts moves may have no BATON_APPROVALS_URL: the stack's outputs give it. */
@@ -169,7 +169,7 @@ const sendRequest = async (
 
 const createHomeReader = (home: Home, keyId: string): StackReader =>
   createStackReader({
-    elsewhere: elsewhere({ home, sts: sts(), purpose: 'doctor' }, (place) => ({
+    elsewhere: createRemoteClients({ home, sts: sts(), purpose: 'doctor' }, (place) => ({
       ssm: ssm(place),
       ec2: ec2(place),
     })),
@@ -196,7 +196,7 @@ export const contextFromEnvironment = (output: Output): Context => {
   const client = dynamo();
   const table = parsed.data.BATON_TABLE;
   const identity = sts();
-  const home = homeBy(parsed.data.BATON_STATE_MACHINE, parsed.data.BATON_KMS_KEY);
+  const home = parseHome(parsed.data.BATON_STATE_MACHINE, parsed.data.BATON_KMS_KEY);
   const context: Context = {
     table: { client, table },
     lease: new LeaseStore({ client, table }),

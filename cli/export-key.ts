@@ -139,7 +139,7 @@ export const exportKey = async (
     });
   }
   // Re-encrypt before the validator stops, so that a refusal by KMS costs no signature.
-  const box = await keys.carryTo(keyArn, { vault: sealed, validator });
+  const box = await keys.reEncryptFor(keyArn, { vault: sealed, validator });
   await requireYes(
     context,
     options.yes,

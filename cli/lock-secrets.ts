@@ -13,7 +13,7 @@ export const lockSecrets = async (
 ): Promise<CommandResult<'lock-secrets'>> => {
   const { secrets, output } = context;
   const key = secretsAlias(context.stackReader.stack);
-  const { open, stranded } = await secrets.look();
+  const { open, stranded } = await secrets.inspect();
   if (open.length > 0) {
     const question = `No person can read ${open.join(', ')} afterwards, and their earlier versions are deleted. Lock them?`;
     if (!yes && !(await context.confirm(question))) {

@@ -96,7 +96,7 @@ export const undo = async (
   const retired = await past.retirement(validator);
   if (retired) return restoreRetired(context, retired, yes);
   const { hash } = await loadConfig(context, validator);
-  const before = await past.before(validator, hash);
+  const before = await past.readPrevious(validator, hash);
   if (!before) {
     throw new BatonError('NothingToUndo', `no earlier configuration of ${validator} is kept`, {
       fix: 'Edit the file, then: baton apply validators.yaml',

@@ -1,5 +1,5 @@
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
-import { type ClientPlace, sts } from '../adapters/aws/clients.ts';
+import { type ClientOptions, sts } from '../adapters/aws/clients.ts';
 import { assumeRole, type AwsCredentials } from '../adapters/aws/reach.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
@@ -65,7 +65,7 @@ export const credentialsOf = (
   { role, node, timing }: GuardConfig,
   region: string,
   say: Renewal['say'],
-): Pick<ClientPlace, 'credentials'> => {
+): Pick<ClientOptions, 'credentials'> => {
   if (role === undefined && !node.startsWith('mi-')) return {};
   const fetch = async (): Promise<AwsCredentials> => {
     if (role === undefined) return ofMachine();

@@ -1,4 +1,4 @@
-import { signingKms, type ClientPlace } from '../adapters/aws/clients.ts';
+import { signingKms, type ClientOptions } from '../adapters/aws/clients.ts';
 import type { Keys } from '../adapters/aws/keys.ts';
 import { KmsKey } from '../adapters/aws/kms-key.ts';
 import type { MemberKey } from '../chains/member-driver.ts';
@@ -19,7 +19,7 @@ export interface MemberKeyOptions {
    * Of the validator, by the guard's own file; null where its chain has none that KMS could have.
    */
   readonly publicKey: string | null;
-  readonly caller?: Pick<ClientPlace, 'credentials'>;
+  readonly caller?: Pick<ClientOptions, 'credentials'>;
   readonly clientFor?: typeof signingKms;
 }
 

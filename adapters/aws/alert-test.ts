@@ -5,49 +5,49 @@ import { oneLine } from '../../core/safety/text.ts';
 import { fromItem, keyOf, readParsed, toItem, updateItem, type Table } from './items.ts';
 
 const code = z.string().regex(/^[a-f0-9]{8}$/);
-const words = z.string().overwrite(oneLine).min(1).max(2_048);
+const callerName = z.string().overwrite(oneLine).min(1).max(2_048);
 const atMs = z.number().int().min(0);
 
-/** What became of the test on one way: a destination of the relay, by its name. */
-const relayed = z.strictObject({
+/** The test's outcome at one relay destination. */
+const relayResult = z.strictObject({
   kind: z.string().overwrite(oneLine).min(1).max(40),
   taken: z.boolean(),
   how: z.string().overwrite(oneLine).min(1).max(200),
   atMs,
 });
-export type Relayed = z.infer<typeof relayed>;
+export type RelayResult = z.infer<typeof relayResult>;
 
 const alertTest = z.strictObject({
-  /** Names the newest test; whoever passes its message on reads it beside the message. */
+  /** Identifies the newest test. It is sent as a message attribute, where the relay reads it. */
   id: z
     .string()
     .regex(/^[a-f0-9]{16}$/)
     .optional(),
-  /** Of the newest test; it stands in the message and nowhere else that people see. */
+  /** The newest test's code. Operators can see it only in the message itself. */
   code,
   sentAtMs: atMs,
-  by: words,
+  by: callerName,
   /**
-   * The last test that somebody got: of this code, or of an older one while this one is on its way.
+   * The last acknowledgement. It belongs to an older code while the newest test is still in flight.
    */
-  acknowledged: z.strictObject({ code, atMs, by: words }).optional(),
+  acknowledged: z.strictObject({ code, atMs, by: callerName }).optional(),
   /**
-   * When the first test was sent that nobody has acknowledged, nor one after it; absent when the
-   * newest one is.
+   * When the oldest test since the last acknowledgement was sent. Absent if the newest test is
+   * acknowledged.
    */
   unansweredSinceMs: atMs.optional(),
-  /** Absent until a relay has told. */
-  relays: z.record(z.string().max(40), relayed).optional(),
+  /** By destination name. Absent until the relay has reported. */
+  relays: z.record(z.string().max(40), relayResult).optional(),
 });
 export type AlertTest = z.infer<typeof alertTest>;
-export type Acknowledged = NonNullable<AlertTest['acknowledged']>;
+export type Acknowledgement = NonNullable<AlertTest['acknowledged']>;
 
 const pk = keyOf.alertTest();
-const known = '#code = :code';
-// An old message must not stand for a new one.
-const unacknowledged = '(attribute_not_exists(#acknowledged) OR #acknowledged.#code <> :code)';
+const isCurrentCode = '#code = :code';
+// An old message must not acknowledge a new test.
+const isUnacknowledged = '(attribute_not_exists(#acknowledged) OR #acknowledged.#code <> :code)';
 
-/** The test of the way that alerts take to people: one item for the whole fleet. */
+/** The test of the alert path. There is one item for the whole fleet. */
 export class AlertTests {
   readonly #table: Table;
 
@@ -60,14 +60,13 @@ export class AlertTests {
   }
 
   /**
-   * A new test; its code is from now on the only one that counts. What was acknowledged before
-   * stays known.
+   * Starts a new test, whose code is then the only valid one. The previous acknowledgement is kept.
    */
   async begin(
-    of: Required<Pick<AlertTest, 'id' | 'code' | 'sentAtMs' | 'by'>>,
+    test: Required<Pick<AlertTest, 'id' | 'code' | 'sentAtMs' | 'by'>>,
     signal?: AbortSignal,
   ): Promise<void> {
-    const set = {
+    const update = {
       UpdateExpression:
         'SET #id = :id, #code = :code, #sentAtMs = :sentAtMs, #by = :by, #since = if_not_exists(#since, :sentAtMs) REMOVE #relays',
       ExpressionAttributeNames: {
@@ -79,33 +78,33 @@ export class AlertTests {
         '#relays': 'relays',
       },
       ExpressionAttributeValues: toItem({
-        ':id': of.id,
-        ':code': of.code,
-        ':sentAtMs': of.sentAtMs,
-        ':by': of.by,
+        ':id': test.id,
+        ':code': test.code,
+        ':sentAtMs': test.sentAtMs,
+        ':by': test.by,
       }),
     };
-    await updateItem(this.#table, pk, set, { what: 'write', signal });
+    await updateItem(this.#table, pk, update, { what: 'write', signal });
   }
 
   /**
-   * Notes what became of the test on each way of the relay, in place of what was noted before.
-   * @returns false when another test has begun meanwhile: of that one this says nothing.
+   * Records the test's outcome at each relay destination, replacing earlier outcomes.
+   * @returns false if another test has started in the meantime.
    * @throws BatonError LeaseUnreachable.
    */
   async noteRelays(
     id: string,
-    relays: Readonly<Record<string, Relayed>>,
+    relays: Readonly<Record<string, RelayResult>>,
     signal?: AbortSignal,
   ): Promise<boolean> {
-    const set = {
+    const update = {
       UpdateExpression: 'SET #relays = :relays',
       ConditionExpression: '#id = :id',
       ExpressionAttributeNames: { '#id': 'id', '#relays': 'relays' },
       ExpressionAttributeValues: toItem({ ':id': id, ':relays': relays }),
     };
     try {
-      await updateItem(this.#table, pk, set, { what: 'write', signal });
+      await updateItem(this.#table, pk, update, { what: 'write', signal });
       return true;
     } catch (cause) {
       if (cause instanceof ConditionalCheckFailedException) return false;
@@ -114,29 +113,36 @@ export class AlertTests {
   }
 
   /**
-   * Notes that somebody got the message, by one conditional write.
-   * @returns what is noted: when this code was acknowledged before, what was noted then.
-   * @throws BatonError AlertTestUnknown when it is not the code of the newest test.
+   * Records that an operator received the message, with one conditional write.
+   * @returns the stored acknowledgement, which is the earlier one if this code was already
+   * acknowledged.
+   * @throws BatonError AlertTestUnknown if the code is not that of the newest test.
    */
-  async acknowledge(of: Acknowledged, signal?: AbortSignal): Promise<Acknowledged> {
-    const set = {
+  async acknowledge(
+    acknowledgement: Acknowledgement,
+    signal?: AbortSignal,
+  ): Promise<Acknowledgement> {
+    const update = {
       UpdateExpression: 'SET #acknowledged = :acknowledged REMOVE #since',
-      ConditionExpression: [known, unacknowledged].join(' AND '),
+      ConditionExpression: [isCurrentCode, isUnacknowledged].join(' AND '),
       ExpressionAttributeNames: {
         '#code': 'code',
         '#acknowledged': 'acknowledged',
         '#since': 'unansweredSinceMs',
       },
-      ExpressionAttributeValues: toItem({ ':code': of.code, ':acknowledged': of }),
+      ExpressionAttributeValues: toItem({
+        ':code': acknowledgement.code,
+        ':acknowledged': acknowledgement,
+      }),
       ReturnValuesOnConditionCheckFailure: 'ALL_OLD' as const,
     };
     try {
-      await updateItem(this.#table, pk, set, { what: 'write', signal });
-      return of;
+      await updateItem(this.#table, pk, update, { what: 'write', signal });
+      return acknowledgement;
     } catch (cause) {
       if (!(cause instanceof ConditionalCheckFailedException)) throw cause;
-      const found = cause.Item && fromItem(cause.Item, alertTest, pk);
-      if (found?.code === of.code && found.acknowledged) return found.acknowledged;
+      const stored = cause.Item && fromItem(cause.Item, alertTest, pk);
+      if (stored?.code === acknowledgement.code && stored.acknowledged) return stored.acknowledged;
       throw new BatonError('AlertTestUnknown', 'this is not the code of the newest alert test', {
         field: '--ack',
         fix: 'Type the code of the newest message, or send another: baton alert-test',

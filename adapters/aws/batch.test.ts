@@ -114,7 +114,7 @@ test('what has not changed is not parsed again; what cannot be parsed is tried e
   const known = new ParseCache<string>();
   let parsed = 0;
   const of = (pk: string, text: string): string =>
-    known.of(pk, itemOf(text), () => {
+    known.get(pk, itemOf(text), () => {
       parsed += 1;
       if (text === 'bad') throw new Error('bad');
       return `${text}!`;

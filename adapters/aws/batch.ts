@@ -6,16 +6,16 @@ import {
 import { withSignal } from './signal.ts';
 
 /**
- * Single reads of many, sent together: those that are asked for at the same moment. Each is
- * consistent, as if it were alone.
+ * Combines the single-item reads that are issued in the same tick into BatchGetItem requests. Each
+ * read is still strongly consistent.
  */
 
 export type Item = Record<string, AttributeValue>;
 
-/** What one BatchGetItem takes. */
-const mostKeys = 100;
-/** How often what the table left out is asked for again. */
-const maxTries = 4;
+/** The limit of one BatchGetItem request. */
+const maxKeys = 100;
+/** How often unprocessed keys are requested. */
+const maxAttempts = 4;
 
 interface PendingRead {
   readonly found: Promise<Item | undefined>;
@@ -23,75 +23,75 @@ interface PendingRead {
   readonly reject: (cause: unknown) => void;
 }
 
-const wanted = (): PendingRead => {
+const createPendingRead = (): PendingRead => {
   const { promise, resolve, reject } = Promise.withResolvers<Item | undefined>();
   return { found: promise, resolve, reject };
 };
 
 export class BatchReads {
   readonly #table: { readonly client: DynamoDBClient; readonly table: string };
-  readonly #waiting = new Map<AbortSignal | undefined, Map<string, PendingRead>>();
+  readonly #batches = new Map<AbortSignal | undefined, Map<string, PendingRead>>();
 
   constructor(table: { readonly client: DynamoDBClient; readonly table: string }) {
     this.#table = table;
   }
 
-  /** @throws what the table answered, for every key of the same batch. */
+  /** @throws DynamoDB's error, for every key in the same batch. */
   read(pk: string, signal?: AbortSignal): Promise<Item | undefined> {
-    const batch = this.#waiting.get(signal) ?? this.#open(signal);
-    const one = batch.get(pk) ?? wanted();
-    batch.set(pk, one);
-    return one.found;
+    const batch = this.#batches.get(signal) ?? this.#openBatch(signal);
+    const pending = batch.get(pk) ?? createPendingRead();
+    batch.set(pk, pending);
+    return pending.found;
   }
 
-  #open(signal: AbortSignal | undefined): Map<string, PendingRead> {
+  #openBatch(signal: AbortSignal | undefined): Map<string, PendingRead> {
     const batch = new Map<string, PendingRead>();
-    this.#waiting.set(signal, batch);
-    // After whoever runs at this moment.
+    this.#batches.set(signal, batch);
+    // Send in a microtask, after the code that is running now has queued its reads.
     void Promise.resolve().then(() => {
-      this.#waiting.delete(signal);
+      this.#batches.delete(signal);
       const keys = [...batch];
-      for (let from = 0; from < keys.length; from += mostKeys) {
-        void this.#send(new Map(keys.slice(from, from + mostKeys)), signal);
+      for (let from = 0; from < keys.length; from += maxKeys) {
+        void this.#send(new Map(keys.slice(from, from + maxKeys)), signal);
       }
     });
     return batch;
   }
 
-  async #send(left: Map<string, PendingRead>, signal: AbortSignal | undefined): Promise<void> {
+  async #send(pending: Map<string, PendingRead>, signal: AbortSignal | undefined): Promise<void> {
     try {
-      for (let tries = 0; left.size > 0; tries += 1) {
-        if (tries >= maxTries) {
-          throw new Error(`${left.size} of the items were left out ${maxTries} times`);
+      for (let attempt = 0; pending.size > 0; attempt += 1) {
+        if (attempt >= maxAttempts) {
+          throw new Error(`${pending.size} of the items were left out ${maxAttempts} times`);
         }
-        const { found, missing } = await this.#ask([...left.keys()], signal);
-        for (const [pk, { resolve }] of left) {
+        const { found, missing } = await this.#batchGet([...pending.keys()], signal);
+        for (const [pk, { resolve }] of pending) {
           if (missing.has(pk)) continue;
           resolve(found.get(pk));
-          left.delete(pk);
+          pending.delete(pk);
         }
       }
     } catch (cause) {
-      for (const { reject } of left.values()) reject(cause);
+      for (const { reject } of pending.values()) reject(cause);
     }
   }
 
-  async #ask(
+  async #batchGet(
     keys: readonly string[],
     signal: AbortSignal | undefined,
   ): Promise<{ found: Map<string, Item>; missing: Set<string> }> {
     const { client, table } = this.#table;
-    const wants = {
+    const requestItems = {
       [table]: { Keys: keys.map((pk) => ({ pk: { S: pk } })), ConsistentRead: true },
     };
-    const { Responses: all, UnprocessedKeys: left } = await client.send(
-      new BatchGetItemCommand({ RequestItems: wants }),
+    const { Responses: itemsByTable, UnprocessedKeys: unprocessedByTable } = await client.send(
+      new BatchGetItemCommand({ RequestItems: requestItems }),
       withSignal(signal),
     );
-    // Asked by its name, the table answers by its name; asked by its ARN, by whichever of the two:
-    // it is the only one.
-    const [items = []] = Object.values(all ?? {});
-    const [unprocessed] = Object.values(left ?? {});
+    // If the table was addressed by ARN, the response may be keyed by either name or ARN. There is
+    // only one table, so take the first entry.
+    const [items = []] = Object.values(itemsByTable ?? {});
+    const [unprocessed] = Object.values(unprocessedByTable ?? {});
     return {
       found: new Map(items.map((item) => [item['pk']?.S ?? '', item])),
       missing: new Set((unprocessed?.Keys ?? []).map(({ pk }) => pk?.S ?? '')),

@@ -3,21 +3,21 @@ import { findFreeze, isOperatorStop, frozenEffectMessage } from '../../core/fail
 import type { OperatorRequest, RequestResponse } from '../../core/failover/request.ts';
 import { personOf } from '../../core/safety/approval.ts';
 import type { Records } from './records.ts';
-import { sendTest, type SendTestNeeds } from './send-alert-test.ts';
+import { sendAlertTest, type AlertTestDeps } from './send-alert-test.ts';
 import type { Workflow } from './workflow.ts';
 
-export interface RequestNeeds extends SendTestNeeds {
+export interface RequestDeps extends AlertTestDeps {
   readonly workflow: Pick<Workflow, 'start'>;
   readonly records: Pick<Records, 'readBreaker'>;
 }
 
-const tellStop = async (
+const announceStop = async (
   by: string,
-  { records, notify }: RequestNeeds,
+  { records, notify }: RequestDeps,
   signal?: AbortSignal,
 ): Promise<void> => {
   const stop = findFreeze(await records.readBreaker(signal))?.open.find(
-    (one) => isOperatorStop(one) && one.by === by,
+    (suspicion) => isOperatorStop(suspicion) && suspicion.by === by,
   );
   if (!stop) {
     throw new BatonError('BreakerChanged', `${by} has not stopped failovers`, {
@@ -38,11 +38,14 @@ const tellStop = async (
   });
 };
 
-/** Does what a requester asks for. @param by the ARN that AWS found behind the signature. */
-export const carryOut = async (
+/**
+ * Executes an operator's request. @param by the caller's ARN, as AWS identified it from the
+ * signature.
+ */
+export const executeRequest = async (
   by: string,
   request: OperatorRequest,
-  deps: RequestNeeds,
+  deps: RequestDeps,
   signal?: AbortSignal,
 ): Promise<RequestResponse> => {
   switch (request.want) {
@@ -55,9 +58,9 @@ export const carryOut = async (
       return { by };
     }
     case 'alert-test':
-      return { by, test: (await sendTest(by, deps, signal)).id };
+      return { by, test: (await sendAlertTest(by, deps, signal)).id };
     case 'tell-stop':
-      await tellStop(by, deps, signal);
+      await announceStop(by, deps, signal);
       return { by };
   }
 };

@@ -9,11 +9,11 @@ import { NodeHttpHandler } from '@smithy/node-http-handler';
 import type { AwsCredentials } from './reach.ts';
 
 /**
- * SDK clients with every limit spelled out. Endpoints, region and credentials come from the SDK's
- * own chain.
+ * SDK clients with explicit timeouts and retry limits. Endpoints, Region and credentials come from
+ * the SDK's default chain.
  */
 
-export const limits = (requestTimeout: number) => ({
+export const requestLimits = (requestTimeout: number) => ({
   maxAttempts: 3,
   requestHandler: new NodeHttpHandler({
     connectionTimeout: 1_000,
@@ -22,28 +22,25 @@ export const limits = (requestTimeout: number) => ({
   }),
 });
 
-/**
- * Where the service lies, and who calls it; the caller's own Region and credentials when they are
- * not given.
- */
-export interface ClientPlace {
+/** Overrides for the caller's own Region and credentials. */
+export interface ClientOptions {
   readonly region?: string;
   readonly credentials?: () => Promise<AwsCredentials>;
 }
 
-export const dynamo = (place: ClientPlace = {}): DynamoDBClient =>
-  new DynamoDBClient({ ...limits(2_000), ...place });
-export const sfn = (place: ClientPlace = {}): SFNClient =>
-  new SFNClient({ ...limits(5_000), ...place });
-export const ssm = (place: ClientPlace = {}): SSMClient =>
-  new SSMClient({ ...limits(5_000), ...place });
-export const kms = (place: ClientPlace = {}): KMSClient =>
-  new KMSClient({ ...limits(3_000), ...place });
+export const dynamo = (options: ClientOptions = {}): DynamoDBClient =>
+  new DynamoDBClient({ ...requestLimits(2_000), ...options });
+export const sfn = (options: ClientOptions = {}): SFNClient =>
+  new SFNClient({ ...requestLimits(5_000), ...options });
+export const ssm = (options: ClientOptions = {}): SSMClient =>
+  new SSMClient({ ...requestLimits(5_000), ...options });
+export const kms = (options: ClientOptions = {}): KMSClient =>
+  new KMSClient({ ...requestLimits(3_000), ...options });
 /**
- * For a validator's own key in KMS: a node waits for each signature, so a try ends sooner, and
- * there are two.
+ * For a validator key held in KMS. A node waits for each signature, so timeouts are shorter and
+ * there are only two attempts.
  */
-export const signingKms = (place: ClientPlace): KMSClient =>
+export const signingKms = (options: ClientOptions): KMSClient =>
   new KMSClient({
     maxAttempts: 2,
     requestHandler: new NodeHttpHandler({
@@ -51,21 +48,21 @@ export const signingKms = (place: ClientPlace): KMSClient =>
       requestTimeout: 700,
       throwOnRequestTimeout: true,
     }),
-    ...place,
+    ...options,
   });
-export const ec2 = (place: ClientPlace = {}): EC2Client =>
-  new EC2Client({ ...limits(5_000), ...place });
-export const sns = (): SNSClient => new SNSClient(limits(5_000));
-export const sts = (place: ClientPlace = {}): STSClient =>
-  new STSClient({ ...limits(3_000), ...place });
+export const ec2 = (options: ClientOptions = {}): EC2Client =>
+  new EC2Client({ ...requestLimits(5_000), ...options });
+export const sns = (): SNSClient => new SNSClient(requestLimits(5_000));
+export const sts = (options: ClientOptions = {}): STSClient =>
+  new STSClient({ ...requestLimits(3_000), ...options });
 
 /**
- * One try only, with the guard's own read timeout: the guard counts its deadline from when it sent
- * the read.
+ * A single attempt with the guard's own read timeout, because the guard counts its deadline from
+ * when it sent the read.
  */
-export const guardDynamo = (readTimeoutMs: number, place: ClientPlace = {}): DynamoDBClient =>
+export const guardDynamo = (readTimeoutMs: number, options: ClientOptions = {}): DynamoDBClient =>
   new DynamoDBClient({
-    ...place,
+    ...options,
     maxAttempts: 1,
     requestHandler: new NodeHttpHandler({
       connectionTimeout: readTimeoutMs,

@@ -82,7 +82,7 @@ export const configRecords = (table: Table) => {
       const pk = keyOf.config(validator);
       const item = await readItem(table, pk, signal);
       if (item === undefined || 'retired' in item) return undefined;
-      return cache.of(pk, item, () => {
+      return cache.get(pk, item, () => {
         const raw = fromItem(item, rawConfigItem, pk);
         if (hashOf(raw.config) !== raw.hash) {
           throw invalid(pk, 'the configuration does not have the hash that stands beside it');

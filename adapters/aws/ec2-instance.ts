@@ -2,7 +2,10 @@ import * as z from 'zod';
 
 export const named = z.object({ Name: z.string() });
 
-/** The machines of an answer. One without a state in words makes the whole of it worthless. */
+/**
+ * The instances in a DescribeInstances response. An instance without a state name invalidates the
+ * whole response.
+ */
 export const described = z
   .object({
     Reservations: z.array(
@@ -28,5 +31,5 @@ export const described = z
   })
   .transform(({ Reservations }) => Reservations.flatMap(({ Instances }) => Instances));
 
-/** As much as is used of what EC2 shows of one instance. */
+/** The fields of an EC2 instance that Baton uses. */
 export type DescribedInstance = z.output<typeof described>[number];

@@ -2,25 +2,25 @@ import { InvokeCommand, type LambdaClient } from '@aws-sdk/client-lambda';
 import { BatonError } from '../../core/errors.ts';
 
 /**
- * Asks the stack's own FenceTest to test fences now: only what it may do, from where it is, shows
- * what a failover could do.
+ * Invokes the stack's FenceTest function. Only a test with the stack's permissions and network
+ * position shows what a real failover could do.
  */
 
-export interface FenceTestAsk {
+export interface FenceTestRequest {
   readonly by: string;
   readonly validator?: string;
   readonly node?: string;
 }
 
-const longestShown = 500;
+const maxErrorLength = 500;
 
-/** What the runtime tells of a function that has failed. */
-const wordsOf = (payload: Uint8Array | undefined): string => {
+/** The error message that the Lambda runtime returns for a failed function. */
+const parseErrorMessage = (payload: Uint8Array | undefined): string => {
   try {
     const { errorMessage } = JSON.parse(Buffer.from(payload ?? []).toString('utf8')) as {
       errorMessage?: unknown;
     };
-    return String(errorMessage).slice(0, longestShown);
+    return String(errorMessage).slice(0, maxErrorLength);
   } catch {
     return 'it tells no reason';
   }
@@ -36,27 +36,31 @@ export class FenceTester {
   }
 
   /**
-   * Resolves when what was found is noted.
-   * @throws BatonError CommandFailed; it may have been tested all the same.
+   * Resolves once the results are recorded.
+   * @throws BatonError CommandFailed. The test may still have run.
    */
-  async run(ask: FenceTestAsk): Promise<void> {
+  async run(request: FenceTestRequest): Promise<void> {
     const fix = 'baton doctor';
     const command = new InvokeCommand({
       FunctionName: this.#name,
       InvocationType: 'RequestResponse',
-      Payload: Buffer.from(JSON.stringify(ask)),
+      Payload: Buffer.from(JSON.stringify(request)),
     });
-    const answer = await this.#client.send(command).catch((cause: unknown) => {
+    const response = await this.#client.send(command).catch((cause: unknown) => {
       throw new BatonError(
         'CommandFailed',
         `${this.#name} could not be asked: ${(cause as Error).name}`,
         { cause, fix },
       );
     });
-    if (answer.FunctionError !== undefined) {
-      throw new BatonError('CommandFailed', `${this.#name} failed: ${wordsOf(answer.Payload)}`, {
-        fix,
-      });
+    if (response.FunctionError !== undefined) {
+      throw new BatonError(
+        'CommandFailed',
+        `${this.#name} failed: ${parseErrorMessage(response.Payload)}`,
+        {
+          fix,
+        },
+      );
     }
   }
 }

@@ -2,7 +2,7 @@ import { fenceTestRecord, type FenceTestRecord } from '../../core/fleet/fence-te
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { keyOf, putItem, readParsed, type Table } from './items.ts';
 
-/** What the last test of each validator's fences found: one item for each. */
+/** The results of the latest fence test, one item per validator. */
 export class FenceTests {
   readonly #table: Table;
 
@@ -10,7 +10,7 @@ export class FenceTests {
     this.#table = table;
   }
 
-  /** @throws BatonError LeaseUnreachable, or LeaseInvalid when a hand has broken it. */
+  /** @throws BatonError LeaseUnreachable, or LeaseInvalid if the item is malformed. */
   read(validator: ValidatorId, signal?: AbortSignal): Promise<FenceTestRecord | undefined> {
     return readParsed(this.#table, keyOf.fenceTest(validator), fenceTestRecord, signal, {
       validator,
@@ -18,7 +18,7 @@ export class FenceTests {
   }
 
   /**
-   * In place of the one before: two tests at once are one too many, and the later one counts.
+   * Overwrites the previous record. Of two concurrent tests, the later write wins.
    * @throws BatonError LeaseUnreachable.
    */
   async write(record: FenceTestRecord, signal?: AbortSignal): Promise<void> {

@@ -2,15 +2,15 @@ import { createHash } from 'node:crypto';
 import { GetObjectCommand, PutObjectCommand, type S3Client } from '@aws-sdk/client-s3';
 import { getSignedUrl } from '@aws-sdk/s3-request-presigner';
 
-export const sha256Of = (bytes: Uint8Array | string): string =>
+export const sha256Hex = (bytes: Uint8Array | string): string =>
   createHash('sha256').update(bytes).digest('hex');
 
-/** As long as one job on a node may take. */
+/** The longest that one job on a node may take. */
 const linkSeconds = 900;
 
 /**
- * Hands files to nodes. A signed link works from any account and from outside AWS, so no node needs
- * a right to the bucket.
+ * Distributes files to nodes. A presigned URL works from any account and from outside AWS, so nodes
+ * need no permissions on the bucket.
  */
 export class InstallBucket {
   readonly #client: S3Client;
@@ -22,8 +22,8 @@ export class InstallBucket {
     this.#bucket = bucket;
   }
 
-  async offer(bytes: Uint8Array): Promise<{ url: string; sum: string }> {
-    const sum = sha256Of(bytes);
+  async publish(bytes: Uint8Array): Promise<{ url: string; sum: string }> {
+    const sum = sha256Hex(bytes);
     const object = { Bucket: this.#bucket, Key: sum };
     if (!this.#stored.has(sum)) {
       await this.#client.send(new PutObjectCommand({ ...object, Body: bytes }));

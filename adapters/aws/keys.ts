@@ -14,9 +14,10 @@ import { randomHex } from '../os/clock.ts';
 import { withSignal } from './signal.ts';
 
 /**
- * Keys at rest and on their way. At rest: AES-256-GCM under a data key that KMS binds to
- * {validator}. At release the data key is re-encrypted to {validator, node, term}, and a grant with
- * exactly that constraint goes to the node's principal.
+ * Encrypts validator keys for storage and for release. In storage a key is encrypted with
+ * AES-256-GCM under a data key, which KMS binds to {validator}. On release the data key is
+ * re-encrypted to {validator, node, term}, and the node's principal gets a grant with exactly that
+ * constraint.
  */
 
 export interface Box {
@@ -33,33 +34,47 @@ const nonceBytes = 12;
 const tagBytes = 16;
 export const maxPlaintextBytes = 65_536;
 
-const atRest = (validator: ValidatorId): Record<string, string> => ({ validator });
-const released = (validator: ValidatorId, node: NodeId, term: Term): Record<string, string> => ({
+const vaultContext = (validator: ValidatorId): Record<string, string> => ({ validator });
+const releaseContext = (
+  validator: ValidatorId,
+  node: NodeId,
+  term: Term,
+): Record<string, string> => ({
   validator,
   node,
   term: String(term),
 });
 
-const failed = (what: string, cause: unknown): BatonError =>
+const kmsError = (what: string, cause: unknown): BatonError =>
   new BatonError('KeyServiceFailed', `KMS did not ${what}: ${(cause as Error).name}`, {
     cause,
     fix: 'Check the key policy and the caller’s role, then run it again; nothing was released.',
   });
 
-const must = <T>(value: T | undefined, what: string): T => {
+const requireField = <T>(value: T | undefined, what: string): T => {
   if (value === undefined) throw new Error(`the answer holds no ${what}`);
   return value;
 };
 
-/** Wipes the data key, which is the SDK's own copy: another copy would outlive it in memory. */
+/**
+ * Wipes the SDK's own buffer of the data key. It makes no copy, because a copy would stay in
+ * memory.
+ */
 const encrypt = (
-  of: { validator: ValidatorId; plaintext: Buffer },
+  request: { validator: ValidatorId; plaintext: Buffer },
   dataKey: Uint8Array,
 ): Buffer => {
   try {
     const nonce = Buffer.from(randomHex(nonceBytes), 'hex');
-    const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(Buffer.from(of.validator));
-    return Buffer.concat([nonce, cipher.update(of.plaintext), cipher.final(), cipher.getAuthTag()]);
+    const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(
+      Buffer.from(request.validator),
+    );
+    return Buffer.concat([
+      nonce,
+      cipher.update(request.plaintext),
+      cipher.final(),
+      cipher.getAuthTag(),
+    ]);
   } finally {
     dataKey.fill(0);
   }
@@ -78,99 +93,106 @@ export class Keys {
    * Encrypts key material for the vault. The caller wipes `plaintext`.
    * @throws BatonError KeyTooLarge or KeyServiceFailed.
    */
-  async seal(of: { validator: ValidatorId; plaintext: Buffer }): Promise<Box> {
-    if (of.plaintext.length === 0 || of.plaintext.length > maxPlaintextBytes) {
+  async seal(request: { validator: ValidatorId; plaintext: Buffer }): Promise<Box> {
+    if (request.plaintext.length === 0 || request.plaintext.length > maxPlaintextBytes) {
       throw new BatonError(
         'KeyTooLarge',
-        `the key has ${of.plaintext.length} bytes, expected 1 to ${maxPlaintextBytes}`,
+        `the key has ${request.plaintext.length} bytes, expected 1 to ${maxPlaintextBytes}`,
         {
           fix: 'Give the key file itself.',
         },
       );
     }
     try {
-      const answer = await this.#client.send(
+      const response = await this.#client.send(
         new GenerateDataKeyCommand({
           KeyId: this.#keyId,
           KeySpec: 'AES_256',
-          EncryptionContext: atRest(of.validator),
+          EncryptionContext: vaultContext(request.validator),
         }),
       );
-      const box = encrypt(of, must(answer.Plaintext, 'data key'));
+      const box = encrypt(request, requireField(response.Plaintext, 'data key'));
       return {
         box: box.toString('base64'),
-        dataKey: Buffer.from(must(answer.CiphertextBlob, 'encrypted data key')).toString('base64'),
+        dataKey: Buffer.from(requireField(response.CiphertextBlob, 'encrypted data key')).toString(
+          'base64',
+        ),
       };
     } catch (cause) {
-      throw failed('make a data key', cause);
+      throw kmsError('make a data key', cause);
     }
   }
 
   /**
-   * Seals the vault's key for one node and one term. The grant alone is useless; it is published
-   * with the lease.
+   * Seals the vault's key for one node and one term. The grant alone is useless: the sealed key is
+   * published with the lease.
    */
   async releaseTo(
-    of: { vault: Box; validator: ValidatorId; node: NodeId; term: Term; principal: string },
+    request: { vault: Box; validator: ValidatorId; node: NodeId; term: Term; principal: string },
     signal?: AbortSignal,
   ): Promise<Sealed> {
-    const context = released(of.validator, of.node, of.term);
+    const context = releaseContext(request.validator, request.node, request.term);
     const options = withSignal(signal);
     try {
-      const moved = await this.#client.send(
+      const reEncrypted = await this.#client.send(
         new ReEncryptCommand({
-          CiphertextBlob: Buffer.from(of.vault.dataKey, 'base64'),
+          CiphertextBlob: Buffer.from(request.vault.dataKey, 'base64'),
           SourceKeyId: this.#keyId,
           DestinationKeyId: this.#keyId,
-          SourceEncryptionContext: atRest(of.validator),
+          SourceEncryptionContext: vaultContext(request.validator),
           DestinationEncryptionContext: context,
         }),
         options,
       );
-      // The same name and parameters give the same grant again, so a retry makes no second one.
+      // The same name and parameters return the same grant, so a retry does not create a second
+      // one.
       const grant = await this.#client.send(
         new CreateGrantCommand({
           KeyId: this.#keyId,
-          GranteePrincipal: of.principal,
+          GranteePrincipal: request.principal,
           Operations: ['Decrypt'],
-          Name: `baton-${hashOf({ ...context, principal: of.principal }).slice(0, 40)}`,
+          Name: `baton-${hashOf({ ...context, principal: request.principal }).slice(0, 40)}`,
           Constraints: { EncryptionContextEquals: context },
         }),
         options,
       );
       return {
-        node: of.node,
-        term: of.term,
-        box: of.vault.box,
-        grantToken: must(grant.GrantToken, 'grant token'),
-        dataKey: Buffer.from(must(moved.CiphertextBlob, 'encrypted data key')).toString('base64'),
+        node: request.node,
+        term: request.term,
+        box: request.vault.box,
+        grantToken: requireField(grant.GrantToken, 'grant token'),
+        dataKey: Buffer.from(
+          requireField(reEncrypted.CiphertextBlob, 'encrypted data key'),
+        ).toString('base64'),
       };
     } catch (cause) {
-      throw failed('seal the key for the node', cause);
+      throw kmsError('seal the key for the node', cause);
     }
   }
 
   /**
-   * The same box for the vault of another stack. KMS re-encrypts the data key inside itself, so
-   * nobody sees either key.
+   * Re-encrypts the key for another stack's vault. KMS re-encrypts the data key internally, so
+   * neither key is ever exposed.
    */
-  async carryTo(
+  async reEncryptFor(
     keyArn: string,
     { vault, validator }: { vault: Box; validator: ValidatorId },
   ): Promise<Box> {
     try {
-      const moved = await this.#client.send(
+      const reEncrypted = await this.#client.send(
         new ReEncryptCommand({
           CiphertextBlob: Buffer.from(vault.dataKey, 'base64'),
           SourceKeyId: this.#keyId,
           DestinationKeyId: keyArn,
-          SourceEncryptionContext: atRest(validator),
-          DestinationEncryptionContext: atRest(validator),
+          SourceEncryptionContext: vaultContext(validator),
+          DestinationEncryptionContext: vaultContext(validator),
         }),
       );
       return {
         box: vault.box,
-        dataKey: Buffer.from(must(moved.CiphertextBlob, 'encrypted data key')).toString('base64'),
+        dataKey: Buffer.from(
+          requireField(reEncrypted.CiphertextBlob, 'encrypted data key'),
+        ).toString('base64'),
       };
     } catch (cause) {
       throw new BatonError(
@@ -190,45 +212,49 @@ export class Keys {
   }
 
   /**
-   * Opens what was sealed for this very node and term. The caller wipes the result.
+   * Decrypts a key that was sealed for exactly this node and term. The caller wipes the result.
    * @throws BatonError KeyServiceFailed or KeyInvalid.
    */
   async open(
-    of: { sealed: Sealed; validator: ValidatorId },
+    request: { sealed: Sealed; validator: ValidatorId },
     signal?: AbortSignal,
   ): Promise<Buffer> {
     let dataKey: Uint8Array;
     try {
-      const answer = await this.#client.send(
+      const response = await this.#client.send(
         new DecryptCommand({
-          CiphertextBlob: Buffer.from(of.sealed.dataKey, 'base64'),
+          CiphertextBlob: Buffer.from(request.sealed.dataKey, 'base64'),
           KeyId: this.#keyId,
-          GrantTokens: [of.sealed.grantToken],
-          EncryptionContext: released(of.validator, of.sealed.node, of.sealed.term),
+          GrantTokens: [request.sealed.grantToken],
+          EncryptionContext: releaseContext(
+            request.validator,
+            request.sealed.node,
+            request.sealed.term,
+          ),
         }),
         withSignal(signal),
       );
-      dataKey = must(answer.Plaintext, 'data key');
+      dataKey = requireField(response.Plaintext, 'data key');
     } catch (cause) {
-      throw failed('open the sealed key', cause);
+      throw kmsError('open the sealed key', cause);
     }
     try {
-      const bytes = Buffer.from(of.sealed.box, 'base64');
+      const bytes = Buffer.from(request.sealed.box, 'base64');
       const decipher = createDecipheriv(
         'aes-256-gcm',
         dataKey,
         bytes.subarray(0, nonceBytes),
-      ).setAAD(Buffer.from(of.validator));
+      ).setAAD(Buffer.from(request.validator));
       decipher.setAuthTag(bytes.subarray(-tagBytes));
-      // All of the key comes from update, and final only judges the tag: the caller wipes the one
-      // copy.
+      // `update` returns the whole key and `final` only verifies the tag, so there is a single copy
+      // for the caller to wipe.
       const key = decipher.update(bytes.subarray(nonceBytes, -tagBytes));
       decipher.final();
       return key;
     } catch (cause) {
-      throw new BatonError('KeyInvalid', `the sealed key of ${of.validator} does not open`, {
+      throw new BatonError('KeyInvalid', `the sealed key of ${request.validator} does not open`, {
         cause,
-        fix: `Seal it anew: baton seal ${of.validator} --key-file FILE --replace`,
+        fix: `Seal it anew: baton seal ${request.validator} --key-file FILE --replace`,
       });
     } finally {
       dataKey.fill(0);

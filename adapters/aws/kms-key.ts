@@ -16,28 +16,28 @@ import { toPublicKey, rawPublicKeyOf } from '../os/ed25519.ts';
 import { withSignal } from './signal.ts';
 
 /**
- * A validator's own key in KMS. Ed25519 (RFC 8032) is algorithm ED25519_SHA_512 over the message as
- * it is, type RAW (https://docs.aws.amazon.com/kms/latest/APIReference/API_Sign.html). The same
- * message has one signature, so a try whose reply is lost is no harm.
+ * A validator's signing key held in KMS. Ed25519 (RFC 8032) is the algorithm ED25519_SHA_512 with
+ * message type RAW (https://docs.aws.amazon.com/kms/latest/APIReference/API_Sign.html). Signatures
+ * are deterministic, so retrying after a lost response is harmless.
  */
 
-/** What KMS signs at most as it is. */
+/** The largest raw message that KMS signs. */
 export const maxMessageBytes = 4_096;
 
-const failed = (what: string, cause: unknown): BatonError =>
+const kmsError = (what: string, cause: unknown): BatonError =>
   new BatonError('KeyServiceFailed', `KMS did not ${what}: ${(cause as Error).name}`, {
     cause,
     fix: 'See that the key is enabled, and that its policy and the role allow it: docs/active-active.md.',
   });
 
-const invalid = (message: string): BatonError =>
+const invalidKey = (message: string): BatonError =>
   new BatonError('KeyInvalid', message, {
     field: 'kmsKey',
     fix: 'Name the KMS key that has the public key of this validator.',
   });
 
 /** KMS gives a public key as DER (SPKI). */
-const rawOf = (der: Uint8Array | undefined): string | null => {
+const toRawPublicKey = (der: Uint8Array | undefined): string | null => {
   try {
     const key = createPublicKey({ key: Buffer.from(der ?? []), format: 'der', type: 'spki' });
     return key.asymmetricKeyType === 'ed25519' ? rawPublicKeyOf(key).toString('base64') : null;
@@ -47,7 +47,8 @@ const rawOf = (der: Uint8Array | undefined): string | null => {
 };
 
 /**
- * What KMS says of a key. One that is disabled or to be deleted has no answer.
+ * Reads a key's spec, usage and public key. This fails for a key that is disabled or pending
+ * deletion.
  * @throws BatonError KeyServiceFailed.
  */
 export const readKmsKey = async (
@@ -61,18 +62,18 @@ export const readKmsKey = async (
       KeyUsage = 'none',
       PublicKey,
     } = await client.send(new GetPublicKeyCommand({ KeyId: arn }), withSignal(signal));
-    return { spec: KeySpec, usage: KeyUsage, publicKey: rawOf(PublicKey) };
+    return { spec: KeySpec, usage: KeyUsage, publicKey: toRawPublicKey(PublicKey) };
   } catch (cause) {
-    throw failed('tell the public key', cause);
+    throw kmsError('tell the public key', cause);
   }
 };
 
-/** The keys of validators that lie in KMS, as people look at them: each in its own Region. */
+/** Inspects validator keys in KMS for the command line, each in its own Region. */
 export class KmsKeys {
-  readonly #clientFor: (of: { readonly region: string }) => Pick<KMSClient, 'send'>;
+  readonly #clientFor: (options: { readonly region: string }) => Pick<KMSClient, 'send'>;
 
   constructor(options: {
-    readonly clientFor: (of: { readonly region: string }) => Pick<KMSClient, 'send'>;
+    readonly clientFor: (options: { readonly region: string }) => Pick<KMSClient, 'send'>;
   }) {
     this.#clientFor = options.clientFor;
   }
@@ -82,7 +83,7 @@ export class KmsKeys {
     return readKmsKey(this.#clientFor({ region: getKeyRegion(arn) }), arn, signal);
   }
 
-  /** Its key policy, parsed. @throws BatonError KeyServiceFailed. */
+  /** The parsed key policy. @throws BatonError KeyServiceFailed. */
   async policy(arn: KmsKeyArn, signal?: AbortSignal): Promise<unknown> {
     try {
       const { Policy } = await this.#clientFor({ region: getKeyRegion(arn) }).send(
@@ -91,24 +92,25 @@ export class KmsKeys {
       );
       return JSON.parse(String(Policy)) as unknown;
     } catch (cause) {
-      throw failed('tell the key policy', cause);
+      throw kmsError('tell the key policy', cause);
     }
   }
 
   /**
-   * @param publicKey of the validator, base64.
-   * @throws BatonError KeyInvalid when it is another one, KeyServiceFailed when KMS does not say.
+   * @param publicKey the validator's public key, in base64.
+   * @throws BatonError KeyInvalid if the KMS key does not match, or KeyServiceFailed if it cannot
+   * be read.
    */
   async check(arn: KmsKeyArn, publicKey: string, signal?: AbortSignal): Promise<void> {
-    const wrong = checkKmsKey(await this.read(arn, signal), publicKey);
-    if (wrong !== null) throw invalid(`${arn} cannot sign for this validator: ${wrong}`);
+    const mismatch = checkKmsKey(await this.read(arn, signal), publicKey);
+    if (mismatch !== null) throw invalidKey(`${arn} cannot sign for this validator: ${mismatch}`);
   }
 }
 
 export interface KmsKeyOptions {
   readonly client: Pick<KMSClient, 'send'>;
   readonly arn: KmsKeyArn;
-  /** Of the validator: raw, 32 bytes, base64. */
+  /** The validator's raw 32-byte public key, in base64. */
   readonly publicKey: string;
 }
 
@@ -122,8 +124,8 @@ export class KmsKey {
   }
 
   /**
-   * @throws BatonError KeyInvalid when it is not the validator's key, KeyServiceFailed when KMS
-   * does not say.
+   * @throws BatonError KeyInvalid if it is not the validator's key, or KeyServiceFailed if it
+   * cannot be read.
    */
   async check(signal?: AbortSignal): Promise<void> {
     const { client, arn, publicKey } = this.#options;
@@ -131,9 +133,9 @@ export class KmsKey {
   }
 
   /**
-   * A signature of `message`, verified with the validator's public key.
-   * @throws BatonError KeyServiceFailed when KMS gives none, KeyInvalid when it gives something
-   * else: nothing of that may leave.
+   * Signs `message`, and verifies the signature with the validator's public key.
+   * @throws BatonError KeyServiceFailed if KMS returns no signature, or KeyInvalid if it returns
+   * one that does not verify.
    */
   async sign(message: Uint8Array, signal?: AbortSignal): Promise<Buffer> {
     const { client, arn } = this.#options;
@@ -158,10 +160,10 @@ export class KmsKey {
         (await client.send(new SignCommand(input), withSignal(signal))).Signature ?? [],
       );
     } catch (cause) {
-      throw failed('sign', cause);
+      throw kmsError('sign', cause);
     }
     if (!verify(null, message, this.#public, signature)) {
-      throw invalid('what KMS gave is no signature of the message by this validator');
+      throw invalidKey('what KMS gave is no signature of the message by this validator');
     }
     return signature;
   }

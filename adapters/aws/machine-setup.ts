@@ -29,7 +29,7 @@ import { type NodeId, nodeId } from '../../core/safety/ids.ts';
 export interface FoundMachine {
   /** The role of its instance profile or hybrid activation. */
   readonly role: string | undefined;
-  /** Its tag `baton`: the stack that may fence it. */
+  /** The value of its `baton` tag, which names the stack that may fence it. */
   readonly stack: string | undefined;
 }
 
@@ -46,10 +46,11 @@ interface SetupClients {
 
 const tagKey = 'baton';
 const isHybrid = (node: NodeId): boolean => node.startsWith('mi-');
-const managed = (node: NodeId) => ({ ResourceType: 'ManagedInstance', ResourceId: node }) as const;
+const managedInstance = (node: NodeId) =>
+  ({ ResourceType: 'ManagedInstance', ResourceId: node }) as const;
 const withoutPath = (name: string | undefined): string | undefined => name?.split('/').at(-1);
 
-/** What an administrator does to the machines of one site, on EC2 and elsewhere alike. */
+/** Administrative operations on the machines of one site, both EC2 and hybrid. */
 export class MachineSetup {
   readonly #clients: SetupClients;
 
@@ -57,16 +58,16 @@ export class MachineSetup {
     this.#clients = clients;
   }
 
-  async #agentBy(Key: string, value: string): Promise<InstanceInformation | undefined> {
-    const answer = await this.#clients.ssm.send(
+  async #findAgent(Key: string, value: string): Promise<InstanceInformation | undefined> {
+    const response = await this.#clients.ssm.send(
       new DescribeInstanceInformationCommand({ Filters: [{ Key, Values: [value] }] }),
     );
-    return answer.InstanceInformationList?.[0];
+    return response.InstanceInformationList?.[0];
   }
 
-  /** The version of its SSM agent, while that is online. */
+  /** The version of the node's SSM agent, or undefined if it is offline. */
   async agentVersion(node: NodeId): Promise<string | undefined> {
-    const agent = await this.#agentBy('InstanceIds', node);
+    const agent = await this.#findAgent('InstanceIds', node);
     return agent?.PingStatus === 'Online' ? agent.AgentVersion : undefined;
   }
 
@@ -74,20 +75,20 @@ export class MachineSetup {
   async find(node: NodeId): Promise<FoundMachine | undefined> {
     const { ec2, ssm, iam } = this.#clients;
     if (isHybrid(node)) {
-      const agent = await this.#agentBy('InstanceIds', node);
+      const agent = await this.#findAgent('InstanceIds', node);
       if (!agent) return undefined;
-      const { TagList } = await ssm.send(new ListTagsForResourceCommand(managed(node)));
+      const { TagList } = await ssm.send(new ListTagsForResourceCommand(managedInstance(node)));
       return {
         role: withoutPath(agent.IamRole),
         stack: TagList?.find(({ Key }) => Key === tagKey)?.Value,
       };
     }
-    const answer = await ec2
+    const response = await ec2
       .send(new DescribeInstancesCommand({ InstanceIds: [node] }))
       .catch((error: Error) => {
         if (!error.name.startsWith('InvalidInstanceID')) throw error;
       });
-    const instance = answer?.Reservations?.[0]?.Instances?.[0];
+    const instance = response?.Reservations?.[0]?.Instances?.[0];
     if (!instance || instance.State?.Name === 'terminated') return undefined;
     const InstanceProfileName = withoutPath(instance.IamInstanceProfile?.Arn);
     const profile =
@@ -100,7 +101,7 @@ export class MachineSetup {
     };
   }
 
-  async giveProfile(node: NodeId, name: string): Promise<void> {
+  async attachProfile(node: NodeId, name: string): Promise<void> {
     await this.#clients.ec2.send(
       new AssociateIamInstanceProfileCommand({
         InstanceId: node,
@@ -113,8 +114,8 @@ export class MachineSetup {
     await this.#clients.iam.send(new AttachRolePolicyCommand({ RoleName, PolicyArn }));
   }
 
-  /** Takes away its instance profile, or its registration. */
-  async takeRole(node: NodeId): Promise<void> {
+  /** Detaches the instance profile, or deregisters a hybrid node. */
+  async removeRole(node: NodeId): Promise<void> {
     const { ec2, ssm } = this.#clients;
     if (isHybrid(node)) {
       await ssm.send(new DeregisterManagedInstanceCommand({ InstanceId: node }));
@@ -124,10 +125,10 @@ export class MachineSetup {
       { Name: 'instance-id', Values: [node] },
       { Name: 'state', Values: ['associated'] },
     ];
-    const { IamInstanceProfileAssociations: found = [] } = await ec2.send(
+    const { IamInstanceProfileAssociations: associations = [] } = await ec2.send(
       new DescribeIamInstanceProfileAssociationsCommand({ Filters }),
     );
-    for (const { AssociationId } of found) {
+    for (const { AssociationId } of associations) {
       await ec2.send(new DisassociateIamInstanceProfileCommand({ AssociationId }));
     }
   }
@@ -135,22 +136,25 @@ export class MachineSetup {
   async tag(node: NodeId, stack: string): Promise<void> {
     const { ec2, ssm } = this.#clients;
     const Tags = [{ Key: tagKey, Value: stack }];
-    if (isHybrid(node)) await ssm.send(new AddTagsToResourceCommand({ ...managed(node), Tags }));
+    if (isHybrid(node))
+      await ssm.send(new AddTagsToResourceCommand({ ...managedInstance(node), Tags }));
     else await ec2.send(new CreateTagsCommand({ Resources: [node], Tags }));
   }
 
   async untag(node: NodeId): Promise<void> {
     const { ec2, ssm } = this.#clients;
     if (isHybrid(node)) {
-      await ssm.send(new RemoveTagsFromResourceCommand({ ...managed(node), TagKeys: [tagKey] }));
+      await ssm.send(
+        new RemoveTagsFromResourceCommand({ ...managedInstance(node), TagKeys: [tagKey] }),
+      );
     } else {
       await ec2.send(new DeleteTagsCommand({ Resources: [node], Tags: [{ Key: tagKey }] }));
     }
   }
 
   /**
-   * The machine that has registered under this name; else a new activation, which replaces the
-   * unused ones. SSM shows a code only once.
+   * Returns the machine that has registered under this name. If there is none, replaces any unused
+   * activations with a new one, because SSM shows an activation code only once.
    */
   async register(name: string, role: string): Promise<NodeId | HybridActivation> {
     const { ssm } = this.#clients;
@@ -161,12 +165,12 @@ export class MachineSetup {
     )) {
       earlier.push(
         ...(page.ActivationList ?? [])
-          .filter((one) => one.DefaultInstanceName === name)
-          .flatMap((one) => one.ActivationId ?? []),
+          .filter((activation) => activation.DefaultInstanceName === name)
+          .flatMap((activation) => activation.ActivationId ?? []),
       );
     }
     for (const ActivationId of earlier) {
-      const agent = await this.#agentBy('ActivationIds', ActivationId);
+      const agent = await this.#findAgent('ActivationIds', ActivationId);
       if (agent) return nodeId.parse(agent.InstanceId);
       await ssm.send(new DeleteActivationCommand({ ActivationId }));
     }

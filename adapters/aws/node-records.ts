@@ -10,7 +10,7 @@ import {
   type TableClaim,
 } from '../../core/safety/table-identity.ts';
 import { keyOf, putIf, putItem, readParsed, type Table } from './items.ts';
-import { exactly, putReport } from './report.ts';
+import { matchExactly, putReport } from './report.ts';
 
 const clientItem = z.strictObject({ client: clientInfo });
 
@@ -61,7 +61,7 @@ export const nodeRecords = (table: Table) => ({
    * next write. Returns false if the report has changed since it was read.
    */
   async markRival(report: NodeReport, rival: string, signal?: AbortSignal): Promise<boolean> {
-    const { outcome } = await putReport(table, { ...report, rival }, exactly(report), signal);
+    const { outcome } = await putReport(table, { ...report, rival }, matchExactly(report), signal);
     return outcome !== 'refused';
   },
 

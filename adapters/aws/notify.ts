@@ -3,10 +3,10 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import { toPrintable, oneLine } from '../../core/safety/text.ts';
 import { withSignal } from './signal.ts';
 
-const longestSubject = 100;
+const maxSubjectLength = 100;
 
-/** Who passes a notice on reads what it is about here, never in its words. */
-const attributesOf = ({
+/** Subscribers route a notice by these attributes, never by parsing its text. */
+const toMessageAttributes = ({
   kind,
   validator,
   execution,
@@ -23,8 +23,8 @@ const attributesOf = ({
   );
 
 /**
- * Tells people. A notice that cannot be sent never stops the work it is about: the answer says
- * whether it left.
+ * Publishes notices to operators. A failure never interrupts the caller's work: `send` returns
+ * whether the notice was published.
  */
 export class Notify {
   readonly #client: SNSClient;
@@ -40,9 +40,9 @@ export class Notify {
       await this.#client.send(
         new PublishCommand({
           TopicArn: this.#topic,
-          Subject: oneLine(notice.subject).slice(0, longestSubject),
+          Subject: oneLine(notice.subject).slice(0, maxSubjectLength),
           Message: toPrintable(notice.message),
-          MessageAttributes: attributesOf(notice),
+          MessageAttributes: toMessageAttributes(notice),
         }),
         withSignal(signal),
       );

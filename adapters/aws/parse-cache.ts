@@ -1,19 +1,16 @@
 import type { Item } from './batch.ts';
 
-/**
- * What items said when they were read last, by their key: an item that has not changed is not
- * parsed again.
- */
+/** Caches the parsed form of items by key, so that an unchanged item is not parsed again. */
 export class ParseCache<T> {
-  readonly #known = new Map<string, { readonly text: string; readonly parsed: T }>();
+  readonly #entries = new Map<string, { readonly text: string; readonly parsed: T }>();
 
-  /** @throws what `parse` throws, each time. */
-  of(pk: string, item: Item, parse: () => T): T {
+  /** @throws whatever `parse` throws. Failures are not cached. */
+  get(pk: string, item: Item, parse: () => T): T {
     const text = JSON.stringify(item);
-    const known = this.#known.get(pk);
-    if (known?.text === text) return known.parsed;
+    const entry = this.#entries.get(pk);
+    if (entry?.text === text) return entry.parsed;
     const parsed = parse();
-    this.#known.set(pk, { text, parsed });
+    this.#entries.set(pk, { text, parsed });
     return parsed;
   }
 }

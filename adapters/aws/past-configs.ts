@@ -4,7 +4,7 @@ import { type ValidatorConfig, validatorConfig } from '../../core/config/config.
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
 
-const replaced = z.strictObject({
+const previousConfig = z.strictObject({
   config: validatorConfig,
   /** Hash of the configuration that replaced it. */ next: z.string(),
 });
@@ -14,7 +14,7 @@ const retirement = z.strictObject({
   by: z.string(),
   atMs: z.number(),
   /**
-   * Who has its key now: the ARN of another stack's custody key, or the id of another validator of
+   * Where its key went: the ARN of another stack's custody key, or the id of another validator in
    * this stack. Once this is set, the retirement cannot be undone.
    */
   carriedTo: z.string().optional(),
@@ -25,7 +25,7 @@ export const isExported = (retired: Retirement | undefined): boolean =>
   retired?.carriedTo?.startsWith('arn:') === true;
 
 /**
- * Configurations that no longer count: the one before the last change, and that of a retired
+ * Configurations that are no longer in force: the one before the last change, and that of a retired
  * validator.
  */
 export class PastConfigs {
@@ -35,15 +35,15 @@ export class PastConfigs {
     this.#table = table;
   }
 
-  /** Before `next` is written. */
-  async keep(config: ValidatorConfig, next: ValidatorConfig): Promise<void> {
+  /** Call this before `next` is written. */
+  async savePrevious(config: ValidatorConfig, next: ValidatorConfig): Promise<void> {
     await putItem(this.#table, keyOf.configBefore(config.id), { config, next: hashOf(next) }, null);
   }
 
   /** The configuration that the one with this hash replaced. */
-  async before(validator: ValidatorId, hash: string): Promise<ValidatorConfig | undefined> {
-    const found = await readParsed(this.#table, keyOf.configBefore(validator), replaced);
-    return found?.next === hash ? found.config : undefined;
+  async readPrevious(validator: ValidatorId, hash: string): Promise<ValidatorConfig | undefined> {
+    const stored = await readParsed(this.#table, keyOf.configBefore(validator), previousConfig);
+    return stored?.next === hash ? stored.config : undefined;
   }
 
   async retirement(validator: ValidatorId): Promise<Retirement | undefined> {
@@ -53,11 +53,11 @@ export class PastConfigs {
   }
 
   /**
-   * It takes the place of the configuration, so no function of any build can act on the validator.
-   * Each write is false when another came in between.
+   * Replaces the configuration, so that no function of any build can act on the validator. This and
+   * the following writes return false if another write came first.
    */
-  retire(retired: Retirement, over: string): Promise<boolean> {
-    return this.#replace(retired.config, { retired }, '#hash = :over', { ':over': over });
+  retire(retired: Retirement, expectedHash: string): Promise<boolean> {
+    return this.#replace(retired.config, { retired }, '#hash = :over', { ':over': expectedHash });
   }
 
   markCarried(retired: Retirement, carriedTo: string): Promise<boolean> {

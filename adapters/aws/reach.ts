@@ -8,7 +8,7 @@ import {
 } from '../../core/config/site.ts';
 
 /**
- * How a function or a person reaches the nodes of another site: by the roles of
+ * Lets a function or an operator reach the nodes of another site, through the roles in
  * infra/templates/reach.yaml.
  */
 
@@ -22,12 +22,12 @@ export interface AwsCredentials {
 export interface Home extends Site {
   readonly partition: string;
   readonly stack: string;
-  /** The id of the custody key: no other stack has it, and every caller knows it. */
+  /** The id of the custody key, which is unique to the stack and known to every caller. */
   readonly externalId: string;
 }
 
 /** The state machine is called STACK-failover. */
-export const homeBy = (stateMachine: string, custodyKey: string): Home => {
+export const parseHome = (stateMachine: string, custodyKey: string): Home => {
   const [, partition = '', , region = '', account = '', , name = ''] = stateMachine.split(':');
   return {
     partition,
@@ -38,7 +38,7 @@ export const homeBy = (stateMachine: string, custodyKey: string): Home => {
   };
 };
 
-/** Callers report an error by its name, so the name says which role it was. */
+/** Callers report an error by its name, so the name includes the role. */
 export const assumeRole = async (
   sts: STSClient,
   input: { RoleArn: string; RoleSessionName: string; ExternalId?: string },
@@ -63,21 +63,21 @@ export const assumeRole = async (
 
 export type ReachPurpose = 'fence' | 'rejoin' | 'fence-test' | 'doctor';
 
-/** Gives the client of a site; undefined at home. */
+/** Returns the client for a site, or undefined for the home site. */
 export type Elsewhere<Client> = (site: NamedSite | undefined) => Client | undefined;
 
-/** Each site's client is made once. The SDK renews its credentials before they expire. */
-export const elsewhere = <Client>(
+/** Creates each site's client once. The SDK renews its credentials before they expire. */
+export const createRemoteClients = <Client>(
   {
     home,
     sts,
     purpose,
   }: { readonly home: Home; readonly sts: STSClient; readonly purpose: ReachPurpose },
-  make: (config: { region: string; credentials: () => Promise<AwsCredentials> }) => Client,
+  createClient: (config: { region: string; credentials: () => Promise<AwsCredentials> }) => Client,
 ): Elsewhere<Client> => {
   const clients = new Map<string, Client>();
-  return (named) => {
-    const site = resolveSite(home, named);
+  return (namedSite) => {
+    const site = resolveSite(home, namedSite);
     if (isSameSite(site, home)) return undefined;
     const RoleArn = `arn:${home.partition}:iam::${site.account}:role/${home.stack}-reach-${site.region}-${purpose}`;
     const credentials = (): Promise<AwsCredentials> =>
@@ -86,7 +86,8 @@ export const elsewhere = <Client>(
         RoleSessionName: `baton-${purpose}`,
         ExternalId: home.externalId,
       });
-    const client = clients.get(siteName(site)) ?? make({ region: site.region, credentials });
+    const client =
+      clients.get(siteName(site)) ?? createClient({ region: site.region, credentials });
     clients.set(siteName(site), client);
     return client;
   };

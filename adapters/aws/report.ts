@@ -15,25 +15,25 @@ import {
 import { withSignal } from './signal.ts';
 
 /**
- * A node's own item, written by its guard: `standsOn` of core/safety/sole-writer.ts, as a condition
- * of the table.
+ * Writes a node's report, which only its guard may do. The rule in core/safety/sole-writer.ts is
+ * expressed here as a DynamoDB condition.
  */
 
-/** The very report that was read, and nothing else. */
-export const exactly = ({ writer, sequence }: NodeReport): ReportCondition => ({
+/** A condition that matches only the report that was read. */
+export const matchExactly = ({ writer, sequence }: NodeReport): ReportCondition => ({
   me: '-',
   base: { writer: writer ?? null, sequence },
 });
 
-const conditionOf = ({ me, base }: ReportCondition, sequence: number): Condition => {
-  const ownTry = '#writer = :me AND #after = :after AND #sequence < :sequence';
-  const own = { ':me': me, ':after': base?.sequence ?? 0, ':sequence': sequence };
-  if (base === null) return { text: `attribute_not_exists(#pk) OR (${ownTry})`, values: own };
+const toCondition = ({ me, base }: ReportCondition, sequence: number): Condition => {
+  const ownEarlierAttempt = '#writer = :me AND #after = :after AND #sequence < :sequence';
+  const values = { ':me': me, ':after': base?.sequence ?? 0, ':sequence': sequence };
+  if (base === null) return { text: `attribute_not_exists(#pk) OR (${ownEarlierAttempt})`, values };
   const writer = base.writer === null ? 'attribute_not_exists(#writer)' : '#writer = :writer';
   return {
-    text: `(${writer} AND #sequence = :base) OR (${ownTry})`,
+    text: `(${writer} AND #sequence = :base) OR (${ownEarlierAttempt})`,
     values: {
-      ...own,
+      ...values,
       ':base': base.sequence,
       ...(base.writer === null ? {} : { ':writer': base.writer }),
     },
@@ -41,19 +41,21 @@ const conditionOf = ({ me, base }: ReportCondition, sequence: number): Condition
 };
 
 /**
- * One request. A refusal that shows exactly this item is `unknown`, because a copy of the guard may
- * have written it.
- * @throws BatonError LeaseUnreachable without an answer, LeaseInvalid for an unreadable item.
+ * Sends one request. A refusal that returns exactly this item is `unknown`, because a copy of the
+ * guard may have written it.
+ * @throws BatonError LeaseUnreachable if there is no response, or LeaseInvalid for a malformed
+ * item.
  */
 export const putReport = async (
   { client, table }: Table,
   report: NodeReport,
-  over: ReportCondition | undefined,
+  expected: ReportCondition | undefined,
   signal?: AbortSignal,
 ): Promise<WriteReply> => {
   const pk = keyOf.node(report.validator, report.node);
-  const conditional = over === undefined ? {} : conditionParts(conditionOf(over, report.sequence));
-  const parsed = (item: Item): NodeReport =>
+  const conditional =
+    expected === undefined ? {} : conditionParts(toCondition(expected, report.sequence));
+  const parse = (item: Item): NodeReport =>
     fromItem(item, nodeReport, pk, { validator: report.validator, node: report.node });
   try {
     const { Attributes: before } = await client.send(
@@ -70,8 +72,10 @@ export const putReport = async (
     if (!(cause instanceof ConditionalCheckFailedException)) {
       throw unreachable(`write ${pk}`, cause);
     }
-    const found = cause.Item && parsed(cause.Item);
-    const { rival: _, ...word } = found ?? {};
-    return isDeepStrictEqual(word, report) ? { outcome: 'unknown' } : { outcome: 'refused', found };
+    const found = cause.Item && parse(cause.Item);
+    const { rival: _, ...storedReport } = found ?? {};
+    return isDeepStrictEqual(storedReport, report)
+      ? { outcome: 'unknown' }
+      : { outcome: 'refused', found };
   }
 };

@@ -15,19 +15,19 @@ import { movingSuffix } from './parameter.ts';
 import { withSignal } from './signal.ts';
 
 /**
- * Brings the parameters of Slack, relay and power under the stack's own key. Overwriting one would
- * leave its earlier versions readable (`NAME:1`), so it is deleted and made anew. Functions read a
- * copy meanwhile.
+ * Re-encrypts the Slack, relay and power parameters under the stack's own key. Overwriting a
+ * parameter would leave its earlier versions readable (`NAME:1`), so it is deleted and created
+ * again. Functions read a copy in the meantime.
  *
  *     NAME          open ───────── deleted ┄┄┄┄┄ locked ──────────
  *     NAME.moving          locked ─────────────────────── deleted
  */
 
-/** AWS asks for this pause before a deleted name is used again. */
-const reuseMs = durationMs(30_000);
-/** Lets a write reach every reader, and a read that is under way end. */
+/** AWS requires this pause before a deleted name is reused. */
+const nameReuseMs = durationMs(30_000);
+/** Time for a write to reach every reader, and for reads in flight to finish. */
 const settleMs = durationMs(5_000);
-/** Parameter Store takes three writes a second. */
+/** Parameter Store accepts three writes per second. */
 const betweenWritesMs = durationMs(350);
 
 export const secretsAlias = (stack: string): string => `alias/${stack}-secrets`;
@@ -39,27 +39,27 @@ export interface SecretsOptions {
   readonly clock: Pick<Clock, 'sleep'>;
 }
 
-/** Names of parameters. */
-export interface SecretsSeen {
+/** Parameter names, by status. */
+export interface SecretsStatus {
   readonly locked: readonly string[];
   readonly open: readonly string[];
-  /** A move was cut short: only the copy is left. Functions read it, and no person can. */
+  /** An interrupted move left only the copy, which functions can read but operators cannot. */
   readonly stranded: readonly string[];
 }
 
-type Stored = ParameterMetadata & { readonly Name: string; readonly locked: boolean };
+type StoredParameter = ParameterMetadata & { readonly Name: string; readonly locked: boolean };
 
-const isCopy = ({ Name }: Stored): boolean => Name.endsWith(movingSuffix);
-const originalOf = ({ Name }: Stored): string => Name.slice(0, -movingSuffix.length);
-const hasOriginal = (copy: Stored, all: readonly Stored[]): boolean =>
-  all.some(({ Name }) => Name === originalOf(copy));
+const isCopy = ({ Name }: StoredParameter): boolean => Name.endsWith(movingSuffix);
+const getOriginalName = ({ Name }: StoredParameter): string => Name.slice(0, -movingSuffix.length);
+const hasOriginal = (copy: StoredParameter, parameters: readonly StoredParameter[]): boolean =>
+  parameters.some(({ Name }) => Name === getOriginalName(copy));
 
-/** Only the error's name is told: SSM may quote a value that it refuses. */
-const asked = async <T>(what: string, call: Promise<T>): Promise<T> => {
+/** Reports only the error's name, because SSM may quote a rejected value in its message. */
+const callAws = async <T>(operation: string, call: Promise<T>): Promise<T> => {
   try {
     return await call;
   } catch (cause) {
-    throw new BatonError('CommandFailed', `${what} failed: ${(cause as Error).name}`, {
+    throw new BatonError('CommandFailed', `${operation} failed: ${(cause as Error).name}`, {
       fix: 'Update the stack first. Then, as an administrator of the account: baton lock-secrets',
     });
   }
@@ -73,30 +73,37 @@ export class StackSecrets {
   }
 
   /** Reads no value. @throws BatonError CommandFailed. */
-  async look(signal?: AbortSignal): Promise<SecretsSeen> {
-    const all = await this.#stored(signal);
-    const named = (locked: boolean): string[] =>
-      all.filter((one) => !isCopy(one) && one.locked === locked).map(({ Name }) => Name);
+  async inspect(signal?: AbortSignal): Promise<SecretsStatus> {
+    const parameters = await this.#listStored(signal);
+    const listNames = (locked: boolean): string[] =>
+      parameters
+        .filter((parameter) => !isCopy(parameter) && parameter.locked === locked)
+        .map(({ Name }) => Name);
     return {
-      locked: named(true),
-      open: named(false),
-      stranded: all.filter((one) => isCopy(one) && !hasOriginal(one, all)).map(originalOf),
+      locked: listNames(true),
+      open: listNames(false),
+      stranded: parameters
+        .filter((parameter) => isCopy(parameter) && !hasOriginal(parameter, parameters))
+        .map(getOriginalName),
     };
   }
 
   /**
-   * Wherever it is cut short, functions still find every secret.
+   * Safe to interrupt at any point: functions can still read every secret.
    * @throws BatonError CommandFailed.
    */
   async lock(): Promise<void> {
     const { clock } = this.#options;
-    const all = await this.#stored();
+    const parameters = await this.#listStored();
     const moves: PutParameterRequest[] = [];
-    for (const one of all) {
-      if (!one.locked && !isCopy(one)) moves.push(await this.#replacementOf(one));
+    for (const parameter of parameters) {
+      if (!parameter.locked && !isCopy(parameter))
+        moves.push(await this.#buildReplacement(parameter));
     }
     const copies = new Set(
-      all.filter((one) => isCopy(one) && hasOriginal(one, all)).map(({ Name }) => Name),
+      parameters
+        .filter((parameter) => isCopy(parameter) && hasOriginal(parameter, parameters))
+        .map(({ Name }) => Name),
     );
     for (const { Name, Tags: _, ...rest } of moves) {
       copies.add(`${Name}${movingSuffix}`);
@@ -105,17 +112,17 @@ export class StackSecrets {
     if (moves.length > 0) {
       await clock.sleep(settleMs);
       for (const { Name } of moves) await this.#delete(Name);
-      await clock.sleep(reuseMs);
+      await clock.sleep(nameReuseMs);
       for (const move of moves) await this.#put(move);
       await clock.sleep(settleMs);
     }
     for (const name of copies) await this.#delete(name);
   }
 
-  async #described(signal?: AbortSignal): Promise<ParameterMetadata[]> {
+  async #describeParameters(signal?: AbortSignal): Promise<ParameterMetadata[]> {
     const { ssm, stack } = this.#options;
     const ParameterFilters = [{ Key: 'Path', Option: 'Recursive', Values: [`/${stack}`] }];
-    const all: ParameterMetadata[] = [];
+    const parameters: ParameterMetadata[] = [];
     let NextToken: string | undefined;
     do {
       const command = new DescribeParametersCommand({
@@ -123,42 +130,46 @@ export class StackSecrets {
         MaxResults: 50,
         NextToken,
       });
-      const page = await asked('ssm:DescribeParameters', ssm.send(command, withSignal(signal)));
-      all.push(...(page.Parameters ?? []));
+      const page = await callAws('ssm:DescribeParameters', ssm.send(command, withSignal(signal)));
+      parameters.push(...(page.Parameters ?? []));
       ({ NextToken } = page);
     } while (NextToken);
-    return all.filter(({ Name = '' }) =>
+    return parameters.filter(({ Name = '' }) =>
       /^\/[^/]+\/((slack|relay)(\.moving)?|power\/.+)$/.test(Name),
     );
   }
 
-  /** SSM names a key as it was typed: by alias or by id, bare or as an ARN. */
-  async #stored(signal?: AbortSignal): Promise<Stored[]> {
+  /** SSM returns a key id in the form that it was given: an alias or an id, bare or as an ARN. */
+  async #listStored(signal?: AbortSignal): Promise<StoredParameter[]> {
     const { kms, stack } = this.#options;
-    const all = await this.#described(signal);
+    const parameters = await this.#describeParameters(signal);
     const alias = secretsAlias(stack);
     const names = [alias];
-    if (all.some(({ KeyId }) => KeyId?.includes('alias/') === false)) {
-      const { KeyMetadata } = await asked(
+    if (parameters.some(({ KeyId }) => KeyId?.includes('alias/') === false)) {
+      const { KeyMetadata } = await callAws(
         `kms:DescribeKey of ${alias}`,
         kms.send(new DescribeKeyCommand({ KeyId: alias }), withSignal(signal)),
       );
       names.push(String(KeyMetadata?.KeyId));
     }
-    return all.map((one) => ({
-      ...one,
-      Name: String(one.Name),
-      locked: names.some((name) => one.KeyId?.endsWith(name)),
+    return parameters.map((parameter) => ({
+      ...parameter,
+      Name: String(parameter.Name),
+      locked: names.some((name) => parameter.KeyId?.endsWith(name)),
     }));
   }
 
-  async #replacementOf({ Name, Description, Tier }: Stored): Promise<PutParameterRequest> {
+  async #buildReplacement({
+    Name,
+    Description,
+    Tier,
+  }: StoredParameter): Promise<PutParameterRequest> {
     const { ssm, stack } = this.#options;
-    const { Parameter } = await asked(
+    const { Parameter } = await callAws(
       `ssm:GetParameter of ${Name}`,
       ssm.send(new GetParameterCommand({ Name, WithDecryption: true })),
     );
-    const { TagList = [] } = await asked(
+    const { TagList = [] } = await callAws(
       `ssm:ListTagsForResource of ${Name}`,
       ssm.send(new ListTagsForResourceCommand({ ResourceType: 'Parameter', ResourceId: Name })),
     );
@@ -175,7 +186,7 @@ export class StackSecrets {
   }
 
   async #put(request: PutParameterRequest): Promise<void> {
-    await asked(
+    await callAws(
       `ssm:PutParameter of ${request.Name}`,
       this.#options.ssm.send(new PutParameterCommand(request)),
     );
@@ -183,7 +194,7 @@ export class StackSecrets {
   }
 
   async #delete(Name: string | undefined): Promise<void> {
-    await asked(
+    await callAws(
       `ssm:DeleteParameter of ${Name}`,
       this.#options.ssm.send(new DeleteParameterCommand({ Name })),
     );

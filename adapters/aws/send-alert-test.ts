@@ -3,15 +3,12 @@ import type { Clock } from '../../core/safety/time.ts';
 import type { AlertTests } from './alert-test.ts';
 import type { Notify } from './notify.ts';
 
-/**
- * The test of the way that alerts take: the schedule sends it, and whoever types
- * `baton alert-test`.
- */
+/** Tests the alert path, on a schedule or from `baton alert-test`. */
 
 const codeBytes = 4;
 const idBytes = 8;
 
-export interface SendTestNeeds {
+export interface AlertTestDeps {
   readonly clock: Clock;
   readonly randomHex: (bytes: number) => string;
   readonly alertTests: Pick<AlertTests, 'begin'>;
@@ -19,16 +16,16 @@ export interface SendTestNeeds {
 }
 
 /**
- * Sends one message the way that alerts take. Its code is shown nowhere else: who can type it has
- * got the message.
- * @param by whom it is noted for.
- * @returns the name of the test, which is not its code.
- * @throws BatonError AlertFailed when the topic did not take it, LeaseUnreachable when it could not
- * be noted; then nothing was sent.
+ * Sends one message along the alert path. Its code appears nowhere else, so typing the code proves
+ * that the message arrived.
+ * @param by who requested the test.
+ * @returns the test's id, which is not its code.
+ * @throws BatonError AlertFailed if the topic rejected the message, or LeaseUnreachable if the test
+ * could not be recorded, in which case nothing was sent.
  */
-export const sendTest = async (
+export const sendAlertTest = async (
   by: string,
-  deps: SendTestNeeds,
+  deps: AlertTestDeps,
   signal?: AbortSignal,
 ): Promise<{ readonly id: string }> => {
   const id = deps.randomHex(idBytes);

@@ -1,6 +1,6 @@
 /**
- * Options of one SDK call. Whoever gives a signal may end the wait for its answer, never undo what
- * it asks.
+ * The options for one SDK call. Aborting the signal ends the wait for the response, but does not
+ * undo the request.
  */
 export const withSignal = (signal: AbortSignal | undefined): { abortSignal?: AbortSignal } =>
   signal ? { abortSignal: signal } : {};

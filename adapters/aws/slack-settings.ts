@@ -5,17 +5,17 @@ import type { Clock } from '../../core/safety/time.ts';
 import { SecretParameter } from './parameter.ts';
 
 /**
- * The secrets of Slack, from one encrypted parameter. They are in no message, no error and no log.
+ * The Slack secrets, from one encrypted parameter. They never appear in a message, error or log.
  */
 
 export const slackSettings = z.strictObject({
-  /** Two while one replaces the other. */
+  /** Two are valid during a rotation. */
   signingSecrets: z
     .array(z.string().regex(/^[\x21-\x7e]{16,128}$/))
     .min(1)
     .max(2),
   botToken: z.string().regex(/^xoxb-[A-Za-z0-9-]{10,250}$/),
-  /** The one workspace whose people may answer. */
+  /** The only workspace whose users may approve. */
   team: slackTeam,
   channel: slackChannel,
 });
@@ -23,7 +23,7 @@ export type SlackSettings = z.infer<typeof slackSettings>;
 
 export interface SlackParameterOptions {
   readonly client: SSMClient;
-  /** Name of the parameter; empty when the stack has no Slack. */
+  /** The parameter name. Empty if the stack has no Slack. */
   readonly name: string;
   readonly clock: Clock;
 }
@@ -41,8 +41,8 @@ export class SlackParameter {
   }
 
   /**
-   * Null when the stack has no Slack, or the parameter is not there.
-   * @throws BatonError ConfigInvalid, or WorkflowFailed when nobody can say.
+   * Null if the stack has no Slack or the parameter does not exist.
+   * @throws BatonError ConfigInvalid, or WorkflowFailed if the parameter cannot be read.
    */
   async read(signal?: AbortSignal): Promise<SlackSettings | null> {
     return this.#parameter === null ? null : this.#parameter.find(signal);

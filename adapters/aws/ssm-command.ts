@@ -13,21 +13,21 @@ import type { Elsewhere } from './reach.ts';
 import { withSignal } from './signal.ts';
 
 /**
- * What became of a command on one node. Only `done` can carry evidence; `failed` and `unknown`
- * prove nothing.
+ * The result of a command on one node. Only `done` can carry evidence; `failed` and `unknown` prove
+ * nothing.
  */
 export type CommandResult =
   | { readonly outcome: 'done'; readonly output: unknown }
   | { readonly outcome: 'pending' }
-  /** It has run there. `code` is the document's own word for why it did not do its work. */
+  /** The document ran and failed. `code` is the error code that it printed. */
   | { readonly outcome: 'failed'; readonly reason: string; readonly code?: string }
   | { readonly outcome: 'unknown'; readonly reason: string };
 
 export interface CommandOptions {
   readonly client: SSMClient;
   readonly elsewhere?: Elsewhere<SSMClient>;
-  /** Characters of a failure's reason that are kept. */
-  readonly longestReason?: number;
+  /** A failure's reason is truncated to this many characters. */
+  readonly maxReasonLength?: number;
   /** Name of the document in SSM. */
   readonly document: string;
   /** How long SSM may try to deliver, in seconds (30 or more). */
@@ -41,15 +41,15 @@ interface CommandTarget {
 
 const maxPages = 5;
 const pageSize = 50;
-// One that is being cancelled may end well yet.
-const running: readonly string[] = ['Pending', 'InProgress', 'Delayed', 'Cancelling'];
+// A command that is being cancelled may still succeed.
+const pendingStatuses: readonly string[] = ['Pending', 'InProgress', 'Delayed', 'Cancelling'];
 
 const lastLine = (text: string): string => {
   const trimmed = text.trimEnd();
   return trimmed.slice(trimmed.lastIndexOf('\n') + 1);
 };
 
-const doneWith = (text: string): CommandResult => {
+const parseSuccess = (text: string): CommandResult => {
   try {
     return { outcome: 'done', output: JSON.parse(text) as unknown };
   } catch {
@@ -63,22 +63,22 @@ const refusal = z.looseObject({
   code: z.string().overwrite(oneLine).max(40).optional(),
 });
 
-/** Why a document did not do its work: its own reason, or else the last that it said. */
-const failedWith = (text: string, longestReason = 300): CommandResult => {
-  const result = doneWith(text);
-  const told = refusal.safeParse(result.outcome === 'done' ? result.output : undefined);
-  if (!told.success) return { outcome: 'failed', reason: text.slice(0, longestReason) };
-  const { reason, code } = told.data;
+/** Uses the document's own reason if it printed one, and otherwise its last line of output. */
+const parseFailure = (text: string, maxReasonLength = 300): CommandResult => {
+  const result = parseSuccess(text);
+  const parsed = refusal.safeParse(result.outcome === 'done' ? result.output : undefined);
+  if (!parsed.success) return { outcome: 'failed', reason: text.slice(0, maxReasonLength) };
+  const { reason, code } = parsed.data;
   return {
     outcome: 'failed',
-    reason: reason.slice(0, longestReason),
+    reason: reason.slice(0, maxReasonLength),
     ...(code === undefined ? {} : { code }),
   };
 };
 
 /**
- * One SSM document. SendCommand has no client token, so an earlier send is looked for by the nonce
- * in its comment.
+ * Sends one SSM document. SendCommand has no idempotency token, so an earlier send is found by the
+ * nonce in its comment.
  */
 export class Command {
   readonly #options: CommandOptions;
@@ -91,7 +91,7 @@ export class Command {
     return this.#options.elsewhere?.(site) ?? this.#options.client;
   }
 
-  async #earlier(
+  async #findEarlierSend(
     { node, site }: CommandTarget,
     comment: string,
     signal?: AbortSignal,
@@ -107,8 +107,8 @@ export class Command {
         }),
         withSignal(signal),
       );
-      const found = Commands?.find(({ Comment }) => Comment === comment);
-      if (found?.CommandId !== undefined) return found.CommandId;
+      const match = Commands?.find(({ Comment }) => Comment === comment);
+      if (match?.CommandId !== undefined) return match.CommandId;
       if (NextToken === undefined) return undefined;
       next = NextToken;
     }
@@ -116,34 +116,35 @@ export class Command {
   }
 
   /**
-   * Sends it to this node, or finds the send that was made before; `inspect` takes no term.
-   * @throws BatonError CommandFailed; it may be sent already.
+   * Sends the command to this node, or finds an earlier send with the same nonce. The `inspect`
+   * document takes no term.
+   * @throws BatonError CommandFailed. The command may still have been sent.
    */
   async sendOnce(
-    of: CommandTarget & {
+    request: CommandTarget & {
       validator: ValidatorId;
       term?: Term;
       nonce: string;
-      more?: Readonly<Record<string, string>>;
+      extraParameters?: Readonly<Record<string, string>>;
     },
     signal?: AbortSignal,
   ): Promise<string> {
-    const comment = `baton ${of.nonce}`;
+    const comment = `baton ${request.nonce}`;
     try {
-      const earlier = await this.#earlier(of, comment, signal);
+      const earlier = await this.#findEarlierSend(request, comment, signal);
       if (earlier !== undefined) return earlier;
-      const { Command: sent } = await this.#clientAt(of.site).send(
+      const { Command: sent } = await this.#clientAt(request.site).send(
         new SendCommandCommand({
           DocumentName: this.#options.document,
-          InstanceIds: [of.node],
+          InstanceIds: [request.node],
           Comment: comment,
           TimeoutSeconds: this.#options.deliverySeconds,
           Parameters: {
-            Validator: [of.validator],
-            ...(of.term === undefined ? {} : { Term: [String(of.term)] }),
-            Nonce: [of.nonce],
+            Validator: [request.validator],
+            ...(request.term === undefined ? {} : { Term: [String(request.term)] }),
+            Nonce: [request.nonce],
             ...Object.fromEntries(
-              Object.entries(of.more ?? {}).map(([name, value]) => [name, [value]]),
+              Object.entries(request.extraParameters ?? {}).map(([name, value]) => [name, [value]]),
             ),
           },
         }),
@@ -154,42 +155,42 @@ export class Command {
     } catch (cause) {
       throw new BatonError(
         'CommandFailed',
-        `${this.#options.document} could not be sent to ${of.node}: ${(cause as Error).name}`,
+        `${this.#options.document} could not be sent to ${request.node}: ${(cause as Error).name}`,
         {
           cause,
-          fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${of.node}${formatSiteHint(of.site)}`,
+          fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${request.node}${formatSiteHint(request.site)}`,
         },
       );
     }
   }
 
-  /** How it stands with a command on exactly this node. Never throws: trouble is `unknown`. */
+  /** The status of a command on exactly this node. Never throws: an error becomes `unknown`. */
   async result(
-    of: CommandTarget & { commandId: string },
+    request: CommandTarget & { commandId: string },
     signal?: AbortSignal,
   ): Promise<CommandResult> {
     try {
-      const found = await this.#clientAt(of.site).send(
-        new GetCommandInvocationCommand({ CommandId: of.commandId, InstanceId: of.node }),
+      const invocation = await this.#clientAt(request.site).send(
+        new GetCommandInvocationCommand({ CommandId: request.commandId, InstanceId: request.node }),
         withSignal(signal),
       );
-      const status = found.Status ?? 'unknown';
-      if (found.InstanceId !== of.node || found.CommandId !== of.commandId) {
+      const status = invocation.Status ?? 'unknown';
+      if (invocation.InstanceId !== request.node || invocation.CommandId !== request.commandId) {
         return { outcome: 'unknown', reason: 'the answer is of another command or node' };
       }
-      if (running.includes(status)) return { outcome: 'pending' };
-      const told = lastLine(found.StandardOutputContent ?? '');
-      // SSM calls what was never delivered, or not for this machine, Failed too: only the details
-      // tell it from what has run there.
-      const details = found.StatusDetails ?? status;
+      if (pendingStatuses.includes(status)) return { outcome: 'pending' };
+      const outputLine = lastLine(invocation.StandardOutputContent ?? '');
+      // SSM also reports Failed for a command that was never delivered or does not apply to the
+      // machine. Only the details distinguish that from a command that ran.
+      const details = invocation.StatusDetails ?? status;
       if (status === 'Failed' && details === status) {
-        return failedWith(
-          told === '' ? lastLine(found.StandardErrorContent ?? '') : told,
-          this.#options.longestReason,
+        return parseFailure(
+          outputLine === '' ? lastLine(invocation.StandardErrorContent ?? '') : outputLine,
+          this.#options.maxReasonLength,
         );
       }
       if (status !== 'Success') return { outcome: 'unknown', reason: `SSM says ${details}` };
-      return doneWith(told);
+      return parseSuccess(outputLine);
     } catch (cause) {
       if ((cause as Error).name === 'InvocationDoesNotExist') return { outcome: 'pending' };
       return { outcome: 'unknown', reason: (cause as Error).name };

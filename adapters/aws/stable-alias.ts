@@ -6,10 +6,10 @@ import {
 } from '@aws-sdk/client-lambda';
 
 /**
- * The functions that template.yaml calls by the alias while there are canaries: the watch, and the
- * steps of the workflow.
+ * The functions that template.yaml invokes through the alias while there are canaries: Watch and
+ * the workflow's steps.
  */
-export const aliased = [
+export const aliasedFunctions = [
   'watch',
   'assess',
   'request-approval',
@@ -23,9 +23,9 @@ export const aliased = [
   'conclude',
 ] as const;
 
-/** Points the alias `stable` of each at the code and settings that it has now. */
+/** Points each function's `stable` alias at its current code and settings. */
 export const pinStable = async (client: LambdaClient, stack: string): Promise<void> => {
-  for (const FunctionName of aliased.map((name) => `${stack}-${name}`)) {
+  for (const FunctionName of aliasedFunctions.map((name) => `${stack}-${name}`)) {
     const { Version } = await client.send(new PublishVersionCommand({ FunctionName }));
     const alias = { FunctionName, Name: 'stable', FunctionVersion: Version };
     try {

@@ -21,15 +21,15 @@ const pollMs = durationMs(2_000);
 /** Half an hour. */
 const maxPolls = 900;
 /** A stack in one of these states can only be deleted. */
-const unusable = ['ROLLBACK_COMPLETE', 'ROLLBACK_FAILED', 'CREATE_FAILED', 'DELETE_FAILED'];
+const unusableStatuses = ['ROLLBACK_COMPLETE', 'ROLLBACK_FAILED', 'CREATE_FAILED', 'DELETE_FAILED'];
 
-/** CloudFormation tells these cases by their message alone. */
-const says = (error: unknown, words: string): boolean =>
-  error instanceof Error && error.name === 'ValidationError' && error.message.includes(words);
+/** CloudFormation distinguishes these cases only by the message. */
+const isValidationError = (error: unknown, text: string): boolean =>
+  error instanceof Error && error.name === 'ValidationError' && error.message.includes(text);
 
 /**
- * The CloudFormation stacks of one site. Each method first waits for what an earlier, interrupted
- * run has begun.
+ * The CloudFormation stacks of one site. Each method first waits for any operation that an
+ * interrupted run left in progress.
  */
 export class Stacks {
   readonly #client: CloudFormationClient;
@@ -42,14 +42,14 @@ export class Stacks {
 
   async read(name: string): Promise<DeployedStack | undefined> {
     for (let poll = 0; poll < maxPolls; poll += 1) {
-      const answer = await this.#client
+      const response = await this.#client
         .send(new DescribeStacksCommand({ StackName: name }))
         .catch((error: unknown) => {
-          if (!says(error, 'does not exist')) throw error;
+          if (!isValidationError(error, 'does not exist')) throw error;
         });
-      const [found] = answer?.Stacks ?? [];
-      if (!found) return undefined;
-      const { StackStatus: status = '', Parameters = [], Outputs = [] } = found;
+      const [stack] = response?.Stacks ?? [];
+      if (!stack) return undefined;
+      const { StackStatus: status = '', Parameters = [], Outputs = [] } = stack;
       if (!status.endsWith('_IN_PROGRESS')) {
         return {
           status,
@@ -69,7 +69,7 @@ export class Stacks {
     throw new Error(`stack ${name} is still in progress after half an hour`);
   }
 
-  /** Makes the stack, or brings it to this template and these parameters. */
+  /** Creates the stack, or updates it to this template and these parameters. */
   async deploy(name: string, template: string, parameters: Values): Promise<void> {
     const input = {
       TemplateBody: template,
@@ -78,9 +78,9 @@ export class Stacks {
         ParameterValue,
       })),
     };
-    const found = await this.read(name);
-    if (found && !unusable.includes(found.status)) return this.#update(name, input);
-    if (found) await this.delete(name);
+    const stack = await this.read(name);
+    if (stack && !unusableStatuses.includes(stack.status)) return this.#update(name, input);
+    if (stack) await this.delete(name);
     await this.#client.send(
       new CreateStackCommand({ ...input, StackName: name, Capabilities: ['CAPABILITY_NAMED_IAM'] }),
     );
@@ -113,15 +113,15 @@ export class Stacks {
         }),
       );
     } catch (error) {
-      if (says(error, 'No updates are to be performed')) return;
+      if (isValidationError(error, 'No updates are to be performed')) return;
       throw error;
     }
     await this.#require(name, 'UPDATE_COMPLETE');
   }
 
-  async #require(name: string, wanted: string | undefined): Promise<void> {
+  async #require(name: string, expectedStatus: string | undefined): Promise<void> {
     const status = (await this.read(name))?.status;
-    if (status === wanted) return;
+    if (status === expectedStatus) return;
     const { StackEvents = [] } = await this.#client.send(
       new DescribeStackEventsCommand({ StackName: name }),
     );

@@ -8,29 +8,29 @@ import type { DescribedInstance } from './ec2-instance.ts';
 import { withSignal } from './signal.ts';
 
 /**
- * What a dry run of StopInstances passes over: it looks at the caller's rights, and at nothing of
- * the instance.
+ * The checks that a dry run of StopInstances omits. A dry run checks only the caller's permissions,
+ * and nothing about the instance.
  */
 
-type Wrong = Pick<PowerTest, 'code' | 'how'>;
+type Obstacle = Pick<PowerTest, 'code' | 'how'>;
 
-const unusable = (how: string): Wrong => ({ code: 'PowerUnusable', how });
+const unusable = (how: string): Obstacle => ({ code: 'PowerUnusable', how });
 
-const noAnswer = (what: string, error: unknown): Wrong => {
+const queryFailed = (subject: string, error: unknown): Obstacle => {
   const { name } = error as Error;
   if (name === 'UnauthorizedOperation') {
-    return { code: 'PowerNotAllowed', how: `EC2 would not tell ${what}.` };
+    return { code: 'PowerNotAllowed', how: `EC2 would not tell ${subject}.` };
   }
-  return { code: 'PowerUnreachable', how: `EC2 does not tell ${what}: ${name.slice(0, 100)}.` };
+  return { code: 'PowerUnreachable', how: `EC2 does not tell ${subject}: ${name.slice(0, 100)}.` };
 };
 
-/** What was decided when the instance was launched, and what has become of it. */
-const whyByItself = ({
+/** Checks the instance's launch settings and current state. */
+const checkInstance = ({
   InstanceId: id,
   State,
   RootDeviceType,
   HibernationOptions,
-}: DescribedInstance): Wrong | null => {
+}: DescribedInstance): Obstacle | null => {
   if (State.Name === 'terminated' || State.Name === 'shutting-down') {
     return unusable(
       `EC2 shows ${id} as ${State.Name}, and soon forgets it. Name the machine that took its place in validators.yaml.`,
@@ -49,51 +49,51 @@ const whyByItself = ({
   return null;
 };
 
-const whyProtected = async (
+const checkStopProtection = async (
   client: EC2Client,
   id: string,
   signal: AbortSignal | undefined,
-): Promise<Wrong | null> => {
-  const what = `whether ${id} has stop protection`;
+): Promise<Obstacle | null> => {
+  const subject = `whether ${id} has stop protection`;
   try {
-    const answer = await client.send(
+    const response = await client.send(
       new DescribeInstanceAttributeCommand({ InstanceId: id, Attribute: 'disableApiStop' }),
       withSignal(signal),
     );
-    const on = answer.DisableApiStop?.Value;
-    if (on === undefined) return unusable(`EC2 does not tell ${what}.`);
-    return on
+    const isProtected = response.DisableApiStop?.Value;
+    if (isProtected === undefined) return unusable(`EC2 does not tell ${subject}.`);
+    return isProtected
       ? unusable(
           `${id} has stop protection. Turn it off: aws ec2 modify-instance-attribute --instance-id ${id} --no-disable-api-stop`,
         )
       : null;
   } catch (error) {
-    return noAnswer(what, error);
+    return queryFailed(subject, error);
   }
 };
 
 /**
- * A Spot instance can be stopped only when its request persists, and EC2 may hibernate one by
- * itself.
+ * A Spot instance can be stopped only if its request is persistent, and EC2 may hibernate it on
+ * interruption.
  */
-const whySpot = async (
+const checkSpotRequest = async (
   client: EC2Client,
-  of: DescribedInstance,
+  instance: DescribedInstance,
   signal: AbortSignal | undefined,
-): Promise<Wrong | null> => {
-  const { InstanceId: id, InstanceLifecycle, SpotInstanceRequestId: requestId } = of;
+): Promise<Obstacle | null> => {
+  const { InstanceId: id, InstanceLifecycle, SpotInstanceRequestId: requestId } = instance;
   if (InstanceLifecycle !== 'spot') return null;
-  const what = `the Spot request of ${id}`;
-  if (!requestId) return unusable(`EC2 does not tell ${what}.`);
+  const subject = `the Spot request of ${id}`;
+  if (!requestId) return unusable(`EC2 does not tell ${subject}.`);
   try {
-    const answer = await client.send(
+    const response = await client.send(
       new DescribeSpotInstanceRequestsCommand({ SpotInstanceRequestIds: [requestId] }),
       withSignal(signal),
     );
-    const request = answer.SpotInstanceRequests?.find(
+    const request = response.SpotInstanceRequests?.find(
       ({ SpotInstanceRequestId }) => SpotInstanceRequestId === requestId,
     );
-    if (!request) return unusable(`EC2 does not tell ${what}.`);
+    if (!request) return unusable(`EC2 does not tell ${subject}.`);
     if (request.Type !== 'persistent') {
       return unusable(
         `${id} is a Spot instance of a one-time request, so EC2 cannot stop it. Launch one on demand.`,
@@ -106,19 +106,19 @@ const whySpot = async (
     }
     return null;
   } catch (error) {
-    return noAnswer(what, error);
+    return queryFailed(subject, error);
   }
 };
 
 /**
- * Why EC2 would refuse the order to stop this instance, or why its `stopped` would prove nothing;
- * null when neither is so. Never rejects.
+ * Why EC2 would refuse to stop this instance, or why `stopped` would prove nothing. Null if neither
+ * applies. Never rejects.
  */
 export const whyUnstoppable = async (
   client: EC2Client,
-  of: DescribedInstance,
+  instance: DescribedInstance,
   signal: AbortSignal | undefined,
-): Promise<Wrong | null> =>
-  whyByItself(of) ??
-  (await whyProtected(client, of.InstanceId, signal)) ??
-  (await whySpot(client, of, signal));
+): Promise<Obstacle | null> =>
+  checkInstance(instance) ??
+  (await checkStopProtection(client, instance.InstanceId, signal)) ??
+  (await checkSpotRequest(client, instance, signal));

@@ -6,9 +6,9 @@ import {
 import { BatonError } from '../../core/errors.ts';
 import { withSignal } from './signal.ts';
 
-const waitsNoMore = ['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'];
+const taskClosedErrors = ['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'];
 
-/** Tasks of the workflow that wait for people. Few functions may make these calls. */
+/** Completes workflow tasks that wait for approvers. Only a few functions may make these calls. */
 export class TaskAnswers {
   readonly #client: SFNClient;
 
@@ -17,8 +17,8 @@ export class TaskAnswers {
   }
 
   /**
-   * Hands an answer to the task that waits with this token.
-   * @throws BatonError ApprovalExpired when it waits no more.
+   * Sends a decision to the task that waits on this token.
+   * @throws BatonError ApprovalExpired if it is no longer waiting.
    */
   async sendAnswer(
     token: string,
@@ -32,9 +32,9 @@ export class TaskAnswers {
       );
     } catch (cause) {
       const { name, $metadata } = cause as Error & { $metadata?: { attempts?: number } };
-      // The SDK's first try closed the task, and its reply was lost.
+      // The SDK's first attempt completed the task, but its response was lost.
       if (name === 'TaskTimedOut' && ($metadata?.attempts ?? 1) > 1) return;
-      if (waitsNoMore.includes(name)) {
+      if (taskClosedErrors.includes(name)) {
         throw new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
           cause,
           fix: 'baton status',
@@ -48,7 +48,10 @@ export class TaskAnswers {
   }
 }
 
-/** Apart from TaskAnswers, so that the function which asks carries no code that answers. */
+/**
+ * Separate from TaskAnswers, so that the function that requests approval contains no code that can
+ * grant it.
+ */
 export class TaskQuestions {
   readonly #client: SFNClient;
 
@@ -57,10 +60,15 @@ export class TaskQuestions {
   }
 
   /**
-   * Ends the task whose question another execution has replaced. If this fails, its deadline does.
+   * Fails the task whose approval request another execution has replaced. If this call fails, the
+   * task still times out.
    */
-  async sendReplaced(token: string, by: string, signal?: AbortSignal): Promise<void> {
-    const command = new SendTaskFailureCommand({ taskToken: token, error: 'Replaced', cause: by });
+  async sendReplaced(token: string, replacedBy: string, signal?: AbortSignal): Promise<void> {
+    const command = new SendTaskFailureCommand({
+      taskToken: token,
+      error: 'Replaced',
+      cause: replacedBy,
+    });
     await this.#client.send(command, withSignal(signal)).catch(() => undefined);
   }
 }

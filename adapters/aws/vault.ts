@@ -109,9 +109,9 @@ export class Vaults {
   async promote(validator: ValidatorId, staged: Vault): Promise<boolean> {
     // Read first, so that the condition below fails if a later key is promoted in between.
     const current = await this.readKey(validator);
-    const waiting = await this.readStaged(validator);
-    if (waiting === undefined) return isSame(await this.read(validator), staged);
-    if (!isSame(waiting, staged)) return false;
+    const currentlyStaged = await this.readStaged(validator);
+    if (currentlyStaged === undefined) return isSame(await this.read(validator), staged);
+    if (!isSame(currentlyStaged, staged)) return false;
     if (!(await this.replace(validator, staged, current))) return false;
     await this.discard(validator, staged);
     return true;

@@ -21,18 +21,18 @@ import { withSignal } from './signal.ts';
 
 export type { Execution, WorkflowEvent };
 
-/** One event with everything that the service keeps of it. */
+/** An event with all the details that Step Functions stores. */
 export interface FullEvent {
   readonly id: number;
   readonly type: string;
   readonly atMs: number;
-  /** The event before it; 0 for none. */
+  /** The id of the previous event, or 0 if there is none. */
   readonly before: number;
-  /** The details of its type as they came: texts that hold JSON are still texts. */
+  /** The type-specific details, unchanged: strings that contain JSON are not parsed. */
   readonly details: Readonly<Record<string, unknown>>;
 }
 
-/** One execution of the list; times are those of the workflow service. */
+/** One entry in the list of executions. The times come from Step Functions. */
 export interface Listed {
   readonly name: string;
   readonly status: string;
@@ -41,25 +41,25 @@ export interface Listed {
 }
 
 const maxPages = 30;
-const mostRunning = 1_000;
+const maxRunning = 1_000;
 
-const failed = (what: string, cause: unknown, fix: string): BatonError =>
+const workflowError = (what: string, cause: unknown, fix: string): BatonError =>
   new BatonError('WorkflowFailed', `${what}: ${(cause as Error).name}`, { cause, fix });
 
-const detailsOf = (event: HistoryEvent): { error?: string; cause?: string } => {
-  const found =
+const getErrorDetails = (event: HistoryEvent): { error?: string; cause?: string } => {
+  const details =
     event.executionFailedEventDetails ??
     event.taskFailedEventDetails ??
     event.lambdaFunctionFailedEventDetails ??
     event.taskTimedOutEventDetails ??
     {};
   return {
-    ...(found.error === undefined ? {} : { error: found.error }),
-    ...(found.cause === undefined ? {} : { cause: found.cause }),
+    ...(details.error === undefined ? {} : { error: details.error }),
+    ...(details.cause === undefined ? {} : { cause: details.cause }),
   };
 };
 
-const told = (event: HistoryEvent): WorkflowEvent => {
+const toWorkflowEvent = (event: HistoryEvent): WorkflowEvent => {
   const state = event.stateEnteredEventDetails?.name ?? event.stateExitedEventDetails?.name;
   const output = event.stateExitedEventDetails?.output;
   return {
@@ -68,11 +68,11 @@ const told = (event: HistoryEvent): WorkflowEvent => {
     atMs: event.timestamp?.getTime() ?? 0,
     ...(state === undefined ? {} : { state }),
     ...(output === undefined ? {} : { output }),
-    ...detailsOf(event),
+    ...getErrorDetails(event),
   };
 };
 
-const fullOf = (event: HistoryEvent): FullEvent => {
+const toFullEvent = (event: HistoryEvent): FullEvent => {
   const [, details] =
     Object.entries(event).find(
       ([name, value]) => name.endsWith('EventDetails') && value !== undefined,
@@ -86,14 +86,14 @@ const fullOf = (event: HistoryEvent): FullEvent => {
   };
 };
 
-const listedOf = ({ name, status, startDate, stopDate }: ExecutionListItem): Listed => ({
+const toExecutionSummary = ({ name, status, startDate, stopDate }: ExecutionListItem): Listed => ({
   name: name ?? '',
   status: status ?? 'UNKNOWN',
   startedMs: startDate?.getTime() ?? 0,
   ...(stopDate === undefined ? {} : { stoppedMs: stopDate.getTime() }),
 });
 
-const ended: readonly string[] = ['SUCCEEDED', 'FAILED', 'TIMED_OUT', 'ABORTED'];
+const finalStatuses: readonly string[] = ['SUCCEEDED', 'FAILED', 'TIMED_OUT', 'ABORTED'];
 
 export class Workflow {
   readonly #client: SFNClient;
@@ -108,25 +108,25 @@ export class Workflow {
     return `${this.#stateMachine.replace(':stateMachine:', ':execution:')}:${name}`;
   }
 
-  /** Starts an execution once: false when one of this name was started before. */
+  /** Starts an execution once. Returns false if one with this name already exists. */
   async start(
-    of: { name: ExecutionName; input: Record<string, unknown> },
+    execution: { name: ExecutionName; input: Record<string, unknown> },
     signal?: AbortSignal,
   ): Promise<boolean> {
     try {
       await this.#client.send(
         new StartExecutionCommand({
           stateMachineArn: this.#stateMachine,
-          name: of.name,
-          input: JSON.stringify(of.input),
+          name: execution.name,
+          input: JSON.stringify(execution.input),
         }),
         withSignal(signal),
       );
       return true;
     } catch (cause) {
       if ((cause as Error).name === 'ExecutionAlreadyExists') return false;
-      throw failed(
-        `${of.name} could not be started`,
+      throw workflowError(
+        `${execution.name} could not be started`,
         cause,
         'Run it again: the same name starts it only once.',
       );
@@ -156,7 +156,7 @@ export class Workflow {
         ...(stopDate === undefined ? {} : { stoppedMs: stopDate.getTime() }),
       };
     } catch (cause) {
-      throw failed(
+      throw workflowError(
         `${name} could not be looked up`,
         cause,
         'Check the name: baton status shows the claim of each validator.',
@@ -164,7 +164,7 @@ export class Workflow {
     }
   }
 
-  /** Undefined when the service never heard of it, or has forgotten it. */
+  /** Undefined if the execution never existed or is past Step Functions' retention. */
   async find(name: ExecutionName, signal?: AbortSignal): Promise<Execution | undefined> {
     try {
       return await this.describe(name, signal);
@@ -174,39 +174,36 @@ export class Workflow {
     }
   }
 
-  /** True unless the service says that it ended or never was. */
+  /** True unless Step Functions reports that it has ended or does not exist. */
   async isRunning(name: ExecutionName, signal?: AbortSignal): Promise<boolean> {
-    const found = await this.find(name, signal);
-    return found !== undefined && !ended.includes(found.status);
+    const execution = await this.find(name, signal);
+    return execution !== undefined && !finalStatuses.includes(execution.status);
   }
 
-  /** Names of executions that run now, the newest first; no more than `mostRunning`. */
+  /** The names of the running executions, newest first, up to `maxRunning`. */
   async running(signal?: AbortSignal): Promise<ExecutionName[]> {
     try {
       const { executions = [] } = await this.#client.send(
         new ListExecutionsCommand({
           stateMachineArn: this.#stateMachine,
           statusFilter: 'RUNNING',
-          maxResults: mostRunning,
+          maxResults: maxRunning,
         }),
         withSignal(signal),
       );
       return executions.flatMap(({ name }) => executionName.safeParse(name).data ?? []);
     } catch (cause) {
-      throw failed('what runs could not be listed', cause, 'Run it again.');
+      throw workflowError('what runs could not be listed', cause, 'Run it again.');
     }
   }
 
   history(name: ExecutionName, signal?: AbortSignal): Promise<WorkflowEvent[]> {
-    return this.#events(name, told, signal);
+    return this.#events(name, toWorkflowEvent, signal);
   }
 
-  /**
-   * The same events with all their details, for the record of an incident. Task tokens may stand in
-   * them.
-   */
+  /** The history with all details, for an incident record. It may contain task tokens. */
   fullHistory(name: ExecutionName): Promise<FullEvent[]> {
-    return this.#events(name, fullOf);
+    return this.#events(name, toFullEvent);
   }
 
   async #events<T>(
@@ -218,7 +215,7 @@ export class Workflow {
     let next: string | undefined;
     for (let page = 0; page < maxPages; page += 1) {
       try {
-        const answer = await this.#client.send(
+        const response = await this.#client.send(
           new GetExecutionHistoryCommand({
             executionArn: this.#arnOf(name),
             maxResults: 1_000,
@@ -227,47 +224,50 @@ export class Workflow {
           }),
           withSignal(signal),
         );
-        events.push(...(answer.events ?? []).map(map));
-        if (answer.nextToken === undefined) return events;
-        next = answer.nextToken;
+        events.push(...(response.events ?? []).map(map));
+        if (response.nextToken === undefined) return events;
+        next = response.nextToken;
       } catch (cause) {
-        throw failed(`the history of ${name} could not be read`, cause, 'Run it again.');
+        throw workflowError(`the history of ${name} could not be read`, cause, 'Run it again.');
       }
     }
     return events;
   }
 
   /**
-   * Executions that run now, or those that were started since `sinceMs`, newest first; at most
-   * 30,000. The service's list may lag behind by seconds.
+   * The running executions, or those started since `sinceMs`, newest first and at most 30,000. The
+   * list may lag by a few seconds.
    * @throws BatonError WorkflowFailed.
    */
   async list(
-    of: { readonly running: true } | { readonly sinceMs: number },
+    filter: { readonly running: true } | { readonly sinceMs: number },
     signal?: AbortSignal,
   ): Promise<Listed[]> {
     const all: Listed[] = [];
-    const sinceMs = 'sinceMs' in of ? of.sinceMs : 0;
+    const sinceMs = 'sinceMs' in filter ? filter.sinceMs : 0;
     let next: string | undefined;
     for (let page = 0; page < maxPages; page += 1) {
       try {
-        const answer = await this.#client.send(
+        const response = await this.#client.send(
           new ListExecutionsCommand({
             stateMachineArn: this.#stateMachine,
             maxResults: 1_000,
             nextToken: next,
-            ...('running' in of ? { statusFilter: 'RUNNING' as const } : {}),
+            ...('running' in filter ? { statusFilter: 'RUNNING' as const } : {}),
           }),
           withSignal(signal),
         );
-        const found = (answer.executions ?? []).map(listedOf);
-        all.push(...found.filter(({ startedMs }) => startedMs >= sinceMs));
-        if (answer.nextToken === undefined || found.some(({ startedMs }) => startedMs < sinceMs)) {
+        const summaries = (response.executions ?? []).map(toExecutionSummary);
+        all.push(...summaries.filter(({ startedMs }) => startedMs >= sinceMs));
+        if (
+          response.nextToken === undefined ||
+          summaries.some(({ startedMs }) => startedMs < sinceMs)
+        ) {
           return all;
         }
-        next = answer.nextToken;
+        next = response.nextToken;
       } catch (cause) {
-        throw failed('the executions could not be listed', cause, 'Run it again.');
+        throw workflowError('the executions could not be listed', cause, 'Run it again.');
       }
     }
     return all;

@@ -3,7 +3,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
-import { limits } from '../../adapters/aws/clients.ts';
+import { requestLimits } from '../../adapters/aws/clients.ts';
 import type { ClaimDuty, ReadArbiter } from '../../chains/arbiter-client.ts';
 import {
   applyClaim,
@@ -34,7 +34,7 @@ export const tableArbiter = async (): Promise<BenchArbiter> => {
   });
   const { endpoint } = await answered<Ready>(child, 'the table');
   const client = new DynamoDBClient({
-    ...limits(2_000),
+    ...requestLimits(2_000),
     endpoint,
     ...localCredentials,
     maxAttempts: 1,

@@ -76,7 +76,7 @@ const findAdmittedConfig = async (
   const matchesSealedKey = (config: ValidatorConfig): boolean =>
     getChain(config).getPublicKey(config.chain) === sealed?.publicKey;
   if (matchesSealedKey(stored)) return stored;
-  const before = await records.past.before(stored.id, hashOf(stored));
+  const before = await records.past.readPrevious(stored.id, hashOf(stored));
   return before && matchesSealedKey(before) ? before : stored;
 };
 

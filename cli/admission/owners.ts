@@ -91,7 +91,7 @@ export const indexKeys = async (context: OwnerContext): Promise<KeyIndex> => {
       });
     }
     add(current, id, owner.keys);
-    const before = await context.records.past.before(id, hashOf(owner.config));
+    const before = await context.records.past.readPrevious(id, hashOf(owner.config));
     if (before) add(previous, id, listKeys(before));
   });
   return { current, previous };

@@ -27,7 +27,8 @@ export const replaceConfig = async (
   { config, storedHash: over, before: replaced }: Change,
   written: readonly string[] = [],
 ): Promise<void> => {
-  if (replaced && over !== hashOf(config)) await context.records.past.keep(replaced, config);
+  if (replaced && over !== hashOf(config))
+    await context.records.past.savePrevious(replaced, config);
   if (await context.records.writeConfig(config, { over })) return;
   const done =
     written.length === 0 ? 'nothing was written' : `written before that: ${written.join('; ')}`;

@@ -70,7 +70,7 @@ export const readDeployed = async (context: Context): Promise<StackFacts> => {
   ] = await Promise.all([
     observe(compareDocuments(reader, signal)),
     observe(reader.keyState(signal)),
-    observe(context.secrets.look(signal)),
+    observe(context.secrets.inspect(signal)),
     observe(reader.alarms(signal)),
     observe(reader.subscriptions(signal)),
     observe(reader.schedules(signal)),

@@ -1,4 +1,4 @@
-import type { SecretsSeen } from '../../adapters/aws/secrets.ts';
+import type { SecretsStatus } from '../../adapters/aws/secrets.ts';
 import type { NamedSite } from '../../core/config/site.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Observed } from './finding.ts';
@@ -73,7 +73,7 @@ export interface StackFacts {
   readonly stack: string;
   readonly documents: Observed<readonly DocumentFacts[]>;
   readonly keyState: Observed<string>;
-  readonly secrets: Observed<SecretsSeen>;
+  readonly secrets: Observed<SecretsStatus>;
   readonly alarms: Observed<readonly AlarmFacts[]>;
   /** The alarms that this version has runbooks for, without the stack's prefix. */
   readonly runbooks: readonly string[];

@@ -19,7 +19,7 @@ import { Keys } from '../../adapters/aws/keys.ts';
 import { KmsKeys } from '../../adapters/aws/kms-key.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { MemberStore } from '../../adapters/aws/members.ts';
-import { elsewhere, homeBy } from '../../adapters/aws/reach.ts';
+import { createRemoteClients, parseHome } from '../../adapters/aws/reach.ts';
 import { createRecords } from '../../adapters/aws/records.ts';
 import { StackSecrets } from '../../adapters/aws/secrets.ts';
 import { TableCheck } from '../../adapters/aws/table.ts';
@@ -49,7 +49,7 @@ export const contextFor = (
     table: deployment.table,
   };
   const sts = new STSClient({ ...common, ...at('STS') });
-  const home = homeBy(deployment.stateMachineArn, deployment.custodyKey);
+  const home = parseHome(deployment.stateMachineArn, deployment.custodyKey);
   const ssm = new SSMClient({ ...common, ...at('SSM') });
   const kms = new KMSClient({ ...common, ...at('KMS') });
   const endpoint = new ApprovalsEndpoint({
@@ -80,7 +80,7 @@ export const contextFor = (
     secrets: new StackSecrets({ ssm, kms, stack, clock }),
     chains,
     stackReader: createStackReader({
-      elsewhere: elsewhere({ home, sts, purpose: 'doctor' }, (place) => ({
+      elsewhere: createRemoteClients({ home, sts, purpose: 'doctor' }, (place) => ({
         ssm: new SSMClient({ ...place, ...at('SSM') }),
         ec2: new EC2Client({ ...place, ...at('EC2') }),
       })),

@@ -1,4 +1,4 @@
-import { sha256Of } from '../../adapters/aws/install-bucket.ts';
+import { sha256Hex } from '../../adapters/aws/install-bucket.ts';
 import type { HybridActivation, FoundMachine } from '../../adapters/aws/machine-setup.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { siteName } from '../../core/config/site.ts';
@@ -84,7 +84,7 @@ const grantIdentity = async (admin: Admin, entry: NodeEntry, file: string): Prom
   await site.machines.tag(node.id, admin.home.stack);
   if (hasOwnRole(admin, node)) return;
   const shared = machineRole(admin, site);
-  if (role === undefined) await site.machines.giveProfile(node.id, shared);
+  if (role === undefined) await site.machines.attachProfile(node.id, shared);
   else if (role !== shared) {
     await site.machines.attachPolicy(
       role,
@@ -138,7 +138,7 @@ const installGuard = async (admin: Admin, entry: NewNode, stop: boolean): Promis
   const installed = await runJob(admin, entry, { act: 'look', unit: guard.unit });
   if (
     installed.release === ejected.release &&
-    installed.config === sha256Of(config) &&
+    installed.config === sha256Hex(config) &&
     installed.guard === 'active'
   ) {
     return;

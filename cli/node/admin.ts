@@ -1,11 +1,11 @@
 import { CloudFormationClient } from '@aws-sdk/client-cloudformation';
 import { IAMClient } from '@aws-sdk/client-iam';
 import { S3Client } from '@aws-sdk/client-s3';
-import { type ClientPlace, ec2, limits, ssm, sts } from '../../adapters/aws/clients.ts';
+import { type ClientOptions, ec2, requestLimits, ssm, sts } from '../../adapters/aws/clients.ts';
 import { whoAmI } from '../../adapters/aws/identity.ts';
 import { InstallBucket } from '../../adapters/aws/install-bucket.ts';
 import { MachineSetup } from '../../adapters/aws/machine-setup.ts';
-import { type Home, homeBy } from '../../adapters/aws/reach.ts';
+import { type Home, parseHome } from '../../adapters/aws/reach.ts';
 import { Command } from '../../adapters/aws/ssm-command.ts';
 import { type DeployedStack, Stacks } from '../../adapters/aws/stacks.ts';
 import { type NamedSite, type Site, resolveSite, siteName } from '../../core/config/site.ts';
@@ -58,8 +58,8 @@ export const parseAccount = (arn: string): string => arn.split(':')[4] ?? '';
 const loadCallers = async (
   context: Context,
   profiles: readonly string[],
-): Promise<Map<string, ClientPlace>> => {
-  const callers = new Map<string, ClientPlace>();
+): Promise<Map<string, ClientOptions>> => {
+  const callers = new Map<string, ClientOptions>();
   for (const profile of profiles) {
     const caller = { credentials: profileCredentials(profile) };
     const arn = await whoAmI(sts(caller)).catch((cause: unknown) => {
@@ -85,12 +85,12 @@ export const withStack = async (admin: Omit<Admin, 'stack' | 'bucket'>): Promise
     });
   }
   const bucket = new InstallBucket(
-    new S3Client({ ...limits(uploadMs), region }),
+    new S3Client({ ...requestLimits(uploadMs), region }),
     stack.outputs['InstallBucketName'] ?? '',
   );
   // BATON_KMS_KEY may be an alias, and the functions take the external id from the key's ARN.
   const { StateMachineArn = '', CustodyKeyArn = '' } = stack.outputs;
-  return { ...admin, home: homeBy(StateMachineArn, CustodyKeyArn), stack, bucket };
+  return { ...admin, home: parseHome(StateMachineArn, CustodyKeyArn), stack, bucket };
 };
 
 /** @throws BatonError InputInvalid for a stack of an earlier release. */
@@ -111,7 +111,7 @@ export const connectAdmin = async (context: Context, options: AdminOptions): Pro
     );
   }
   const ejected = new Ejected(options.from);
-  const home = homeBy(BATON_STATE_MACHINE, BATON_KMS_KEY);
+  const home = parseHome(BATON_STATE_MACHINE, BATON_KMS_KEY);
   const callers = await loadCallers(context, splitCommas(options.profiles));
   const open = (site: Site): AdminSite => {
     const caller = callers.get(site.account);
@@ -125,19 +125,19 @@ export const connectAdmin = async (context: Context, options: AdminOptions): Pro
     return {
       ...site,
       stacks: new Stacks(
-        new CloudFormationClient({ ...limits(requestMs), ...place }),
+        new CloudFormationClient({ ...requestLimits(requestMs), ...place }),
         context.clock,
       ),
       machines: new MachineSetup({
         ec2: ec2(place),
         ssm: ssm(place),
-        iam: new IAMClient({ ...limits(requestMs), ...place }),
+        iam: new IAMClient({ ...requestLimits(requestMs), ...place }),
       }),
       install: new Command({
         client: ssm(place),
         document: `${home.stack}-install`,
         deliverySeconds: 60,
-        longestReason: 900,
+        maxReasonLength: 900,
       }),
       fence: new Command({
         client: ssm(place),

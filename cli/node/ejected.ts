@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { create, extract } from 'tar';
 import { parse } from 'yaml';
 import { buffer } from 'node:stream/consumers';
-import { sha256Of } from '../../adapters/aws/install-bucket.ts';
+import { sha256Hex } from '../../adapters/aws/install-bucket.ts';
 import { BatonError } from '../../core/errors.ts';
 import { version } from '../../adapters/os/installation.ts';
 import { setupFailed } from './step.ts';
@@ -66,7 +66,7 @@ export class Ejected {
         { field: '--from', fix: `baton eject ${this.folder} --force` },
       );
     }
-    this.release = sha256Of(this.#read('guard/SHA256SUMS'));
+    this.release = sha256Hex(this.#read('guard/SHA256SUMS'));
     this.runtime = /node-v[\d.]+/.exec(this.#read('node-sums.txt'))?.[0] ?? '';
   }
 
@@ -108,7 +108,7 @@ export class Ejected {
       );
       const file = join(cwd, stdout.trim());
       await extract({ file, cwd }, ['package/bin/node']);
-      const sum = sha256Of(readFileSync(join(cwd, 'package/bin/node')));
+      const sum = sha256Hex(readFileSync(join(cwd, 'package/bin/node')));
       if (!this.#read('node-sums.txt').includes(`${sum}  ${this.runtime}-linux-${arch}`)) {
         throw setupFailed(`${name} from npm does not match its checksum in node-sums.txt`, byHand);
       }

@@ -78,7 +78,7 @@ export const runJob = async (
     node,
     validator: entry.config.id,
     nonce,
-    more: { Job: encodeJob({ ...job, runtime: admin.ejected.runtime }) },
+    extraParameters: { Job: encodeJob({ ...job, runtime: admin.ejected.runtime }) },
   });
   const result = await pollUntil(
     admin,
@@ -110,7 +110,7 @@ export const uploadFile = async (
   name: string,
   bytes: Uint8Array,
 ): Promise<InstallJob> => {
-  const { url, sum } = await bucket.offer(bytes);
+  const { url, sum } = await bucket.publish(bytes);
   return { [`${name}Url`]: url, [`${name}Sum`]: sum };
 };
 

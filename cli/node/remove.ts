@@ -118,7 +118,7 @@ const revokeIdentity = async (admin: Admin, entry: NodeEntry): Promise<void> => 
   if ((await removeFromRole(admin, entry)).length > 0 || (await isListed(admin, node.id))) return;
   const machine = await site.machines.find(node.id);
   if (machine?.stack === admin.home.stack) await site.machines.untag(node.id);
-  if (machine?.role === machineRole(admin, site)) await site.machines.takeRole(node.id);
+  if (machine?.role === machineRole(admin, site)) await site.machines.removeRole(node.id);
 };
 
 const removeNode = async (

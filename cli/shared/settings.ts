@@ -1,7 +1,7 @@
 import { CloudFormationClient, DescribeStacksCommand } from '@aws-sdk/client-cloudformation';
 import { parseEnv } from 'node:util';
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
-import { limits } from '../../adapters/aws/clients.ts';
+import { requestLimits } from '../../adapters/aws/clients.ts';
 import type { AwsCredentials } from '../../adapters/aws/reach.ts';
 import { BatonError } from '../../core/errors.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
@@ -42,7 +42,7 @@ const loadVariables = ({ settings, profile, region }: GlobalOptions): void => {
   if (region !== undefined) env['AWS_REGION'] = region;
 };
 
-const newClient = (): CloudFormationClient => new CloudFormationClient(limits(5_000));
+const newClient = (): CloudFormationClient => new CloudFormationClient(requestLimits(5_000));
 
 /**
  * The SDK's own Region comes first. Unlike the AWS CLI, the SDK does not read AWS_DEFAULT_REGION.

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import * as z from 'zod';
-import { sha256Of } from '../../adapters/aws/install-bucket.ts';
+import { sha256Hex } from '../../adapters/aws/install-bucket.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 
@@ -45,13 +45,13 @@ export const parseClientTarget = ({
     return {
       ...client,
       package: parseWith(pinnedPackage, clientPackage, { ...onError, what: '--client-package' }),
-      checksum: sha256Of(clientPackage),
+      checksum: sha256Hex(clientPackage),
     };
   }
   if (clientBinary === undefined) return client;
   try {
     const binary = readFileSync(clientBinary);
-    return { ...client, binary, checksum: sha256Of(binary) };
+    return { ...client, binary, checksum: sha256Hex(binary) };
   } catch (cause) {
     throw new BatonError('InputInvalid', `cannot read ${clientBinary}`, {
       cause,

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { LambdaClient } from '@aws-sdk/client-lambda';
-import { limits } from '../../adapters/aws/clients.ts';
+import { requestLimits } from '../../adapters/aws/clients.ts';
 import { pinStable } from '../../adapters/aws/stable-alias.ts';
 import type { Admin } from '../node/admin.ts';
 import { setupFailed, runStep } from '../node/step.ts';
@@ -48,7 +48,7 @@ export const upgradeStack = async (admin: Admin, canaries: readonly string[]): P
   // Once there are canaries, the newest code is untried and must not become stable.
   if (canaries.length > 0 && admin.stack.parameters[canaryParameter] === 'none') {
     await runStep(admin, `${stack}: keeping today’s functions under the alias stable`, async () => {
-      await pinStable(new LambdaClient({ ...limits(30_000), region }), stack);
+      await pinStable(new LambdaClient({ ...requestLimits(30_000), region }), stack);
       await admin.at().stacks.setParameter(stack, canaryParameter, canaries.join());
     });
   }

@@ -1,4 +1,4 @@
-import { sendTest } from '../../adapters/aws/send-alert-test.ts';
+import { sendAlertTest } from '../../adapters/aws/send-alert-test.ts';
 import { alertTest as contract } from '../contract.ts';
 import { createHandler, type Task } from '../middleware/handler.ts';
 import * as make from '../middleware/make.ts';
@@ -11,7 +11,7 @@ export const alertTest: Task<
   typeof contract,
   'clock' | 'randomHex' | 'alertTests' | 'notify'
 > = async (_input, deps, signal) => {
-  const { id } = await sendTest('the schedule', deps, signal);
+  const { id } = await sendAlertTest('the schedule', deps, signal);
   return { sentence: `Sent the alert test ${id}; it waits for baton alert-test --ack CODE.` };
 };
 

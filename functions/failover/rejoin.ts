@@ -99,7 +99,7 @@ export const rejoin: Task<
         validator: input.validator,
         term: input.term,
         nonce: buildNonce(attempt),
-        more: getWatermarkBounds(lease, input.node),
+        extraParameters: getWatermarkBounds(lease, input.node),
       },
       signal,
     );

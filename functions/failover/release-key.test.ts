@@ -319,7 +319,7 @@ describe('after the release', () => {
       });
       const deps = world.deps();
       const sent: unknown[] = [];
-      deps.rejoinCommand.sendOnce = async ({ more }) => {
+      deps.rejoinCommand.sendOnce = async ({ extraParameters: more }) => {
         sent.push(more);
         return 'c-2';
       };

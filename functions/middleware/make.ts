@@ -12,7 +12,7 @@ import { Notify } from '../../adapters/aws/notify.ts';
 import { SecretParameter } from '../../adapters/aws/parameter.ts';
 import { Power } from '../../adapters/aws/power.ts';
 import { PowerSightings } from '../../adapters/aws/power-sightings.ts';
-import { elsewhere, homeBy, type ReachPurpose } from '../../adapters/aws/reach.ts';
+import { createRemoteClients, parseHome, type ReachPurpose } from '../../adapters/aws/reach.ts';
 import { createRecords, type Records } from '../../adapters/aws/records.ts';
 import { RelayLog } from '../../adapters/aws/relay-log.ts';
 import { Slack } from '../../adapters/aws/slack.ts';
@@ -72,15 +72,15 @@ export const limits = (): Limits => new Limits(table(), readEnv('BATON_FAILOVERS
 export const fleetLimits = (): Limits =>
   new Limits(batchedTable(), readEnv('BATON_FAILOVERS_PER_HOUR'));
 export const approvals = (): Approvals => new Approvals(table());
-const reach = (purpose: ReachPurpose): Parameters<typeof elsewhere>[0] => ({
-  home: homeBy(readEnv('BATON_STATE_MACHINE'), readEnv('BATON_KMS_KEY')),
+const reach = (purpose: ReachPurpose): Parameters<typeof createRemoteClients>[0] => ({
+  home: parseHome(readEnv('BATON_STATE_MACHINE'), readEnv('BATON_KMS_KEY')),
   sts: clients.sts(),
   purpose,
 });
 const command = (document: string, purpose: ReachPurpose): Command =>
   new Command({
     client: clients.ssm(),
-    elsewhere: elsewhere(reach(purpose), clients.ssm),
+    elsewhere: createRemoteClients(reach(purpose), clients.ssm),
     document,
     deliverySeconds,
   });
@@ -89,7 +89,7 @@ export const rejoinCommand = (): Command => command(readEnv('BATON_REJOIN_DOCUME
 export const keys = (): Keys =>
   new Keys({ client: clients.kms(), keyId: readEnv('BATON_KMS_KEY') });
 export const power = (purpose: ReachPurpose): Power =>
-  new Power({ client: clients.ec2(), elsewhere: elsewhere(reach(purpose), clients.ec2) });
+  new Power({ client: clients.ec2(), elsewhere: createRemoteClients(reach(purpose), clients.ec2) });
 export const remotePower = (): RemoteSwitches => {
   const path = readEnv('BATON_POWER_PATH');
   const loopback = readEnv('BATON_RELAY_REACH') === 'loopback';

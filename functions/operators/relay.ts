@@ -1,4 +1,4 @@
-import type { Relayed } from '../../adapters/aws/alert-test.ts';
+import type { RelayResult } from '../../adapters/aws/alert-test.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { toAlert, type Alert } from '../../adapters/alerts/index.ts';
@@ -26,7 +26,7 @@ const recordTestResult = async (
   if (alert.test === undefined) return;
   const atMs = deps.clock.epochMs();
   const relays = Object.fromEntries(
-    outcomes.map(({ name, kind, taken, how }): [string, Relayed] => [
+    outcomes.map(({ name, kind, taken, how }): [string, RelayResult] => [
       name,
       { kind, taken, how, atMs },
     ]),

@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import { carryOut } from '../../adapters/aws/carry-out.ts';
+import { executeRequest } from '../../adapters/aws/carry-out.ts';
 import { operatorRequest } from '../../core/failover/request.ts';
 import { takeRequest as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';
@@ -14,7 +14,7 @@ export const takeRequest: Task<
   typeof contract,
   'clock' | 'randomHex' | 'records' | 'workflow' | 'alertTests' | 'notify'
 > = async ({ by, request }, deps, signal) => ({
-  ...(await carryOut(by, request, deps, signal)),
+  ...(await executeRequest(by, request, deps, signal)),
   sentence: `${by} asked for ${request.want === 'move' ? request.execution : request.want}.`,
 });
 

@@ -64,7 +64,10 @@ describe('what 0f1f427 added', () => {
   test('undo restores the configuration before the last change', async () => {
     const { baton } = await openStack(release);
     const id = validatorId.parse('changed');
-    const before = await records().past.before(id, (await records().readConfig(id))?.hash ?? '');
+    const before = await records().past.readPrevious(
+      id,
+      (await records().readConfig(id))?.hash ?? '',
+    );
     expect(before).toBeDefined();
     expect(await baton('undo', id, '--yes')).toEqual(succeeded);
     expect((await records().readConfig(id))?.config).toEqual(before);

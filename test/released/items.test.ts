@@ -92,7 +92,7 @@ const readers: Readonly<Record<string, Read>> = {
   }),
   'config before': async ([validator]) => {
     const next = (await records().readConfig(v(validator)))?.hash ?? '';
-    return { config: await records().past.before(v(validator), next), next };
+    return { config: await records().past.readPrevious(v(validator), next), next };
   },
   'config retired': async ([validator]) => ({
     retired: await records().past.retirement(v(validator)),

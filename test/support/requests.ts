@@ -1,12 +1,12 @@
-import { carryOut, type RequestNeeds } from '../../adapters/aws/carry-out.ts';
+import { executeRequest, type RequestDeps } from '../../adapters/aws/carry-out.ts';
 import { operatorRequest, type RequestClient } from '../../core/failover/request.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 
 /** The endpoint's function, without the network in between. */
 export const requestsOf = (
   whoAmI: () => Promise<string>,
-  deps: () => Omit<RequestNeeds, 'randomHex'>,
+  deps: () => Omit<RequestDeps, 'randomHex'>,
 ): RequestClient => ({
   request: async (request) =>
-    carryOut(await whoAmI(), operatorRequest.parse(request), { ...deps(), randomHex }),
+    executeRequest(await whoAmI(), operatorRequest.parse(request), { ...deps(), randomHex }),
 });

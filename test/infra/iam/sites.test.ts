@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { aliased } from '../../../adapters/aws/stable-alias.ts';
+import { aliasedFunctions } from '../../../adapters/aws/stable-alias.ts';
 import { ask, type Context, type Who } from './ask.ts';
 import { vaulted } from './denied/names.ts';
 import { deliveredTo, sessionIn, stacksFor, together } from './other-stacks.ts';
@@ -284,6 +284,6 @@ test('with canaries, schedules and workflow may call exactly the aliases that ba
   expect(await which(calls, async (call) => (await ask(stack, call)).allowed)).toEqual(calls);
   expect(
     new Set(calls.flatMap(({ resource }) => /baton-([\w-]+):stable$/.exec(resource)?.[1] ?? [])),
-  ).toEqual(new Set(aliased));
+  ).toEqual(new Set(aliasedFunctions));
   expect(calls.filter(({ resource }) => resource.endsWith('baton-watch'))).toHaveLength(1);
 });

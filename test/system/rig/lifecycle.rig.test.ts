@@ -15,7 +15,7 @@ import { build } from 'esbuild';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { parseDocument, parse, stringify } from 'yaml';
 import { cloudContext } from '../../../cli/local/context.ts';
-import { aliased } from '../../../adapters/aws/stable-alias.ts';
+import { aliasedFunctions } from '../../../adapters/aws/stable-alias.ts';
 import { cliJson } from '../../../cli/json/index.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
 import { homeSite } from '../../../local/aws/sites.ts';
@@ -337,7 +337,7 @@ test('upgrade, killed on the way, brings a canary the new guard and client; then
   const upgrade =
     'baton upgrade hub-1 --canary --profiles other --client-path /usr/local/bin/tickd --client-binary tickd --yes --json';
   await must(upgrade, killedAt('amber guard'), null);
-  expect([...aws.aliases]).toEqual(aliased.map((name) => `baton-${name}`));
+  expect([...aws.aliases]).toEqual(aliasedFunctions.map((name) => `baton-${name}`));
   aws.aliases.clear();
 
   const { validators } = cliJson.upgrade.parse(jsonOf(await approved(must(upgrade))));
