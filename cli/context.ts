@@ -3,7 +3,7 @@ import { AlertTests } from '../adapters/aws/alert-test.ts';
 import { Approvals } from '../adapters/aws/approvals.ts';
 import { ApprovalsEndpoint, RouteMissing } from '../adapters/aws/approvals-endpoint.ts';
 import { ArbiterStore } from '../adapters/aws/arbiter.ts';
-import { executeRequest } from '../adapters/aws/carry-out.ts';
+import { executeRequest } from '../adapters/aws/execute-request.ts';
 import { dynamo, ec2, kms, sfn, sns, ssm, sts } from '../adapters/aws/clients.ts';
 import { FenceTester } from '../adapters/aws/fence-tester.ts';
 import { FenceTests } from '../adapters/aws/fence-tests.ts';

@@ -1,5 +1,5 @@
 import type * as z from 'zod';
-import { executeRequest } from '../../adapters/aws/carry-out.ts';
+import { executeRequest } from '../../adapters/aws/execute-request.ts';
 import { operatorRequest } from '../../core/failover/request.ts';
 import { takeRequest as contract } from '../contract.ts';
 import type { Task } from '../middleware/handler.ts';

@@ -1,4 +1,4 @@
-import { executeRequest, type RequestDeps } from '../../adapters/aws/carry-out.ts';
+import { executeRequest, type RequestDeps } from '../../adapters/aws/execute-request.ts';
 import { operatorRequest, type RequestClient } from '../../core/failover/request.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 
