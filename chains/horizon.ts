@@ -63,7 +63,7 @@ export class Horizon {
   }
 
   async #refreshHead(): Promise<void> {
-    const { clock, readHead: look } = this.#options;
-    this.recordHead(await look(clock.timeout(readTimeoutMs)).catch(() => null));
+    const { clock, readHead } = this.#options;
+    this.recordHead(await readHead(clock.timeout(readTimeoutMs)).catch(() => null));
   }
 }

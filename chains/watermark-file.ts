@@ -167,7 +167,7 @@ export class StateFile {
     const { watermark: position, detail } = state;
     const temporary = join(dirname(this.#file), `.${String(process.pid)}.tmp`);
     const text = `${JSON.stringify(withCanonicalKeyOrder(position))}\n${JSON.stringify(detail)}\n${taggedMarker}\n`;
-    const tag = { of: this.#tag, word: formatTag(position, detail?.content ?? null) };
+    const tag = { writer: this.#tag, label: formatTag(position, detail?.content ?? null) };
     replaceDurably({ file: this.#file, temporary, text, what: 'the watermark', tag }, this.#disk);
   }
 

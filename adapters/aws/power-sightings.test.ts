@@ -17,13 +17,13 @@ const sightingsWith = (answer: Answer) => {
 
 test('a machine that was seen on is noted beside the fence of its term', async () => {
   const { sent, sightings } = sightingsWith({});
-  await sightings.note(of, someSignal());
+  await sightings.record(of, someSignal());
   expect(sent).toMatchObject([{ action: 'PutItem', input: { Item: toItem({ pk, node: amber }) } }]);
 });
 
 test('its chassis is noted by itself', async () => {
   const { sent, sightings } = sightingsWith({});
-  await sightings.note({ ...of, part: 'chassis' }, someSignal());
+  await sightings.record({ ...of, part: 'chassis' }, someSignal());
   expect(sent).toMatchObject([{ input: { Item: toItem({ pk: `${pk}#chassis`, node: amber }) } }]);
 });
 

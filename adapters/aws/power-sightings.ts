@@ -22,7 +22,7 @@ export class PowerSightings {
   }
 
   /** @throws BatonError LeaseUnreachable. */
-  async note(of: Of, signal: AbortSignal): Promise<void> {
+  async record(of: Of, signal: AbortSignal): Promise<void> {
     await putItem(this.#table, this.#keyOf(of), { node: of.node }, null, signal);
   }
 

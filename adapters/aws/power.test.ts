@@ -97,14 +97,14 @@ describe('the state', () => {
       '<hibernationOptions><configured>true</configured></hibernationOptions><instanceLifecycle>spot</instanceLifecycle>' +
       '<stateReason><code>Client.UserInitiatedHibernate</code><message>m</message></stateReason></item>';
     const answer = shown([{ id: amber, state: 'stopped' }]).replace('</item>', more);
-    expect(await powerWith(answer).power.look(amber)).toEqual({
+    expect(await powerWith(answer).power.describe(amber)).toEqual({
       state: 'stopped',
       hibernates: true,
       reason: 'Client.UserInitiatedHibernate',
       spot: true,
     });
     const plain = { state: 'stopped', hibernates: false, reason: '', spot: false };
-    expect(await powerWith(shown([{ id: amber, state: 'stopped' }])).power.look(amber)).toEqual(
+    expect(await powerWith(shown([{ id: amber, state: 'stopped' }])).power.describe(amber)).toEqual(
       plain,
     );
   });

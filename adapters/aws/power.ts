@@ -83,14 +83,14 @@ export class Power {
   }
 
   /** What EC2 shows of it. Its state is `unknown` when there is no answer. Never throws. */
-  async look(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2InstanceState> {
+  async describe(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<Ec2InstanceState> {
     const found = await this.#describe(node, signal, site);
     return found ? shownOf(found) : unknown;
   }
 
   /** EC2's word for its state, or `unknown`. Never throws. */
   async state(node: NodeId, signal?: AbortSignal, site?: NamedSite): Promise<string> {
-    return (await this.look(node, signal, site)).state;
+    return (await this.describe(node, signal, site)).state;
   }
 
   /**

@@ -142,9 +142,9 @@ export class RedfishSessions {
     signal: AbortSignal,
   ): RedfishRequest {
     const options = {
-      within: getAddressScope(power, this.#options.loopback),
+      scope: getAddressScope(power, this.#options.loopback),
       fingerprint: power.fingerprint,
-      mostBytes: maxBytes,
+      maxBytes,
       signal,
     };
     const base = power.url.replace(/\/$/, '');

@@ -109,7 +109,7 @@ const observeInactive = (
 };
 
 const probe = {
-  look: async (
+  observe: async (
     config: ProbeConfig,
     { url, signal, cache }: Endpoint,
     previous: PreviousProbe | null,
@@ -132,7 +132,7 @@ const probe = {
     }
   },
   /** Blocks and chunks name their author, but endorsements do not. */
-  landed: async (
+  findSignature: async (
     config: ProbeConfig,
     url: string,
     above: number,
@@ -153,10 +153,10 @@ const probe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  head: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
+  getHead: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
     readHead(config, callRpc, url, signal).catch(() => null),
   /** Windows consider only blocks and chunks, not endorsements. */
-  quietIn: async (
+  getQuietDelay: async (
     config: ProbeConfig,
     url: string,
     withinMs: DurationMs,
@@ -183,10 +183,10 @@ const toProbeConfig = ({ chain, policy }: ValidatorConfig): ProbeConfig => ({
 });
 
 export const nearProbe: ChainProbe = {
-  observe: (config, endpoint, previous) => probe.look(toProbeConfig(config), endpoint, previous),
+  observe: (config, endpoint, previous) => probe.observe(toProbeConfig(config), endpoint, previous),
   findSignature: (config, url, above, signal) =>
-    probe.landed(toProbeConfig(config), url, above, signal),
-  getHead: (config, url, signal) => probe.head(toProbeConfig(config), url, signal),
+    probe.findSignature(toProbeConfig(config), url, above, signal),
+  getHead: (config, url, signal) => probe.getHead(toProbeConfig(config), url, signal),
   getQuietDelay: (config, url, withinMs, signal) =>
-    probe.quietIn(toProbeConfig(config), url, withinMs, signal),
+    probe.getQuietDelay(toProbeConfig(config), url, withinMs, signal),
 };

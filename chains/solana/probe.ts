@@ -168,7 +168,7 @@ const evaluate = async (
 };
 
 const probe = {
-  look: async (
+  observe: async (
     config: ProbeConfig,
     { url, signal, cache }: Endpoint,
     previous: PreviousProbe | null,
@@ -204,7 +204,7 @@ const probe = {
       return unobservable(formatError(error), previous);
     }
   },
-  landed: async (
+  findSignature: async (
     config: ProbeConfig,
     url: string,
     above: number,
@@ -223,10 +223,10 @@ const probe = {
       return { signed: false, head: null, whole: false };
     }
   },
-  head: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
+  getHead: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
     readHead(config, callRpc, url, signal).catch(() => null),
   /** Votes are always due, so this looks for a window without leader slots. */
-  quietIn: async (
+  getQuietDelay: async (
     config: ProbeConfig,
     url: string,
     withinMs: DurationMs,
@@ -270,10 +270,10 @@ const toProbeConfig = ({ chain, policy }: ValidatorConfig): ProbeConfig => ({
 });
 
 export const solanaProbe: ChainProbe = {
-  observe: (config, endpoint, previous) => probe.look(toProbeConfig(config), endpoint, previous),
+  observe: (config, endpoint, previous) => probe.observe(toProbeConfig(config), endpoint, previous),
   findSignature: (config, url, above, signal) =>
-    probe.landed(toProbeConfig(config), url, above, signal),
-  getHead: (config, url, signal) => probe.head(toProbeConfig(config), url, signal),
+    probe.findSignature(toProbeConfig(config), url, above, signal),
+  getHead: (config, url, signal) => probe.getHead(toProbeConfig(config), url, signal),
   getQuietDelay: (config, url, withinMs, signal) =>
-    probe.quietIn(toProbeConfig(config), url, withinMs, signal),
+    probe.getQuietDelay(toProbeConfig(config), url, withinMs, signal),
 };

@@ -35,7 +35,7 @@ test.each<[string, Partial<Ec2InstanceState>, string]>([
   const world = createWorld();
   const deps = world.deps();
   deps.power.off = async () => answer;
-  deps.power.look = async () => ({ ...stopped, ...shown });
+  deps.power.describe = async () => ({ ...stopped, ...shown });
   expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
     state: 'pending',
   });
@@ -45,7 +45,7 @@ test.each<[string, Partial<Ec2InstanceState>, string]>([
 test('a machine configured to hibernate is not stopped, because that would cost signatures and prove nothing', async () => {
   const world = createWorld();
   const deps = world.deps();
-  deps.power.look = async () => ({ ...stopped, state: 'running', hibernates: true });
+  deps.power.describe = async () => ({ ...stopped, state: 'running', hibernates: true });
   expect(await world.clock.run(fence(input, deps, never, remaining))).toMatchObject({
     state: 'pending',
     sentence: expect.stringContaining('it is set up to hibernate') as string,
@@ -61,7 +61,7 @@ test('EC2 receives at most one stop order per second, however often it is polled
     ordered.push(world.clock.steadyMs());
     throw new Error('RequestLimitExceeded');
   };
-  deps.power.look = async () => stopped;
+  deps.power.describe = async () => stopped;
   await world.clock.run(fence(input, deps, never, remaining));
   expect(ordered.length).toBeGreaterThan(1);
   for (const [index, at] of ordered.entries()) {

@@ -44,7 +44,7 @@ const floorOf = (of: Case) => {
     ...of.lease,
   });
   const deps = world.deps();
-  const chains = { ...deps.chains, signedAbove: async () => true };
+  const chains = { ...deps.chains, hasSignedAbove: async () => true };
   return requireStartingWatermark(
     { ...deps, chains },
     { config, lease, head: 3_200, candidate: undefined },

@@ -36,11 +36,11 @@ const floorWith = (of: {
   });
   world.reports.clear();
   const deps = world.deps();
-  const signedAbove = async (_: unknown, above: number): Promise<boolean | null> => {
+  const hasSignedAbove = async (_: unknown, above: number): Promise<boolean | null> => {
     if (of.signed.some((height) => height > Math.max(above, of.head - 5))) return true;
     return of.head <= above + 5 ? false : null;
   };
-  const chains = { ...deps.chains, signedAbove };
+  const chains = { ...deps.chains, hasSignedAbove };
   return requireStartingWatermark(
     { ...deps, chains },
     { config: world.config, lease, head: of.head, candidate: undefined },

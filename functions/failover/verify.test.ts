@@ -26,7 +26,7 @@ const verifyWith = (newest: number) => {
   const deps = world.deps();
   const chains = {
     ...deps.chains,
-    landed: async (_: unknown, __: string, above: number) => ({
+    findSignature: async (_: unknown, __: string, above: number) => ({
       signed: newest > above,
       head: newest,
       whole: true,

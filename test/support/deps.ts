@@ -295,7 +295,12 @@ export class World {
           this.powerOffs += 1;
           return this.powerState;
         },
-        look: async () => ({ state: this.powerState, hibernates: false, reason: '', spot: false }),
+        describe: async () => ({
+          state: this.powerState,
+          hibernates: false,
+          reason: '',
+          spot: false,
+        }),
         state: async () => this.powerState,
         test: async () => this.fences.powerTest,
       },

@@ -188,8 +188,8 @@ const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
     ),
     secrets: new StackSecrets({ ...clients, stack: 'baton', clock }),
     chains: {
-      headOf: async () => 100,
-      look: async () => unobservable('Nobody looks.', null),
+      getHead: async () => 100,
+      probe: async () => unobservable('Nobody looks.', null),
     } as unknown as Context['chains'],
     keys: new Keys({ client: clients.kms, keyId }),
     kmsKeys: {} as Context['kmsKeys'],

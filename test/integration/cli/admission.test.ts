@@ -435,7 +435,7 @@ describe('gate add', () => {
     await enrolled();
     chainSignedBy(hubKey);
     const seen = context();
-    const chains = { ...seen.chains, signedAbove: async () => signedAbove };
+    const chains = { ...seen.chains, hasSignedAbove: async () => signedAbove };
     const result = await gate(
       { ...seen, chains },
       { verb: 'add', validator: hub, node: 'amber' },

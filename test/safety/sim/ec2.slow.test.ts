@@ -27,8 +27,8 @@ const believing =
       ? act
       : async (input, deps, ...rest) => {
           const { power } = deps;
-          const look = async (...asked: Parameters<typeof power.look>) =>
-            change({ shown: await power.look(...asked), answer: '' }).shown;
+          const look = async (...asked: Parameters<typeof power.describe>) =>
+            change({ shown: await power.describe(...asked), answer: '' }).shown;
           const off = async (...asked: Parameters<typeof power.off>) => {
             const answer = await power.off(...asked);
             return change({
@@ -36,7 +36,7 @@ const believing =
               answer,
             }).answer;
           };
-          return act(input, { ...deps, power: { ...power, look, off } }, ...rest);
+          return act(input, { ...deps, power: { ...power, describe: look, off } }, ...rest);
         };
 
 const violationOf = async (

@@ -188,7 +188,7 @@ describe('a planted bug is found', () => {
                 power: {
                   ...deps.power,
                   off: async () => 'stopped',
-                  look: async () => ({
+                  describe: async () => ({
                     state: 'stopped',
                     hibernates: false,
                     reason: '',

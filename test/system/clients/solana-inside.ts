@@ -34,7 +34,7 @@ const signal = clock.timeout(durationMs(600_000));
 
 const ok = (check: string): void => void process.stdout.write(`ok ${consensus}: ${check}\n`);
 const soon = async (what: string, is: () => Promise<boolean>): Promise<void> => {
-  const how = { clock, signal, longestMs: 240_000, everyMs: durationMs(1_000) };
+  const how = { clock, signal, timeoutMs: 240_000, intervalMs: durationMs(1_000) };
   assert.ok(await pollUntil(how, () => is().catch(() => false)), `waited in vain for ${what}`);
 };
 const keyIn = (name: string): Buffer => readFileSync(join(ledger, `${name}-keypair.json`));
