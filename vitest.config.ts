@@ -3,8 +3,14 @@ import { defineConfig } from 'vitest/config';
 // Without credentials the SDK would ask the machine's metadata service, which no test may do.
 process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
 
-/** What they set would be met by other files: a silent logger, a clock of their own. */
-const apart = ['test/safety/fuzz/fuzz.test.ts', 'test/safety/sim/sim.test.ts'];
+const sourceFolders = '{core,adapters,chains,functions,guard,local,infra,cli}';
+const otherKinds = '**/*.{slow,browser,rig,package}.test.ts';
+
+/** One whole failover in the simulator. */
+const failover = ['test/safety/sim/failover.test.ts'];
+
+/** These replace the logger or the clock for the whole process, so each needs its own. */
+const isolated = ['test/safety/fuzz/fuzz.test.ts', 'test/safety/sim/sim.test.ts'];
 
 /** Slow tests that repeat the searches and the drills at length. Only `.ci/run --full` runs them. */
 const long = [
@@ -12,41 +18,42 @@ const long = [
   'test/integration/cli/recover*.slow.test.ts',
 ];
 
+const quiet = { setupFiles: ['test/support/quiet-log.ts'], testTimeout: 120_000 };
+// Sharing the loaded modules between files halves the time, so no test may leave state in a module.
+const shared = { ...quiet, isolate: false };
 const slowTimeouts = { testTimeout: 300_000, hookTimeout: 300_000 };
 
-// `quick` and `apart` are what `npm test` runs; `slow` needs Java, Go or many seconds, `browser`
-// needs Chromium, `rig` root and systemd-nspawn: .ci/run --full runs all of them.
+// CONTRIBUTING.md says which npm script runs which tests, and when to use it.
 export default defineConfig({
   test: {
-    // All of the cores: most files wait for processes and timers of their own.
+    // Use every core: most files wait for their own processes and timers.
     maxWorkers: '100%',
+    silent: 'passed-only',
+    reporters: [process.stdout.isTTY ? 'default' : 'minimal'],
     projects: [
       {
         test: {
-          name: 'quick',
-          // Files keep nothing in modules that another file could meet; loading them anew for each
-          // file took as long as the tests.
-          isolate: false,
-          include: ['{core,adapters,chains,functions,guard,local,infra,cli,test}/**/*.test.ts'],
-          exclude: [
-            '**/*.slow.test.ts',
-            '**/*.browser.test.ts',
-            '**/*.rig.test.ts',
-            '**/*.package.test.ts',
-            ...apart,
-            'node_modules/**',
-          ],
-          testTimeout: 120_000,
+          name: 'unit',
+          include: [`${sourceFolders}/**/*.test.ts`],
+          exclude: [otherKinds, '**/*.integration.test.ts'],
+          ...shared,
         },
       },
-      { test: { name: 'apart', include: apart, testTimeout: 120_000 } },
+      { test: { name: 'failover', include: failover, ...quiet } },
+      {
+        test: {
+          name: 'integration',
+          include: ['test/**/*.test.ts', `${sourceFolders}/**/*.integration.test.ts`],
+          exclude: [otherKinds, ...failover, ...isolated],
+          ...shared,
+        },
+      },
+      { test: { name: 'isolated', include: isolated, ...quiet } },
       {
         test: {
           name: 'slow',
-          include: [
-            '{core,adapters,chains,functions,guard,local,infra,cli,test}/**/*.slow.test.ts',
-          ],
-          exclude: [...long, 'node_modules/**'],
+          include: ['test/**/*.slow.test.ts', `${sourceFolders}/**/*.slow.test.ts`],
+          exclude: long,
           ...slowTimeouts,
         },
       },
@@ -55,7 +62,6 @@ export default defineConfig({
         test: {
           name: 'browser',
           include: ['test/**/*.browser.test.ts'],
-          exclude: ['node_modules/**'],
           // One browser at a time: each page is measured.
           fileParallelism: false,
           testTimeout: 180_000,
@@ -72,12 +78,11 @@ export default defineConfig({
           hookTimeout: 600_000,
         },
       },
-      // One machine at a time: what waits for systemd is not to wait for another machine too.
+      // One machine at a time, so that a wait for systemd does not also wait for a core.
       {
         test: {
           name: 'rig',
           include: ['test/system/rig/*.rig.test.ts'],
-          exclude: ['node_modules/**'],
           fileParallelism: false,
         },
       },

@@ -49,7 +49,7 @@ const execute = async (
   job: CiJob,
   { path, timeoutSeconds, signal }: JobOptions,
 ): Promise<{ exitCode: number | null; output: string }> => {
-  const reporters = ` --reporter=default --reporter=json --outputFile.json='${path}.json'`;
+  const reporters = ` --reporter=minimal --reporter=json --outputFile.json='${path}.json'`;
   const script = job.vitest === true ? command + reporters : command;
   const nice = ['nice', '-n', job.lowPriority === true ? '10' : '0'];
   rmSync(`${path}.json`, { force: true });

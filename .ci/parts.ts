@@ -60,9 +60,15 @@ const rigNeeds: readonly CiNeed[] = [
 export const defaultParts: readonly CiPart[] = [
   {
     name: 'test',
-    description: 'the quick tests',
+    description: 'the unit tests and one simulated failover',
     needs: ['systemd'],
     jobs: [{ ...alone('npm test --'), vitest: true }],
+  },
+  {
+    name: 'integration',
+    description: 'the tests across folders, against local services',
+    needs: ['systemd'],
+    jobs: [{ ...alone(npm('test:integration')), vitest: true }],
   },
   {
     name: 'explore',
@@ -94,7 +100,7 @@ export const defaultParts: readonly CiPart[] = [
   },
   {
     name: 'slow',
-    description: 'the integration tests',
+    description: 'the tests that need Java, CometBFT or many seconds',
     needs: ['openjdk-17-jre-headless', 'shellcheck', 'cometbft'],
     // These tests often wait, so three workers leave a core for the parts below.
     jobs: [{ command: 'vitest run --project slow --maxWorkers 3', vitest: true }],

@@ -33,7 +33,7 @@ const ci = (args: string[], failing = 'nothing') => {
 describe('.ci/run', () => {
   test('starts with the quick tests and the searches', () => {
     expect(defaultParts.map(({ name }) => name).join(' ')).toBe(
-      'test explore sim fuzz slow lint types deploy rig drill',
+      'test integration explore sim fuzz slow lint types deploy rig drill',
     );
   });
 
@@ -55,7 +55,7 @@ describe('.ci/run', () => {
   });
 
   test.each([
-    ['explorer', 'Unknown part "explorer". The parts are: test, explore,'],
+    ['explorer', 'Unknown part "explorer". The parts are: test, integration,'],
     ['--quick', 'Unknown option "--quick".'],
     ['', 'Unknown part "".'],
   ])('refuses "%s" before it runs anything', (arg, message) => {
