@@ -16,7 +16,8 @@ const clientItems = ['', '2', '3', '4'].flatMap((place) => {
   return [[`${statement} node#${validator}#\${aws:PrincipalTag/baton-node}#client`, noClient]];
 });
 
-const shards = 'the simulator has one watcher; functions/watch/shards.test.ts shows several';
+const shards =
+  'the simulator has one watcher; functions/watch/shards.integration.test.ts shows several';
 const gate =
   'no validator of the simulator has custody gate; test/infra/iam/gate.test.ts asks each of these with its real input';
 const heldByFloor =
@@ -60,7 +61,7 @@ export const unseen: Readonly<Record<string, string>> = {
 
   'WatchRole Freeze ': freezes,
   'StartOnAlarmRole TellPeople ':
-    'the simulator has one validator, of which no limit holds anything back; functions/watch/hourly-limit.test.ts shows it',
+    'the simulator has one validator, of which no limit holds anything back; functions/watch/hourly-limit.integration.test.ts shows it',
   'WatchRole ReadItems dynamodb:BatchGetItem watcher#': shards,
   'WatchRole HandOver dynamodb:UpdateItem watcher#': shards,
 };

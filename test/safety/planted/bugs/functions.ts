@@ -379,7 +379,7 @@ export const functionBugs: readonly Bug[] = [
         '  if (place === null) return start();\n',
       ),
     ],
-    catchers: [test('functions/watch/hourly-limit.test.ts')],
+    catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
   },
   {
     name: 'unreadable-limit-is-not-reached',
@@ -391,7 +391,7 @@ export const functionBugs: readonly Bug[] = [
         'await limits.count(chain, { execution: name, nowMs }, signal).catch(() => ({ isNew: true, atMs: 0 }));\n  if (place',
       ),
     ],
-    catchers: [test('functions/watch/hourly-limit.test.ts')],
+    catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
   },
   {
     name: 'limit-binds-only-new-watchers',
@@ -403,7 +403,7 @@ export const functionBugs: readonly Bug[] = [
         'const held = null as string | null;',
       ),
     ],
-    catchers: [test('functions/watch/hourly-limit.test.ts')],
+    catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
   },
   {
     name: 'limit-blocks-an-operator',
@@ -415,7 +415,7 @@ export const functionBugs: readonly Bug[] = [
         "cause.kind !== 'drill'",
       ),
     ],
-    catchers: [test('functions/watch/hourly-limit.test.ts')],
+    catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
   },
   {
     name: 'refused-failovers-count-to-the-limit',
@@ -427,7 +427,7 @@ export const functionBugs: readonly Bug[] = [
         '',
       ),
     ],
-    catchers: [test('functions/watch/hourly-limit.test.ts')],
+    catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
   },
   {
     name: 'watch-starts-while-frozen',
@@ -439,7 +439,7 @@ export const functionBugs: readonly Bug[] = [
         '',
       ),
     ],
-    catchers: [test('functions/watch/hourly-limit.test.ts')],
+    catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
   },
   {
     name: 'cut-off-vantage-blames-the-validator',

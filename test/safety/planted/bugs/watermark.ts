@@ -65,7 +65,7 @@ export const watermarkBugs: readonly Bug[] = [
         'if (!covers(mark, told.watermark)) return true;',
       ),
     ],
-    catchers: [test('guard/put-back.test.ts')],
+    catchers: [test('guard/put-back.integration.test.ts')],
   },
   {
     name: 'signature-of-another-message',
@@ -91,7 +91,7 @@ export const watermarkBugs: readonly Bug[] = [
         "birth !== ''",
       ),
     ],
-    catchers: [test('guard/put-back.test.ts')],
+    catchers: [test('guard/put-back.integration.test.ts')],
   },
   {
     name: 'file-before-its-first-tag',
