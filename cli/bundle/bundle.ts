@@ -100,10 +100,10 @@ const readSources = async (context: Context, execution: ExecutionName) => {
     execution,
     end,
     events,
-    told: workflowEvents,
+    workflowEvents,
     lease,
     stored,
-    people: approvals,
+    approvals,
     reports: reports.filter((report) => report !== undefined),
   };
 };

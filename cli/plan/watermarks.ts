@@ -173,7 +173,7 @@ export const withWatermarkWarning = (change: Change, far: FarWatermark | null): 
     ({ path }) => chainIdentityField.test(path) || path.startsWith('chain.'),
   );
   if (far === null || fieldIndex === -1) return change;
-  const consequence = { risky: true, sentence: `${far.sentence} ${far.fix}` };
+  const consequence = { risky: true, message: `${far.sentence} ${far.fix}` };
   return {
     ...change,
     fields: change.fields.map((field, index) =>

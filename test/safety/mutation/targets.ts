@@ -22,7 +22,7 @@ const told = [
   'core/config/{slack-names,daily-window}.ts',
   'core/approvals/notice.ts',
   'core/failover/history.ts',
-  'cli/doctor/{judge-validator,judge-config,finding}.ts',
+  'cli/doctor/{check-validator,check-config,finding}.ts',
   'cli/bundle/format.ts',
   ...[
     'alert-test',
@@ -38,10 +38,10 @@ const told = [
 const besidesTold = told.map((file) => `!${file}`);
 
 /** Pure rules that only the command line uses. They are held as strictly as core/. */
-const rulesOfCli = ['cli/doctor/{judge-kms,proof-outlook}.ts', 'cli/recover/next-step.ts'];
+const rulesOfCli = ['cli/doctor/{check-kms,proof-outlook}.ts', 'cli/recover/next-step.ts'];
 const testsOfRules = [
   'core/**/*.test.ts',
-  'cli/doctor/{judge-*,finding,proof-outlook}.test.ts',
+  'cli/doctor/{check-{config,kms,stack,validator},finding,proof-outlook}.test.ts',
   'cli/{bundle,recover}/*.test.ts',
 ];
 const noTests = '!**/*.test.ts';
