@@ -169,8 +169,8 @@ describe('checkBundle rejects', () => {
       text.replace('"event":2', '"event":3'),
       [1, 'the record kinds in the head do not match the file'],
     ],
-  ])('%s', (_, changed, why) => {
-    expect(findProblem(changed)).toEqual(why);
+  ])('%s', (_, changed, reason) => {
+    expect(findProblem(changed)).toEqual(reason);
   });
   test('a file that is too long, before parsing it', () => {
     expect(findProblem(`${'x'.repeat(maxBundleLength)}\n`)).toEqual([

@@ -23,11 +23,11 @@ describe('principals', () => {
   const role = `arn:aws:iam::${account}:role`;
   const session = `arn:aws:sts::${account}:assumed-role`;
   test('pass if each node has its own, or there is only one node', () => {
-    const well = { state: 'ok', sentence: 'Each node has a principal of its own.', next: null };
-    expect(checkPrincipals(configOf())).toStrictEqual(well);
+    const passed = { state: 'ok', sentence: 'Each node has a principal of its own.', next: null };
+    expect(checkPrincipals(configOf())).toStrictEqual(passed);
     expect(
       checkPrincipals(configOf((one) => (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1)))),
-    ).toStrictEqual(well);
+    ).toStrictEqual(passed);
   });
   test.each([
     [`${role}/node`, `${role}/node`],

@@ -39,11 +39,11 @@ const holderFacts = (of: Partial<HolderFacts> = {}): HolderFacts => ({
 });
 
 interface Overrides {
-  readonly lost?: Partial<HolderFacts>;
+  readonly holder?: Partial<HolderFacts>;
   readonly change?: (one: Record<string, unknown>) => void;
   readonly more?: Partial<OutlookInput>;
 }
-const buildInput = ({ lost = {}, change, more = {} }: Overrides = {}): OutlookInput => {
+const buildInput = ({ holder = {}, change, more = {} }: Overrides = {}): OutlookInput => {
   const config = configOf(change);
   const [node] = config.nodes;
   if (!node) throw new Error('no node');
@@ -51,7 +51,7 @@ const buildInput = ({ lost = {}, change, more = {} }: Overrides = {}): OutlookIn
     config,
     lease: leaseOf(),
     node,
-    lost: holderFacts(lost),
+    holder: holderFacts(holder),
     to: cedar,
     caller: robin,
     stack: 'baton',
@@ -98,68 +98,68 @@ describe('relinquished', () => {
       'returns',
       'Its guard is silent. That proves nothing: it would have to come back and give up the term.',
     ]);
-    expect(predict('relinquished', { lost: { machine: null } })[0]).toBe('returns');
-    expect(predict('relinquished', { lost: { machine: unobserved } })[0]).toBe('returns');
-    expect(predict('relinquished', { lost: { machine: { broken: 'Broken.' } } })[0]).toBe(
+    expect(predict('relinquished', { holder: { machine: null } })[0]).toBe('returns');
+    expect(predict('relinquished', { holder: { machine: unobserved } })[0]).toBe('returns');
+    expect(predict('relinquished', { holder: { machine: { broken: 'Broken.' } } })[0]).toBe(
       'returns',
     );
-    expect(predict('relinquished', { lost: { machine: ec2('stopped') } })[0]).toBe('returns');
+    expect(predict('relinquished', { holder: { machine: ec2('stopped') } })[0]).toBe('returns');
   });
   test('is expected from a live guard', () => {
-    expect(predict('relinquished', { lost: { silent: false } })).toEqual([
+    expect(predict('relinquished', { holder: { silent: false } })).toEqual([
       'expected',
       'Its guard is alive, and will give up the term once a failover starts.',
     ]);
-    expect(predict('relinquished', { lost: { silent: false, machine: forgotten } })[0]).toBe(
+    expect(predict('relinquished', { holder: { silent: false, machine: forgotten } })[0]).toBe(
       'expected',
     );
   });
   test.each([['terminated'], ['shutting-down']])(
     'never comes from a machine that is %s',
     (state) => {
-      expect(predict('relinquished', { lost: { machine: ec2(state) } })).toEqual([
+      expect(predict('relinquished', { holder: { machine: ec2(state) } })).toEqual([
         'never',
         'Its machine is gone, and its guard with it.',
       ]);
     },
   );
   test('never comes from a machine that EC2 cannot find', () => {
-    expect(predict('relinquished', { lost: { machine: forgotten } })[0]).toBe('never');
+    expect(predict('relinquished', { holder: { machine: forgotten } })[0]).toBe('never');
   });
   test('is expected if the guard has already relinquished this term', () => {
     const gave = { report: reportOf({ relinquished: { term: t(2), watermark: null } }) };
-    expect(predict('relinquished', { lost: gave, more: { lease: fencing() } })).toEqual([
+    expect(predict('relinquished', { holder: gave, more: { lease: fencing() } })).toEqual([
       'expected',
       'Its guard has given up term 2.',
     ]);
     expect(
-      predict('relinquished', { lost: gave, more: { lease: fencing({ term: t(3) }) } })[0],
+      predict('relinquished', { holder: gave, more: { lease: fencing({ term: t(3) }) } })[0],
     ).toBe('returns');
     expect(
-      predict('relinquished', { lost: gave, more: { lease: leaseOf({ term: t(2) }) } })[0],
+      predict('relinquished', { holder: gave, more: { lease: leaseOf({ term: t(2) }) } })[0],
     ).toBe('returns');
     expect(
-      predict('relinquished', { lost: { report: reportOf() }, more: { lease: fencing() } })[0],
+      predict('relinquished', { holder: { report: reportOf() }, more: { lease: fencing() } })[0],
     ).toBe('returns');
     expect(
-      predict('relinquished', { lost: { report: undefined }, more: { lease: fencing() } })[0],
+      predict('relinquished', { holder: { report: undefined }, more: { lease: fencing() } })[0],
     ).toBe('returns');
   });
 });
 
 describe('stopped', () => {
   test('is expected if SSM reaches the agent', () => {
-    expect(predict('stopped', { lost: { agent: { value: 'Online' } } })).toEqual([
+    expect(predict('stopped', { holder: { agent: { value: 'Online' } } })).toEqual([
       'expected',
       'SSM reports its agent as Online, but that may be minutes old. A successful stop command would be proof.',
     ]);
-    expect(predict('stopped', { lost: { agent: { value: 'Online' }, machine: null } })[0]).toBe(
+    expect(predict('stopped', { holder: { agent: { value: 'Online' }, machine: null } })[0]).toBe(
       'expected',
     );
   });
   test('is not expected if EC2 shows the machine as stopped, whatever SSM last saw', () => {
     expect(
-      predict('stopped', { lost: { agent: { value: 'Online' }, machine: ec2('stopped') } })[0],
+      predict('stopped', { holder: { agent: { value: 'Online' }, machine: ec2('stopped') } })[0],
     ).toBe('returns');
   });
   test('is not expected if SSM does not reach the agent', () => {
@@ -167,24 +167,24 @@ describe('stopped', () => {
       'returns',
       'SSM does not reach it (ConnectionLost): no command runs there unless it comes back.',
     ]);
-    expect(predict('stopped', { lost: { agent: { value: undefined } } })).toEqual([
+    expect(predict('stopped', { holder: { agent: { value: undefined } } })).toEqual([
       'returns',
       'SSM does not reach it (not known to SSM): no command runs there unless it comes back.',
     ]);
   });
   test('never comes from a machine that is gone', () => {
-    const lost = { agent: { value: 'Online' }, machine: ec2('terminated') };
-    expect(predict('stopped', { lost })).toEqual([
+    const holder = { agent: { value: 'Online' }, machine: ec2('terminated') };
+    expect(predict('stopped', { holder })).toEqual([
       'never',
       'Its machine is gone: no command runs on it.',
     ]);
   });
   test('is unknown if SSM does not respond', () => {
-    expect(predict('stopped', { lost: { agent: unobserved } })).toEqual([
+    expect(predict('stopped', { holder: { agent: unobserved } })).toEqual([
       'unknown',
       'Not known: no answer.',
     ]);
-    expect(predict('stopped', { lost: { agent: { broken: 'Broken.' } } })).toEqual([
+    expect(predict('stopped', { holder: { agent: { broken: 'Broken.' } } })).toEqual([
       'unknown',
       'Broken.',
     ]);
@@ -199,18 +199,18 @@ describe('powered-off', () => {
     ['shutting-down', 'EC2 shows it as shutting-down: that counts as proof once it has finished.'],
     ['running', 'EC2 shows it as running, and Baton will stop it once the term is taken.'],
   ])('%s', (state, sentence) => {
-    expect(predict('powered-off', { lost: { machine: ec2(state) } })).toEqual([
+    expect(predict('powered-off', { holder: { machine: ec2(state) } })).toEqual([
       'expected',
       sentence,
     ]);
   });
   test('needs the tag unless the machine is already terminated', () => {
     for (const state of ['terminated', 'shutting-down']) {
-      expect(predict('powered-off', { lost: { machine: ec2(state, null) } })[0]).toBe('expected');
+      expect(predict('powered-off', { holder: { machine: ec2(state, null) } })[0]).toBe('expected');
     }
     for (const tag of [null, 'other']) {
       for (const state of ['running', 'stopping', 'stopped']) {
-        expect(predict('powered-off', { lost: { machine: ec2(state, tag) } })).toEqual([
+        expect(predict('powered-off', { holder: { machine: ec2(state, tag) } })).toEqual([
           'never',
           `EC2 shows it as ${state}, and without the tag baton=baton nothing may stop it.`,
         ]);
@@ -220,28 +220,28 @@ describe('powered-off', () => {
   test('never comes from a machine that may hibernate, until it is terminated', () => {
     const machine = (state: string) => ({ value: { state, tag: 'baton', hibernates: true } });
     for (const state of ['running', 'stopping', 'stopped']) {
-      expect(predict('powered-off', { lost: { machine: machine(state) } })).toEqual([
+      expect(predict('powered-off', { holder: { machine: machine(state) } })).toEqual([
         'never',
         `EC2 shows it as ${state}, and hibernation is enabled: a stop does not prove that its memory is gone.`,
       ]);
     }
-    expect(predict('powered-off', { lost: { machine: machine('terminated') } })[0]).toBe(
+    expect(predict('powered-off', { holder: { machine: machine('terminated') } })[0]).toBe(
       'expected',
     );
   });
   test('never comes from a machine that EC2 cannot find', () => {
     const expected = ['never', `EC2 cannot find ${amber}, so it cannot confirm that it is off.`];
-    expect(predict('powered-off', { lost: { machine: forgotten } })).toEqual(expected);
-    expect(predict('powered-off', { lost: { machine: null } })).toEqual(expected);
+    expect(predict('powered-off', { holder: { machine: forgotten } })).toEqual(expected);
+    expect(predict('powered-off', { holder: { machine: null } })).toEqual(expected);
   });
   test('is unknown if EC2 does not respond', () => {
-    expect(predict('powered-off', { lost: { machine: unobserved } })).toEqual([
+    expect(predict('powered-off', { holder: { machine: unobserved } })).toEqual([
       'unknown',
       'Not known: no answer.',
     ]);
   });
   test('never comes from a node with power: false, even if it is terminated', () => {
-    expect(predict('powered-off', { lost: { machine: ec2('terminated') } }, false)).toEqual([
+    expect(predict('powered-off', { holder: { machine: ec2('terminated') } }, false)).toEqual([
       'never',
       'The node has power: false, so Baton cannot power it off and its EC2 state does not count.',
     ]);
@@ -266,8 +266,8 @@ describe('lapsed', () => {
     ['of one that was not', { report: reportOf({ armed: false }) }],
     ['of one that was armed for another term', { report: reportOf({ armedTerm: t(2) }) }],
     ['without a report', { report: undefined }],
-  ])('not %s', (_, lost) => {
-    expect(predict('lapsed', { lost })).toEqual([
+  ])('not %s', (_, holder) => {
+    expect(predict('lapsed', { holder })).toEqual([
       'never',
       'Its guard did not declare itself armed for term 1.',
     ]);
@@ -357,9 +357,9 @@ describe('suggested policy changes', () => {
   const gone = { machine: ec2('terminated') };
   const changes = (
     change: Overrides['change'],
-    lost: Partial<HolderFacts> = gone,
+    holder: Partial<HolderFacts> = gone,
     more: Overrides['more'] = {},
-  ): string[] => suggestPolicyChanges(buildInput({ lost, more, ...(change ? { change } : {}) }));
+  ): string[] => suggestPolicyChanges(buildInput({ holder, more, ...(change ? { change } : {}) }));
 
   test('list the strongest first', () => {
     expect(changes(policy({ evidence: ['stopped'] }, false))).toEqual([
@@ -420,7 +420,7 @@ describe('suggested policy changes', () => {
     expect(changes(change, gone, { caller: sam })).toEqual([]);
   });
   test('do not modify the configuration', () => {
-    const input = buildInput({ lost: gone });
+    const input = buildInput({ holder: gone });
     const before = structuredClone(input.config);
     suggestPolicyChanges(input);
     expect(input.config).toEqual(before);

@@ -50,7 +50,7 @@ export interface OutlookInput {
   readonly lease: Lease;
   /** The holder's entry in the configuration. */
   readonly node: NodeConfig;
-  readonly lost: HolderFacts;
+  readonly holder: HolderFacts;
   /** The new machine. */
   readonly to: NodeId;
   /** The ARN of the requester, who may not attest. */
@@ -70,29 +70,29 @@ const getEc2State = ({ machine }: HolderFacts): string | null => {
 };
 
 const goneStates: readonly (string | null)[] = ['none', 'shutting-down', 'terminated'];
-const isGone = (lost: HolderFacts): boolean => goneStates.includes(getEc2State(lost));
+const isGone = (holder: HolderFacts): boolean => goneStates.includes(getEc2State(holder));
 const getFailureReason = (observed: Observed<unknown>): string =>
   'unknown' in observed ? observed.unknown : (observed as { readonly broken: string }).broken;
 
-const predictRelinquished = ({ lease, lost }: OutlookInput): ExplainedOutlook => {
-  if (lease.phase === 'FENCING' && lost.report?.relinquished?.term === lease.term) {
+const predictRelinquished = ({ lease, holder }: OutlookInput): ExplainedOutlook => {
+  if (lease.phase === 'FENCING' && holder.report?.relinquished?.term === lease.term) {
     return ['expected', `Its guard has given up term ${lease.term}.`];
   }
-  if (!lost.silent) {
+  if (!holder.silent) {
     return ['expected', 'Its guard is alive, and will give up the term once a failover starts.'];
   }
-  if (isGone(lost)) return ['never', 'Its machine is gone, and its guard with it.'];
+  if (isGone(holder)) return ['never', 'Its machine is gone, and its guard with it.'];
   return [
     'returns',
     'Its guard is silent. That proves nothing: it would have to come back and give up the term.',
   ];
 };
 
-const predictStopped = ({ lost }: OutlookInput): ExplainedOutlook => {
-  const { agent } = lost;
-  if (isGone(lost)) return ['never', 'Its machine is gone: no command runs on it.'];
+const predictStopped = ({ holder }: OutlookInput): ExplainedOutlook => {
+  const { agent } = holder;
+  if (isGone(holder)) return ['never', 'Its machine is gone: no command runs on it.'];
   if (!('value' in agent)) return ['unknown', getFailureReason(agent)];
-  if (agent.value === 'Online' && getEc2State(lost) !== 'stopped') {
+  if (agent.value === 'Online' && getEc2State(holder) !== 'stopped') {
     return [
       'expected',
       'SSM reports its agent as Online, but that may be minutes old. A successful stop command would be proof.',
@@ -105,9 +105,9 @@ const predictStopped = ({ lost }: OutlookInput): ExplainedOutlook => {
 };
 
 /** Assumes that the configuration lets EC2 power the node off. */
-const predictEc2PowerOff = ({ lost, stack, node }: OutlookInput): ExplainedOutlook => {
-  const state = getEc2State(lost);
-  const { machine } = lost;
+const predictEc2PowerOff = ({ holder, stack, node }: OutlookInput): ExplainedOutlook => {
+  const state = getEc2State(holder);
+  const { machine } = holder;
   if (machine !== null && !('value' in machine)) return ['unknown', getFailureReason(machine)];
   if (machine === null || !machine.value) {
     return ['never', `EC2 cannot find ${node.id}, so it cannot confirm that it is off.`];
@@ -157,8 +157,8 @@ const predictPoweredOff = (input: OutlookInput): ExplainedOutlook => {
   ];
 };
 
-const predictLapsed = ({ lease, lost, config, to }: OutlookInput): ExplainedOutlook => {
-  const { report } = lost;
+const predictLapsed = ({ lease, holder, config, to }: OutlookInput): ExplainedOutlook => {
+  const { report } = holder;
   if (!report?.armed || report.armedTerm !== lease.releasedTerm) {
     return ['never', `Its guard did not declare itself armed for term ${lease.releasedTerm}.`];
   }

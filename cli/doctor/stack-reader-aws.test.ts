@@ -53,7 +53,7 @@ const setUp = (
   const client = <
     C extends { middlewareStack: { add: (middleware: never, options: never) => void } },
   >(
-    made: C,
+    created: C,
   ): C => {
     const middleware =
       (_: unknown, context: { commandName: string }) =>
@@ -64,8 +64,11 @@ const setUp = (
         if (reply instanceof Error) throw reply;
         return { output: { ...reply, $metadata: {} }, response: {} };
       };
-    made.middlewareStack.add(middleware as never, { step: 'initialize', name: 'answer' } as never);
-    return made;
+    created.middlewareStack.add(
+      middleware as never,
+      { step: 'initialize', name: 'answer' } as never,
+    );
+    return created;
   };
   const options = { region: 'us-east-1', credentials: { accessKeyId: 'x', secretAccessKey: 'x' } };
   const reader = createStackReader({
@@ -238,10 +241,10 @@ describe('a failure', () => {
     ['sts:GetCallerIdentity', (reader) => reader.clockAheadMs(signal)],
     ['ssm:DescribeInstanceInformation', (reader) => reader.agents([amber], signal)],
     ['ec2:DescribeInstances', (reader) => reader.machines([amber], signal)],
-  ])('of %s is reported with its name', async (what, call) => {
+  ])('of %s is reported with its name', async (operation, call) => {
     await expect(call(refusing())).rejects.toMatchObject({
       code: 'ProbeFailed',
-      message: `${what} failed: AccessDeniedException`,
+      message: `${operation} failed: AccessDeniedException`,
     });
   });
   test('is reported for a document that is not JSON, and for a response without a date', async () => {

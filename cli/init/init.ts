@@ -87,17 +87,17 @@ const promptAnswers = async (
 };
 
 const buildNextSteps = (input: {
-  made: Draft;
+  draft: Draft;
   answers: InitAnswers;
   out: string;
   stack: GuardStack | undefined;
 }) => {
-  const { made, answers, out, stack } = input;
+  const { draft, answers, out, stack } = input;
   const added = 'node' in answers;
   const config = (
     added
-      ? made.file.validators.find(({ id }) => id === answers.node.validator)
-      : made.file.validators.at(-1)
+      ? draft.file.validators.find(({ id }) => id === answers.node.validator)
+      : draft.file.validators.at(-1)
   ) as ValidatorConfig;
   const nodes = config.nodes
     .filter(({ name }) => !added || name === answers.node.name)
@@ -106,14 +106,14 @@ const buildNextSteps = (input: {
 };
 
 const confirmDraft = async (
-  made: Draft,
+  draft: Draft,
   options: InitOptions,
   terminal: () => Terminal,
   timing: string,
 ): Promise<boolean> => {
   if (options.yes) return true;
   const opened = terminal();
-  for (const line of [...made.text.trimEnd().split('\n'), `timing: ${timing}`]) opened.print(line);
+  for (const line of [...draft.text.trimEnd().split('\n'), `timing: ${timing}`]) opened.print(line);
   return promptYesNo(opened, `Write this to ${options.out}?`, false);
 };
 
@@ -161,22 +161,22 @@ const runInit = async (
       options.answers === undefined
         ? await promptAnswers(getTerminal(), known)
         : await readAnswersFile(options.answers);
-    const made =
+    const draft =
       before === undefined ? createDraft(answers, out) : addToDraft(before, answers, out);
-    const steps = buildNextSteps({ made, answers, out, stack: options.stack });
+    const steps = buildNextSteps({ draft, answers, out, stack: options.stack });
     const timing = explainTiming(steps.config.timing).sentence;
     return {
       ...steps,
-      made,
+      made: draft,
       timing,
-      isAgreed: await confirmDraft(made, options, getTerminal, timing),
+      isAgreed: await confirmDraft(draft, options, getTerminal, timing),
     };
   };
   const {
     config,
     nodes,
     commands,
-    made,
+    made: draft,
     timing,
     isAgreed: isConfirmed,
   } = await (options.answers === undefined
@@ -190,7 +190,7 @@ const runInit = async (
       exitCode: exitCodes.refused,
     };
   }
-  await writeAtomically(made.text, out, !add && force ? 'anything' : { exactly: before ?? null });
+  await writeAtomically(draft.text, out, !add && force ? 'anything' : { exactly: before ?? null });
   const kept = await writeGuardFiles(config, nodes, options);
   return {
     lines: [

@@ -34,9 +34,9 @@ const registerNode = (program: Program, run: Run): void => {
     .option(...adminOptions.boundaries)
     .option(...yes)
     .action(
-      run(async (context, verb, names, options) => {
+      run(async (context, subcommand, names, options) => {
         const act =
-          verb === 'add'
+          subcommand === 'add'
             ? (await import('../node/add.ts')).addNodes
             : (await import('../node/remove.ts')).removeNodes;
         return act(context, names, options);

@@ -62,7 +62,7 @@ export interface RecoveryState {
 export type NextStep =
   | { readonly step: 'done'; readonly sentence: string }
   | { readonly step: 'follow'; readonly execution: ExecutionName }
-  | { readonly step: 'wait'; readonly why: string }
+  | { readonly step: 'wait'; readonly reason: string }
   | { readonly step: 'start' }
   | {
       readonly step: 'refuse';
@@ -121,7 +121,7 @@ export const decideNextStep = (state: RecoveryState): NextStep => {
       `Bring ${lease.holder} back if you can.${suggestion}`,
     );
   }
-  return state.notReady === null ? { step: 'start' } : { step: 'wait', why: state.notReady };
+  return state.notReady === null ? { step: 'start' } : { step: 'wait', reason: state.notReady };
 };
 
 /** Describes who must approve before the fence begins. Null if the policy requires no approval. */

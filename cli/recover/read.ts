@@ -94,7 +94,7 @@ export const readRecoveryState = async (
   const { agents, machines, head: chainHead } = await readMachines(context, config);
   const head = observedValue(chainHead) ?? null;
   const instance = 'value' in machines ? { value: machines.value[node.id] } : machines;
-  const lost = {
+  const holder = {
     report: reports[node.id],
     silent: silent.includes(node.id),
     agent: 'value' in agents ? { value: agents.value[node.id] } : agents,
@@ -105,20 +105,20 @@ export const readRecoveryState = async (
     config,
     lease,
     node,
-    lost,
+    lost: holder,
     to: to.id,
     caller,
     stack: context.stackReader.stack,
     guardSigns: chain.guardSigns(config.chain),
   };
   const report = reports[to.id];
-  const nodes = { heights: [report?.height, lost.report?.height], maxLag: config.policy.maxLag };
+  const nodes = { heights: [report?.height, holder.report?.height], maxLag: config.policy.maxLag };
   const notReadyReason = explainNotReady({
     config,
     node: to.id,
     report,
     head: head ?? state.head,
-    build: lost.report?.build,
+    build: holder.report?.build,
     silent: silent.includes(to.id),
     quarantined: quarantined.includes(to.id),
   });

@@ -95,13 +95,13 @@ const waitForNextStep = async (
     if (!options.wait || count >= maxPolls) {
       throw new BatonError(
         'CandidateNotReady',
-        `${nodeLabel(config, options.node.id)} is not ready: ${next.why}; nothing was started`,
+        `${nodeLabel(config, options.node.id)} is not ready: ${next.reason}; nothing was started`,
         {
           fix: `${options.wait ? 'Fix that' : 'Fix that, or run it again with --wait,'} and check: baton doctor ${config.id}`,
         },
       );
     }
-    context.output.progress(`Waiting until ${options.node.name} is ready: ${next.why}.`);
+    context.output.progress(`Waiting until ${options.node.name} is ready: ${next.reason}.`);
     await context.clock.sleep(pollMs);
   }
 };

@@ -19,7 +19,7 @@ const fleet = (
           return nodes.find(({ name }) => name === state.holder)?.id;
         },
         inspect: async ({ name }) => ({ isDue: !isDone(name), client: isDone(name) ? to : from }),
-        upgrade: async ({ name }, as) => void state.done.push(`${name} as ${as}`),
+        upgrade: async ({ name }, role) => void state.done.push(`${name} as ${role}`),
         moveTo: async ({ name }) => void state.done.push(`move to ${(state.holder = name)}`),
       },
       options,

@@ -105,9 +105,9 @@ describe('approve and deny', () => {
     ['too few digits', ['--plan', 'fff'], alex, 'PlanChanged'],
     ['the requester', [], robin, 'ApproverNotAllowed'],
     ['a stranger', [], 'arn:aws:iam::1:user/eve', 'ApproverNotAllowed'],
-  ])('%s is refused, and the execution is not notified', async (_, args, who, errorCode) => {
+  ])('%s is refused, and the execution is not notified', async (_, args, caller, errorCode) => {
     await waiting({ approvers: ['role/approver', 'role/requester'] });
-    set({ me: who });
+    set({ me: caller });
     expect(await baton('approve', 'hub-1', ...args)).toBe(4);
     expect(told).toMatchObject({ error: { code: errorCode } });
     expect(answers).toEqual([]);

@@ -26,15 +26,15 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-const why = 'both vantages show no signature; the explorer shows them all';
-const stopped = `robin stopped all failovers (2023-11-14 22:13:20 UTC): ${why}`;
+const reason = 'both vantages show no signature; the explorer shows them all';
+const stopped = `robin stopped all failovers (2023-11-14 22:13:20 UTC): ${reason}`;
 const put = (item: Record<string, unknown>) =>
   client.send(new PutItemCommand({ TableName: 'baton', Item: toItem(item) }));
 
 describe('an operator stops all failovers', () => {
   test('with one command, which is shown everywhere as a stop and not as a slashing', async () => {
     await enrolled();
-    expect(await inWords('breaker', '--trip', '--reason', why)).toBe(0);
+    expect(await inWords('breaker', '--trip', '--reason', reason)).toBe(0);
     expect(text).toContain(
       `${stopped} No failover starts and no key is released. Holders keep signing.`,
     );
@@ -54,7 +54,7 @@ describe('an operator stops all failovers', () => {
       frozen: true,
       last: 1,
       open: [],
-      stops: [{ number: 1, by: robin, reason: why, atMs: 1_700_000_000_000 }],
+      stops: [{ number: 1, by: robin, reason, atMs: 1_700_000_000_000 }],
     });
   });
   test('the stop holds even if no alert can be sent, which is reported', async () => {
@@ -77,7 +77,7 @@ describe('an operator stops all failovers', () => {
     expect(notices).toMatchObject([
       { kind: 'trouble', subject: 'Baton: a person stopped all failovers' },
     ]);
-    expect(await baton('breaker', '--trip', '--reason', why)).toBe(0);
+    expect(await baton('breaker', '--trip', '--reason', reason)).toBe(0);
     expect(told).toMatchObject({ stopped: false, last: 1, told: false });
     expect(notices).toHaveLength(1);
   });
@@ -89,7 +89,7 @@ describe('an operator stops all failovers', () => {
       'Nobody signs for hub-1: the holder is fenced, or is being fenced, and no other node has received the key.',
     );
     expect(text).toContain('  after the stop: baton failover hub-1');
-    expect(await inWords('breaker', '--clear', '1', '--reason', why)).toBe(0);
+    expect(await inWords('breaker', '--clear', '1', '--reason', reason)).toBe(0);
     expect(text).toContain('The breaker is closed: failovers may start.');
     expect(text).toContain('  next: baton failover hub-1');
   });
@@ -102,7 +102,7 @@ describe('an operator stops all failovers', () => {
   test('is refused with an overlong reason, and without a table', async () => {
     await enrolled();
     expect(await baton('breaker', '--trip', '--reason', 'x'.repeat(501))).toBe(2);
-    expect(await baton('breaker', '--trip', '--clear', '1', '--reason', why)).toBe(2);
+    expect(await baton('breaker', '--trip', '--clear', '1', '--reason', reason)).toBe(2);
     expect(await records().readBreaker()).toEqual({ suspicions: undefined, clearance: undefined });
     await stopTable();
     expect(await baton('breaker', '--trip')).toBe(5);
@@ -144,12 +144,12 @@ describe('failovers that are held back', () => {
   test('start when an operator lifts the limit for an hour', async () => {
     await enrolled();
     expect(await baton('breaker', '--lift', 'hub-1')).toBe(2);
-    expect(await baton('breaker', '--lift', 'hub-7', '--reason', why)).toBe(2);
-    expect(await baton('breaker', '--lift', 'hub-1', '--reason', why)).toBe(0);
+    expect(await baton('breaker', '--lift', 'hub-7', '--reason', reason)).toBe(2);
+    expect(await baton('breaker', '--lift', 'hub-1', '--reason', reason)).toBe(0);
     expect(told).toEqual({
       lifted: 'cometbft hub',
       by: robin,
-      reason: why,
+      reason,
       untilMs: nowMs + 3_600_000,
     });
     await inWords('breaker');
@@ -162,6 +162,6 @@ describe('failovers that are held back', () => {
     expect(text).toContain(
       'cometbft hub: no failover starts automatically, because the hourly count cannot be read: breaker#starts#cometbft hub',
     );
-    expect(await baton('breaker', '--lift', 'hub-1', '--reason', why)).toBe(0);
+    expect(await baton('breaker', '--lift', 'hub-1', '--reason', reason)).toBe(0);
   });
 });

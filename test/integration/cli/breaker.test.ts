@@ -17,7 +17,7 @@ import { robin } from '../../support/core.ts';
 
 useCli();
 
-const why = 'birch ran from an old image; it is wiped';
+const reason = 'birch ran from an old image; it is wiped';
 const suspect = (kind: 'two-signers' | 'slashed' = 'two-signers') =>
   records().suspect({ kind, validator: hub, what: 'Seen.', by: 'survey', atMs: 0 });
 const frozen = 'The fleet is frozen: 1. hub-1: Seen. (survey, 1970-01-01 00:00:00 UTC)';
@@ -37,7 +37,7 @@ describe('the breaker', () => {
     });
     await baton('status');
     expect(told).toMatchObject({ frozen: null });
-    expect(await baton('breaker', '--clear', '1', '--reason', why)).toBe(4);
+    expect(await baton('breaker', '--clear', '1', '--reason', reason)).toBe(4);
     expect(told).toMatchObject({ error: { code: 'BreakerChanged', fix: 'baton breaker' } });
   });
   test('shows the reason for a freeze in status, explain and doctor', async () => {
@@ -66,18 +66,18 @@ describe('the breaker', () => {
     await enrolled();
     await suspect();
     expect(await baton('breaker', '--clear', '1')).toBe(2);
-    expect(await baton('breaker', '--clear', '2', '--reason', why)).toBe(4);
+    expect(await baton('breaker', '--clear', '2', '--reason', reason)).toBe(4);
     await suspect('slashed');
-    expect(await baton('breaker', '--clear', '1', '--reason', why)).toBe(4);
+    expect(await baton('breaker', '--clear', '1', '--reason', reason)).toBe(4);
     expect(await records().readBreaker()).toMatchObject({
       suspicions: { last: 2 },
       clearance: undefined,
     });
-    expect(await baton('breaker', '--clear', '2', '--reason', why)).toBe(0);
-    expect(told).toEqual({ frozen: false, cleared: 2, by: robin, reason: why, halfway: [] });
+    expect(await baton('breaker', '--clear', '2', '--reason', reason)).toBe(0);
+    expect(told).toEqual({ frozen: false, cleared: 2, by: robin, reason, halfway: [] });
     await inWords('breaker');
     expect(text).toContain('The breaker is closed: failovers may start.');
-    expect(text).toContain(`  cleared through 2 by ${robin}, 2023-11-14 22:13:20 UTC: ${why}`);
+    expect(text).toContain(`  cleared through 2 by ${robin}, 2023-11-14 22:13:20 UTC: ${reason}`);
     await suspect();
     expect(await baton('breaker')).toBe(0);
     expect(told).toMatchObject({ frozen: true, last: 3 });
@@ -92,7 +92,7 @@ describe('the breaker', () => {
     );
     expect(await baton('breaker')).toBe(0);
     expect(told).toMatchObject({ frozen: true, last: null });
-    expect(await baton('breaker', '--clear', '0', '--reason', why)).toBe(4);
+    expect(await baton('breaker', '--clear', '0', '--reason', reason)).toBe(4);
   });
   test('does not count as closed if it cannot be read', async () => {
     await enrolled();

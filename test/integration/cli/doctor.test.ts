@@ -116,10 +116,10 @@ describe('doctor', () => {
   test('reports a term whose execution has ended', async () => {
     await enrolHealthy();
     const lease = new LeaseStore({ client, table: 'baton' });
-    const seen = await lease.read(hub);
-    if (!seen) throw new Error('not enrolled');
+    const current = await lease.read(hub);
+    if (!current) throw new Error('not enrolled');
     await lease.mustWrite(
-      takeTerm(seen, { claim: run('one'), candidate: birch, attempt: attempt('one') }),
+      takeTerm(current, { claim: run('one'), candidate: birch, attempt: attempt('one') }),
     );
     expect(await baton('doctor', 'hub-1')).toBe(7);
     expect(checksInState('fail')).toEqual(['lease']);

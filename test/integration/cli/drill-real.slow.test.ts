@@ -79,17 +79,18 @@ const successfulHistory = [
  * one.
  */
 const executeMove = async (name: string, input: Record<string, unknown>): Promise<void> => {
-  const seen = await leases().read(hub);
-  if (!seen) throw new Error('not enrolled');
-  const candidate = (input['to'] as NodeId | undefined) ?? (seen.holder === amber ? birch : amber);
+  const current = await leases().read(hub);
+  if (!current) throw new Error('not enrolled');
+  const candidate =
+    (input['to'] as NodeId | undefined) ?? (current.holder === amber ? birch : amber);
   const claim = run(name);
   const { term } = await leases().mustWrite(
-    takeTerm(seen, { claim, candidate, attempt: attempt(`${name}/1`) }),
+    takeTerm(current, { claim, candidate, attempt: attempt(`${name}/1`) }),
   );
   const driven = { validator: hub, term, claim };
   await leases().mustWrite(
     recordProof(driven, {
-      evidence: proof({ node: seen.holder, term }),
+      evidence: proof({ node: current.holder, term }),
       attempt: attempt(`${name}/2`),
     }),
   );
@@ -152,8 +153,8 @@ describe('the two legs', () => {
     expect(inputs[0]).toMatchObject({ to: birch });
   });
   test('start only if the id was typed', async () => {
-    for (const word of ['', 'y', 'hub-2']) {
-      typed.word = word;
+    for (const input of ['', 'y', 'hub-2']) {
+      typed.word = input;
       expect(await drill()).toBe(4);
       expect(told).toMatchObject({
         error: { code: 'DrillRefused', message: 'it was not confirmed' },

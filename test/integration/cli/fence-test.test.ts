@@ -23,8 +23,8 @@ useCli();
 const nowMs = 1_700_000_000_000;
 /** Writes what the FenceTest function would record. */
 const recordResults = async (code: FenceTestCode = 'works', atMs = nowMs): Promise<void> => {
-  const wanted = listRequiredFences(configOf());
-  const tested = wanted.map((one) => ({
+  const fence = listRequiredFences(configOf());
+  const tested = fence.map((one) => ({
     ...one,
     code: one.kind === 'stopped' ? ('works' as const) : code,
     how: 'So.',
@@ -35,7 +35,7 @@ const recordResults = async (code: FenceTestCode = 'works', atMs = nowMs): Promi
       id: '0a1b2c3d4e5f6071',
       by: robin,
       atMs,
-      required: wanted,
+      required: fence,
       tested,
       before: undefined,
     }),

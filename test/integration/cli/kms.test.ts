@@ -95,11 +95,11 @@ describe('apply', () => {
       { spec: 'ECC_NIST_P256' },
       'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519',
     ],
-  ])('opens nothing for %s', async (_, of, why) => {
+  ])('opens nothing for %s', async (_, of, reason) => {
     kmsWith(of);
     expect(await apply()).toBe(2);
     expect(told).toMatchObject({
-      error: { code: 'KeyInvalid', message: expect.stringContaining(why) as string },
+      error: { code: 'KeyInvalid', message: expect.stringContaining(reason) as string },
     });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
   });

@@ -129,22 +129,22 @@ test('an active-active member cannot be removed, and the arbiter must be closed 
 
 test('an upgrade waits for an unhealthy validator', async () => {
   await enrolled();
-  const why = () => findHealthProblem(context(), hub);
+  const findProblem = () => findHealthProblem(context(), hub);
   alive([amber, birch]);
-  expect(await why()).toBeNull();
+  expect(await findProblem()).toBeNull();
   await records().writeWatch(hub, 'home', {
     samples: [],
     state: 'failing',
     episode: 'e',
     paged: false,
   });
-  expect(await why()).toBe('the vantages show it as failing');
+  expect(await findProblem()).toBe('the vantages show it as failing');
   alive([amber]);
-  expect(await why()).toBe('birch is not ready: its guard is silent');
+  expect(await findProblem()).toBe('birch is not ready: its guard is silent');
   await moving();
-  expect(await why()).toBe('its lease is FENCING');
+  expect(await findProblem()).toBe('its lease is FENCING');
   await baton('pause', 'hub-1', '--reason', 'Work.');
-  expect(await why()).toBe('it is paused');
+  expect(await findProblem()).toBe('it is paused');
 });
 
 test.each([

@@ -223,10 +223,10 @@ describe('apply --plan', () => {
       'who holds the lease',
       async () => {
         const lease = new LeaseStore({ client, table: 'baton' });
-        const seen = await lease.read(hub);
-        if (seen) {
+        const current = await lease.read(hub);
+        if (current) {
           await lease.mustWrite(
-            takeTerm(seen, { claim: run('one'), candidate: birch, attempt: attempt('one') }),
+            takeTerm(current, { claim: run('one'), candidate: birch, attempt: attempt('one') }),
           );
         }
       },

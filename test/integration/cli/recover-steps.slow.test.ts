@@ -181,11 +181,11 @@ describe('run again', () => {
     expect(started).toEqual([]);
   });
   test('takes over an abandoned term, and reports when it is done', async () => {
-    const seen = await leases().read(hub);
-    if (!seen) throw new Error('not enrolled');
+    const current = await leases().read(hub);
+    if (!current) throw new Error('not enrolled');
     const claim = run('hub-1.t1.by-hand-0');
     const taken = await leases().mustWrite(
-      takeTerm(seen, { claim, candidate: birch, attempt: attempt('1') }),
+      takeTerm(current, { claim, candidate: birch, attempt: attempt('1') }),
     );
     expect(await recover()).toBe(0);
     expect(started[0]).toMatch(/^hub-1\.t2\.by-hand-/);

@@ -69,12 +69,15 @@ describe('a sign state', () => {
     ['another network', ethereum(), twoKeys, slashingExport(testnet, [first, second]), testnet],
     ['CometBFT, for Ethereum', ethereum(), twoKeys, cometbftState, 'another kind of chain'],
     ['Ethereum, for CometBFT', {}, hubKey.file, slashingExport(mainnet, [first]), 'another kind'],
-  ])('of %s is refused, until the key is sealed without it', async (_, fields, key, wrong, why) => {
-    await expectRefusedAtSealAndApply(why, fields, key, ...state(wrong));
-    expect(await seal(key, '--replace', '--file', fleet(fields))).toBe(0);
-    expect(text).toContain('is dropped');
-    expect(await apply(fields), text).toBe(0);
-  });
+  ])(
+    'of %s is refused, until the key is sealed without it',
+    async (_, fields, key, wrong, reason) => {
+      await expectRefusedAtSealAndApply(reason, fields, key, ...state(wrong));
+      expect(await seal(key, '--replace', '--file', fleet(fields))).toBe(0);
+      expect(text).toContain('is dropped');
+      expect(await apply(fields), text).toBe(0);
+    },
+  );
 
   test.each([
     ['other keys', [third], 'lacks 2 of the 2 keys'],

@@ -39,9 +39,9 @@ const seal = (key: string | Buffer, ...more: string[]): Promise<number> =>
 const readSealedBytes = async (): Promise<Buffer> =>
   Buffer.from((await records().readVault(hub))?.box ?? '', 'base64');
 
-const expectRefused = async (why: string, key: string, ...more: string[]): Promise<void> => {
+const expectRefused = async (reason: string, key: string, ...more: string[]): Promise<void> => {
   expect(await seal(key, ...more), text).toBe(2);
-  expect(text).toContain(why);
+  expect(text).toContain(reason);
   expect(text).not.toContain(hubKey.seed.toString('base64').slice(0, 20));
   expect(await records().readVault(hub)).toBe(undefined);
 };
@@ -76,7 +76,7 @@ test.each([
   ['of Solana that is cut short', '[12, 7, 201,', 'is not valid JSON'],
   ['that is the sign state', '{"height":"1"}', 'is not in a key format that Baton knows'],
   ['that is a keystore', JSON.stringify(pbkdf2Keystore), 'needs its password'],
-])('a key file %s is refused', (_, key, why) => expectRefused(why, key));
+])('a key file %s is refused', (_, key, reason) => expectRefused(reason, key));
 
 test('a key of another curve is refused once the chain is known', () =>
   expectRefused(
