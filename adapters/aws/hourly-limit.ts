@@ -128,7 +128,12 @@ export class Limits extends StartsSeen {
   ): Promise<void> {
     await this.#change(
       chain,
-      (record) => uncountStart(record, of, { most: this.#most, nowMs: of.nowMs }),
+      (record) =>
+        uncountStart(
+          record,
+          { execution: of.execution, alerted: of.calls },
+          { most: this.#most, nowMs: of.nowMs },
+        ),
       signal,
     );
   }

@@ -40,7 +40,7 @@ const setUp = (
     ask: async () => of.typed ?? null,
     output: { progress: (line: string) => seen.shown.push(line) },
     answers: {
-      give: async (request: DecisionRequest) => {
+      submit: async (request: DecisionRequest) => {
         sent.push(request);
         if (of.failure) throw of.failure;
         return { ...reply, ...of.reply };

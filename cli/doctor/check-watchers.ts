@@ -22,14 +22,14 @@ export const diagnoseWatchers = (
   { stack, schedules }: Pick<StackFacts, 'stack' | 'schedules'>,
   configs: readonly ValidatorConfig[],
 ): Diagnosis => {
-  const probes = configs.map((config) => ({ validator: config.id, asks: getShardKey(config) }));
+  const probes = configs.map((config) => ({ validator: config.id, shardKey: getShardKey(config) }));
   const load = computeLoad(probes);
   const needed = shardCounts.find((count) => load <= count * watcherCapacity) ?? 10;
   return checkObserved(schedules, 'baton doctor', (found) => {
     const watchers = found.filter(({ name }) =>
       /^WatchSchedule\d*-/.test(name.slice(stack.length + 1)),
     ).length;
-    const distinctProbes = new Set(probes.map(({ asks }) => asks)).size;
+    const distinctProbes = new Set(probes.map(({ shardKey }) => shardKey)).size;
     const fleet = `${configs.length} validators with ${distinctProbes} different sets of chain and vantages; ${watchers} watchers share them`;
     const next = (count: number): string =>
       `sam deploy --save-params --parameter-overrides WatchShards=${count}   (or more WatchMemoryMb: docs/large-fleets.md)`;

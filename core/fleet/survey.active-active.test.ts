@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, configOf } from '../../test/support/core.ts';
 import { both, judgementOf, lookAt } from '../../test/support/looks.ts';
-import { evaluateActiveActive, looksOn, type ReportSnapshot } from './survey.ts';
+import { evaluateActiveActive, shouldPollAgain, type ReportSnapshot } from './survey.ts';
 
 const noFindings = judgementOf();
 
@@ -34,12 +34,12 @@ describe('custody gate', () => {
   });
   test('another poll is needed for a guard that has not reported, but not for several signers', () => {
     const nodes = [amber, birch];
-    expect(looksOn(nodes, { polls: [both(1), both(2)] }, true)).toBe(false);
-    expect(looksOn(nodes, { before: both(1), polls: [both(2)] }, true)).toBe(false);
-    expect(looksOn(nodes, { polls: [both(1)] }, true)).toBe(true);
-    expect(looksOn(nodes, { polls: [both(1), both(2, { birch: { sequence: 1 } })] }, true)).toBe(
-      true,
-    );
+    expect(shouldPollAgain(nodes, { polls: [both(1), both(2)] }, true)).toBe(false);
+    expect(shouldPollAgain(nodes, { before: both(1), polls: [both(2)] }, true)).toBe(false);
+    expect(shouldPollAgain(nodes, { polls: [both(1)] }, true)).toBe(true);
+    expect(
+      shouldPollAgain(nodes, { polls: [both(1), both(2, { birch: { sequence: 1 } })] }, true),
+    ).toBe(true);
   });
   test('a live member in distress is named', () => {
     const help = { birch: { distress: 'ArbiterSilent: no answer' } };

@@ -2,7 +2,12 @@ import { expect, describe, test } from 'vitest';
 import { amber, birch, configOf, leaseOf } from '../../test/support/core.ts';
 import { both, judgementOf, lookAt } from '../../test/support/looks.ts';
 import { epochMs } from '../safety/time.ts';
-import { evaluateValidator, looksOn, type ReportSnapshot, type ReportSnapshots } from './survey.ts';
+import {
+  evaluateValidator,
+  shouldPollAgain,
+  type ReportSnapshot,
+  type ReportSnapshots,
+} from './survey.ts';
 
 const nodes = [amber, birch];
 const now = epochMs(1_700_000_000_000);
@@ -21,7 +26,7 @@ const evaluate = (of: ReportSnapshots) =>
     { paused: false, nowMs: now },
   );
 
-describe('needsAnotherPoll, with a previous survey', () => {
+describe('shouldPollAgain, with a previous survey', () => {
   test.each<[string, ReportSnapshot[], boolean]>([
     ['follows none', [], true],
     ['is not needed when all have risen since', [lookAt(2)], false],
@@ -34,7 +39,7 @@ describe('needsAnotherPoll, with a previous survey', () => {
     ['is not needed when the second signer is ruled out', [both(2), lookAt(3)], false],
     ['ends with the fourth', [both(2), both(3), both(4), both(5)], false],
   ])('%s', (_, polls, expected) => {
-    expect(looksOn(nodes, { before: both(1), polls })).toBe(expected);
+    expect(shouldPollAgain(nodes, { before: both(1), polls })).toBe(expected);
   });
 });
 

@@ -35,7 +35,7 @@ const reportCount = 60;
 
 const some = (min: number, max: number) =>
   fc.array(fc.integer({ min, max }), { minLength: reportCount, maxLength: reportCount });
-const times = fc.record({ gaps: some(2_000, 4_500), ways: some(0, maxDelayMs) });
+const times = fc.record({ gaps: some(2_000, 4_500), delays: some(0, maxDelayMs) });
 
 /** Writes are serialized, so none lands before the previous one. */
 const buildWrites = ({ gaps, delays: ways }: Times, signs: (atMs: number) => boolean): Write[] => {
@@ -73,7 +73,7 @@ const within = fc.integer({ min: 0, max: 6_000 });
 const reading = (startMs: fc.Arbitrary<number>): fc.Arbitrary<Reading> =>
   fc.record({
     startMs,
-    looks: fc.array(
+    polls: fc.array(
       fc.record({ amberMs: within, birchMs: within, restMs: fc.integer({ min: 0, max: 2_000 }) }),
       {
         minLength: maxSurveyPolls,
@@ -184,7 +184,7 @@ describe('a handover', () => {
 });
 
 test('two nodes that really sign concurrently are found by one survey', () => {
-  const quick = fc.record({ gaps: some(2_000, 4_500), ways: some(0, 400) });
+  const quick = fc.record({ gaps: some(2_000, 4_500), delays: some(0, 400) });
   fc.assert(
     fc.property(
       quick,

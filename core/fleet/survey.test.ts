@@ -22,7 +22,7 @@ import {
   isLivenessUnknown,
   evaluateValidator,
   evaluateBroken,
-  looksOn,
+  shouldPollAgain,
   neverDays,
   findContinuousSigners,
   findSilentNodes,
@@ -133,7 +133,7 @@ describe('two signers', () => {
   });
 });
 
-describe('needsAnotherPoll', () => {
+describe('shouldPollAgain', () => {
   test.each<[string, ReportSnapshot[], boolean]>([
     ['follows none', [], true],
     ['follows the first', [lookAt(1)], true],
@@ -148,7 +148,7 @@ describe('needsAnotherPoll', () => {
       false,
     ],
   ])('%s', (_, polls, expected) => {
-    expect(looksOn(nodes, { polls })).toBe(expected);
+    expect(shouldPollAgain(nodes, { polls })).toBe(expected);
   });
 });
 
@@ -323,14 +323,14 @@ describe('an operator', () => {
   test('is needed for an unreadable item, and two signers are still detected', () => {
     const broken = {
       validator: v,
-      why: 'lease#hub-1: term is 0',
+      reason: 'lease#hub-1: term is 0',
       nodes,
-      looks: [both(1), both(2), both(3), both(4)],
+      polls: [both(1), both(2), both(3), both(4)],
     };
     expect(evaluateBroken({ ...broken, paused: false })).toStrictEqual({
       ...noFindings,
       signers: [amber, birch],
-      needsPerson: broken.why,
+      needsPerson: broken.reason,
     });
     expect(evaluateBroken({ ...broken, paused: true, polls: [] })).toStrictEqual({
       ...noFindings,

@@ -98,7 +98,7 @@ export const isLivenessUnknown = (
  * second signer is not ruled out.
  * @param activeActive several signers are expected.
  */
-export const looksOn = (
+export const shouldPollAgain = (
   nodes: readonly NodeId[],
   snapshots: ReportSnapshots,
   activeActive = false,

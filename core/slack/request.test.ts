@@ -137,7 +137,7 @@ describe('a button press', () => {
     team: 'T0BATON',
     user: 'U0ALEX',
     guest: false,
-    asks: 'approve',
+    action: 'approve',
     approvalId: 'a'.repeat(32),
     plan: 'f'.repeat(64),
     message: { channel: 'C0BATON', ts: '1700000000.000100' },
@@ -148,11 +148,11 @@ describe('a button press', () => {
     expect(parseClick({})).toEqual(click);
     expect(parseClick({ actions: [{ ...action, action_id: 'baton_deny' }] })).toEqual({
       ...click,
-      asks: 'deny',
+      action: 'deny',
     });
     expect(parseClick({ actions: [{ ...action, action_id: 'baton_attest' }] })).toEqual({
       ...click,
-      asks: 'attest',
+      action: 'attest',
     });
   });
   test("without a user's workspace belongs to this workspace", () => {

@@ -127,12 +127,12 @@ describe('getShardKey', () => {
 
 /** Builds a fleet with this many validators for each shard key, in order. A null key is unknown. */
 const buildFleet = (
-  chains: readonly (readonly [asks: string | null, count: number])[],
+  chains: readonly (readonly [shardKey: string | null, count: number])[],
 ): ShardMember[] =>
   chains.flatMap(([shardKey, count], chain) =>
     Array.from({ length: count }, (_, index) => ({
       validator: validatorId.parse(`c${chain}-${index}`),
-      asks: shardKey,
+      shardKey,
     })),
   );
 const anyFleet = fc

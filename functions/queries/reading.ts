@@ -33,7 +33,7 @@ export interface Reading {
   /** Watch has paged about this outage. */
   readonly paged: boolean;
   readonly before: ReportSnapshot | undefined;
-  readonly looks: ReportSnapshot[];
+  readonly polls: ReportSnapshot[];
   /** Nodes that were fenced and have not rejoined. */
   readonly quarantined: readonly NodeId[];
   readonly trouble: ReadErrors;
@@ -76,7 +76,7 @@ export const pollReports = async (
     reading.trouble,
     readReports(deps, reading.validator, getNodeIds(reading), signal),
   );
-  if (reports) reading.looks.push(reports);
+  if (reports) reading.polls.push(reports);
 };
 
 export const readValidator = async (
@@ -127,7 +127,7 @@ export const readValidator = async (
     paged: watch?.paged ?? false,
     atMs,
     before: options.before,
-    looks: reports ? [reports] : [],
+    polls: reports ? [reports] : [],
     quarantined: quarantined ?? [],
     trouble: errors,
   };

@@ -122,7 +122,7 @@ export const buildSnapshot = async (
     attempts,
     outage,
     running: await findRunningExecutions(sources, reading, attempts, signal),
-    reports: reading.looks[0] ?? {},
+    reports: reading.polls[0] ?? {},
     notes: [note?.reports, outage?.reports].filter((reports) => reports !== undefined),
     head: note?.heads[1] ?? null,
     atMs: reading.atMs,

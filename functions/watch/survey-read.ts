@@ -5,7 +5,7 @@ import {
   evaluateValidator,
   evaluateBroken,
   evaluateActiveActive,
-  looksOn,
+  shouldPollAgain,
   maxSurveyPolls,
   type SurveyResult,
 } from '../../core/fleet/survey.ts';
@@ -45,14 +45,14 @@ export const readAll = (
       },
       signal,
     );
-    const [first] = reading.looks;
+    const [first] = reading.polls;
     if (first) deps.lastReports.save(validator, first, deps.clock.steadyMs());
     return reading;
   });
 
 const needsAnotherPoll = (reading: Reading): boolean =>
-  reading.looks.length > 0 &&
-  looksOn(getNodeIds(reading), reading, reading.config?.custody === 'gate');
+  reading.polls.length > 0 &&
+  shouldPollAgain(getNodeIds(reading), reading, reading.config?.custody === 'gate');
 
 /** Polls the reports until every guard has been seen alive, or only `spareMs` remain. */
 export const pollGuards = async (
@@ -77,25 +77,24 @@ export const pollGuards = async (
 
 /** Returns null if the validator could not be read, or has not been observed for long enough. */
 export const evaluateReading = (reading: Reading, nowMs: EpochMs): SurveyResult | null => {
-  const { validator, paused, config, lease, before, looks, trouble } = reading;
+  const { validator, paused, config, lease, before, polls, trouble } = reading;
   if (trouble.broken !== null) {
     return evaluateBroken({
       validator,
       paused,
       reason: trouble.broken,
       nodes: getNodeIds(reading),
-      polls: looks,
+      polls,
     });
   }
   if (
     trouble.unseen ||
     !config ||
-    looks.length === 0 ||
+    polls.length === 0 ||
     isLivenessUnknown(getNodeIds(reading), reading)
   )
     return null;
-  if (config.custody === 'gate')
-    return evaluateActiveActive({ config, before, polls: looks }, { paused });
+  if (config.custody === 'gate') return evaluateActiveActive({ config, before, polls }, { paused });
   if (!lease) return null;
   return evaluateValidator({ ...reading, config, lease }, { paused, nowMs });
 };
