@@ -47,9 +47,13 @@ describe.each(releases)('%s', (release) => {
     }>(release, 'slack.json');
     const bytes = (payload: unknown): Uint8Array => new TextEncoder().encode(formOf(payload));
     const about = { approvalId: 'a'.repeat(32), plan: 'f'.repeat(64) };
-    test.each(Object.entries(actions))('can be answered: %s', (asks, action) => {
+    test.each(Object.entries(actions))('can be answered: %s', (expected, action) => {
       const press = payloadOf({ actions: [{ type: 'button', action_id: action, value }] });
-      expect(parseSlackRequest(bytes(press))).toMatchObject({ kind: 'click', asks, ...about });
+      expect(parseSlackRequest(bytes(press))).toMatchObject({
+        kind: 'click',
+        action: expected,
+        ...about,
+      });
     });
     test('has a dialog that is taken', () => {
       const sent = submissionOf({});
