@@ -1,60 +1,64 @@
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 /**
- * What a guard does to its node: one thing after the other, while its reads and its deadline go on
- * beside them.
+ * Runs a guard's actions on its node one at a time, while its reads and its deadline checks
+ * continue concurrently.
  */
 
 const maxQueued = 20;
 
 export class ActionQueue {
   readonly #clock: Pick<Clock, 'steadyMs'>;
-  readonly #say: (sentence: string) => void;
+  readonly #log: (message: string) => void;
   #queue: Promise<void> = Promise.resolve();
   #queued = 0;
   #sinceMs: SteadyMs | null = null;
 
-  constructor(clock: Pick<Clock, 'steadyMs'>, say: (sentence: string) => void) {
+  constructor(clock: Pick<Clock, 'steadyMs'>, log: (message: string) => void) {
     this.#clock = clock;
-    this.#say = say;
+    this.#log = log;
   }
 
-  /** False when the queue is full. An action that fails is logged, and the next one still runs. */
-  add(name: string, act: () => Promise<void>): boolean {
+  /** Returns false if the queue is full. A failed action is logged, and the next one still runs. */
+  add(name: string, action: () => Promise<void>): boolean {
     if (this.#queued >= maxQueued) {
-      this.#say(`Too many actions are queued: ${name} is left to the next cycle.`);
+      this.#log(`Too many actions are queued: ${name} is left to the next cycle.`);
       return false;
     }
     this.#queued += 1;
-    this.#queue = this.#runAfter(this.#queue, name, act);
+    this.#queue = this.#runAfter(this.#queue, name, action);
     return true;
   }
 
-  async #runAfter(before: Promise<void>, name: string, act: () => Promise<void>): Promise<void> {
+  async #runAfter(
+    previous: Promise<void>,
+    name: string,
+    action: () => Promise<void>,
+  ): Promise<void> {
     try {
-      await before;
+      await previous;
       this.#sinceMs = this.#clock.steadyMs();
-      await act();
+      await action();
     } catch (error) {
-      this.#say(`${name} failed: ${(error as Error).message}`);
+      this.#log(`${name} failed: ${(error as Error).message}`);
     } finally {
       this.#sinceMs = null;
       this.#queued -= 1;
     }
   }
 
-  /** Nothing is done, and nothing waits to be. */
+  /** True if no action is running or queued. */
   get idle(): boolean {
     return this.#queued === 0;
   }
 
-  /** Resolves when all that was added until now has ended. */
-  ended(): Promise<void> {
+  /** Resolves when every action added so far has finished. */
+  drain(): Promise<void> {
     return this.#queue;
   }
 
   /** An action that hangs blocks all later ones, including a close. */
-  isStuck(longestMs: number): boolean {
-    return this.#sinceMs !== null && elapsedMs(this.#sinceMs, this.#clock.steadyMs()) > longestMs;
+  isStuck(maxMs: number): boolean {
+    return this.#sinceMs !== null && elapsedMs(this.#sinceMs, this.#clock.steadyMs()) > maxMs;
   }
 }

@@ -2,36 +2,38 @@ import type { Health } from '../chains/driver.ts';
 import { elapsedMs, type SteadyMs } from '../core/safety/time.ts';
 
 /**
- * When a guard rings the watch: at a new doubt, and when the holder's distress has a new code. All
- * guards share one bell, so a ring may be lost. The guard rings again until the watch calls.
+ * When a guard wakes Watch: on a new suspicion, and when the holder's distress has a new code. All
+ * guards share one item for this signal, so it may be overwritten. The guard retries until Watch
+ * responds with its own wake-up signal in the lease.
  */
 
-const mostRings = 3;
-const againMs = 1_000;
+const maxAttempts = 3;
+const retryMs = 1_000;
 
-/** Why the watch should look, in one word; null for no reason. */
-export const worryOf = ({ distress, doubts }: Health, isActive: boolean): string | null => {
+/** A one-word reason for Watch to probe now, or null. */
+export const getWakeReason = ({ distress, doubts }: Health, isActive: boolean): string | null => {
   if (isActive && distress !== null) return distress.code ?? distress.message;
   return doubts === true ? 'doubt' : null;
 };
 
-export class Bell {
-  #worry: string | null = null;
+export class WakeSchedule {
+  #reason: string | null = null;
   #call: string | undefined;
-  #rings = 0;
-  #rangMs: SteadyMs | null = null;
+  #attempts = 0;
+  #lastAttemptMs: SteadyMs | null = null;
 
-  /** @param call the lease's last call. */
-  isDue(worry: string | null, call: string | undefined, nowMs: SteadyMs): boolean {
-    if (worry !== this.#worry) {
-      this.#worry = worry;
+  /** @param call the last wake-up signal in the lease. */
+  isDue(reason: string | null, call: string | undefined, nowMs: SteadyMs): boolean {
+    if (reason !== this.#reason) {
+      this.#reason = reason;
       this.#call = call;
-      this.#rings = 0;
+      this.#attempts = 0;
     }
-    if (worry === null || call !== this.#call || this.#rings >= mostRings) return false;
-    if (this.#rangMs !== null && elapsedMs(this.#rangMs, nowMs) < againMs) return false;
-    this.#rings += 1;
-    this.#rangMs = nowMs;
+    if (reason === null || call !== this.#call || this.#attempts >= maxAttempts) return false;
+    if (this.#lastAttemptMs !== null && elapsedMs(this.#lastAttemptMs, nowMs) < retryMs)
+      return false;
+    this.#attempts += 1;
+    this.#lastAttemptMs = nowMs;
     return true;
   }
 }

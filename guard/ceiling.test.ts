@@ -3,30 +3,30 @@ import type { Driver } from '../chains/driver.ts';
 import { t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard-bench.ts';
 
-test("a report carries the driver's ceiling of that moment, and only the table acknowledges it", async () => {
-  await withGuard(async (bench) => {
-    const driver: Driver = bench.driver;
+test("a report carries the driver's current ceiling, and only the table acknowledges it", async () => {
+  await withGuard(async (harness) => {
+    const driver: Driver = harness.driver;
     const ceiling = { term: t(1), source: 40 };
-    let stands = true;
+    let hasCeiling = true;
     let acknowledged = 0;
     driver.declare = () => ({
-      word: stands ? { ceiling } : {},
+      word: hasCeiling ? { ceiling } : {},
       acknowledged: () => {
         acknowledged += 1;
       },
     });
-    await bench.during(100);
-    expect(bench.stored?.ceiling).toEqual(ceiling);
+    await harness.during(100);
+    expect(harness.stored?.ceiling).toEqual(ceiling);
 
-    stands = false;
+    hasCeiling = false;
     acknowledged = 0;
-    bench.writable = false;
+    harness.writable = false;
     driver.health = async () => ({ synced: true, height: 60, distress: null, wantsReport: true });
-    await bench.during(1_000);
-    expect([bench.stored?.ceiling, acknowledged]).toEqual([ceiling, 0]);
+    await harness.during(1_000);
+    expect([harness.stored?.ceiling, acknowledged]).toEqual([ceiling, 0]);
 
-    bench.writable = true;
-    await bench.during(500);
-    expect([bench.stored?.ceiling, acknowledged]).toEqual([undefined, 1]);
+    harness.writable = true;
+    await harness.during(500);
+    expect([harness.stored?.ceiling, acknowledged]).toEqual([undefined, 1]);
   });
 });

@@ -3,19 +3,19 @@ import { mkdtempSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { answerOf, checkedConfig } from './check.ts';
+import { runInstallerCommand, describeCheckedConfig } from './check.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
 
 const { privateKey, publicKey } = generateKeyPairSync('ed25519');
 const seed = privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32);
-const own = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32);
+const ownPublicKey = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32);
 const keyFile = (value: Buffer): string =>
   JSON.stringify({
     priv_key: { type: 'tendermint/PrivKeyEd25519', value: value.toString('base64') },
   });
 
-/** One whose keys would stay in memory, whatever the machine of the tests is like. */
-const texts: Record<string, string> = {
+/** A machine whose keys would stay in memory, regardless of the machine that runs the tests. */
+const kernelFiles: Record<string, string> = {
   '/proc/self/mountinfo': '1 0 0:1 / / rw - tmpfs tmpfs rw\n',
   '/proc/swaps': 'Filename\n',
 };
@@ -23,7 +23,7 @@ const machine: Machine = {
   ...thisMachine,
   interpreter: '/bin/sh',
   path: [],
-  read: (path) => texts[path] ?? null,
+  read: (path) => kernelFiles[path] ?? null,
 };
 const onDisk: Machine = {
   ...machine,
@@ -33,10 +33,10 @@ const onDisk: Machine = {
 let dir = '';
 let file = '';
 const chain = {
-  ...{ kind: 'cometbft', chainId: 'c-1', publicKey: own.toString('base64') },
+  ...{ kind: 'cometbft', chainId: 'c-1', publicKey: ownPublicKey.toString('base64') },
   ...{ socket: 'unix:///run/gaiad/privval.sock', rpc: 'http://127.0.0.1:26657' },
 };
-const put = (name: string, text: string): string => {
+const writeFile = (name: string, text: string): string => {
   writeFileSync(join(dir, name), text, { mode: 0o600 });
   return join(dir, name);
 };
@@ -50,7 +50,7 @@ const config = (of: Record<string, unknown> = {}): string => {
     unit: 'gaiad.service',
     build: 'b',
   };
-  return put('guard.json', JSON.stringify({ ...base, chain, paths, ...of }));
+  return writeFile('guard.json', JSON.stringify({ ...base, chain, paths, ...of }));
 };
 
 beforeEach(() => {
@@ -62,9 +62,9 @@ afterEach(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-describe('what the installer asks the guard', () => {
-  test('the facts of a configuration that it would run with', async () => {
-    expect((await checkedConfig(file, [], machine)).split('\n').slice(0, 8)).toEqual([
+describe("the installer's check", () => {
+  test('prints the facts of a valid configuration', async () => {
+    expect((await describeCheckedConfig(file, [], machine)).split('\n').slice(0, 8)).toEqual([
       'validator=hub-1',
       'node=i-0a1b2c3d4e5f60718',
       'unit=gaiad.service',
@@ -75,17 +75,17 @@ describe('what the installer asks the guard', () => {
       'keyDir=/run/baton/hub-1',
     ]);
   });
-  test('a line break in a value cannot make a line of its own', async () => {
+  test('a line break in a value cannot add a line', async () => {
     await expect(
-      checkedConfig(config({ build: 'b\nunit=other.service' }), [], machine),
+      describeCheckedConfig(config({ build: 'b\nunit=other.service' }), [], machine),
     ).rejects.toThrow('contains a character that is not allowed in a unit file');
   });
-  test('custody gate needs a chain whose signer asks the arbiter, and has no other way', async () => {
-    expect(await checkedConfig(config({ custody: 'gate' }), [], machine)).toContain(
+  test('custody gate needs a chain whose signer consults the arbiter, and policy stop', async () => {
+    expect(await describeCheckedConfig(config({ custody: 'gate' }), [], machine)).toContain(
       'validator=hub-1\n',
     );
     await expect(
-      checkedConfig(config({ custody: 'gate', onControlPlaneLoss: 'hold' }), [], machine),
+      describeCheckedConfig(config({ custody: 'gate', onControlPlaneLoss: 'hold' }), [], machine),
     ).rejects.toThrow(
       'custody gate signs nothing without the arbiter: onControlPlaneLoss is hold, expected stop',
     );
@@ -96,7 +96,7 @@ describe('what the installer asks the guard', () => {
       stateCheckCommand: null,
     };
     await expect(
-      checkedConfig(
+      describeCheckedConfig(
         config({ custody: 'gate', chain: { kind: 'systemd', ...commands } }),
         [],
         machine,
@@ -105,56 +105,60 @@ describe('what the installer asks the guard', () => {
   });
   test('unsafe timing is refused', async () => {
     await expect(
-      checkedConfig(config({ timing: { leaseMs: 3_000 } }), [], machine),
+      describeCheckedConfig(config({ timing: { leaseMs: 3_000 } }), [], machine),
     ).rejects.toThrow('unsafe timing');
   });
-  test('a machine on which it would not start is refused, with the same code', async () => {
-    await expect(checkedConfig(file, [], onDisk)).rejects.toMatchObject({
+  test('a machine on which the guard would not start is refused, with the same code', async () => {
+    await expect(describeCheckedConfig(file, [], onDisk)).rejects.toMatchObject({
       code: 'KeyStorageUnsafe',
     });
   });
-  test('a watermark that this guard cannot read is refused: it may be of a newer one', async () => {
-    put('state/watermark.json', '{"kind":"consensus","height":7,"round":0,"step":3}\nnull\n');
-    expect(await checkedConfig(file, [], machine)).toContain('stateDir=');
-    put('state/watermark.json', '{"format":2}\n');
-    await expect(checkedConfig(file, [], machine)).rejects.toThrow('cannot be read');
+  test('an unreadable watermark is refused, because a newer guard may have written it', async () => {
+    writeFile('state/watermark.json', '{"kind":"consensus","height":7,"round":0,"step":3}\nnull\n');
+    expect(await describeCheckedConfig(file, [], machine)).toContain('stateDir=');
+    writeFile('state/watermark.json', '{"format":2}\n');
+    await expect(describeCheckedConfig(file, [], machine)).rejects.toThrow('cannot be read');
   });
 });
 
 describe('a key file on the node', () => {
-  test('that is gone, or holds the key that CometBFT made for itself, is no objection', async () => {
-    expect(await checkedConfig(file, [join(dir, 'nothing')], machine)).toContain(
+  test('that is absent, or holds the key that CometBFT generated for itself, is accepted', async () => {
+    expect(await describeCheckedConfig(file, [join(dir, 'nothing')], machine)).toContain(
       'unit=gaiad.service',
     );
     const other = generateKeyPairSync('ed25519')
       .privateKey.export({ format: 'der', type: 'pkcs8' })
       .subarray(-32);
-    // Its public half is a lie here: only what the private half makes counts.
+    // The public key in this file is false. Only the one derived from the private key counts.
     expect(
-      await checkedConfig(file, [put('made.json', keyFile(Buffer.concat([other, own])))], machine),
+      await describeCheckedConfig(
+        file,
+        [writeFile('made.json', keyFile(Buffer.concat([other, ownPublicKey])))],
+        machine,
+      ),
     ).toContain('unit=gaiad.service');
   });
   test.each([
-    ["the validator's own", keyFile(Buffer.concat([seed, own]))],
+    ["the validator's own", keyFile(Buffer.concat([seed, ownPublicKey]))],
     ['the own one under a public half that lies', keyFile(Buffer.concat([seed, Buffer.alloc(32)]))],
     ['what cannot be read', '{'],
     ['a key of another length', keyFile(seed)],
   ])('%s is refused', async (_, text) => {
-    await expect(checkedConfig(file, [put('key.json', text)], machine)).rejects.toThrow(
-      'the validator could sign with it',
-    );
+    await expect(
+      describeCheckedConfig(file, [writeFile('key.json', text)], machine),
+    ).rejects.toThrow('the validator could sign with it');
   });
 });
 
-describe('answers', () => {
+describe("the installer's commands", () => {
   const never = (): AbortSignal => new AbortController().signal;
-  test('the version, and nothing where the guard is to run', async () => {
-    expect(await answerOf({ version: true }, never, '1.0.0 abc')).toBe('1.0.0 abc\n');
-    expect(await answerOf({ config: file }, never, '1.0.0')).toBe(null);
+  test('print the version, or nothing if the guard should start', async () => {
+    expect(await runInstallerCommand({ version: true }, never, '1.0.0 abc')).toBe('1.0.0 abc\n');
+    expect(await runInstallerCommand({ config: file }, never, '1.0.0')).toBe(null);
   });
-  test('a lease that cannot be asked for names nobody: unknown', async () => {
+  test('report unknown if the lease cannot be read', async () => {
     expect(
-      await answerOf(
+      await runInstallerCommand(
         { 'held-here': config({ region: 'eu-central-1' }) },
         () => AbortSignal.abort(),
         '1',

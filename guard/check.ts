@@ -10,20 +10,20 @@ import { BatonError } from '../core/errors.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { decodeText } from '../adapters/os/text-file.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
-import { credentialsOf } from './credentials.ts';
+import { createCredentials } from './credentials.ts';
 import { thisMachine, type Machine } from './machine-facts.ts';
-import { refuseUnsafe } from './preflight.ts';
+import { requireSafeMachine } from './preflight.ts';
 import { listUserCommands } from './programs.ts';
 import { createValidatorUnit } from './unit-host.ts';
 
 /**
- * What the installer asks the guard before anything is written: is this configuration one that the
- * guard would run with, on this node?
+ * The checks that the installer runs before it writes anything: would the guard start with this
+ * configuration on this node?
  */
 
 const maxKeyFileBytes = 65_536;
 
-const isAnothersKey = (file: string, chain: ChainConfig): boolean => {
+const isForeignKey = (file: string, chain: ChainConfig): boolean => {
   try {
     return (
       lstatSync(file).size <= maxKeyFileBytes &&
@@ -35,11 +35,11 @@ const isAnothersKey = (file: string, chain: ChainConfig): boolean => {
 };
 
 /**
- * @throws BatonError GuardRefused when `file` may hold the validator's own key. What cannot be told
- * counts as the key.
+ * @throws BatonError GuardRefused if `file` may hold the validator's own key. A file that cannot be
+ * identified counts as the key.
  */
 export const checkKeyFile = ({ chain }: GuardConfig, file: string): void => {
-  if (!existsSync(file) || isAnothersKey(file, chain)) return;
+  if (!existsSync(file) || isForeignKey(file, chain)) return;
   throw new BatonError(
     'GuardRefused',
     `${file} is there: the validator could sign with it, whatever the lease says`,
@@ -56,24 +56,24 @@ const checkWatermark = (config: GuardConfig): void => {
 };
 
 /**
- * Lines of NAME=VALUE for the installer.
+ * Validates the configuration, and returns NAME=VALUE lines for the installer.
  * @throws BatonError GuardRefused, ConfigInvalid, TimingUnsafe, or what preflight found.
  */
-export const checkedConfig = async (
+export const describeCheckedConfig = async (
   file: string,
   keyFiles: readonly string[] = [],
   machine: Machine = thisMachine,
 ): Promise<string> => {
   const config = loadGuardConfig(file);
-  await refuseUnsafe({ config, configFile: resolve(file), as: 'check', machine });
+  await requireSafeMachine({ config, configFile: resolve(file), as: 'check', machine });
   checkWatermark(config);
-  for (const one of keyFiles) checkKeyFile(config, one);
+  for (const keyFile of keyFiles) checkKeyFile(config, keyFile);
   const { validator, node, unit, chain, paths, timing, onControlPlaneLoss, build } = config;
-  const known = registry[chain.kind];
-  const socket = known?.getSocketPath?.(chain) ?? '';
-  const standby = known?.standbyRuns === true ? 'yes' : 'no';
-  const writes = (known?.getWritablePaths?.(chain) ?? []).join(' ');
-  const warning = known?.getWarning?.(chain);
+  const chainModule = registry[chain.kind];
+  const socket = chainModule?.getSocketPath?.(chain) ?? '';
+  const standby = chainModule?.standbyRuns === true ? 'yes' : 'no';
+  const writes = (chainModule?.getWritablePaths?.(chain) ?? []).join(' ');
+  const warning = chainModule?.getWarning?.(chain);
   const facts = {
     validator,
     node,
@@ -90,19 +90,19 @@ export const checkedConfig = async (
     ...(warning ? { warning } : {}),
   };
   const lines = Object.entries(facts).map(([name, value]) => `${name}=${String(value)}`);
-  const wrong = lines.find((line) => /[^\x20-\x7e]/.test(line));
-  if (wrong !== undefined) {
+  const invalid = lines.find((line) => /[^\x20-\x7e]/.test(line));
+  if (invalid !== undefined) {
     throw new BatonError(
       'ConfigInvalid',
-      `${JSON.stringify(wrong)} contains a character that is not allowed in a unit file`,
+      `${JSON.stringify(invalid)} contains a character that is not allowed in a unit file`,
       { fix: 'Use plain ASCII there.' },
     );
   }
   return `${lines.join('\n')}\n`;
 };
 
-/** Whether the lease names this node: `yes`, `no`, or `unknown` when it gives no answer. */
-export const heldHere = async (
+/** Whether the lease names this node as the holder. `unknown` if it cannot be read. */
+export const checkHeldHere = async (
   file: string,
   signal: AbortSignal,
 ): Promise<'yes' | 'no' | 'unknown'> => {
@@ -112,7 +112,7 @@ export const heldHere = async (
   try {
     const client = guardDynamo(config.timing.readTimeoutMs, {
       region,
-      ...credentialsOf(config, region, () => undefined),
+      ...createCredentials(config, region, () => undefined),
     });
     const lease = await new LeaseStore({ client, table: config.table }).read(
       config.validator,
@@ -124,7 +124,7 @@ export const heldHere = async (
   }
 };
 
-/** Lines of NAME=VALUE: what the unit launches, and why its stop could not be proven. */
+/** Returns NAME=VALUE lines: what the unit launches, and why its stop could not be proven. */
 const checkUnit = async (file: string): Promise<string> => {
   const config = loadGuardConfig(file);
   if (isGuardSigner(config)) return '';
@@ -133,8 +133,8 @@ const checkUnit = async (file: string): Promise<string> => {
 };
 
 /**
- * Stops the unit and its container when no guard runs.
- * @throws Error when the stop cannot be confirmed.
+ * Stops the unit and its container while no guard is running.
+ * @throws Error if the stop cannot be confirmed.
  */
 const stopUnit = async (file: string): Promise<string> => {
   const config = loadGuardConfig(file);
@@ -144,16 +144,26 @@ const stopUnit = async (file: string): Promise<string> => {
   return '';
 };
 
-/** The answer to one of the installer's questions, or null when the guard is to run. */
-export const answerOf = async (
+/**
+ * Runs the installer's command and returns its output, or returns null if the guard should start
+ * instead.
+ */
+export const runInstallerCommand = async (
   argv: Readonly<Record<string, unknown>>,
   signal: () => AbortSignal,
   version: string,
 ): Promise<string | null> => {
-  const { version: asked, 'check-config': file, 'key-file': keyFiles, 'held-here': held } = argv;
-  if (asked === true) return `${version}\n`;
+  const {
+    version: wantsVersion,
+    'check-config': file,
+    'key-file': keyFiles,
+    'held-here': held,
+  } = argv;
+  if (wantsVersion === true) return `${version}\n`;
   if (typeof argv['check-unit'] === 'string') return checkUnit(argv['check-unit']);
   if (typeof argv['stop-unit'] === 'string') return stopUnit(argv['stop-unit']);
-  if (typeof held === 'string') return `${await heldHere(held, signal())}\n`;
-  return typeof file === 'string' ? checkedConfig(file, (keyFiles ?? []) as string[]) : null;
+  if (typeof held === 'string') return `${await checkHeldHere(held, signal())}\n`;
+  return typeof file === 'string'
+    ? describeCheckedConfig(file, (keyFiles ?? []) as string[])
+    : null;
 };

@@ -8,7 +8,7 @@ import { clientCheck as ethereum } from '../chains/ethereum/client-check.ts';
 import { checkClients } from '../cli/doctor/check-client.ts';
 import type { ClientInfo } from '../core/guard/client.ts';
 import { amber, configOf } from '../test/support/core.ts';
-import { launchOf, watchClient } from './client-watch.ts';
+import { inspectLaunch, watchClient } from './client-watch.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-client-'));
 const saved = (name: string, text: string): string => {
@@ -20,7 +20,7 @@ const home = (name: string, text: string): string =>
   join(saved(`${name}/config/config.toml`, text), '..', '..');
 
 const launch = (start: string, environment = '', running: string[] = []) =>
-  launchOf(
+  inspectLaunch(
     {
       properties: async () =>
         new Map([
@@ -69,8 +69,8 @@ test.each<[string, string, string?]>([
   expect(cometbft.setting?.(await launch(start, environment)).state).toBe(state);
 });
 
-test('the guard writes each change once, again after a refusal, and keeps a silent client’s version', async () => {
-  const answers = [null, '1', '1', '1', null, '2'];
+test("the guard writes each change once, retries after a refusal, and keeps an unresponsive client's version", async () => {
+  const versions = [null, '1', '1', '1', null, '2'];
   const stop = new AbortController();
   const written: ClientInfo['release'][] = [];
   await watchClient(
@@ -78,7 +78,7 @@ test('the guard writes each change once, again after a refusal, and keeps a sile
       chain: { kind: 'near' },
       check: {
         release: async () => {
-          const version = answers.shift();
+          const version = versions.shift();
           if (!version) throw new Error('no answer');
           return { name: 'n', version };
         },
@@ -89,7 +89,7 @@ test('the guard writes each change once, again after a refusal, and keeps a sile
       },
       clock: {
         sleep: async () => {
-          if (answers.length === 0) stop.abort();
+          if (versions.length === 0) stop.abort();
         },
       },
     },

@@ -8,34 +8,35 @@ import type { Systemctl } from '../adapters/os/commands.ts';
 
 /** Reports to `baton doctor` which client this node runs, and whether its stop can be proven. */
 
-const everyMs = durationMs(30_000);
+const intervalMs = durationMs(30_000);
 const maxFileBytes = 1_000_000;
 
 /** The client's user chooses the path, and a pipe in its place would hang the guard. */
-const read = (file: string): string | null => {
+const readRegularFile = (file: string): string | null => {
   try {
-    const found = statSync(file);
-    return found.isFile() && found.size <= maxFileBytes ? readFileSync(file, 'utf8') : null;
+    const stats = statSync(file);
+    return stats.isFile() && stats.size <= maxFileBytes ? readFileSync(file, 'utf8') : null;
   } catch {
     return null;
   }
 };
 
-export const launchOf = async (
+export const inspectLaunch = async (
   systemctl: Pick<Systemctl, 'properties' | 'commandLines'>,
   unit: string,
 ): Promise<Launch> => {
-  const told = await systemctl.properties(unit, ['ExecStart', 'Environment']);
-  const started = /argv\[\]=(.*?) ; ignore_errors=/.exec(told.get('ExecStart') ?? '')?.[1] ?? '';
+  const properties = await systemctl.properties(unit, ['ExecStart', 'Environment']);
+  const started =
+    /argv\[\]=(.*?) ; ignore_errors=/.exec(properties.get('ExecStart') ?? '')?.[1] ?? '';
   // A script or a variable may hide options, which only the running process shows.
   const lines = [started, ...(await systemctl.commandLines(unit))];
-  const variables = (told.get('Environment') ?? '').matchAll(/(\w+)=([^\s"]*)/g);
+  const variables = (properties.get('Environment') ?? '').matchAll(/(\w+)=([^\s"]*)/g);
   return {
     args: lines.flatMap((line) => line.match(/[^\s"']+/g) ?? []),
     environment: Object.fromEntries(
       [...variables].map(([, name = '', value = '']) => [name, value]),
     ),
-    read,
+    read: readRegularFile,
   };
 };
 
@@ -46,7 +47,7 @@ interface ClientWatch {
   readonly log?: (message: string) => void;
   readonly chain: ChainConfig;
   readonly launch: () => Promise<Launch>;
-  readonly write: (seen: ClientInfo) => Promise<void>;
+  readonly write: (info: ClientInfo) => Promise<void>;
   readonly clock: Pick<Clock, 'sleep'>;
 }
 
@@ -59,7 +60,7 @@ const toSetting = (obstacle: string): ClientInfo['setting'] => {
   };
 };
 
-/** Runs until the signal, and writes only what has changed. It never throws. */
+/** Runs until the signal aborts, and writes only when something has changed. It never throws. */
 export const watchClient = async (
   { check, audit, log, chain, launch, write, clock }: ClientWatch,
   signal: AbortSignal,
@@ -74,12 +75,12 @@ export const watchClient = async (
       const release = await check?.release(chain, signal).catch(() => written?.release);
       let setting = check?.setting?.(await launch());
       if (obstacle !== null && setting?.state !== 'on') setting = toSetting(obstacle);
-      const seen = clientInfo.parse({ release: release ?? null, ...(setting && { setting }) });
-      if (!isDeepStrictEqual(seen, written)) await write(seen);
-      written = seen;
+      const info = clientInfo.parse({ release: release ?? null, ...(setting && { setting }) });
+      if (!isDeepStrictEqual(info, written)) await write(info);
+      written = info;
     } catch {
-      // An older stack refuses this item. The next round tries again.
+      // An older stack rejects this item. The next round tries again.
     }
-    await clock.sleep(everyMs, signal).catch(() => undefined);
+    await clock.sleep(intervalMs, signal).catch(() => undefined);
   }
 };

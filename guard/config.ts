@@ -14,25 +14,25 @@ import { launches } from '../adapters/os/workload.ts';
 import { checkPeers, peers } from './peers/config.ts';
 
 /**
- * The guard's configuration file, `/etc/baton/<validator>.json`. Written by the installer; read
- * once at start.
+ * The guard's configuration file, `/etc/baton/<validator>.json`. The installer writes it, and the
+ * guard reads it once at start.
  */
 
-const absolute = z.string().startsWith('/').max(300);
+const absolutePath = z.string().startsWith('/').max(300);
 
 const [first, ...others] = Object.values(registry).map(({ node }) => node);
 if (first === undefined) throw new Error('no chain is known');
-/** Each chain's folder says what its driver needs on a node. */
+/** Each chain's folder defines what its driver needs on a node. */
 const chain: z.ZodType<ChainConfig> = z.discriminatedUnion('kind', [first, ...others]);
 
 export const guardConfig = z.strictObject({
   validator: validatorId,
   node: nodeId,
-  /** Region of the table and the key; AWS_REGION when it is not given. */
+  /** The Region of the table and the key. Defaults to AWS_REGION. */
   region: regionName.optional(),
   /**
-   * The node's role in the stack's account, which the guard assumes. Without it, the machine's own
-   * role is the node's.
+   * The node's role in the stack's account, which the guard assumes. Without it, the guard uses the
+   * machine's own role.
    */
   role: z
     .string()
@@ -41,22 +41,25 @@ export const guardConfig = z.strictObject({
   table: z.string().min(3).max(255),
   keyId: z.string().min(1),
   chain,
-  /** As validators.yaml has it: a guard of the other custody would sign nothing. */
+  /** Must match validators.yaml: a guard with the other custody would sign nothing. */
   custody: z.enum(['release', 'gate']).prefault('release'),
   /** The validator's own systemd unit. */
   unit: z.string().regex(/^[A-Za-z0-9@._-]{1,100}\.service$/),
-  /** What the unit launches, where its commands do not show that. */
+  /** What the unit launches, if that cannot be inferred from its commands. */
   launches: launches.optional(),
-  paths: z.strictObject({ keyDir: absolute, stateDir: absolute }),
+  paths: z.strictObject({ keyDir: absolutePath, stateDir: absolutePath }),
   timing: timing.prefault({}),
   onControlPlaneLoss: z.enum(['stop', 'hold', 'ask']).prefault('stop'),
-  /** With `ask` only. */
+  /** Only for policy `ask`. */
   peers: peers.optional(),
   build: z.string().min(1).max(80),
 });
 export type GuardConfig = z.infer<typeof guardConfig>;
 
-/** There the key never leaves the guard, so no proof depends on what the unit launches. */
+/**
+ * If the guard is the signer, the key never leaves it, so no proof depends on what the unit
+ * launches.
+ */
 export const isGuardSigner = ({ chain }: Pick<GuardConfig, 'chain'>): boolean =>
   registry[chain.kind]?.guardSigns(chain) === true;
 
@@ -81,8 +84,8 @@ const checkCustody = ({ custody, chain, onControlPlaneLoss }: GuardConfig, file:
   }
 };
 
-/** What the text of `file` says. @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe. */
-export const guardConfigOf = (text: string, file: string): GuardConfig => {
+/** @throws BatonError GuardRefused, ConfigInvalid or TimingUnsafe. */
+export const parseGuardConfig = (text: string, file: string): GuardConfig => {
   let value: unknown;
   try {
     value = JSON.parse(text);
@@ -114,5 +117,5 @@ export const loadGuardConfig = (file: string): GuardConfig => {
   } catch (cause) {
     throw cause instanceof BatonError ? cause : refuse(file, `${file} cannot be read`, cause);
   }
-  return guardConfigOf(text, file);
+  return parseGuardConfig(text, file);
 };

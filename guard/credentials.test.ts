@@ -6,9 +6,9 @@ import { guardDynamo } from '../adapters/aws/clients.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import type { GuardConfig } from './config.ts';
-import { credentialsOf, renewing } from './credentials.ts';
+import { createCredentials, createRenewingProvider } from './credentials.ts';
 
-const bench = () => {
+const createHarness = () => {
   const clock = new VirtualClock();
   const sts = { calls: 0, tookMs: 100, down: false };
   const fetch = async () => {
@@ -23,23 +23,28 @@ const bench = () => {
   };
   const client = guardDynamo(1_000, {
     region: 'us-east-1',
-    credentials: renewing({ fetch, clock, waitMs: durationMs(1_000), say: () => undefined }),
+    credentials: createRenewingProvider({
+      fetch,
+      clock,
+      waitMs: durationMs(1_000),
+      log: () => undefined,
+    }),
   });
-  /** The key that the SDK would sign with after so long, and how long it waited for it. */
+  /** The key that the SDK would sign with after this time, and how long it waited for it. */
   const after = async (seconds: number) => {
     await clock.run(clock.sleep(durationMs(seconds * 1_000)));
-    const askedMs = clock.steadyMs();
+    const startedMs = clock.steadyMs();
     const key = await clock.run(client.config.credentials()).then(
       ({ accessKeyId }) => accessKeyId,
       () => null,
     );
-    return [key, clock.steadyMs() - askedMs];
+    return [key, clock.steadyMs() - startedMs];
   };
   return { sts, after };
 };
 
-test('no read waits for a renewal, also while STS hangs for 50 minutes', async () => {
-  const { sts, after } = bench();
+test('no read waits for a renewal, even while STS hangs for 50 minutes', async () => {
+  const { sts, after } = createHarness();
   expect([await after(0), await after(299), await after(2), await after(1)]).toEqual([
     ['key-1', 100],
     ['key-1', 0],
@@ -53,8 +58,8 @@ test('no read waits for a renewal, also while STS hangs for 50 minutes', async (
   expect(await after(60)).toEqual([`key-${sts.calls}`, 0]);
 });
 
-test('without credentials a read fails within its own time, and STS is not asked at each read', async () => {
-  const { sts, after } = bench();
+test('without credentials a read fails within its timeout, and STS is not called for each read', async () => {
+  const { sts, after } = createHarness();
   Object.assign(sts, { down: true, tookMs: 3_000 });
   expect([await after(0), await after(5), await after(1), sts.calls]).toEqual([
     [null, 1_000],
@@ -79,8 +84,8 @@ test('a hybrid node reads the file that its agent has replaced', async () => {
       join(dir, 'credentials'),
       `[default]\naws_access_key_id=${key}\naws_secret_access_key=s\n`,
     );
-    expect(await credentialsOf(config, 'us-east-1', () => undefined).credentials?.()).toMatchObject(
-      { accessKeyId: key },
-    );
+    expect(
+      await createCredentials(config, 'us-east-1', () => undefined).credentials?.(),
+    ).toMatchObject({ accessKeyId: key });
   }
 });

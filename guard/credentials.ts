@@ -5,76 +5,83 @@ import type { Clock, DurationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import type { GuardConfig } from './config.ts';
 
-/** As whom the guard calls AWS. */
+/** The AWS credentials of the guard. */
 
-/** A session lasts an hour, so STS may be away for 55 minutes before the guard notices. */
+/** A session lasts an hour, so the guard tolerates an STS outage of 55 minutes. */
 const renewMs = 300_000;
 const retryMs = 10_000;
 
-interface Renewal {
+interface RenewalOptions {
   readonly fetch: () => Promise<AwsCredentials>;
   readonly clock: Clock;
   /** How long a call waits while there are no valid credentials. */
   readonly waitMs: DurationMs;
-  readonly say: (sentence: string) => void;
+  readonly log: (message: string) => void;
 }
 
 /**
- * Renews in the background: a read of the lease never waits for STS while the last credentials are
- * valid.
+ * Renews in the background, so that a read of the lease never waits for STS while the current
+ * credentials are valid.
  */
-export const renewing = ({
+export const createRenewingProvider = ({
   fetch,
   clock,
   waitMs,
-  say,
-}: Renewal): (() => Promise<AwsCredentials>) => {
-  let held: AwsCredentials | undefined;
+  log,
+}: RenewalOptions): (() => Promise<AwsCredentials>) => {
+  let current: AwsCredentials | undefined;
   let renewal: Promise<void> | undefined;
   let dueMs = -Infinity;
   const renew = async (): Promise<void> => {
     try {
-      held = await fetch();
+      current = await fetch();
       dueMs = clock.steadyMs() + renewMs;
     } catch (error) {
       dueMs = clock.steadyMs() + retryMs;
-      say(`AWS gives no credentials: ${(error as Error).name}.`);
+      log(`AWS gives no credentials: ${(error as Error).name}.`);
     }
     renewal = undefined;
   };
   return async () => {
     if (clock.steadyMs() >= dueMs) renewal ??= renew();
-    if (renewal && (!held || (held.expiration?.getTime() ?? Infinity) <= clock.epochMs())) {
-      const enough = new AbortController();
-      await Promise.race([renewal, clock.sleep(waitMs, enough.signal).catch(() => undefined)]);
-      enough.abort();
+    if (renewal && (!current || (current.expiration?.getTime() ?? Infinity) <= clock.epochMs())) {
+      const stopWaiting = new AbortController();
+      await Promise.race([renewal, clock.sleep(waitMs, stopWaiting.signal).catch(() => undefined)]);
+      stopWaiting.abort();
     }
-    if (!held) throw new Error('the guard has no credentials yet');
-    // The SDK keeps credentials until they expire. This date makes it ask here at every call.
-    return { ...held, expiration: new Date(clock.epochMs()) };
+    if (!current) throw new Error('the guard has no credentials yet');
+    // The SDK caches credentials until they expire. This date makes it call the provider for every
+    // request.
+    return { ...current, expiration: new Date(clock.epochMs()) };
   };
 };
 
 /**
- * On a hybrid node the SSM agent replaces a file of credentials twice an hour, and the SDK would
+ * On a hybrid node the SSM agent replaces the credentials file twice an hour, and the SDK would
  * read it only once.
  */
-const ofMachine = (): Promise<AwsCredentials> => defaultProvider({ ignoreCache: true })();
+const loadMachineCredentials = (): Promise<AwsCredentials> =>
+  defaultProvider({ ignoreCache: true })();
 
-export const credentialsOf = (
+export const createCredentials = (
   { role, node, timing }: GuardConfig,
   region: string,
-  say: Renewal['say'],
+  log: RenewalOptions['log'],
 ): Pick<ClientOptions, 'credentials'> => {
   if (role === undefined && !node.startsWith('mi-')) return {};
   const fetch = async (): Promise<AwsCredentials> => {
-    if (role === undefined) return ofMachine();
-    const client = sts({ region, credentials: ofMachine });
+    if (role === undefined) return loadMachineCredentials();
+    const client = sts({ region, credentials: loadMachineCredentials });
     return assumeRole(client, { RoleArn: role, RoleSessionName: node }).finally(() =>
       client.destroy(),
     );
   };
   return {
-    credentials: renewing({ fetch, clock: systemClock, waitMs: timing.readTimeoutMs, say }),
+    credentials: createRenewingProvider({
+      fetch,
+      clock: systemClock,
+      waitMs: timing.readTimeoutMs,
+      log,
+    }),
   };
 };

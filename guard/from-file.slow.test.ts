@@ -8,8 +8,8 @@ import { closeServer, listen } from '../local/loopback.ts';
 import { guardFileOf, guardFiles } from '../test/support/guard-files.ts';
 
 /**
- * A guard starts from the file that `baton init` gives for it, in each chain and custody. Nothing
- * that it asks has an answer here.
+ * A guard starts from the file that `baton init` writes, for each chain and custody. None of its
+ * requests succeeds here.
  */
 
 let root = '';
@@ -29,7 +29,7 @@ beforeEach(() => {
   };
 });
 
-/** Runs the guard until it has said this, or has ended. */
+/** Runs the guard until it logs this text or exits. */
 const run = (file: string, until: string): Promise<string> =>
   new Promise((resolve) => {
     const bin = join(root, 'bin');
@@ -51,15 +51,15 @@ const run = (file: string, until: string): Promise<string> =>
         },
       },
     );
-    let said = '';
+    let output = '';
     const hear = (chunk: Buffer): void => {
-      said += chunk.toString('utf8');
-      if (said.includes(until)) guard.kill('SIGKILL');
+      output += chunk.toString('utf8');
+      if (output.includes(until)) guard.kill('SIGKILL');
     };
     guard.stdout.on('data', hear);
     guard.stderr.on('data', hear);
     guard.on('close', () => {
-      resolve(said);
+      resolve(output);
     });
   });
 

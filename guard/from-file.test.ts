@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import { registry } from '../chains/registry.ts';
 import { guardFileOf, guardFiles } from '../test/support/guard-files.ts';
-import { guardConfigOf } from './config.ts';
+import { parseGuardConfig } from './config.ts';
 
 /**
- * The guard takes the file that `baton init` gives for it, in each chain and custody, and so does
- * what it is made from.
+ * The guard and its components accept the file that `baton init` writes, for each chain and
+ * custody.
  */
 
 test.each(guardFiles)('%s, custody %s', async (...one) => {
   const [, custody] = one;
-  const { chain, custody: read } = guardConfigOf(
+  const { chain, custody: read } = parseGuardConfig(
     await guardFileOf(one, { root: '/x', url: 'http://127.0.0.1:9' }),
     'guard.json',
   );

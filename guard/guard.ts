@@ -16,24 +16,29 @@ import {
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
-import { Bell, worryOf } from './bell.ts';
-import { declared, handedOver, isOther, type GuardOptions } from './options.ts';
+import { WakeSchedule, getWakeReason } from './bell.ts';
+import {
+  buildDeclaration,
+  readHandover,
+  isDeclarationChanged,
+  type GuardOptions,
+} from './options.ts';
 import { Pacer } from './pacer.ts';
 import type { GuardView } from './peers/peers.ts';
-import { isAcknowledged, type Word } from './report.ts';
+import { isAcknowledged, type ReportFields } from './report.ts';
 
 /**
- * One cycle: read the lease, decide by core/safety/right-to-sign.ts, act, report, and say in a
- * sentence what was done and why.
+ * The guard of a validator with a lease. Each cycle reads the lease, decides with
+ * core/safety/right-to-sign.ts, acts, reports, and logs what it did and why.
  */
 
 const defaultDeadlineTickMs = durationMs(25);
 const healthTimeoutMs = durationMs(2_000);
-const distressEveryMs = 500;
-/** A daemon may take long to get ready. */
-const longestActionMs = 60_000;
+const healthPollMs = 500;
+/** A daemon may take a long time to become ready. */
+const maxActionMs = 60_000;
 
-const newTermOf = ({ validator }: GuardOptions['config']): string =>
+const formatNewTermAdvice = ({ validator }: GuardOptions['config']): string =>
   `Begin a new term: baton switchover ${validator} (without a standby: baton recover ${validator}).`;
 
 export class Guard {
@@ -41,29 +46,30 @@ export class Guard {
   readonly #driver: Driver;
   readonly #actions: ActionQueue;
   readonly #pacer: Pacer;
-  readonly #bell = new Bell();
+  readonly #wakeSchedule = new WakeSchedule();
   #hold: HoldState;
-  #active = false;
-  #owed: number = 0;
-  #said = '';
-  #why = '';
+  #isOpen = false;
+  #relinquishingTerm: number = 0;
+  #lastMessage = '';
+  #lastReason = '';
   #readFailed = false;
-  /** The last term that this very guard has declared. */
-  #declared: Term | null = null;
+  /** The last term that this guard process declared. */
+  #declaredTerm: Term | null = null;
 
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#hold = createHoldState(options.config.node, { relinquished: 0, highestTermSeen: 0 });
-    this.#actions = new ActionQueue(options.clock, (sentence) => {
-      this.#say(sentence);
+    this.#actions = new ActionQueue(options.clock, (message) => {
+      this.#log(message);
     });
     this.#driver = options.driver(() => this.#maySignNow());
     this.#pacer = new Pacer(options);
   }
 
-  // With policy `hold` an outage of the table closes nothing; what a read shows still does.
+  // Under policy `hold`, a table outage does not close the gate. A read that shows a newer term
+  // still does.
   #maySignNow(): boolean {
-    if (this.#options.reporter.whyUnproven() !== null) return false;
+    if (this.#options.reporter.explainUnproven() !== null) return false;
     if (this.#options.config.onControlPlaneLoss === 'hold') return this.#hold.term !== null;
     return maySign(this.#hold, this.#options.clock.steadyMs());
   }
@@ -72,7 +78,7 @@ export class Guard {
     const { clock, config } = this.#options;
     return {
       hold: () => this.#hold,
-      idle: () => !this.#active && this.#actions.idle,
+      idle: () => !this.#isOpen && this.#actions.idle,
       readFailed: () => this.#readFailed,
       extend: (round) => {
         this.#hold = onPromises(this.#hold, round, config.timing, clock.steadyMs());
@@ -81,52 +87,53 @@ export class Guard {
   }
 
   /** Logs why the guard holds no term, once for each new reason. */
-  #sayWhy(why: string): void {
-    if (why === this.#why) return;
-    this.#why = why;
-    this.#say(why);
+  #logReason(reason: string): void {
+    if (reason === this.#lastReason) return;
+    this.#lastReason = reason;
+    this.#log(reason);
   }
 
-  #say(sentence: string): void {
-    if (sentence === this.#said) return;
-    this.#said = sentence;
-    this.#options.say(sentence);
+  #log(message: string): void {
+    if (message === this.#lastMessage) return;
+    this.#lastMessage = message;
+    this.#options.log(message);
   }
 
   /**
-   * Runs until the signal; then closes, demotes and drops the key. Relinquishes nothing on the way
-   * out.
+   * Runs until the signal aborts, then closes the gate, demotes the validator and wipes the key. It
+   * relinquishes nothing on exit.
    */
   async run(signal: AbortSignal): Promise<void> {
     const { reporter, config } = this.#options;
     const running = this.#driver.run(signal);
     await this.#driver.demote(signal);
     this.#options.onDemoted?.();
-    const known = await reporter.start(signal);
+    const lastReport = await reporter.start(signal);
     this.#hold = createHoldState(config.node, {
-      relinquished: known?.relinquished?.term ?? 0,
-      highestTermSeen: known?.floor ?? 0,
+      relinquished: lastReport?.relinquished?.term ?? 0,
+      highestTermSeen: lastReport?.floor ?? 0,
     });
-    // Whoever follows a guard that has ended here takes over at once.
+    // If the previous guard on this machine has exited, this takes over immediately.
     await this.#tryReport();
-    const ending = new AbortController();
-    const either = AbortSignal.any([signal, ending.signal]);
+    const stopLoops = new AbortController();
+    const loopSignal = AbortSignal.any([signal, stopLoops.signal]);
     try {
       await Promise.all([
-        this.#readLoop(either),
-        this.#deadlineLoop(either),
-        this.#reportLoop(either),
-        this.#options.peers?.run(this.#view(), either),
+        this.#readLoop(loopSignal),
+        this.#deadlineLoop(loopSignal),
+        this.#reportLoop(loopSignal),
+        this.#options.peers?.run(this.#view(), loopSignal),
       ]);
     } finally {
-      // A loop that throws may leave the deadline unwatched, so all loops end and the gate closes.
-      ending.abort();
+      // If one loop throws, the deadline may no longer be enforced, so all loops stop and the gate
+      // closes.
+      stopLoops.abort();
       this.#driver.closeGate();
       this.#hold = { ...this.#hold, term: null, deadlineMs: null };
     }
-    await this.#actions.ended();
+    await this.#actions.drain();
     await this.#driver.demote(this.#options.clock.timeout(durationMs(config.timing.stopMs * 2)));
-    this.#active = false;
+    this.#isOpen = false;
     await running;
   }
 
@@ -135,67 +142,70 @@ export class Guard {
       await this.#cycle(signal);
       this.#options.onCycle?.('read');
       await this.#options.clock
-        .sleep(this.#pacer.readInMs(this.#readFailed), AbortSignal.any([signal, this.#pacer.woken]))
+        .sleep(
+          this.#pacer.getReadDelayMs(this.#readFailed),
+          AbortSignal.any([signal, this.#pacer.woken]),
+        )
         .catch(() => undefined);
     }
   }
 
   async #cycle(signal: AbortSignal): Promise<void> {
     const { clock, config } = this.#options;
-    // The answer may be as old as the question: the deadline counts from here.
+    // The response may be as old as the request, so the deadline counts from here.
     const sentMs = clock.steadyMs();
-    const within = AbortSignal.any([signal, clock.timeout(config.timing.readTimeoutMs)]);
+    const readSignal = AbortSignal.any([signal, clock.timeout(config.timing.readTimeoutMs)]);
     try {
-      const isQuiet = await this.#pacer.isQuiet(this.#hold.term !== null, within);
-      const lease = isQuiet ? this.#pacer.lease : await this.#options.readLease(within);
+      const isQuiet = await this.#pacer.isQuiet(this.#hold.term !== null, readSignal);
+      const lease = isQuiet ? this.#pacer.lease : await this.#options.readLease(readSignal);
       if (signal.aborted) return;
       this.#readFailed = false;
       const step = onRead(this.#hold, { sentMs, lease }, config.timing);
       if (step.action !== 'ignore') {
         this.#options.reporter.lease = lease;
-        this.#pacer.saw(lease);
+        this.#pacer.onLeaseRead(lease);
         this.#driver.expectKey?.(lease?.candidate === config.node ? lease.version : null);
       }
-      this.#take(step, signal);
+      this.#applyStep(step, signal);
     } catch (error) {
       if (signal.aborted) return;
       this.#readFailed = true;
-      this.#say(`The lease cannot be read (${(error as Error).name}).`);
-      this.#tick(signal);
+      this.#log(`The lease cannot be read (${(error as Error).name}).`);
+      this.#enforceDeadline(signal);
     }
   }
 
   async #deadlineLoop(signal: AbortSignal): Promise<void> {
     const { clock, config, deadlineTickMs = defaultDeadlineTickMs } = this.#options;
     while (!signal.aborted) {
-      this.#tick(signal);
-      if (!this.#actions.isStuck(longestActionMs + config.timing.stopMs * 4)) {
+      this.#enforceDeadline(signal);
+      if (!this.#actions.isStuck(maxActionMs + config.timing.stopMs * 4)) {
         this.#options.onCycle?.('gate');
       }
       await clock.sleep(deadlineTickMs, signal).catch(() => undefined);
     }
   }
 
-  #tick(signal: AbortSignal): void {
+  #enforceDeadline(signal: AbortSignal): void {
     if (this.#hold.term === null || this.#maySignNow()) return;
-    const unproven = this.#options.reporter.whyUnproven();
+    const unprovenReason = this.#options.reporter.explainUnproven();
     const step =
-      unproven === null
+      unprovenReason === null
         ? onDeadline(this.#hold, this.#options.clock.steadyMs())
-        : onUnproven(this.#hold, unproven);
-    this.#take(step, signal);
+        : onUnproven(this.#hold, unprovenReason);
+    this.#applyStep(step, signal);
   }
 
-  #take(step: HoldStep, signal: AbortSignal): void {
+  #applyStep(step: HoldStep, signal: AbortSignal): void {
     this.#hold = step.state;
-    const unproven = this.#options.reporter.whyUnproven();
-    if (unproven !== null && step.action === 'open') {
+    const unprovenReason = this.#options.reporter.explainUnproven();
+    if (unprovenReason !== null && step.action === 'open') {
       // The lease names this node, but a copy of the machine may run a guard under the same name.
       this.#hold = { ...step.state, term: null, deadlineMs: null };
-      this.#sayWhy(unproven);
+      this.#logReason(unprovenReason);
       return;
     }
-    if (step.action !== 'keep' && step.action !== 'ignore') this.#say(step.message);
+    if (step.action !== 'keep' && step.action !== 'ignore') this.#log(step.message);
     if (step.action === 'close') {
       this.#driver.closeGate();
       this.#actions.add('close', () => this.#close());
@@ -204,21 +214,27 @@ export class Guard {
     const { lease } = this.#pacer;
     if (step.action === 'open' && term !== null && lease) {
       const queued = this.#actions.add('open', () => this.#open(term, lease, signal));
-      if (!queued) this.#letGo(term);
+      if (!queued) this.#dropTerm(term);
     }
-    const owed = step.relinquish;
-    if (owed !== null && owed > this.#owed && unproven === null) {
-      const queued = this.#actions.add('relinquish', () => this.#relinquish(owed, signal));
-      if (queued) this.#owed = owed;
+    const termToRelinquish = step.relinquish;
+    if (
+      termToRelinquish !== null &&
+      termToRelinquish > this.#relinquishingTerm &&
+      unprovenReason === null
+    ) {
+      const queued = this.#actions.add('relinquish', () =>
+        this.#relinquish(termToRelinquish, signal),
+      );
+      if (queued) this.#relinquishingTerm = termToRelinquish;
     }
   }
 
   /** Drops a term that could not be opened, so that the next read tries again. */
-  #letGo(term: Term): void {
+  #dropTerm(term: Term): void {
     if (this.#hold.term === term) this.#hold = { ...this.#hold, term: null, deadlineMs: null };
   }
 
-  // Stopping may overrun its time; it is verified all the same.
+  // A stop may take longer than `stopMs`. It is still verified.
   #stopSignal(): AbortSignal {
     return this.#options.clock.timeout(durationMs(this.#options.config.timing.stopMs * 4));
   }
@@ -226,81 +242,81 @@ export class Guard {
   async #close(): Promise<void> {
     this.#driver.closeGate();
     await this.#driver.demote(this.#stopSignal());
-    this.#active = false;
-    this.#say('The gate is closed, verified, and the key is dropped.');
+    this.#isOpen = false;
+    this.#log('The gate is closed, verified, and the key is dropped.');
     await this.#report({}).catch(() => undefined);
   }
 
   async #open(term: Term, lease: Lease, signal: AbortSignal): Promise<void> {
     const { config, reporter, peers } = this.#options;
     try {
-      const word = declared(term, config, peers?.asks);
-      const before = reporter.word;
-      if (before?.armedTerm === term) {
-        if (isOther(before, word)) {
+      const declaration = buildDeclaration(term, config, peers?.peerIds);
+      const lastReport = reporter.lastReport;
+      if (lastReport?.armedTerm === term) {
+        if (isDeclarationChanged(lastReport, declaration)) {
           throw new Error(
             `GuardRefused: term ${term} was declared with other timing or peers; switch over to begin a new term`,
           );
         }
         if (this.#driver.lostWatermark()) {
           throw new Error(
-            `GuardRefused: the watermark of term ${term} is gone, or is a copy without the last signatures. ${newTermOf(config)}`,
+            `GuardRefused: the watermark of term ${term} is gone, or is a copy without the last signatures. ${formatNewTermAdvice(config)}`,
           );
         }
       }
-      const floor = lease.watermark;
-      if (!floor) {
+      const startingWatermark = lease.watermark;
+      if (!startingWatermark) {
         throw new Error(
           'GuardRefused: the lease names no watermark; switch over to begin a new term',
         );
       }
-      const again = before?.armedTerm === term && this.#declared !== term;
-      if (!again) this.#declared = term;
+      const isReopening = lastReport?.armedTerm === term && this.#declaredTerm !== term;
+      if (!isReopening) this.#declaredTerm = term;
       const key = await this.#options.openKey(lease, signal);
       try {
-        this.#options.keepTerm?.(term);
-        this.#driver.prepare(floor, term);
-        // What this guard promises for the term is on record before the first signature of it.
-        await this.#report({ ...word, signing: false });
+        this.#options.persistTerm?.(term);
+        this.#driver.prepare(startingWatermark, term);
+        // The table must have this guard's declaration for the term before the first signature.
+        await this.#report({ ...declaration, signing: false });
         if (this.#hold.term !== term || !this.#maySignNow()) {
-          this.#letGo(term);
+          this.#dropTerm(term);
           return;
         }
-        const handed = lease.sealed?.handover;
+        const handover = lease.sealed?.handover;
         await this.#driver.activate(
           {
             key,
-            floor,
+            floor: startingWatermark,
             term,
-            again,
-            handover: handed === undefined ? null : Buffer.from(handed, 'base64'),
+            again: isReopening,
+            handover: handover === undefined ? null : Buffer.from(handover, 'base64'),
           },
           signal,
         );
       } finally {
         key.fill(0);
       }
-      this.#active = true;
+      this.#isOpen = true;
       if (this.#hold.term !== term || !this.#maySignNow()) {
-        this.#letGo(term);
+        this.#dropTerm(term);
         await this.#close();
         return;
       }
       void this.#options.unit?.audit();
-      this.#say(`The gate is open in term ${term}.`);
+      this.#log(`The gate is open in term ${term}.`);
       await this.#report({}).catch(() => undefined);
     } catch (error) {
-      this.#letGo(term);
+      this.#dropTerm(term);
       await this.#close().catch(() => undefined);
       reporter.distress = { code: null, message: (error as Error).message };
       throw error;
     }
   }
 
-  // The term is still held: the next read opens it anew, from what the disk holds.
+  // The term is still held, so the next read opens it again from the state on disk.
   #reopen(): void {
-    if (!this.#active || this.#hold.term === null) return;
-    this.#letGo(this.#hold.term);
+    if (!this.#isOpen || this.#hold.term === null) return;
+    this.#dropTerm(this.#hold.term);
     this.#driver.closeGate();
     this.#actions.add('close', () => this.#close());
   }
@@ -308,103 +324,116 @@ export class Guard {
   async #relinquish(term: Term, signal: AbortSignal): Promise<void> {
     try {
       await this.#driver.demote(this.#stopSignal());
-      this.#active = false;
+      this.#isOpen = false;
       if (this.#options.unit) await this.#options.unit.confirmStop();
-      const own: Watermark | null = this.#options.reporter.lostRecord
+      const localWatermark: Watermark | null = this.#options.reporter.lostRecord
         ? null
         : await this.#driver.watermark();
-      // A holder that never opened knows less than the lease does.
+      // A holder that never opened the gate has a lower watermark than the lease.
       const { lease } = this.#pacer;
       const watermark =
-        own === null
+        localWatermark === null
           ? null
-          : maxWatermark(own, lease?.watermark?.kind === own.kind ? lease.watermark : null);
-      const handover = await handedOver(this.#driver, this.#options.reporter);
+          : maxWatermark(
+              localWatermark,
+              lease?.watermark?.kind === localWatermark.kind ? lease.watermark : null,
+            );
+      const handover = await readHandover(this.#driver, this.#options.reporter);
       await this.#report(
         { relinquished: { term, watermark, ...(handover === null ? {} : { handover }) } },
         signal,
       );
       this.#hold = onRelinquished(this.#hold, term);
-      this.#say(`Relinquished term ${term}.`);
+      this.#log(`Relinquished term ${term}.`);
     } finally {
-      if (this.#hold.relinquished < term) this.#owed = this.#hold.relinquished;
+      if (this.#hold.relinquished < term) this.#relinquishingTerm = this.#hold.relinquished;
     }
   }
 
   /**
-   * The lease names this node, and its guard gave that term up when it started: its files are older
-   * than its last report.
+   * Reports distress while the lease names this node for a term that its guard gave up at start,
+   * because its files were older than its last report.
    */
-  #tellLostTerm(): void {
+  #updateLostTermDistress(): void {
     const { reporter, config } = this.#options;
-    const { lease, lostRecord, word } = reporter;
-    const isMine =
+    const { lease, lostRecord, lastReport } = reporter;
+    const isHolderOfLostTerm =
       lostRecord &&
       lease?.holder === config.node &&
       lease.phase === 'HELD' &&
-      lease.term === word?.armedTerm;
+      lease.term === lastReport?.armedTerm;
     const code: DistressCode = 'RecordLost';
-    if (isMine) {
+    if (isHolderOfLostTerm) {
       const message = `this node gave up its term, for its record misses signatures. Next: baton failover ${config.validator}`;
       reporter.distress = { code, message };
     } else if (reporter.distress?.code === code) reporter.distress = null;
   }
 
-  async #report(word: Partial<Word>, signal?: AbortSignal): Promise<void> {
+  async #report(changes: Partial<ReportFields>, signal?: AbortSignal): Promise<void> {
     const { reporter } = this.#options;
-    const promise = this.#driver.declare?.(reporter.lease?.releasedTerm);
-    const signing = this.#active && this.#maySignNow();
+    const ceiling = this.#driver.declare?.(reporter.lease?.releasedTerm);
+    const signing = this.#isOpen && this.#maySignNow();
     await reporter.write(
-      { ...word, ...promise?.word, floor: this.#hold.highestTermSeen, signing },
+      { ...changes, ...ceiling?.word, floor: this.#hold.highestTermSeen, signing },
       signal,
     );
-    promise?.acknowledged();
-    // What was said in this node's name before holds for this guard too.
-    const { floor, relinquished } = reporter.word ?? { floor: 0 };
+    ceiling?.acknowledged();
+    // Inherit the terms that an earlier guard on this node saw and relinquished.
+    const { floor: highestTermSeen, relinquished } = reporter.lastReport ?? { floor: 0 };
     if (this.#hold.term === null && relinquished) {
       this.#hold = onRelinquished(this.#hold, relinquished.term);
     }
-    this.#hold = { ...this.#hold, highestTermSeen: Math.max(this.#hold.highestTermSeen, floor) };
+    this.#hold = {
+      ...this.#hold,
+      highestTermSeen: Math.max(this.#hold.highestTermSeen, highestTermSeen),
+    };
   }
 
-  /** @returns whether the table has acknowledged it. */
+  /** @returns whether the table acknowledged the report. */
   #tryReport(signal?: AbortSignal): Promise<boolean> {
-    return isAcknowledged(this.#report({}, signal), (why) => {
-      this.#sayWhy(why);
+    return isAcknowledged(this.#report({}, signal), (reason) => {
+      this.#logReason(reason);
     });
   }
 
   async #reportLoop(signal: AbortSignal): Promise<void> {
     const { clock, reporter } = this.#options;
     let lastMs = clock.steadyMs();
-    let told = '';
+    let lastState = '';
     let failed = false;
     while (!signal.aborted) {
       const health: Health = await this.#driver
-        .health(this.#active, AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
+        .health(this.#isOpen, AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
         .catch(() => ({ synced: false, height: null, distress: healthUnknown }));
       reporter.health = health;
       if (health.stalled === true) this.#reopen();
-      const worry = worryOf(health, this.#active);
-      const rings = this.#bell.isDue(worry, this.#pacer.lease?.call, clock.steadyMs());
-      if (rings) this.#pacer.wake();
-      const holds = this.#active || this.#hold.term !== null;
-      const unproven =
-        (reporter.waits || this.#pacer.isAwake(holds)) && reporter.whyUnproven() !== null;
-      this.#tellLostTerm();
-      const now = `${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
-      const everyMs = this.#pacer.reportEveryMs(holds, failed);
-      const isDue = health.wantsReport === true || elapsedMs(lastMs, clock.steadyMs()) >= everyMs;
-      if (this.#pacer.takeWanted() || unproven || now !== told || isDue) {
-        told = now;
+      const wakeReason = getWakeReason(health, this.#isOpen);
+      const wakesWatch = this.#wakeSchedule.isDue(
+        wakeReason,
+        this.#pacer.lease?.call,
+        clock.steadyMs(),
+      );
+      if (wakesWatch) this.#pacer.wake();
+      const holds = this.#isOpen || this.#hold.term !== null;
+      const needsProof =
+        (reporter.isAwaitingTakeover || this.#pacer.isAwake(holds)) &&
+        reporter.explainUnproven() !== null;
+      this.#updateLostTermDistress();
+      const state = `${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
+      const intervalMs = this.#pacer.getReportIntervalMs(holds, failed);
+      const isDue =
+        health.wantsReport === true || elapsedMs(lastMs, clock.steadyMs()) >= intervalMs;
+      if (this.#pacer.takeReportRequest() || needsProof || state !== lastState || isDue) {
+        lastState = state;
         lastMs = clock.steadyMs();
         failed = !(await this.#tryReport(signal));
       }
-      // After the report, which the watch reads first. A lost ring only costs time.
-      if (rings && reporter.word) this.#options.ring?.(reporter.word).catch(() => undefined);
+      // After the report, which Watch reads first. A lost signal only costs time.
+      if (wakesWatch && reporter.lastReport)
+        this.#options.wakeWatch?.(reporter.lastReport).catch(() => undefined);
       this.#options.onCycle?.('report');
-      const pauseMs = durationMs(Math.min(distressEveryMs, everyMs / 2));
-      const wakeUp = AbortSignal.any([signal, this.#pacer.wanted]);
+      const pauseMs = durationMs(Math.min(healthPollMs, intervalMs / 2));
+      const wakeUp = AbortSignal.any([signal, this.#pacer.reportRequested]);
       await clock.sleep(pauseMs, wakeUp).catch(() => undefined);
     }
   }

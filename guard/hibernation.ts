@@ -1,20 +1,20 @@
 import type { Machine } from './machine-facts.ts';
 
 /**
- * Whether a machine is set up to hibernate: to write its memory, keys and all, to a disk, and to go
- * on later where it was. One that merely could, as every server with a swap can, is none: a
- * `resume=` alone is what installers write beside it.
+ * Detects whether a machine is set up to hibernate, which writes its memory, including keys, to a
+ * disk and later resumes from it. Being able to hibernate does not count, because every server with
+ * swap can, and OS installers add a `resume=` by default.
  */
 
 type MachineFiles = Pick<Machine, 'read' | 'file' | 'list'>;
 
-const optionsOf = (text: string | null): ReadonlyMap<string, string> =>
+const parseKernelOptions = (text: string | null): ReadonlyMap<string, string> =>
   new Map(
     (text ?? '')
       .trim()
       .split(/\s+/)
-      .map((one) => {
-        const [name = '', ...value] = one.split('=');
+      .map((option) => {
+        const [name = '', ...value] = option.split('=');
         return [name, value.join('=')];
       }),
   );
@@ -25,10 +25,10 @@ const isSet = (offset: string | null | undefined): boolean =>
 const agentConfig = '/etc/hibinit-config.cfg';
 
 /**
- * The agent of EC2 leaves this file where the instance was launched with hibernation. It turns its
- * swap on only when the machine hibernates.
+ * EC2's hibernation agent leaves this file if the instance was launched with hibernation. It
+ * enables its swap only when the machine hibernates.
  */
-const agentMark = ({ read }: MachineFiles): string => {
+const getAgentMarkerPath = ({ read }: MachineFiles): string => {
   const [, folder = '/var/lib/hibinit-agent'] =
     /^\s*state-dir\s*[=:]\s*(\/\S*)/m.exec(read(agentConfig) ?? '') ?? [];
   return `${folder.replace(/\/$/, '')}/hibernation-enabled`;
@@ -36,23 +36,25 @@ const agentMark = ({ read }: MachineFiles): string => {
 
 const loginConfig = '/etc/systemd/logind.conf';
 /**
- * What makes systemd act: nobody is there, a key is pressed (a hypervisor asks so too), or a lid is
- * closed.
+ * The events on which systemd acts: idleness, a key press (which is also how a hypervisor requests
+ * it), or a closed lid.
  */
-const occasions =
+const triggerSettings =
   /^(?:IdleAction|Handle(?:Power|Reboot|Suspend)Key(?:LongPress)?|HandleLidSwitch(?:ExternalPower|Docked)?)$/;
-const hibernating: readonly string[] = ['hibernate', 'hybrid-sleep', 'suspend-then-hibernate'];
+const hibernateActions: readonly string[] = ['hibernate', 'hybrid-sleep', 'suspend-then-hibernate'];
 
 /**
- * Where systemd was told to hibernate on such an occasion. Of two settings of one name the later
- * one counts.
+ * Finds a setting that makes systemd hibernate on such an event. A later setting overrides an
+ * earlier one with the same name.
  */
-const loginSetting = ({ read, file, list }: MachineFiles): string | null => {
-  const more = `${loginConfig}.d`;
-  const parts =
-    file(more)?.kind === 'folder' ? list(more).filter((name) => name.endsWith('.conf')) : [];
+const findLogindSetting = ({ read, file, list }: MachineFiles): string | null => {
+  const dropInDir = `${loginConfig}.d`;
+  const dropIns =
+    file(dropInDir)?.kind === 'folder'
+      ? list(dropInDir).filter((name) => name.endsWith('.conf'))
+      : [];
   const settings = new Map<string, { readonly value: string; readonly path: string }>();
-  for (const path of [loginConfig, ...[...parts].sort().map((name) => `${more}/${name}`)]) {
+  for (const path of [loginConfig, ...[...dropIns].sort().map((name) => `${dropInDir}/${name}`)]) {
     for (const [, name = '', value = ''] of (read(path) ?? '').matchAll(
       /^[ \t]*(\w+)[ \t]*=[ \t]*(\S*)[ \t]*$/gm,
     )) {
@@ -60,21 +62,21 @@ const loginSetting = ({ read, file, list }: MachineFiles): string | null => {
     }
   }
   const found = [...settings].find(
-    ([name, { value }]) => occasions.test(name) && hibernating.includes(value),
+    ([name, { value }]) => triggerSettings.test(name) && hibernateActions.includes(value),
   );
   return found ? `${found[0]}=${found[1].value} in ${found[1].path}` : null;
 };
 
 /**
- * By what it is set up to hibernate, or null.
- * @param swaps tells those that are on a disk and on.
+ * Returns the setting that enables hibernation, or null.
+ * @param swaps lists the active swap devices that are on a disk.
  */
-export const hibernatesBy = (
+export const findHibernationSetup = (
   machine: MachineFiles,
   swaps: () => readonly string[],
 ): string | null => {
   const { read, file } = machine;
-  const options = optionsOf(read('/proc/cmdline'));
+  const options = parseKernelOptions(read('/proc/cmdline'));
   // A kernel that cannot hibernate has no such file.
   if (
     read('/sys/power/disk') === null ||
@@ -83,12 +85,12 @@ export const hibernatesBy = (
   ) {
     return null;
   }
-  const mark = agentMark(machine);
-  if (file(mark) !== null) return mark;
+  const marker = getAgentMarkerPath(machine);
+  if (file(marker) !== null) return marker;
   const offset = options.get('resume_offset');
-  // Only a swap file that was made to hibernate into needs an offset.
+  // Only a swap file that was created for hibernation needs an offset.
   if (isSet(offset)) return `resume_offset=${offset ?? ''} on the kernel's command line`;
   if (isSet(read('/sys/power/resume_offset'))) return '/sys/power/resume_offset';
-  const setting = loginSetting(machine);
+  const setting = findLogindSetting(machine);
   return setting !== null && swaps().length > 0 ? setting : null;
 };

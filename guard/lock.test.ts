@@ -10,30 +10,32 @@ import { lockGuard } from './lock.ts';
 const root = mkdtempSync(join(tmpdir(), 'lock-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
-const guardOf = (validator: string) => ({
+const lockOptions = (validator: string) => ({
   validator: validator as ValidatorId,
   root,
   stateDir: join(root, 'var/lib/baton', validator),
 });
 
-test('a second guard of the validator on this machine is refused, also with a folder of its own', () => {
-  lockGuard(guardOf('hub-1'));
-  lockGuard(guardOf('hub-2'));
-  expect(() => lockGuard(guardOf('hub-1'))).toThrow('another guard of hub-1 runs on this machine');
-  expect(() => lockGuard({ ...guardOf('hub-1'), stateDir: join(root, 'copy') })).toThrow(
+test('a second guard of the validator on this machine is refused, even with its own folder', () => {
+  lockGuard(lockOptions('hub-1'));
+  lockGuard(lockOptions('hub-2'));
+  expect(() => lockGuard(lockOptions('hub-1'))).toThrow(
+    'another guard of hub-1 runs on this machine',
+  );
+  expect(() => lockGuard({ ...lockOptions('hub-1'), stateDir: join(root, 'copy') })).toThrow(
     'another guard',
   );
 });
 
-test('no other user can open what is locked', () => {
-  const guard = guardOf('hub-3');
+test('no other user can open the locked folder', () => {
+  const guard = lockOptions('hub-3');
   mkdirSync(guard.stateDir, { recursive: true, mode: 0o755 });
   lockGuard(guard);
   expect(statSync(guard.stateDir).mode & 0o777).toBe(0o700);
 });
 
-test('one that was killed holds it no longer', async () => {
-  const guard = guardOf('hub-4');
+test('a killed guard releases the lock', async () => {
+  const guard = lockOptions('hub-4');
   const script = `import { lockGuard } from '${join(import.meta.dirname, 'lock.ts')}';
     lockGuard(${JSON.stringify(guard)}); console.log('held'); process.stdin.resume();`;
   const other = spawn(process.execPath, ['--input-type=module', '-e', script], {

@@ -4,7 +4,7 @@ import { dirname, normalize, resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { sampleClocks, type ClockSample } from '../adapters/os/clock.ts';
 
-/** What the kernel tells of a machine, in its own texts. */
+/** Reads and parses what the kernel reports about a machine. */
 
 export interface FileFacts {
   readonly kind: 'file' | 'folder' | 'link' | 'other';
@@ -12,20 +12,23 @@ export interface FileFacts {
   readonly uid: number;
 }
 
-/** What is asked of the machine; null is "not there", and what cannot be told throws. */
+/** Queries about the machine. Null means "does not exist". Any other failure throws. */
 export interface Machine {
   readonly uid: number;
   readonly release: string;
-  /** The Node that runs the guard, and the guard's own file. The single executable is both. */
+  /**
+   * The Node binary that runs the guard, and the guard's own file. For the single executable they
+   * are the same.
+   */
   readonly interpreter: string;
   readonly program: string;
-  /** The folders in which commands are looked for. */
+  /** The folders in PATH. */
   readonly path: readonly string[];
-  /** Of the path itself, not of what a link leads to. */
+  /** Does not follow a symbolic link. */
   file(path: string): FileFacts | null;
   real(path: string): string;
   list(folder: string): readonly string[];
-  /** The text of a file of the kernel; null when it is not there. */
+  /** The content of a file, or null if it does not exist. */
   read(path: string): string | null;
   clocks(): Promise<readonly ClockSample[]>;
 }
@@ -35,7 +38,7 @@ export interface Mount {
   readonly options: readonly string[];
 }
 
-/** Both are absolute; `..` leads nowhere else. */
+/** Both paths are absolute, and are normalized so that `..` cannot escape. */
 export const isWithin = (path: string, folder: string): boolean =>
   `${normalize(path)}/`.startsWith(
     folder === '/' ? '/' : `${normalize(folder).replace(/\/$/, '')}/`,
@@ -44,54 +47,53 @@ export const isWithin = (path: string, folder: string): boolean =>
 export const isTrusted = (machine: Machine, { uid }: FileFacts): boolean =>
   uid === 0 || uid === machine.uid;
 
-export const parentsOf = (path: string): string[] => {
+export const listParents = (path: string): string[] => {
   const parents: string[] = [];
-  for (let at = dirname(path); ; at = dirname(at)) {
-    parents.unshift(at);
-    if (at === dirname(at)) return parents;
+  for (let current = dirname(path); ; current = dirname(current)) {
+    parents.unshift(current);
+    if (current === dirname(current)) return parents;
   }
 };
 
-/**
- * As it is when every link is followed; of what is not there yet, the folder that it will come
- * into.
- */
-export const existingPart = (machine: Machine, path: string): string => {
-  for (let at = path; ; at = dirname(at)) {
-    if (at === dirname(at) || machine.file(at) !== null) return machine.real(at);
+/** Resolves all links. For a path that does not exist yet, resolves its nearest existing parent. */
+export const resolveExistingPart = (machine: Machine, path: string): string => {
+  for (let current = path; ; current = dirname(current)) {
+    if (current === dirname(current) || machine.file(current) !== null)
+      return machine.real(current);
   }
 };
 
-const unescaped = (text: string): string =>
+const unescapeOctal = (text: string): string =>
   text.replace(/\\([0-7]{3})/g, (_, digits: string) =>
     String.fromCharCode(Number.parseInt(digits, 8)),
   );
 
 /**
- * The file system that a path lies on, by the text of /proc/self/mountinfo; null when it cannot be
- * told.
+ * Finds the file system of a path in the text of /proc/self/mountinfo. Returns null if there is no
+ * match.
  */
-export const mountOf = (mountinfo: string, path: string): Mount | null => {
-  let found: { point: string; mount: Mount } | null = null;
+export const findMount = (mountinfo: string, path: string): Mount | null => {
+  let best: { point: string; mount: Mount } | null = null;
   for (const line of mountinfo.split('\n')) {
     const [front = '', back] = line.split(' - ');
-    const point = unescaped(front.split(' ')[4] ?? '');
+    const point = unescapeOctal(front.split(' ')[4] ?? '');
     const [type, , options = ''] = (back ?? '').split(' ');
     if (back === undefined || type === undefined || !isWithin(path, point)) continue;
-    // Of two at one point, the later one lies on top.
-    if (found === null || point.length >= found.point.length) {
-      found = { point, mount: { type, options: options.split(',') } };
+    // Of two mounts at the same point, the later one is on top.
+    if (best === null || point.length >= best.point.length) {
+      best = { point, mount: { type, options: options.split(',') } };
     }
   }
-  return found?.mount ?? null;
+  return best?.mount ?? null;
 };
 
 /**
- * Names of the swaps that are on a disk, by the text of /proc/swaps. Compressed memory (zram) that
- * writes to no device is none. An encrypted one is: whether its key is random cannot be shown.
- * @throws Error when there is no such text.
+ * The swap devices that are on a disk, from the text of /proc/swaps. Compressed memory (zram)
+ * without a backing device does not count. Encrypted swap does, because there is no way to show
+ * that its key is random.
+ * @throws Error if the text is null.
  */
-export const swapsOf = (
+export const parseDiskSwaps = (
   text: string | null,
   backing: (name: string) => string | null,
 ): string[] => {
@@ -103,36 +105,36 @@ export const swapsOf = (
     .filter((name) => name !== '');
   return names.filter((name) => {
     const [, zram] = /^\/dev\/(zram\d+)$/.exec(name) ?? [];
-    // A kernel that cannot write it back has no such file.
+    // A kernel without zram writeback has no such file.
     return zram === undefined || !['none', null].includes(backing(zram)?.trim() ?? null);
   });
 };
 
-/** Linux 6.4 can keep a tmpfs out of the swap. */
-export const takesNoswap = (kernel: string): boolean => {
+/** Since Linux 6.4, a tmpfs can be excluded from swap. */
+export const supportsNoswap = (kernel: string): boolean => {
   const [major = 0, minor = 0] = kernel.split('.').map((part) => Number.parseInt(part, 10));
   return major > 6 || (major === 6 && minor >= 4);
 };
 
-const absent = <T>(ask: () => T): T | null => {
+const nullIfAbsent = <T>(read: () => T): T | null => {
   try {
-    return ask();
+    return read();
   } catch (cause) {
     if (['ENOENT', 'ENOTDIR'].includes((cause as NodeJS.ErrnoException).code ?? '')) return null;
     throw cause;
   }
 };
 
-const kindOf = (found: Stats): 'link' | 'folder' | 'file' | 'other' => {
-  if (found.isSymbolicLink()) return 'link';
-  if (found.isDirectory()) return 'folder';
-  return found.isFile() ? 'file' : 'other';
+const getFileKind = (stats: Stats): 'link' | 'folder' | 'file' | 'other' => {
+  if (stats.isSymbolicLink()) return 'link';
+  if (stats.isDirectory()) return 'folder';
+  return stats.isFile() ? 'file' : 'other';
 };
 
-const factsOf = (path: string): FileFacts => {
-  const found = lstatSync(path);
-  const kind = kindOf(found);
-  return { kind, mode: found.mode, uid: found.uid };
+const statFile = (path: string): FileFacts => {
+  const stats = lstatSync(path);
+  const kind = getFileKind(stats);
+  return { kind, mode: stats.mode, uid: stats.uid };
 };
 
 export const thisMachine: Machine = {
@@ -141,9 +143,9 @@ export const thisMachine: Machine = {
   interpreter: process.execPath,
   program: isSea() ? process.execPath : resolve(process.argv[1] ?? ''),
   path: (process.env['PATH'] ?? '').split(':'),
-  file: (path) => absent(() => factsOf(path)),
+  file: (path) => nullIfAbsent(() => statFile(path)),
   real: (path) => realpathSync(path),
   list: (folder) => readdirSync(folder),
-  read: (path) => absent(() => readFileSync(path, 'utf8')),
+  read: (path) => nullIfAbsent(() => readFileSync(path, 'utf8')),
   clocks: sampleClocks,
 };

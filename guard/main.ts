@@ -20,33 +20,33 @@ import type { NodeReport } from '../core/safety/report.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { randomHex, systemClock } from '../adapters/os/clock.ts';
-import { answerOf } from './check.ts';
-import { launchOf, watchClient } from './client-watch.ts';
+import { runInstallerCommand } from './check.ts';
+import { inspectLaunch, watchClient } from './client-watch.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
-import { credentialsOf } from './credentials.ts';
+import { createCredentials } from './credentials.ts';
 import { Guard } from './guard.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
 import { MemberGuard } from './member-guard.ts';
-import { memberKeyOf } from './member-key.ts';
+import { createMemberKeyOpener } from './member-key.ts';
 import { MemberTable } from './member-table.ts';
-import { privateKeyOf } from './peers/config.ts';
+import { loadPrivateKey } from './peers/config.ts';
 import { Peers } from './peers/peers.ts';
-import { isDrill, refuseUnsafe } from './preflight.ts';
+import { isDrill, requireSafeMachine } from './preflight.ts';
 import { createCommandRunner } from './programs.ts';
 import { Reporter } from './report.ts';
 import { restart } from './restart.ts';
 import { ServiceNotify } from './systemd-notify.ts';
-import { homeOf } from './table-file.ts';
-import { keepTerm, termSeen } from './term-file.ts';
+import { identifyHomeTable } from './table-file.ts';
+import { persistTerm, readHighestTerm } from './term-file.ts';
 import { createValidatorUnit } from './unit-host.ts';
 import type { ValidatorUnit } from './validator-unit.ts';
 import { guardVersion } from './version.ts';
 import { loopLimits, Watchdog } from './watchdog.ts';
-import { WriterFile, placeOf } from './writer-file.ts';
+import { WriterFile, getLockScope } from './writer-file.ts';
 
-const say = (sentence: string): void => {
-  process.stdout.write(`${JSON.stringify({ at: systemClock.epochMs(), guard: sentence })}\n`);
+const log = (message: string): void => {
+  process.stdout.write(`${JSON.stringify({ at: systemClock.epochMs(), guard: message })}\n`);
 };
 
 const diskFreeBytes = (folder: string): number | null => {
@@ -59,10 +59,10 @@ const diskFreeBytes = (folder: string): number | null => {
 };
 
 /**
- * Without one no call would leave, and a guard that cannot read the lease is of no use: it says so
- * at once.
+ * Without a Region no request could be sent. A guard that cannot read the lease is useless, so it
+ * fails immediately.
  */
-const regionOf = (config: GuardConfig): string => {
+const requireRegion = (config: GuardConfig): string => {
   const region = config.region ?? process.env['AWS_REGION'];
   if (region !== undefined && region !== '') return region;
   throw new BatonError(
@@ -75,31 +75,36 @@ const regionOf = (config: GuardConfig): string => {
   );
 };
 
-const longestRestartMs = durationMs(30_000);
-let saidWaiting = false;
+const maxRestartMs = durationMs(30_000);
+let loggedWaiting = false;
 
 /**
- * At start without an answer from the table: it holds nothing and waits, which is no hang that
+ * Called while a starting guard waits for the table. It holds no term, so this is not a hang that
  * systemd must end.
  */
-const waitsForTable = (watchdog: Watchdog): void => {
+const onWaitingForTable = (watchdog: Watchdog): void => {
   watchdog.feed();
-  if (!saidWaiting) say('The table has not answered yet; nothing is held or signed until it does.');
-  saidWaiting = true;
+  if (!loggedWaiting)
+    log('The table has not answered yet; nothing is held or signed until it does.');
+  loggedWaiting = true;
 };
 
 const openUnit = (config: GuardConfig): ValidatorUnit =>
   createValidatorUnit(config, { isSandboxed: !isDrill(config, process.env['BATON_ROOT']) });
 
-type Runs = Pick<Guard, 'run'>;
+type Runnable = Pick<Guard, 'run'>;
 
 /**
- * What the guard of either custody stands on.
- * @param startAnew ends this guard, and systemd starts the next.
+ * The dependencies that both kinds of guard share.
+ * @param restartGuard stops this guard, so that systemd starts a new one.
  */
-const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => void) => {
-  const region = regionOf(config);
-  const caller = credentialsOf(config, region, say);
+const createSharedParts = (
+  config: GuardConfig,
+  notify: ServiceNotify,
+  restartGuard: () => void,
+) => {
+  const region = requireRegion(config);
+  const caller = createCredentials(config, region, log);
   const table = {
     client: guardDynamo(config.timing.readTimeoutMs, { region, ...caller }),
     table: config.table,
@@ -112,7 +117,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
   const watchdog = new Watchdog({
     clock: systemClock,
     limits: loopLimits(config.timing),
-    say,
+    log,
     feed: () => {
       notify.send('WATCHDOG=1');
     },
@@ -127,11 +132,11 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
     identity,
     readMember: (signal) => members.read(config.validator, config.node, signal),
     readAdmission: (signal) => members.readAdmission(config.validator, config.node, signal),
-    onReplaced: startAnew,
+    onReplaced: restartGuard,
   });
-  const tell = async (id: string): Promise<void> => {
+  const publishTableClaim = async (id: string): Promise<void> => {
     if (config.custody === 'gate') await memberTable.requireRecorded(id, timeout());
-    await records.writeRest(config, { table: id, term: termSeen(stateDir) }, timeout());
+    await records.writeRest(config, { table: id, term: readHighestTerm(stateDir) }, timeout());
   };
   const unit = openUnit(config);
   const signingUnit = isGuardSigner(config) ? undefined : unit;
@@ -139,43 +144,43 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
     config,
     clock: systemClock,
     writer: randomHex(16),
-    memory: new WriterFile({ stateDir: config.paths.stateDir, place: placeOf() }),
-    forget: () => {
+    memory: new WriterFile({ stateDir: config.paths.stateDir, place: getLockScope() }),
+    deleteWatermark: () => {
       state.remove();
       invalidateTermRecord(config.paths.stateDir);
     },
     read: (signal) => records.readReport(config.validator, config.node, signal),
-    write: (report, over, signal) => records.writeReport(report, over, signal),
-    mark: (report, rival, signal) => records.markRival(report, rival, signal),
+    write: (report, condition, signal) => records.writeReport(report, condition, signal),
+    markRival: (report, rival, signal) => records.markRival(report, rival, signal),
     confirmStop: signingUnit && (() => signingUnit.confirmStop()),
     diskFreeBytes: () => diskFreeBytes(config.paths.stateDir),
     pause: (signal) => {
-      waitsForTable(watchdog);
+      onWaitingForTable(watchdog);
       return systemClock.sleep(durationMs(500), signal);
     },
     timeout,
-    home: () => homeOf({ stateDir, say, identity, tell }),
-    // With custody gate there is none.
+    home: () => identifyHomeTable({ stateDir, log, identity, publishClaim: publishTableClaim }),
+    // An active-active validator has no lease.
     readLease: async (signal) =>
       config.custody === 'gate' ? undefined : lease.read(config.validator, signal),
-    termSeen: () => termSeen(stateDir),
-    onWentBack: startAnew,
+    readHighestTerm: () => readHighestTerm(stateDir),
+    onTableRolledBack: restartGuard,
   });
-  const withClientWatch = (guard: Runs): Runs => ({
+  const withClientWatch = (guard: Runnable): Runnable => ({
     run: async (signal) => {
       const check = await getChain({ id: config.validator, chain: config.chain }).clientCheck?.();
       const watch = {
         chain: config.chain,
         clock: systemClock,
-        launch: () => launchOf(unit, config.unit),
-        log: say,
+        launch: () => inspectLaunch(unit, config.unit),
+        log,
         audit: signingUnit && (() => signingUnit.audit()),
-        write: (seen: ClientInfo) => records.writeClient(config, seen, timeout()),
+        write: (info: ClientInfo) => records.writeClient(config, info, timeout()),
       };
       await Promise.all([guard.run(signal), watchClient({ ...watch, check }, signal)]);
     },
   });
-  const ring = (report: NodeReport): Promise<void> => records.journal.ring(report, timeout());
+  const wakeWatch = (report: NodeReport): Promise<void> => records.journal.ring(report, timeout());
   return {
     caller,
     table,
@@ -184,7 +189,7 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
     state,
     watchdog,
     reporter,
-    ring,
+    ring: wakeWatch,
     memberTable,
     withClientWatch,
     unit,
@@ -192,13 +197,25 @@ const partsOf = (config: GuardConfig, notify: ServiceNotify, startAnew: () => vo
   };
 };
 
-const guardOf = (
+const createLeaseGuard = (
   config: GuardConfig,
   notify: ServiceNotify,
-  { driverOf, startAnew }: { driverOf: (options: DriverOptions) => Driver; startAnew: () => void },
-): Runs => {
-  const { lease, keys, state, watchdog, reporter, ring, withClientWatch, unit, signingUnit } =
-    partsOf(config, notify, startAnew);
+  {
+    createDriver,
+    restartGuard,
+  }: { createDriver: (options: DriverOptions) => Driver; restartGuard: () => void },
+): Runnable => {
+  const {
+    lease,
+    keys,
+    state,
+    watchdog,
+    reporter,
+    ring: wakeWatch,
+    withClientWatch,
+    unit,
+    signingUnit,
+  } = createSharedParts(config, notify, restartGuard);
   const { peers } = config;
   const guard = new Guard({
     config,
@@ -208,16 +225,16 @@ const guardOf = (
         config: { ...config, peers },
         clock: systemClock,
         reporter,
-        privateKey: privateKeyOf(peers.keyFile),
-        say,
+        privateKey: loadPrivateKey(peers.keyFile),
+        log,
       }),
     clock: systemClock,
     reporter,
-    ring,
-    say,
+    wakeWatch,
+    log,
     unit: signingUnit,
     driver: (maySign) =>
-      driverOf({
+      createDriver({
         config,
         state,
         clock: systemClock,
@@ -227,23 +244,32 @@ const guardOf = (
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),
       }),
-    keepTerm: (term) => {
-      keepTerm(config.paths.stateDir, term);
+    persistTerm: (term) => {
+      persistTerm(config.paths.stateDir, term);
     },
     readLease: (signal) => lease.read(config.validator, signal),
     peekLease: (signal) => lease.peek(config.validator, signal),
-    openKey: (found, signal) => {
-      if (!found.sealed || found.sealed.node !== config.node || found.sealed.term !== found.term) {
-        throw new BatonError('KeyMissing', `no key is sealed for this node in term ${found.term}`, {
-          fix: `baton failover ${config.validator}`,
-        });
+    openKey: (current, signal) => {
+      if (
+        !current.sealed ||
+        current.sealed.node !== config.node ||
+        current.sealed.term !== current.term
+      ) {
+        throw new BatonError(
+          'KeyMissing',
+          `no key is sealed for this node in term ${current.term}`,
+          {
+            fix: `baton failover ${config.validator}`,
+          },
+        );
       }
-      return keys.open({ sealed: found.sealed, validator: config.validator }, signal);
+      return keys.open({ sealed: current.sealed, validator: config.validator }, signal);
     },
     onCycle: (loop) => {
       watchdog.beat(loop);
     },
-    // Not before: what systemd starts after the guard must not find an earlier life still signing.
+    // Not earlier: whatever systemd starts after the guard must not find the validator still
+    // signing from a previous run.
     onDemoted: () => {
       notify.send('READY=1');
     },
@@ -252,31 +278,32 @@ const guardOf = (
 };
 
 /**
- * Custody `gate`: the key while this node is a member; every signature is the arbiter's to decide.
+ * Active-active signing: the guard holds the key while this node is a member, and the arbiter
+ * decides each signature.
  */
-const memberGuardOf = (
+const createMemberGuard = (
   config: GuardConfig,
   notify: ServiceNotify,
   {
-    driverOf,
+    createDriver,
     publicKey,
-    startAnew,
+    restartGuard,
   }: {
-    driverOf: (options: MemberDriverOptions) => MemberDriver;
+    createDriver: (options: MemberDriverOptions) => MemberDriver;
     publicKey: string | null;
-    startAnew: () => void;
+    restartGuard: () => void;
   },
-): Runs => {
+): Runnable => {
   const { caller, table, keys, state, watchdog, reporter, memberTable, withClientWatch, unit } =
-    partsOf(config, notify, startAnew);
+    createSharedParts(config, notify, restartGuard);
   const arbiter = new ArbiterStore(table);
   const guard = new MemberGuard({
     config,
     clock: systemClock,
     reporter,
-    say,
+    log,
     driver: (maySign) =>
-      driverOf({
+      createDriver({
         config,
         state,
         clock: systemClock,
@@ -284,11 +311,11 @@ const memberGuardOf = (
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),
         claim: (claim, signal) => arbiter.claim(claim, signal),
-        look: ({ validator: of, lane }, signal) => arbiter.read(of, signal, lane),
+        look: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
         restart: () => unit.restart(config.unit),
       }),
     readMember: (signal) => memberTable.read(signal),
-    openKey: memberKeyOf({ config, keys, publicKey, caller }),
+    openKey: createMemberKeyOpener({ config, keys, publicKey, caller }),
     onCycle: (loop) => {
       watchdog.beat(loop);
     },
@@ -299,11 +326,13 @@ const memberGuardOf = (
   return withClientWatch(guard);
 };
 
-/** For planned work beside the guard that runs: it activates and demotes nothing. */
-const driverFor = async (config: GuardConfig): Promise<Driver> => {
-  const driverOf = await getChain({ id: config.validator, chain: config.chain }).driver();
+/**
+ * A driver for planned work next to the running guard. It never activates or demotes the validator.
+ */
+const createRestartDriver = async (config: GuardConfig): Promise<Driver> => {
+  const createDriver = await getChain({ id: config.validator, chain: config.chain }).driver();
   const state = new StateFile(join(config.paths.stateDir, 'watermark.json'));
-  return driverOf({
+  return createDriver({
     config,
     state,
     clock: systemClock,
@@ -312,28 +341,29 @@ const driverFor = async (config: GuardConfig): Promise<Driver> => {
   });
 };
 
-/** The guard of the custody that its file names. */
-const guardFor = async (
+/** Creates the kind of guard that the configured custody needs. */
+const createGuard = async (
   config: GuardConfig,
   notify: ServiceNotify,
-  startAnew: () => void,
-): Promise<Runs> => {
+  restartGuard: () => void,
+): Promise<Runnable> => {
   const chain = getChain({ id: config.validator, chain: config.chain });
   if (config.custody === 'gate' && chain.memberDriver) {
-    const driverOf = await chain.memberDriver();
+    const createDriver = await chain.memberDriver();
     const publicKey = chain.getPublicKey(config.chain);
-    return memberGuardOf(config, notify, { driverOf, publicKey, startAnew });
+    return createMemberGuard(config, notify, { createDriver, publicKey, restartGuard });
   }
   const createDriver = await chain.driver();
   const run = isDrill(config, process.env['BATON_ROOT'])
     ? undefined
     : await createCommandRunner(config, thisMachine);
-  const driverOf = (options: DriverOptions): Driver => createDriver({ ...options, run });
-  return guardOf(config, notify, { driverOf, startAnew });
+  const createDriverWithRunner = (options: DriverOptions): Driver =>
+    createDriver({ ...options, run });
+  return createLeaseGuard(config, notify, { createDriver: createDriverWithRunner, restartGuard });
 };
 
 const main = async (): Promise<void> => {
-  const asked = {
+  const commandOptions = {
     version: { type: 'boolean' },
     'check-config': { type: 'string' },
     'key-file': { type: 'string', multiple: true },
@@ -342,19 +372,23 @@ const main = async (): Promise<void> => {
     'check-unit': { type: 'string' },
     'stop-unit': { type: 'string' },
   } as const;
-  const { values } = parseArgs({ options: { config: { type: 'string' }, ...asked } });
-  const answer = await answerOf(values, () => systemClock.timeout(durationMs(5_000)), guardVersion);
-  if (answer !== null) {
-    process.stdout.write(answer);
+  const { values } = parseArgs({ options: { config: { type: 'string' }, ...commandOptions } });
+  const output = await runInstallerCommand(
+    values,
+    () => systemClock.timeout(durationMs(5_000)),
+    guardVersion,
+  );
+  if (output !== null) {
+    process.stdout.write(output);
     return;
   }
   const configFile = resolve(values.config ?? '/etc/baton/validator.json');
   const config = loadGuardConfig(configFile);
   if (values.restart !== undefined) {
-    say(
+    log(
       await restart(
-        { config, how: values.restart, driver: await driverFor(config) },
-        systemClock.timeout(longestRestartMs),
+        { config, how: values.restart, driver: await createRestartDriver(config) },
+        systemClock.timeout(maxRestartMs),
       ),
     );
     return;
@@ -366,30 +400,29 @@ const main = async (): Promise<void> => {
       controller.abort();
     });
   }
-  say(`Guard of ${config.validator} on ${config.node}: ${explainTiming(config.timing).sentence}`);
+  log(`Guard of ${config.validator} on ${config.node}: ${explainTiming(config.timing).sentence}`);
   if (isDrill(config, process.env['BATON_ROOT']))
-    say('This is a drill: the machine checks are skipped.');
-  else await refuseUnsafe({ config, configFile, as: 'guard', machine: thisMachine });
+    log('This is a drill: the machine checks are skipped.');
+  else await requireSafeMachine({ config, configFile, as: 'guard', machine: thisMachine });
   lockGuard({
     validator: config.validator,
     stateDir: config.paths.stateDir,
     root: process.env['BATON_ROOT'] ?? '/',
   });
-  const guard = await guardFor(config, notify, () => {
+  const guard = await createGuard(config, notify, () => {
     controller.abort();
   });
   await guard.run(controller.signal);
   notify.send('STOPPING=1');
-  say('Stopped: holds nothing.');
+  log('Stopped: holds nothing.');
 };
 
 main().catch((error: unknown) => {
-  say(
+  log(
     error instanceof BatonError
       ? `${error.code}: ${error.message} Next: ${error.fix}`
       : `Unexpected: ${String(error)}`,
   );
-  // Open connections would keep a guard alive that guards nothing; the validator's unit ends with
-  // it.
+  // Open connections would keep a failed guard alive. Exiting also stops the validator's unit.
   process.exit(1);
 });

@@ -11,32 +11,35 @@ import { isAcknowledged, type Reporter } from './report.ts';
 import type { Loop } from './watchdog.ts';
 
 /**
- * The guard of custody `gate`. It has the key while its node is a member, and drops it when a read
- * shows that it is one no more, or has changed. No deadline counts here: a node that cannot reach
- * the table cannot reach the arbiter, and without the arbiter no signature leaves.
+ * The guard for active-active signing (`custody: gate`). It holds the key while its node is a
+ * member, and wipes it when a read shows that the membership has ended or changed. There is no
+ * deadline: a node that cannot reach the table cannot reach the arbiter, and without the arbiter no
+ * signature leaves.
  */
 
 const healthTimeoutMs = durationMs(2_000);
-const lookEveryMs = durationMs(500);
-const longestActionMs = 60_000;
+const loopIntervalMs = durationMs(500);
+const maxActionMs = 60_000;
 
 export interface MemberGuardOptions {
   readonly config: Pick<GuardConfig, 'validator' | 'node' | 'timing'>;
   readonly clock: Clock;
   /**
-   * A consistent read; rejects when the table gives no answer in time. TableReplaced and
+   * A consistent read, which rejects if the table does not respond in time. TableReplaced and
    * GuardRefused mean that this node must not sign.
    */
   readonly readMember: (signal: AbortSignal) => Promise<Member | undefined>;
-  /** The key of a member, which is wiped once the driver has it, or the way to it. */
+  /**
+   * Returns the member's key, which is wiped once the driver has it, or a handle to the key in KMS.
+   */
   readonly openKey: (member: Member, signal: AbortSignal) => Promise<MemberKey>;
   readonly reporter: Pick<Reporter, 'start' | 'write' | 'health' | 'distress'>;
-  /** Made with the rule that holds beside the arbiter: this node is a member. */
+  /** `maySign` is true while this node is a member. It applies in addition to the arbiter. */
   readonly driver: (maySign: () => boolean) => MemberDriver;
-  readonly say: (sentence: string) => void;
-  /** Told after every round of a loop: feeds the watchdog. */
+  readonly log: (message: string) => void;
+  /** Called after every iteration of a loop, to feed the watchdog. */
   readonly onCycle?: (loop: Loop) => void;
-  /** Told once the first demotion is verified. */
+  /** Called once the first demotion is verified. */
   readonly onDemoted?: () => void;
 }
 
@@ -44,29 +47,31 @@ export class MemberGuard {
   readonly #options: MemberGuardOptions;
   readonly #driver: MemberDriver;
   readonly #actions: ActionQueue;
-  /** What the last read showed. */
-  #member: number | null = null;
+  /** The version of the membership in the last read, or null if the node is not a member. */
+  #memberVersion: number | null = null;
   /** The version of the membership whose key is loaded. */
-  #held: number | null = null;
-  /** Why the last refused read gave no membership. */
+  #loadedVersion: number | null = null;
+  /** Why the last refused read yielded no membership. */
   #refusal: Distress | null = null;
-  #said = '';
+  #lastMessage = '';
 
   constructor(options: MemberGuardOptions) {
     this.#options = options;
-    this.#actions = new ActionQueue(options.clock, (sentence) => {
-      this.#say(sentence);
+    this.#actions = new ActionQueue(options.clock, (message) => {
+      this.#log(message);
     });
-    this.#driver = options.driver(() => this.#held !== null && this.#held === this.#member);
+    this.#driver = options.driver(
+      () => this.#loadedVersion !== null && this.#loadedVersion === this.#memberVersion,
+    );
   }
 
-  #say(sentence: string): void {
-    if (sentence === this.#said) return;
-    this.#said = sentence;
-    this.#options.say(sentence);
+  #log(message: string): void {
+    if (message === this.#lastMessage) return;
+    this.#lastMessage = message;
+    this.#options.log(message);
   }
 
-  /** Runs until the signal; then closes, drops the key and verifies it. */
+  /** Runs until the signal aborts, then closes the gate, wipes the key and verifies that. */
   async run(signal: AbortSignal): Promise<void> {
     const { reporter, config, clock, onDemoted } = this.#options;
     const running = this.#driver.run(signal);
@@ -74,18 +79,22 @@ export class MemberGuard {
     onDemoted?.();
     await reporter.start(signal);
     await this.#report(signal);
-    const ending = new AbortController();
-    const either = AbortSignal.any([signal, ending.signal]);
+    const stopLoops = new AbortController();
+    const loopSignal = AbortSignal.any([signal, stopLoops.signal]);
     try {
-      await Promise.all([this.#readLoop(either), this.#lookLoop(either), this.#reportLoop(either)]);
+      await Promise.all([
+        this.#readLoop(loopSignal),
+        this.#watchdogLoop(loopSignal),
+        this.#reportLoop(loopSignal),
+      ]);
     } finally {
-      ending.abort();
-      this.#member = null;
+      stopLoops.abort();
+      this.#memberVersion = null;
       this.#driver.closeGate();
     }
-    await this.#actions.ended();
+    await this.#actions.drain();
     await this.#driver.demote(clock.timeout(durationMs(config.timing.stopMs * 2)));
-    this.#held = null;
+    this.#loadedVersion = null;
     await running;
   }
 
@@ -93,10 +102,10 @@ export class MemberGuard {
     const { clock, config, readMember, onCycle } = this.#options;
     while (!signal.aborted) {
       try {
-        const found = await readMember(
+        const stored = await readMember(
           AbortSignal.any([signal, clock.timeout(config.timing.readTimeoutMs)]),
         );
-        if (!signal.aborted) this.#take(found, signal);
+        if (!signal.aborted) this.#applyMembership(stored, signal);
       } catch (error) {
         if (!signal.aborted) this.#onReadError(error);
       }
@@ -107,47 +116,47 @@ export class MemberGuard {
 
   #onReadError(error: unknown): void {
     if (!(error instanceof BatonError) || !['TableReplaced', 'GuardRefused'].includes(error.code)) {
-      // The key stays: whether it signs is for the arbiter to say.
-      this.#say(`Its membership cannot be read (${(error as Error).name}).`);
+      // Keep the key: the arbiter decides whether it signs.
+      this.#log(`Its membership cannot be read (${(error as Error).name}).`);
       return;
     }
-    this.#member = null;
-    if (this.#held !== null) this.#drop();
+    this.#memberVersion = null;
+    if (this.#loadedVersion !== null) this.#dropKey();
     this.#refusal = { code: error.code, message: `${error.message} Next: ${error.fix}` };
     this.#options.reporter.distress = this.#refusal;
-    this.#say(formatDistress(this.#refusal));
+    this.#log(formatDistress(this.#refusal));
   }
 
-  #take(found: Member | undefined, signal: AbortSignal): void {
+  #applyMembership(stored: Member | undefined, signal: AbortSignal): void {
     const { reporter } = this.#options;
     if (reporter.distress === this.#refusal) reporter.distress = null;
-    const member = found && hasSigningKey(found) ? found : null;
-    this.#member = member?.version ?? null;
-    if (this.#held !== null && this.#held !== this.#member) {
-      this.#say(
+    const member = stored && hasSigningKey(stored) ? stored : null;
+    this.#memberVersion = member?.version ?? null;
+    if (this.#loadedVersion !== null && this.#loadedVersion !== this.#memberVersion) {
+      this.#log(
         member === null ? 'This node is no longer a member.' : 'Its membership has changed.',
       );
-      this.#drop();
+      this.#dropKey();
       return;
     }
-    if (member === null) this.#say('This node is not a member: it signs nothing.');
-    else if (this.#held === null && this.#actions.idle) {
+    if (member === null) this.#log('This node is not a member: it signs nothing.');
+    else if (this.#loadedVersion === null && this.#actions.idle) {
       this.#actions.add('open', () => this.#open(member, signal));
     }
   }
 
-  #drop(): void {
+  #dropKey(): void {
     this.#driver.closeGate();
-    this.#held = null;
+    this.#loadedVersion = null;
     this.#actions.add('close', () => this.#close());
   }
 
   async #close(): Promise<void> {
-    // Stopping may overrun its time; it is verified all the same.
+    // A stop may take longer than `stopMs`. It is still verified.
     await this.#driver.demote(
       this.#options.clock.timeout(durationMs(this.#options.config.timing.stopMs * 4)),
     );
-    this.#say('The key is dropped.');
+    this.#log('The key is dropped.');
   }
 
   async #open(member: Member, signal: AbortSignal): Promise<void> {
@@ -156,18 +165,18 @@ export class MemberGuard {
     try {
       const key = await openKey(member, signal);
       try {
-        if (this.#member !== version) return;
+        if (this.#memberVersion !== version) return;
         await this.#driver.activate(key, signal);
       } finally {
         if (Buffer.isBuffer(key)) key.fill(0);
       }
-      this.#held = version;
-      if (this.#member !== version) {
-        this.#drop();
+      this.#loadedVersion = version;
+      if (this.#memberVersion !== version) {
+        this.#dropKey();
         return;
       }
       reporter.distress = null;
-      this.#say('This node signs, and the arbiter decides each signature.');
+      this.#log('This node signs, and the arbiter decides each signature.');
     } catch (error) {
       reporter.distress = { code: null, message: (error as Error).message };
       await this.#close().catch(() => undefined);
@@ -175,20 +184,20 @@ export class MemberGuard {
     }
   }
 
-  async #lookLoop(signal: AbortSignal): Promise<void> {
+  async #watchdogLoop(signal: AbortSignal): Promise<void> {
     const { clock, config, onCycle } = this.#options;
     while (!signal.aborted) {
-      if (!this.#actions.isStuck(longestActionMs + config.timing.stopMs * 4)) onCycle?.('gate');
-      await clock.sleep(lookEveryMs, signal).catch(() => undefined);
+      if (!this.#actions.isStuck(maxActionMs + config.timing.stopMs * 4)) onCycle?.('gate');
+      await clock.sleep(loopIntervalMs, signal).catch(() => undefined);
     }
   }
 
-  /** @returns whether the table has acknowledged it. */
+  /** @returns whether the table acknowledged the report. */
   #report(signal: AbortSignal): Promise<boolean> {
     return isAcknowledged(
-      this.#options.reporter.write({ floor: 0, signing: this.#held !== null }, signal),
-      (why) => {
-        this.#say(why);
+      this.#options.reporter.write({ floor: 0, signing: this.#loadedVersion !== null }, signal),
+      (reason) => {
+        this.#log(reason);
       },
     );
   }
@@ -196,27 +205,30 @@ export class MemberGuard {
   async #reportLoop(signal: AbortSignal): Promise<void> {
     const { clock, config, reporter, onCycle } = this.#options;
     let lastMs = clock.steadyMs();
-    let last = '';
+    let lastState = '';
     let failed = false;
     while (!signal.aborted) {
       const health: Health = await this.#driver
-        .health(this.#held !== null, AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
+        .health(
+          this.#loadedVersion !== null,
+          AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]),
+        )
         .catch(() => ({ synced: false, height: null, distress: healthUnknown }));
       reporter.health = health;
-      // The next read opens it anew, from what the disk holds.
-      if (health.stalled === true && this.#held !== null) this.#drop();
-      const now = `${this.#held ?? ''} ${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
+      // The next read opens the key again, from the state on disk.
+      if (health.stalled === true && this.#loadedVersion !== null) this.#dropKey();
+      const state = `${this.#loadedVersion ?? ''} ${health.synced} ${formatDistress(health.distress)} ${formatDistress(reporter.distress)}`;
       if (
-        now !== last ||
+        state !== lastState ||
         elapsedMs(lastMs, clock.steadyMs()) >=
           getReportIntervalMs({ alert: false, holds: false, failed }, config.timing)
       ) {
-        last = now;
+        lastState = state;
         lastMs = clock.steadyMs();
         failed = !(await this.#report(signal));
       }
       onCycle?.('report');
-      await clock.sleep(lookEveryMs, signal).catch(() => undefined);
+      await clock.sleep(loopIntervalMs, signal).catch(() => undefined);
     }
   }
 }

@@ -8,15 +8,16 @@ import type { Member } from '../core/guard/member.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 
 /**
- * What a member of custody `gate` signs with: the key that is sealed for it, or the one in KMS that
- * its membership names.
+ * The key that an active-active member signs with: the one sealed for it, or the KMS key that its
+ * membership names.
  */
 
 export interface MemberKeyOptions {
   readonly config: { readonly validator: ValidatorId };
   readonly keys: Pick<Keys, 'open'>;
   /**
-   * Of the validator, by the guard's own file; null where its chain has none that KMS could have.
+   * The validator's public key, from the guard's configuration. Null if KMS does not support the
+   * chain's keys.
    */
   readonly publicKey: string | null;
   readonly caller?: Pick<ClientOptions, 'credentials'>;
@@ -24,10 +25,10 @@ export interface MemberKeyOptions {
 }
 
 /**
- * @throws BatonError KeyMissing, KeyInvalid or KeyServiceFailed: then the member signs nothing, and
- * says why.
+ * The returned function throws BatonError KeyMissing, KeyInvalid or KeyServiceFailed. The member
+ * then signs nothing, and reports why.
  */
-export const memberKeyOf =
+export const createMemberKeyOpener =
   ({ config, keys, publicKey, caller, clientFor = signingKms }: MemberKeyOptions) =>
   async ({ sealed, kmsKey }: Member, signal: AbortSignal): Promise<MemberKey> => {
     const { validator } = config;

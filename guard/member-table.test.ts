@@ -17,7 +17,7 @@ const copy: TableFacts = { id: 'copy', restored: { from: null, atMs: 0 } };
 const sealed = { node: amber, term: t(1), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
 const replaced = { code: 'TableReplaced' };
 
-/** One disk, and what DynamoDB answers. */
+/** One disk, and DynamoDB's responses. */
 const createNode = () => {
   const stateDir = mkdtempSync(join(tmpdir(), 'member-table-'));
   onTestFinished(() => {
@@ -141,11 +141,11 @@ describe('during an outage', () => {
     await guard.read(never);
     expect(guard.isCurrent()).toBe(true);
   });
-  test('a missing table suspends signing at once', async () => {
+  test('a missing table suspends signing immediately', async () => {
     const { guard } = await interrupt('ResourceNotFoundException');
     expect(guard.isCurrent()).toBe(false);
   });
-  test('a table that was replaced ends the guard', async () => {
+  test('a replaced table makes the guard exit', async () => {
     const { node, guard } = await interrupt('TimeoutError');
     node.table = copy;
     await expect(guard.read(never)).rejects.toMatchObject(replaced);

@@ -20,7 +20,7 @@ import { readLastTable } from './table-file.ts';
 const minRestoreMs = 60_000;
 
 /** A file that cannot be read counts as naming another table. */
-const unknownPlace: MemberBinding = { table: 'unknown', voidVersion: 0 };
+const unknownBinding: MemberBinding = { table: 'unknown', voidVersion: 0 };
 
 export interface MemberTableOptions {
   readonly stateDir: string;
@@ -28,7 +28,7 @@ export interface MemberTableOptions {
   readonly clock: Pick<Clock, 'steadyMs'>;
   readonly readMember: (signal: AbortSignal) => Promise<Member | undefined>;
   readonly readAdmission: (signal: AbortSignal) => Promise<MemberAdmission | undefined>;
-  /** Uncached; null if DynamoDB does not answer. */
+  /** Not cached. Null if DynamoDB does not respond. */
   readonly identity: (signal: AbortSignal) => Promise<TableFacts | null>;
   /** The table was replaced under this guard, which must restart to report to the new one. */
   readonly onReplaced: () => void;
@@ -39,8 +39,8 @@ export interface MemberTableOptions {
 export class MemberTable {
   readonly #options: MemberTableOptions;
   readonly #file: string;
-  #place: MemberBinding | null;
-  /** The place came from the guard of an earlier release, or from nowhere. */
+  #binding: MemberBinding | null;
+  /** True if the binding came from a guard of an earlier release, or there was none. */
   #isFirstRecord = false;
   #table: TableFacts | null = null;
   #admission: MemberAdmission | undefined;
@@ -52,7 +52,7 @@ export class MemberTable {
   constructor(options: MemberTableOptions) {
     this.#options = options;
     this.#file = join(options.stateDir, 'member-table.json');
-    this.#place = this.#loadPlace();
+    this.#binding = this.#loadBinding();
   }
 
   /** False while the table could have been replaced unnoticed: nothing may be signed then. */
@@ -82,7 +82,7 @@ export class MemberTable {
     const startedMs = this.#options.clock.steadyMs();
     const member = await this.#noteFailure(this.#options.readMember(signal));
     const table = await this.#identify(signal);
-    const place = this.#record(table, member?.version ?? 0);
+    const binding = this.#record(table, member?.version ?? 0);
     this.#readMs = startedMs;
     if (!member || !hasSigningKey(member)) return member;
     if (table.restored && this.#admission?.table !== table.id) {
@@ -90,7 +90,7 @@ export class MemberTable {
     }
     const reason = checkMembership({
       table,
-      place,
+      place: binding,
       version: member.version,
       admission: this.#admission,
     });
@@ -136,12 +136,12 @@ export class MemberTable {
     return found;
   }
 
-  #loadPlace(): MemberBinding | null {
+  #loadBinding(): MemberBinding | null {
     const { stateDir, disk = realDisk } = this.#options;
     try {
       return memberBinding.parse(JSON.parse(disk.readFileSync(this.#file, 'utf8')));
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') return unknownPlace;
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') return unknownBinding;
       this.#isFirstRecord = true;
       // Guards of earlier releases recorded only the table.
       const table = readLastTable(stateDir, disk);
@@ -150,12 +150,12 @@ export class MemberTable {
   }
 
   #record(table: TableFacts, version: number): MemberBinding {
-    const place = bindToTable(table, this.#place, version);
-    if (this.#recordedTable === table.id) return place;
+    const binding = bindToTable(table, this.#binding, version);
+    if (this.#recordedTable === table.id) return binding;
     const { stateDir, disk = realDisk } = this.#options;
-    const hasMoved = this.#place !== null && this.#place.table !== table.id;
+    const hasMoved = this.#binding !== null && this.#binding.table !== table.id;
     const file = this.#file;
-    const text = `${JSON.stringify(place)}\n`;
+    const text = `${JSON.stringify(binding)}\n`;
     try {
       // Adoption raises a restored arbiter, but its write count stays behind the previous table's.
       if (hasMoved || (table.restored && this.#isFirstRecord)) clearArbiterVersions(stateDir, disk);
@@ -166,8 +166,8 @@ export class MemberTable {
         fix: 'Check the free space and permissions of that folder.',
       });
     }
-    this.#place = place;
+    this.#binding = binding;
     this.#recordedTable = table.id;
-    return place;
+    return binding;
   }
 }

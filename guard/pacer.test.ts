@@ -7,52 +7,52 @@ import { withGuard, type Bench } from '../test/support/guard-bench.ts';
 const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
 
 describe('pace', () => {
-  test('a quiet standby peeks, and reads for certain what a peek shows to be new', async () => {
-    await withGuard(async (bench) => {
-      bench.lease = leaseOf({ holder: birch });
-      await bench.during(31_000);
-      const [reads, peeks] = [bench.reads, bench.peeks];
-      await bench.during(30_000);
-      expect([bench.reads - reads, bench.peeks - peeks]).toEqual([1, 9]);
-      // Released to this node, as a copy that lags shows it.
-      bench.peeked = bench.lease;
-      bench.lease = leaseOf({ phase: 'RELEASED', version: 9 });
-      await bench.during(6_000);
-      expect(signs(bench)).toBe(false);
-      bench.peeked = undefined;
-      await bench.during(3_500);
-      expect(signs(bench)).toBe(true);
+  test('a quiet standby peeks, and confirms any change with a consistent read', async () => {
+    await withGuard(async (harness) => {
+      harness.lease = leaseOf({ holder: birch });
+      await harness.during(31_000);
+      const [reads, peeks] = [harness.reads, harness.peeks];
+      await harness.during(30_000);
+      expect([harness.reads - reads, harness.peeks - peeks]).toEqual([1, 9]);
+      // A lagging replica shows the key as released to this node.
+      harness.peeked = harness.lease;
+      harness.lease = leaseOf({ phase: 'RELEASED', version: 9 });
+      await harness.during(6_000);
+      expect(signs(harness)).toBe(false);
+      harness.peeked = undefined;
+      await harness.during(3_500);
+      expect(signs(harness)).toBe(true);
     }, {});
   });
-  test('a peek that shows another holder takes nothing from nobody, and one that shows this node opens nothing', async () => {
-    await withGuard(async (bench) => {
-      bench.lease = leaseOf({ holder: birch });
-      await bench.during(31_000);
-      bench.peeked = leaseOf({ version: 9 });
-      await bench.during(60_000);
-      expect(bench.opens).toBe(0);
+  test('a peek never takes away or grants a right to sign', async () => {
+    await withGuard(async (harness) => {
+      harness.lease = leaseOf({ holder: birch });
+      await harness.during(31_000);
+      harness.peeked = leaseOf({ version: 9 });
+      await harness.during(60_000);
+      expect(harness.opens).toBe(0);
     }, {});
   });
-  test('a call makes it read and report at once, and then often', async () => {
-    await withGuard(async (bench) => {
-      bench.lease = leaseOf({ holder: birch });
-      await bench.during(40_500);
-      const before = [bench.reads, bench.stored?.sequence ?? 0];
-      bench.lease = leaseOf({ holder: birch, call: '0123456789abcdef' });
-      await bench.during(3_500);
-      expect(bench.stored?.sequence).toBeGreaterThan(before[1] ?? 0);
-      const called = [bench.reads, bench.stored?.sequence ?? 0];
-      await bench.during(10_000);
-      expect(bench.reads - (called[0] ?? 0)).toBe(50);
-      expect((bench.stored?.sequence ?? 0) - (called[1] ?? 0)).toBe(5);
-      await bench.during(30_000);
-      const later = [bench.reads, bench.stored?.sequence ?? 0];
-      await bench.during(60_000);
-      expect((bench.stored?.sequence ?? 0) - (later[1] ?? 0)).toBe(2);
-      expect(bench.reads - (later[0] ?? 0)).toBeLessThan(4);
+  test('a wake-up signal makes it read and report immediately, and then often', async () => {
+    await withGuard(async (harness) => {
+      harness.lease = leaseOf({ holder: birch });
+      await harness.during(40_500);
+      const before = [harness.reads, harness.stored?.sequence ?? 0];
+      harness.lease = leaseOf({ holder: birch, call: '0123456789abcdef' });
+      await harness.during(3_500);
+      expect(harness.stored?.sequence).toBeGreaterThan(before[1] ?? 0);
+      const called = [harness.reads, harness.stored?.sequence ?? 0];
+      await harness.during(10_000);
+      expect(harness.reads - (called[0] ?? 0)).toBe(50);
+      expect((harness.stored?.sequence ?? 0) - (called[1] ?? 0)).toBe(5);
+      await harness.during(30_000);
+      const later = [harness.reads, harness.stored?.sequence ?? 0];
+      await harness.during(60_000);
+      expect((harness.stored?.sequence ?? 0) - (later[1] ?? 0)).toBe(2);
+      expect(harness.reads - (later[0] ?? 0)).toBeLessThan(4);
     }, {});
   });
-  test('answers a call with its next read, and is proven to be the only guard whenever a key may come, under a short lease too', async () => {
+  test('responds to a wake-up signal with its next read, and is the proven writer whenever a key may arrive, even under a short lease', async () => {
     const timing = {
       leaseMs: 2_000,
       stopMs: 300,
@@ -62,70 +62,70 @@ describe('pace', () => {
       readTimeoutMs: 500,
     };
     await withGuard(
-      async (bench) => {
-        bench.lease = leaseOf({ holder: birch });
-        await bench.during(40_010);
-        const before = bench.stored?.sequence ?? 0;
-        bench.lease = leaseOf({ holder: birch, call: '0123456789abcdef' });
-        await bench.during(250);
-        expect(bench.stored?.sequence).toBe(before + 1);
-        // The second one shows that none has come between.
-        await bench.during(400);
+      async (harness) => {
+        harness.lease = leaseOf({ holder: birch });
+        await harness.during(40_010);
+        const before = harness.stored?.sequence ?? 0;
+        harness.lease = leaseOf({ holder: birch, call: '0123456789abcdef' });
+        await harness.during(250);
+        expect(harness.stored?.sequence).toBe(before + 1);
+        // The second report shows that no other guard wrote in between.
+        await harness.during(400);
         for (let tenth = 0; tenth < 30; tenth += 1) {
-          await bench.during(100);
-          expect(bench.reporter?.whyUnproven()).toBe(null);
+          await harness.during(100);
+          expect(harness.reporter?.explainUnproven()).toBe(null);
         }
-        bench.lease = leaseOf({ phase: 'RELEASED', version: 9 });
-        await bench.during(60);
-        expect(signs(bench)).toBe(true);
+        harness.lease = leaseOf({ phase: 'RELEASED', version: 9 });
+        await harness.during(60);
+        expect(signs(harness)).toBe(true);
       },
       { config: { timing } },
     );
   });
-  test('a holder whose report is lost tries again before it would have to close', async () => {
-    await withGuard(async (bench) => {
-      await bench.during(40_000);
-      expect(signs(bench)).toBe(true);
-      bench.writable = false;
-      await bench.during(8_000);
-      bench.writable = true;
-      await bench.during(1_500);
-      expect(signs(bench)).toBe(true);
-      expect(bench.driver.log.filter((one) => one === 'activate')).toHaveLength(1);
+  test('a holder whose report is lost retries before it would have to close', async () => {
+    await withGuard(async (harness) => {
+      await harness.during(40_000);
+      expect(signs(harness)).toBe(true);
+      harness.writable = false;
+      await harness.during(8_000);
+      harness.writable = true;
+      await harness.during(1_500);
+      expect(signs(harness)).toBe(true);
+      expect(harness.driver.log.filter((one) => one === 'activate')).toHaveLength(1);
     });
   });
 });
 
-describe('the bell', () => {
-  test('a standby that doubts wakes at once, and rings three times when nobody calls', async () => {
-    await withGuard(async (bench) => {
-      bench.lease = leaseOf({ holder: birch });
-      await bench.during(40_000);
-      const { reads } = bench;
-      bench.driver.worry = { doubts: true };
-      await bench.during(1_000);
-      expect(bench.reads - reads).toBeGreaterThan(2);
-      await bench.during(20_000);
-      expect([bench.rings.length, bench.opens]).toEqual([3, 0]);
+describe('waking Watch', () => {
+  test('a suspicious standby speeds up immediately, and signals three times if Watch does not respond', async () => {
+    await withGuard(async (harness) => {
+      harness.lease = leaseOf({ holder: birch });
+      await harness.during(40_000);
+      const { reads } = harness;
+      harness.driver.worry = { doubts: true };
+      await harness.during(1_000);
+      expect(harness.reads - reads).toBeGreaterThan(2);
+      await harness.during(20_000);
+      expect([harness.rings.length, harness.opens]).toEqual([3, 0]);
     });
   });
-  test('a holder reports its distress first, rings until it is called, and signs on', async () => {
-    await withGuard(async (bench) => {
-      await bench.during(40_000);
-      bench.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
-      await bench.during(600);
-      bench.lease = leaseOf({ call: '0123456789abcdef' });
-      bench.driver.worry = { distress: { code: 'ValidatorDown', message: '5 s' } };
-      await bench.during(10_000);
-      expect([bench.rings, signs(bench)]).toEqual([['ValidatorDown: 4 s'], true]);
+  test('a holder reports its distress first, signals until Watch responds, and keeps signing', async () => {
+    await withGuard(async (harness) => {
+      await harness.during(40_000);
+      harness.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
+      await harness.during(600);
+      harness.lease = leaseOf({ call: '0123456789abcdef' });
+      harness.driver.worry = { distress: { code: 'ValidatorDown', message: '5 s' } };
+      await harness.during(10_000);
+      expect([harness.rings, signs(harness)]).toEqual([['ValidatorDown: 4 s'], true]);
     });
   });
-  test('the distress of a standby rings nobody', async () => {
-    await withGuard(async (bench) => {
-      bench.lease = leaseOf({ holder: birch });
-      bench.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
-      await bench.during(10_000);
-      expect(bench.rings).toEqual([]);
+  test("a standby's distress does not wake Watch", async () => {
+    await withGuard(async (harness) => {
+      harness.lease = leaseOf({ holder: birch });
+      harness.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
+      await harness.during(10_000);
+      expect(harness.rings).toEqual([]);
     });
   });
 });

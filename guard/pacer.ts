@@ -17,19 +17,17 @@ import type { Timing } from '../core/safety/timing.ts';
 export interface PacerOptions {
   readonly clock: Pick<Clock, 'steadyMs'>;
   readonly config: { readonly node: NodeId; readonly timing: Timing };
-  /** An eventually consistent read; rejects when the table gives no answer in time. */
+  /** An eventually consistent read, which rejects if the table does not respond in time. */
   readonly peekLease: (signal: AbortSignal) => Promise<Lease | undefined>;
 }
 
-/**
- * When one guard reads next, and when it reports: core/guard/pace.ts with what this guard has seen.
- */
+/** Schedules one guard's reads and reports, by applying core/guard/pace.ts to what it has read. */
 export class Pacer {
   readonly #options: PacerOptions;
   #pace: Pace = initialPace;
   #lease: Lease | undefined;
   #peeks = 0;
-  #wanted = new AbortController();
+  #reportRequested = new AbortController();
   #woken = new AbortController();
 
   constructor(options: PacerOptions) {
@@ -40,35 +38,31 @@ export class Pacer {
     return isAlert(this.#pace, this.#lease, this.#options.clock.steadyMs());
   }
 
-  /** The last good read. */
+  /** The last successful read. */
   get lease(): Lease | undefined {
     return this.#lease;
   }
 
-  /** Takes in a good read. */
-  saw(lease: Lease | undefined): void {
+  onLeaseRead(lease: Lease | undefined): void {
     const before = this.#pace;
     this.#pace = onWakeSignal(before, lease, this.#options.clock.steadyMs());
-    if (this.#pace !== before) this.#wanted.abort();
+    if (this.#pace !== before) this.#reportRequested.abort();
     this.#lease = lease;
   }
 
-  /** The guard expects a failover, and does not wait for its call. */
+  /** The guard expects a failover, so it speeds up without waiting for a wake-up signal. */
   wake(): void {
     this.#pace = onLocalWake(this.#pace, this.#options.clock.steadyMs());
     this.#woken.abort();
     this.#woken = new AbortController();
   }
 
-  /** Aborted when the next read is not to wait. */
+  /** Aborts when the next read should start immediately. */
   get woken(): AbortSignal {
     return this.#woken.signal;
   }
 
-  /**
-   * True when a peek is enough now, and shows that nothing has changed. Rejects as `peekLease`
-   * does.
-   */
+  /** True if a peek is sufficient now and shows no change. Rejects like `peekLease`. */
   async isQuiet(holds: boolean, signal: AbortSignal): Promise<boolean> {
     const { config, peekLease } = this.#options;
     if (
@@ -88,30 +82,30 @@ export class Pacer {
   }
 
   /**
-   * Who holds, or may soon, must be the proven writer of its node's item; a quiet standby reports
-   * too seldom to be.
+   * A node that holds a term, or soon may, must be the proven writer of its report. A quiet standby
+   * reports too rarely for that.
    */
   isAwake(holds: boolean): boolean {
     return holds || this.#alert;
   }
 
-  readInMs(failed: boolean): DurationMs {
+  getReadDelayMs(failed: boolean): DurationMs {
     return getReadDelayMs({ alert: this.#alert, failed }, this.#options.config.timing);
   }
 
-  reportEveryMs(holds: boolean, failed: boolean): DurationMs {
+  getReportIntervalMs(holds: boolean, failed: boolean): DurationMs {
     return getReportIntervalMs({ alert: this.#alert, holds, failed }, this.#options.config.timing);
   }
 
-  /** Aborted when whoever called waits for a report. */
-  get wanted(): AbortSignal {
-    return this.#wanted.signal;
+  /** Aborts when a wake-up signal requests a report. */
+  get reportRequested(): AbortSignal {
+    return this.#reportRequested.signal;
   }
 
-  /** Once after each call. */
-  takeWanted(): boolean {
-    const wanted = this.#wanted.signal.aborted;
-    if (wanted) this.#wanted = new AbortController();
-    return wanted;
+  /** Returns true once for each wake-up signal. */
+  takeReportRequest(): boolean {
+    const requested = this.#reportRequested.signal.aborted;
+    if (requested) this.#reportRequested = new AbortController();
+    return requested;
   }
 }

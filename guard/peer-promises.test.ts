@@ -10,7 +10,7 @@ import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.t
 import type { GuardView } from './peers/peers.ts';
 
 /**
- * The guard with policy `ask`: what it declares, by what it goes on, and what its report says of
+ * The guard under policy `ask`: what it declares, when it keeps signing, and what it reports about
  * its own promises.
  */
 
@@ -26,7 +26,7 @@ const config = {
 };
 const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
 
-/** The asking itself is the test's: it tells what was asked, and gives what the test gives. */
+/** A fake of `Peers`, with which the test grants promises itself. */
 class TestPeers {
   view: GuardView | null = null;
   readonly asks: NodeId[];
@@ -36,10 +36,10 @@ class TestPeers {
   async run(view: GuardView): Promise<void> {
     this.view = view;
   }
-  promise(bench: Bench): void {
+  promise(harness: Bench): void {
     const round: PromiseRound = {
       term: t(1),
-      sentMs: bench.clock.steadyMs(),
+      sentMs: harness.clock.steadyMs(),
       promiseMs: durationMs(15_000),
       requests: [],
     };
@@ -58,13 +58,13 @@ const stored = (of: Partial<NodeReport> = {}): NodeReport =>
   });
 
 describe('a holder', () => {
-  test('declares whom it asks, before it opens, and nothing that it asks is left for another policy', async () => {
+  test('declares its peers before it opens, and declares none under another policy', async () => {
     const peers = new TestPeers([birch, cedar]);
     await withGuard(
-      async (bench) => {
-        await bench.during(100);
-        expect(signs(bench)).toBe(true);
-        expect(bench.stored).toMatchObject({
+      async (harness) => {
+        await harness.during(100);
+        expect(signs(harness)).toBe(true);
+        expect(harness.stored).toMatchObject({
           armedTerm: 1,
           armed: true,
           asks: [birch, cedar],
@@ -73,70 +73,70 @@ describe('a holder', () => {
       },
       { config, peers },
     );
-    await withGuard(async (bench) => {
-      await bench.during(100);
-      expect(bench.stored?.asks).toBe(undefined);
-      expect(bench.stored?.promised).toBe(undefined);
+    await withGuard(async (harness) => {
+      await harness.during(100);
+      expect(harness.stored?.asks).toBe(undefined);
+      expect(harness.stored?.promised).toBe(undefined);
     });
   });
   test('that declared other peers for this term does not open', async () => {
     await withGuard(
-      async (bench) => {
-        await bench.during(3_000);
-        expect(signs(bench)).toBe(false);
-        expect(bench.said.join()).toContain(
+      async (harness) => {
+        await harness.during(3_000);
+        expect(signs(harness)).toBe(false);
+        expect(harness.said.join()).toContain(
           'GuardRefused: term 1 was declared with other timing or peers',
         );
       },
       { config, peers: new TestPeers(), stored: stored({ asks: [cedar] }) },
     );
   });
-  test('cut off from the table goes on while all promise, and stops when they do no more', async () => {
+  test('that is cut off from the table keeps signing while all peers promise, and stops when they do not', async () => {
     const peers = new TestPeers();
     await withGuard(
-      async (bench) => {
-        await bench.during(1_000);
+      async (harness) => {
+        await harness.during(1_000);
         expect(peers.view?.readFailed()).toBe(false);
-        bench.reachable = false;
+        harness.reachable = false;
         for (let second = 0; second < 60; second += 1) {
-          await bench.during(1_000);
-          peers.promise(bench);
-          expect(signs(bench)).toBe(true);
+          await harness.during(1_000);
+          peers.promise(harness);
+          expect(signs(harness)).toBe(true);
         }
         expect(peers.view?.readFailed()).toBe(true);
-        await bench.during(8_500);
-        expect(signs(bench)).toBe(true);
-        await bench.during(100);
-        expect(signs(bench)).toBe(false);
-        // What has passed is not revived.
-        peers.promise(bench);
-        await bench.during(1_000);
-        expect(signs(bench)).toBe(false);
+        await harness.during(8_500);
+        expect(signs(harness)).toBe(true);
+        await harness.during(100);
+        expect(signs(harness)).toBe(false);
+        // An expired deadline is not extended.
+        peers.promise(harness);
+        await harness.during(1_000);
+        expect(signs(harness)).toBe(false);
       },
       { config, peers },
     );
   });
   test('without a promise stops at its deadline', async () => {
     await withGuard(
-      async (bench) => {
-        await bench.during(1_000);
-        bench.reachable = false;
-        await bench.during(12_500);
-        expect(signs(bench)).toBe(false);
+      async (harness) => {
+        await harness.during(1_000);
+        harness.reachable = false;
+        await harness.during(12_500);
+        expect(signs(harness)).toBe(false);
       },
       { config, peers: new TestPeers() },
     );
   });
-  test('closes at once on a read of a higher term, whatever was promised', async () => {
+  test('closes immediately on reading a higher term, despite any promises', async () => {
     const peers = new TestPeers();
     await withGuard(
-      async (bench) => {
-        await bench.during(1_000);
-        peers.promise(bench);
-        bench.lease = fencing();
-        await bench.during(1_500);
-        expect(signs(bench)).toBe(false);
-        expect(bench.stored?.relinquished?.term).toBe(2);
+      async (harness) => {
+        await harness.during(1_000);
+        peers.promise(harness);
+        harness.lease = fencing();
+        await harness.during(1_500);
+        expect(signs(harness)).toBe(false);
+        expect(harness.stored?.relinquished?.term).toBe(2);
       },
       { config, peers },
     );
@@ -146,63 +146,63 @@ describe('a holder', () => {
 describe('a standby', () => {
   const lease = leaseOf({ holder: birch, candidate: birch });
   const standby = (
-    act: (bench: Bench, peers: TestPeers) => Promise<void>,
+    act: (harness: Bench, peers: TestPeers) => Promise<void>,
     of: { before?: NodeReport; ended?: boolean } = {},
   ) => {
     const peers = new TestPeers();
     const { before = stored({ armedTerm: undefined, armed: false }), ended = true } = of;
     const memory = new TestMemory(before, ended ? {} : { place: 'another boot' });
     return withGuard(
-      async (bench) => {
-        bench.lease = lease;
-        await act(bench, peers);
+      async (harness) => {
+        harness.lease = lease;
+        await act(harness, peers);
       },
       { config, peers, stored: before, memory },
     );
   };
-  test('says for a minute after its start that a promise may be live, and then that none is', async () => {
-    await standby(async (bench) => {
-      await bench.during(59_000);
-      expect(bench.stored).toMatchObject({ promised: true, floor: 1 });
-      await bench.during(32_000);
-      expect(bench.stored).toMatchObject({ promised: false, floor: 1 });
+  test('reports for a minute after its start that a promise may be live, and then that none is', async () => {
+    await standby(async (harness) => {
+      await harness.during(59_000);
+      expect(harness.stored).toMatchObject({ promised: true, floor: 1 });
+      await harness.during(32_000);
+      expect(harness.stored).toMatchObject({ promised: false, floor: 1 });
     });
   });
-  test('on another boot says so for as long as a copy of it could promise on', async () => {
+  test('after a reboot reports so for as long as a clone could keep promising', async () => {
     await standby(
-      async (bench) => {
-        await bench.during(200_000);
-        expect(bench.stored).toMatchObject({ writer: 'a'.repeat(32), promised: true });
+      async (harness) => {
+        await harness.during(200_000);
+        expect(harness.stored).toMatchObject({ writer: 'a'.repeat(32), promised: true });
       },
       { ended: false },
     );
   });
-  test('that has promised says so until the promise is over', async () => {
-    await standby(async (bench, peers) => {
-      await bench.during(72_000);
+  test('that has promised reports it until the promise expires', async () => {
+    await standby(async (harness, peers) => {
+      await harness.during(72_000);
       expect(peers.view?.idle()).toBe(true);
-      expect(bench.reporter?.writer.mode).toBe('writer');
-      bench.reporter?.promise({ untilMs: steadyMs(bench.clock.steadyMs() + 10_000) });
-      await bench.during(9_500);
-      expect(bench.stored).toMatchObject({ promised: true });
-      await bench.during(12_000);
-      expect(bench.stored).toMatchObject({ promised: false });
+      expect(harness.reporter?.writer.mode).toBe('writer');
+      harness.reporter?.recordPromises({ untilMs: steadyMs(harness.clock.steadyMs() + 10_000) });
+      await harness.during(9_500);
+      expect(harness.stored).toMatchObject({ promised: true });
+      await harness.during(12_000);
+      expect(harness.stored).toMatchObject({ promised: false });
     });
   });
-  test('opens when it is released, whatever it has promised', async () => {
-    await standby(async (bench) => {
-      await bench.during(1_000);
-      bench.lease = leaseOf({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
-      await bench.during(2_000);
-      expect(signs(bench)).toBe(true);
-      expect(bench.stored).toMatchObject({ promised: true, armedTerm: 2 });
+  test('opens when it receives the key, despite any promises', async () => {
+    await standby(async (harness) => {
+      await harness.during(1_000);
+      harness.lease = leaseOf({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
+      await harness.during(2_000);
+      expect(signs(harness)).toBe(true);
+      expect(harness.stored).toMatchObject({ promised: true, armedTerm: 2 });
     });
   });
-  test('never says a floor below the one that its node has said', async () => {
+  test('never reports a lower highest term than its node has reported before', async () => {
     await standby(
-      async (bench) => {
-        await bench.during(5_000);
-        expect(bench.stored).toMatchObject({ writer: 'a'.repeat(32), floor: 5 });
+      async (harness) => {
+        await harness.during(5_000);
+        expect(harness.stored).toMatchObject({ writer: 'a'.repeat(32), floor: 5 });
       },
       { before: stored({ armedTerm: undefined, armed: false, floor: 5 }) },
     );

@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { guardConfig, type GuardConfig } from './config.ts';
 import {
-  mountOf,
-  swapsOf,
-  takesNoswap,
+  findMount,
+  parseDiskSwaps,
+  supportsNoswap,
   thisMachine,
   type FileFacts,
   type Machine,
 } from './machine-facts.ts';
-import { isDrill, preflight, refuseUnsafe, type PreflightInput } from './preflight.ts';
+import { isDrill, preflight, requireSafeMachine, type PreflightInput } from './preflight.ts';
 
 /** What keeps a guard from starting on a machine. */
 
-const configOf = (paths: Record<string, unknown> = {}): GuardConfig =>
+const buildConfig = (paths: Record<string, unknown> = {}): GuardConfig =>
   guardConfig.parse({
     ...{
       validator: 'hub-1',
@@ -65,7 +65,7 @@ const swapOn = {
 };
 const noswap = { '/proc/self/mountinfo': mounts(run('tmpfs', 'rw,noswap')) };
 const ownLimit = { '/sys/fs/cgroup/system.slice/baton-guard@hub-1.service/memory.swap.max': '0\n' };
-const steady = [0, 50, 100].map((at) => ({ fineMs: 9_000 + at, bootMs: 70_000 + at }));
+const monotonicSamples = [0, 50, 100].map((at) => ({ fineMs: 9_000 + at, bootMs: 70_000 + at }));
 
 interface Changes {
   readonly files?: Record<string, FileFacts | null>;
@@ -78,7 +78,7 @@ interface Changes {
   readonly configFile?: string;
   readonly chain?: object;
 }
-const asked = (of: Changes = {}): PreflightInput => {
+const buildInput = (of: Changes = {}): PreflightInput => {
   const [known, texts] = [
     { ...files, ...of.files },
     { ...kernel, ...of.kernel },
@@ -93,19 +93,19 @@ const asked = (of: Changes = {}): PreflightInput => {
     real: (path) => of.real?.[path] ?? path,
     list: () => of.list ?? [],
     read: (path) => texts[path] ?? null,
-    clocks: () => Promise.resolve(of.clocks ?? steady),
+    clocks: () => Promise.resolve(of.clocks ?? monotonicSamples),
   };
   return {
-    config: { ...configOf(), ...(of.chain && { chain: of.chain as never }) },
+    config: { ...buildConfig(), ...(of.chain && { chain: of.chain as never }) },
     configFile: of.configFile ?? '/etc/baton/hub-1.json',
     as: of.as ?? 'guard',
     machine,
   };
 };
 const refusals = async (of: Changes): Promise<string[]> =>
-  (await preflight(asked(of))).map(({ code, message }) => `${code} ${message}`);
+  (await preflight(buildInput(of))).map(({ code, message }) => `${code} ${message}`);
 
-test('a machine as the installer leaves it is taken, before and after', async () => {
+test('a machine as the installer leaves it is accepted, before and after installation', async () => {
   expect(await refusals({})).toEqual([]);
   const notYet = {
     '/run/baton': null,
@@ -119,17 +119,17 @@ test('a machine as the installer leaves it is taken, before and after', async ()
   );
 });
 
-const others = 'expected no write for group and others';
+const expectedMode = 'expected no write for group and others';
 test.each<[string, Changes, string[]]>([
   [
     'folder above the keys',
     { files: { '/run/baton': folder(0o775) } },
-    [`PathUnsafe paths.keyDir: /run/baton is mode 0775: ${others}`],
+    [`PathUnsafe paths.keyDir: /run/baton is mode 0775: ${expectedMode}`],
   ],
   [
     'folder above the watermark',
     { files: { '/var/lib': folder(0o777) } },
-    [`PathUnsafe paths.stateDir: /var/lib is mode 0777: ${others}`],
+    [`PathUnsafe paths.stateDir: /var/lib is mode 0777: ${expectedMode}`],
   ],
   [
     'folder that a link above the keys leads to',
@@ -137,7 +137,7 @@ test.each<[string, Changes, string[]]>([
       files: { '/run/baton': { kind: 'link', mode: 0o777, uid: 0 }, '/run/d': folder(0o722) },
       real: { '/run/baton/hub-1': '/run/d/hub-1' },
     },
-    [`PathUnsafe paths.keyDir: /run/d is mode 0722: ${others}`],
+    [`PathUnsafe paths.keyDir: /run/d is mode 0722: ${expectedMode}`],
   ],
   [
     'folder of another user',
@@ -147,7 +147,7 @@ test.each<[string, Changes, string[]]>([
   [
     'configuration',
     { files: { '/etc/baton/hub-1.json': file(0o620) } },
-    [`PathUnsafe config: /etc/baton/hub-1.json is mode 0620: ${others}`],
+    [`PathUnsafe config: /etc/baton/hub-1.json is mode 0620: ${expectedMode}`],
   ],
   [
     'configuration of another user',
@@ -176,13 +176,15 @@ test.each<[string, Changes, string[]]>([
   [
     'watermark',
     { files: { '/var/lib/baton/hub-1/watermark.json': file(0o606) } },
-    [`PathUnsafe paths.stateDir: /var/lib/baton/hub-1/watermark.json is mode 0606: ${others}`],
+    [
+      `PathUnsafe paths.stateDir: /var/lib/baton/hub-1/watermark.json is mode 0606: ${expectedMode}`,
+    ],
   ],
 ])('%s that others could change', async (_, changes, expected) => {
   expect(await refusals(changes)).toEqual(expected);
 });
 
-test('a sticky folder keeps what is in it in its place', async () => {
+test('a sticky folder protects its files from being replaced', async () => {
   const at = { '/tmp': folder(0o1777), '/tmp/hub-1.json': file() };
   expect(await refusals({ files: at, configFile: '/tmp/hub-1.json' })).toEqual([]);
   const link = { kind: 'link', mode: 0o777, uid: 0 } as const;
@@ -194,7 +196,7 @@ test('a sticky folder keeps what is in it in its place', async () => {
   };
   expect(
     await refusals({ files: linked, real: { '/etc/baton/hub-1.json': '/srv/hub-1.json' } }),
-  ).toEqual([`PathUnsafe config: /srv is mode 0777: ${others}`]);
+  ).toEqual([`PathUnsafe config: /srv is mode 0777: ${expectedMode}`]);
 });
 
 test.each<[string, Changes, string[]]>([
@@ -326,11 +328,11 @@ test.each<[string, Changes, string]>([
     },
     'IdleAction=hibernate in /etc/systemd/logind.conf.d/9.conf',
   ],
-])('a machine that is set up to hibernate %s is refused', async (_, changes, by) => {
+])('a machine that is set up to hibernate %s is refused', async (_, changes, setup) => {
   for (const as of ['guard', 'check'] as const) {
-    const kernelOf = { ...changes.kernel, '/sys/fs/cgroup/cgroup.controllers': 'memory' };
-    expect(await refusals({ ...changes, as, kernel: kernelOf })).toEqual([
-      `HibernationUnsafe hibernation: is set up (${by}): expected none: it writes the keys in memory to a disk, and a machine that wakes up keeps signing`,
+    const kernelFiles = { ...changes.kernel, '/sys/fs/cgroup/cgroup.controllers': 'memory' };
+    expect(await refusals({ ...changes, as, kernel: kernelFiles })).toEqual([
+      `HibernationUnsafe hibernation: is set up (${setup}): expected none: it writes the keys in memory to a disk, and a machine that wakes up keeps signing`,
     ]);
   }
 });
@@ -387,15 +389,15 @@ test.each<[string, Changes]>([
     'was told never to, in other words',
     { kernel: { ...canHibernate, '/proc/cmdline': 'resume_offset=38912 hibernate=no' } },
   ],
-])('a machine that %s is taken', async (_, changes) => {
+])('a machine that %s is accepted', async (_, changes) => {
   expect(await refusals(changes)).toEqual([]);
 });
 
-test('compressed memory is no swap on a disk, unless it is written back to one', () => {
+test('compressed memory does not count as disk swap, unless it has a backing device', () => {
   const text =
     'Filename Type Size Used Priority\n/dev/zram0 partition 1 0 1\n/dev/zram1 partition 1 0 1\n/dev/zram2 partition 1 0 1\n/swap file 1 0 1\n';
   const backing: Record<string, string> = { zram0: 'none\n', zram1: '/dev/sdb\n' };
-  expect(swapsOf(text, (name) => backing[name] ?? null)).toEqual(['/dev/zram1', '/swap']);
+  expect(parseDiskSwaps(text, (name) => backing[name] ?? null)).toEqual(['/dev/zram1', '/swap']);
 });
 
 test.each([
@@ -428,15 +430,15 @@ test.each([
   expect(found[0]).toContain(`ClockUnsafe clock: is ${reason}`);
 });
 
-test('a machine that was suspended meanwhile is no fault', async () => {
+test('a suspend between clock samples is not a fault', async () => {
   expect(
     await refusals({ clocks: [0, 200].map((at) => ({ fineMs: at, bootMs: at * 100 })) }),
   ).toEqual([]);
 });
 
-test('all that was found is said at once, with what to do for each', async () => {
+test('all faults are reported together, each with its fix', async () => {
   const changes = { files: { '/run/baton': folder(0o777) }, kernel: swapOn };
-  const refused = refuseUnsafe(asked(changes));
+  const refused = requireSafeMachine(buildInput(changes));
   await expect(refused).rejects.toMatchObject({
     code: 'SwapUnsafe',
     message: expect.stringMatching(
@@ -444,21 +446,21 @@ test('all that was found is said at once, with what to do for each', async () =>
     ) as string,
     fix: expect.stringMatching(/^swapoff -a.*; then chmod go-w '\/run\/baton'$/) as string,
   });
-  await expect(refuseUnsafe(asked())).resolves.toBeUndefined();
+  await expect(requireSafeMachine(buildInput())).resolves.toBeUndefined();
 });
 
-test('the kernel’s own texts: a mount over another, a point with a space, a path that climbs', () => {
+test('parses stacked mounts, a mount point with a space, and a path with ..', () => {
   const text = mounts(
     run('tmpfs'),
     String.raw`3 1 0:3 / /with\040space rw - ramfs ramfs rw`,
     '4 1 0:4 / /run rw - ext4 /dev/sdc rw',
   );
-  expect(mountOf(text, '/run/baton')?.type).toBe('ext4');
-  expect(mountOf(text, '/with space/x')?.type).toBe('ramfs');
-  expect(mountOf(text, '/running')?.type).toBe('ext4');
-  expect(mountOf(text, '/run/../with space')?.type).toBe('ramfs');
-  expect(mountOf('', '/run')).toBe(null);
-  expect(['6.3.99', '6.4.0-1-amd64', '7.0.0', '5.15.0', 'x'].map(takesNoswap)).toEqual([
+  expect(findMount(text, '/run/baton')?.type).toBe('ext4');
+  expect(findMount(text, '/with space/x')?.type).toBe('ramfs');
+  expect(findMount(text, '/running')?.type).toBe('ext4');
+  expect(findMount(text, '/run/../with space')?.type).toBe('ramfs');
+  expect(findMount('', '/run')).toBe(null);
+  expect(['6.3.99', '6.4.0-1-amd64', '7.0.0', '5.15.0', 'x'].map(supportsNoswap)).toEqual([
     false,
     true,
     true,
@@ -467,8 +469,8 @@ test('the kernel’s own texts: a mount over another, a point with a space, a pa
   ]);
 });
 
-test('only a configuration whose keys lie below BATON_ROOT is a drill', () => {
-  const drill = configOf({ keyDir: '/tmp/d/run/k', stateDir: '/tmp/d/s' });
+test('only a configuration whose keys are below BATON_ROOT is a drill', () => {
+  const drill = buildConfig({ keyDir: '/tmp/d/run/k', stateDir: '/tmp/d/s' });
   expect([
     isDrill(drill, '/tmp/d'),
     isDrill(drill, '/tmp/d2'),
@@ -476,13 +478,13 @@ test('only a configuration whose keys lie below BATON_ROOT is a drill', () => {
     isDrill(drill, ''),
     isDrill(drill, undefined),
   ]).toEqual([...[true, false, false, false, false]]);
-  expect(isDrill(configOf(), '/tmp/d')).toBe(false);
-  expect(isDrill(configOf({ keyDir: '/tmp/d/../../run/k', stateDir: '/tmp/d/s' }), '/tmp/d')).toBe(
-    false,
-  );
+  expect(isDrill(buildConfig(), '/tmp/d')).toBe(false);
+  expect(
+    isDrill(buildConfig({ keyDir: '/tmp/d/../../run/k', stateDir: '/tmp/d/s' }), '/tmp/d'),
+  ).toBe(false);
 });
 
-test('this machine answers for itself', async () => {
+test('the checks run on the real machine', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'preflight-'));
   try {
     mkdirSync(join(dir, 'open'));
@@ -496,7 +498,7 @@ test('this machine answers for itself', async () => {
     ]).toEqual(['link', 'file', null]);
     expect(thisMachine.list(join(dir, 'open'))).toEqual(['c.json']);
     expect(thisMachine.read(join(dir, 'no'))).toBe(null);
-    const config = configOf({ keyDir: join(dir, 'k'), stateDir: join(dir, 's') });
+    const config = buildConfig({ keyDir: join(dir, 'k'), stateDir: join(dir, 's') });
     const found = await preflight({
       config,
       configFile: join(dir, 'link', 'c.json'),
@@ -504,7 +506,7 @@ test('this machine answers for itself', async () => {
       machine: thisMachine,
     });
     expect(found.map(({ message }) => message)).toContain(
-      `config: ${join(dir, 'open')} is mode 0777: ${others}`,
+      `config: ${join(dir, 'open')} is mode 0777: ${expectedMode}`,
     );
     expect(found.filter(({ code }) => code === 'ClockUnsafe')).toEqual([]);
   } finally {
@@ -522,7 +524,7 @@ test.each<[string, Changes]>([
     { files: { '/usr/local/bin': folder(0o1777), '/usr/bin/h': file(0o755) } },
   ],
   ['chain.healthCommand', { files: { '/usr/bin/h': file(0o775) } }],
-])('what root runs must be root’s alone: %s', async (field, changes) => {
+])('only root may be able to change what root runs: %s', async (field, changes) => {
   expect(await refusals(changes)).toEqual([
     expect.stringMatching(`^PathUnsafe ${field}: .* is run by root`),
   ]);
@@ -557,7 +559,7 @@ test.each([
 });
 
 test('the installer’s own folder, and a file that a command only reads, may be another user’s', async () => {
-  const chain = { ...configOf().chain, watermarkCommand: ['cat', '/srv/mark'] };
+  const chain = { ...buildConfig().chain, watermarkCommand: ['cat', '/srv/mark'] };
   expect(
     await refusals({
       as: 'check',
@@ -568,7 +570,7 @@ test('the installer’s own folder, and a file that a command only reads, may be
 });
 
 test.each(['/dev/shm/p.sock', '/dev/shm/not-yet/p.sock'])(
-  'anybody could listen at %s',
+  'any user could listen at %s',
   async (socket) => {
     const chain = {
       kind: 'cometbft',

@@ -21,9 +21,9 @@ const machine: Machine = {
 
 /** @returns the command line that the guard executes for `argv`. */
 const commandLine = async (healthCommand: string[], argv: string[], setprivExitCode = 0) => {
-  const host: RunProgram = async (words) => {
-    if (words[0] !== 'getent') return { exitCode: setprivExitCode, stdout: words.join(' ') };
-    return words[2] === '1001'
+  const host: RunProgram = async (args) => {
+    if (args[0] !== 'getent') return { exitCode: setprivExitCode, stdout: args.join(' ') };
+    return args[2] === '1001'
       ? { exitCode: 0, stdout: 'sol:x:1001:1005::/home/sol:/bin/bash\n' }
       : { exitCode: 2, stdout: '' };
   };
@@ -49,11 +49,11 @@ test.each([
   );
 });
 
-test("root's command runs unchanged beside a user's", async () => {
+test("root's command runs unchanged next to a user's", async () => {
   expect(await commandLine(['/home/sol/health'], ['ready'])).toBe('ready');
 });
 
-test('an owner without an account gets no group of the guard', async () => {
+test("an owner without an account gets none of the guard's groups", async () => {
   expect(await commandLine(['/opt/unpacked'], ['/opt/unpacked'])).toContain(
     'setpriv --reuid=4242 --regid=65534 --clear-groups --',
   );

@@ -5,9 +5,9 @@ import { BatonError } from '../core/errors.ts';
 import { runCommand } from '../adapters/os/commands.ts';
 import type { GuardConfig } from './config.ts';
 import {
-  existingPart,
+  resolveExistingPart,
   isTrusted,
-  parentsOf,
+  listParents,
   type FileFacts,
   type Machine,
 } from './machine-facts.ts';
@@ -23,7 +23,7 @@ interface GuardProgram {
   readonly field: string;
   /** The executable, and the script that it runs. */
   readonly files: readonly string[];
-  /** The user who runs it: 0 is the guard's own. */
+  /** The user who runs it. 0 is the guard's own user. */
   readonly uid: number;
 }
 
@@ -52,28 +52,33 @@ const nogroup = '65534';
 const timeoutMs = 5_000;
 
 /** These run the first file that their arguments name. */
-const runsAnother = /^(env|nice|timeout|(ba|da|z)?sh|node|perl|ruby|python[\d.]*)$/;
+const launcherPattern = /^(env|nice|timeout|(ba|da|z)?sh|node|perl|ruby|python[\d.]*)$/;
 
 /**
- * A bare name counts in every folder up to the one that holds it: a file put into an earlier one
- * would win.
+ * A bare name counts in every PATH folder up to the one that contains it, because a file placed in
+ * an earlier one would win.
  */
-const placesOf = (machine: Machine, name: string): string[] => {
+const listLookupPaths = (machine: Machine, name: string): string[] => {
   if (name.includes('/')) return [resolve('/', name)];
-  const places = machine.path.map((folder) => resolve('/', folder, name));
-  return places.slice(0, places.findIndex((path) => machine.file(path) !== null) + 1);
+  const candidates = machine.path.map((folder) => resolve('/', folder, name));
+  return candidates.slice(0, candidates.findIndex((path) => machine.file(path) !== null) + 1);
 };
 
-const filesOf = (machine: Machine, [name, ...rest]: readonly string[]): string[] => {
+const listExecutedFiles = (machine: Machine, [name, ...rest]: readonly string[]): string[] => {
   if (name === undefined) return [];
-  const at = runsAnother.test(basename(name)) ? rest.findIndex((word) => /^\/\S+$/.test(word)) : -1;
-  return [...placesOf(machine, name), ...(at === -1 ? [] : filesOf(machine, rest.slice(at)))];
+  const index = launcherPattern.test(basename(name))
+    ? rest.findIndex((arg) => /^\/\S+$/.test(arg))
+    : -1;
+  return [
+    ...listLookupPaths(machine, name),
+    ...(index === -1 ? [] : listExecutedFiles(machine, rest.slice(index))),
+  ];
 };
 
-/** Everything that leads to a file, as it is written and with its links followed. */
+/** Every entry on the way to a file, both as written and with links resolved. */
 const listEntries = (machine: Machine, file: string): PathEntry[] => {
-  const real = existingPart(machine, file);
-  return [...parentsOf(file), ...parentsOf(real), file, real].flatMap((path) => {
+  const real = resolveExistingPart(machine, file);
+  return [...listParents(file), ...listParents(real), file, real].flatMap((path) => {
     const facts = machine.file(path);
     if (facts === null) return [];
     const protectsFiles = facts.kind === 'folder' && (facts.mode & sticky) !== 0 && path !== real;
@@ -84,7 +89,7 @@ const listEntries = (machine: Machine, file: string): PathEntry[] => {
 const listCommands = ({ chain }: ChainSettings, machine: Machine): ConfiguredCommand[] =>
   Object.entries(registry[chain.kind]?.getCommands?.(chain) ?? {}).flatMap(([field, argv]) => {
     if (argv === null) return [];
-    const files = filesOf(machine, argv);
+    const files = listExecutedFiles(machine, argv);
     const entries = files.flatMap((file) => listEntries(machine, file));
     const uid = entries.find((entry) => !isTrusted(machine, entry))?.uid ?? 0;
     return [{ field: `chain.${field}`, files, uid, argv }];
@@ -102,8 +107,8 @@ const isChangeable = (machine: Machine, entry: PathEntry, uid: number): boolean 
 };
 
 /**
- * @param isInstalled before that, the guard lies anywhere: the installer copies it below
- * /opt/baton.
+ * @param isInstalled before the installation the guard may be anywhere, because the installer
+ * copies it below /opt/baton.
  */
 export const findUnsafePrograms = (
   config: ChainSettings,
@@ -111,15 +116,17 @@ export const findUnsafePrograms = (
   isInstalled: boolean,
 ): UnsafeProgram[] => {
   const { interpreter, program } = machine;
-  const own = isInstalled ? [program, join(dirname(program), 'blst.node')] : [];
+  const guardFiles = isInstalled ? [program, join(dirname(program), 'blst.node')] : [];
   const programs: GuardProgram[] = [
     { field: 'node', files: interpreter === program ? [] : [interpreter], uid: 0 },
-    { field: 'guard', files: own, uid: 0 },
+    { field: 'guard', files: guardFiles, uid: 0 },
     ...listCommands(config, machine),
   ];
   return programs.flatMap(({ field, files, uid }) =>
     files.flatMap((path) => {
-      const entry = listEntries(machine, path).find((found) => isChangeable(machine, found, uid));
+      const entry = listEntries(machine, path).find((candidate) =>
+        isChangeable(machine, candidate, uid),
+      );
       return entry ? [{ field, path, uid, changeable: entry.path }] : [];
     }),
   );
@@ -137,8 +144,9 @@ const buildPrefix = async (uid: number, run: RunProgram): Promise<string[]> => {
 };
 
 /**
- * Runs a user's command as that user, also with more arguments, and any other as the guard.
- * @throws BatonError PathUnsafe when the guard cannot become that user.
+ * Returns a runner that runs a user's command as that user, even with extra arguments, and any
+ * other command as the guard.
+ * @throws BatonError PathUnsafe if the guard cannot become that user.
  */
 export const createCommandRunner = async (
   config: ChainSettings,
@@ -158,7 +166,7 @@ export const createCommandRunner = async (
     commands.push({ argv, prefix });
   }
   return (argv, options) => {
-    const command = commands.find((known) => known.argv.every((word, at) => argv[at] === word));
+    const command = commands.find((known) => known.argv.every((arg, index) => argv[index] === arg));
     return run([...(command?.prefix ?? []), ...argv], options);
   };
 };

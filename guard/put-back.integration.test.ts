@@ -15,25 +15,25 @@ import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { guardConfig } from './config.ts';
 import { Guard } from './guard.ts';
 import { Reporter } from './report.ts';
-import { keepTerm } from './term-file.ts';
+import { persistTerm } from './term-file.ts';
 import { WriterFile } from './writer-file.ts';
 
 /**
- * Files of the guard's folder are put back from a copy of some seconds ago, and it starts again in
- * the same term: nothing is signed twice.
+ * The guard's files are restored from a copy that is a few seconds old, and it restarts in the same
+ * term. Nothing may be signed twice.
  */
 
 useFolder();
 
-const copyOf = (): string => `${dir}-copy`;
+const backupDir = (): string => `${dir}-copy`;
 let table: NodeReport | undefined;
-let lives = 0;
+let runs = 0;
 
 /**
- * One life of the real guard, killed at its end: it holds the term, and its node asks for these
- * votes, height and block.
+ * One run of the real guard, which is killed at the end. It holds the term, and its node requests
+ * these votes, by height and block.
  */
-const live = async (
+const runGuard = async (
   heights: readonly (readonly [number, number])[],
   afterFirst: () => void = () => undefined,
 ): Promise<SignOutcome[]> => {
@@ -56,23 +56,23 @@ const live = async (
     },
   });
   const state = new StateFile(join(dir, 'watermark.json'));
-  lives += 1;
+  runs += 1;
   const reporter = new Reporter({
     config,
     clock,
-    writer: String(lives).padStart(32, '0'),
+    writer: String(runs).padStart(32, '0'),
     memory: new WriterFile({ stateDir: dir, place: 'this boot' }),
-    forget: () => {
+    deleteWatermark: () => {
       state.remove();
     },
-    mark: async () => undefined,
+    markRival: async () => undefined,
     diskFreeBytes: () => 1,
     pause: (signal) => clock.sleep(durationMs(500), signal),
     timeout: () => clock.timeout(config.timing.readTimeoutMs),
     read: async () => table,
     readLease: async () => undefined,
-    home: async () => ({ moved: false, settle: async () => undefined }),
-    termSeen: () => 0,
+    home: async () => ({ moved: false, commit: async () => undefined }),
+    readHighestTerm: () => 0,
     write: async (report, over) => {
       if (!meetsReportCondition(table, over, report.sequence))
         return { outcome: 'refused', found: table };
@@ -86,9 +86,9 @@ const live = async (
     config,
     clock,
     reporter,
-    say: () => undefined,
-    keepTerm: (term) => {
-      keepTerm(dir, term);
+    log: () => undefined,
+    persistTerm: (term) => {
+      persistTerm(dir, term);
     },
     readLease: async () => lease,
     peekLease: async () => lease,
@@ -115,7 +115,7 @@ const live = async (
   const running = guard.run(stop.signal);
   const outcomes: SignOutcome[] = [];
   const act = async (): Promise<void> => {
-    // The last one is long enough for a guard that has to wait until the one before is surely
+    // The last run is long enough for a guard that must wait until the previous one has certainly
     // closed.
     await clock.sleep(durationMs(heights.length > 2 ? 40_000 : 1_000));
     for (const [height, fill] of heights) {
@@ -136,37 +136,37 @@ const live = async (
   return outcomes;
 };
 
-const putBack = (...names: string[]): void => {
+const restore = (...names: string[]): void => {
   for (const name of names) {
     rmSync(join(dir, name), { recursive: true, force: true });
-    cpSync(join(copyOf(), name), join(dir, name), { recursive: true, preserveTimestamps: true });
+    cpSync(join(backupDir(), name), join(dir, name), { recursive: true, preserveTimestamps: true });
   }
 };
-const isFile = (name: string): boolean => statSync(join(copyOf(), name)).isFile();
+const isFile = (name: string): boolean => statSync(join(backupDir(), name)).isFile();
 
-const copy = (): void => {
-  rmSync(copyOf(), { recursive: true, force: true });
-  cpSync(dir, copyOf(), { recursive: true });
+const backUp = (): void => {
+  rmSync(backupDir(), { recursive: true, force: true });
+  cpSync(dir, backupDir(), { recursive: true });
 };
-const putAllBack = (): void => {
+const restoreAll = (): void => {
   rmSync(dir, { recursive: true });
-  cpSync(copyOf(), dir, { recursive: true, preserveTimestamps: true });
+  cpSync(backupDir(), dir, { recursive: true, preserveTimestamps: true });
 };
 
 /**
- * @param then what becomes of a duty above all others. A guard that stays closed says that a new
- * term is needed.
+ * @param outcome what happens to a duty above all others. A guard that stays closed reports that a
+ * new term is needed.
  */
-const expectOnce = async (then: 'signed' | 'closed'): Promise<void> => {
-  rmSync(copyOf(), { recursive: true });
-  const [again, older, next] = await live([
+const expectOnce = async (outcome: 'signed' | 'closed'): Promise<void> => {
+  rmSync(backupDir(), { recursive: true });
+  const [again, older, next] = await runGuard([
     [6, 2],
     [5, 2],
     [7, 1],
   ]);
-  expect([again?.ok, older?.ok, next?.ok]).toEqual([false, false, then === 'signed']);
+  expect([again?.ok, older?.ok, next?.ok]).toEqual([false, false, outcome === 'signed']);
   expect(table?.distress ?? '').toMatch(
-    then === 'closed' ? /baton (failover|switchover) hub-1/ : '',
+    outcome === 'closed' ? /baton (failover|switchover) hub-1/ : '',
   );
 };
 
@@ -176,35 +176,38 @@ beforeEach(() => {
 
 test.each<[string, () => void, 'signed' | 'closed']>([
   ['nothing', () => undefined, 'signed'],
-  ['watermark.json', () => putBack('watermark.json'), 'signed'],
-  ['term', () => putBack('term'), 'signed'],
-  // The report in the table is newer: the folder is taken for that of another machine.
-  ['writer.json', () => putBack('writer.json'), 'closed'],
-  ['every file', () => putBack(...readdirSync(copyOf()).filter(isFile)), 'closed'],
-  ['all of it, over what is there', () => cpSync(copyOf(), dir, { recursive: true }), 'closed'],
-  ['the whole folder', putAllBack, 'closed'],
-])('%s is put back from a life before: a duty is signed once', async (_, putThemBack, then) => {
-  await live([[5, 1]]);
-  copy();
-  expect(await live([[6, 1]])).toMatchObject([{ ok: true }]);
-  putThemBack();
-  await expectOnce(then);
-});
+  ['watermark.json', () => restore('watermark.json'), 'signed'],
+  ['term', () => restore('term'), 'signed'],
+  // The report in the table is newer, so the folder is treated as another machine's.
+  ['writer.json', () => restore('writer.json'), 'closed'],
+  ['every file', () => restore(...readdirSync(backupDir()).filter(isFile)), 'closed'],
+  ['all of it, over what is there', () => cpSync(backupDir(), dir, { recursive: true }), 'closed'],
+  ['the whole folder', restoreAll, 'closed'],
+])(
+  '%s is restored from an earlier run: each duty is signed once',
+  async (_, restoreFiles, outcome) => {
+    await runGuard([[5, 1]]);
+    backUp();
+    expect(await runGuard([[6, 1]])).toMatchObject([{ ok: true }]);
+    restoreFiles();
+    await expectOnce(outcome);
+  },
+);
 
 test.each<[string, () => void, 'signed' | 'closed']>([
-  ['watermark.json', () => putBack('watermark.json'), 'signed'],
-  ['every file', () => putBack(...readdirSync(copyOf()).filter(isFile)), 'signed'],
-  ['all of it, over what is there', () => cpSync(copyOf(), dir, { recursive: true }), 'signed'],
-  ['the whole folder', putAllBack, 'closed'],
+  ['watermark.json', () => restore('watermark.json'), 'signed'],
+  ['every file', () => restore(...readdirSync(backupDir()).filter(isFile)), 'signed'],
+  ['all of it, over what is there', () => cpSync(backupDir(), dir, { recursive: true }), 'signed'],
+  ['the whole folder', restoreAll, 'closed'],
 ])(
-  '%s is put back as it was since the last report: a duty is signed once',
-  async (_, putThemBack, then) => {
+  '%s is restored to its state since the last report: each duty is signed once',
+  async (_, restoreFiles, outcome) => {
     const votes = [
       [5, 1],
       [6, 1],
     ] as const;
-    expect(await live(votes, copy)).toMatchObject([{ ok: true }, { ok: true }]);
-    putThemBack();
-    await expectOnce(then);
+    expect(await runGuard(votes, backUp)).toMatchObject([{ ok: true }, { ok: true }]);
+    restoreFiles();
+    await expectOnce(outcome);
   },
 );

@@ -34,14 +34,14 @@ import { findAbandonedTerm } from '../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
 import type { HomeTable } from './table-file.ts';
-import type { Memory } from './writer-file.ts';
+import type { WriterStore } from './writer-file.ts';
 
 /**
- * This node's own item in the table: what the guard says about itself, and whether it is the one
- * guard that may say it.
+ * The fields of the node's report that the guard's main loop sets. `Reporter` adds the rest, and
+ * makes sure that this guard is the report's only writer.
  */
 
-export type Word = Pick<
+export type ReportFields = Pick<
   NodeReport,
   'armedTerm' | 'armed' | 'asks' | 'leaseMs' | 'signing' | 'floor' | 'relinquished' | 'ceiling'
 >;
@@ -49,71 +49,71 @@ export type Word = Pick<
 export interface ReporterOptions {
   readonly config: GuardConfig;
   readonly clock: Pick<Clock, 'steadyMs'>;
-  /** Drawn for this process: 32 hex digits. */
+  /** This process's random id: 32 hex digits. */
   readonly writer: string;
   readonly read: (signal: AbortSignal) => Promise<NodeReport | undefined>;
-  /** One request, never repeated by itself. */
+  /** Sends one request, without automatic retries. */
   readonly write: (
     report: NodeReport,
-    over: ReportCondition,
+    condition: ReportCondition,
     signal?: AbortSignal,
   ) => Promise<WriteReply>;
-  /** Leaves word for the guard that wrote this report. */
-  readonly mark: (report: NodeReport, rival: string, signal?: AbortSignal) => Promise<unknown>;
-  readonly memory: Memory;
+  /** Notifies the guard that wrote this report that it has a rival. */
+  readonly markRival: (report: NodeReport, rival: string, signal?: AbortSignal) => Promise<unknown>;
+  readonly memory: WriterStore;
   /** Deletes a watermark that is older than the node's last report. */
-  readonly forget: () => void;
+  readonly deleteWatermark: () => void;
   /** Rejects while something that the validator's unit launched may still sign. */
   readonly confirmStop?: (() => Promise<void>) | undefined;
   readonly diskFreeBytes: () => number | null;
-  /** Waits between tries to read the own item at start. */
+  /** Waits between attempts to read the node's report at start. */
   readonly pause: (signal: AbortSignal) => Promise<void>;
-  /** The time-out of a call that has no signal of its own. */
+  /** The timeout for a call that has no signal of its own. */
   readonly timeout: () => AbortSignal;
-  /** Which table this is, asked once. */
+  /** Identifies the table. Called once. */
   readonly home: () => Promise<HomeTable>;
-  /** The lease as it stands when this guard starts. */
+  /** Reads the lease when this guard starts. */
   readonly readLease: (signal: AbortSignal) => Promise<Lease | undefined>;
   /** The highest term that this disk has seen. */
-  readonly termSeen: () => number;
-  /** The table was put back under this guard: what it knows of it is over, and it must end. */
-  readonly onWentBack?: () => void;
+  readonly readHighestTerm: () => number;
+  /** The table was restored while this guard ran, so its state is stale and it must exit. */
+  readonly onTableRolledBack?: () => void;
 }
 
 /**
- * Whether the table has acknowledged a report.
- * @param say told why when another guard writes in its place.
+ * Resolves with whether the table acknowledged a report.
+ * @param log receives the reason if this guard may not write.
  */
 export const isAcknowledged = async (
-  written: Promise<void>,
-  say: (why: string) => void,
+  write: Promise<void>,
+  log: (reason: string) => void,
 ): Promise<boolean> => {
   try {
-    await written;
+    await write;
     return true;
   } catch (error) {
     const { name, message } = error as Error;
-    if (['NodeCloned', 'TableReplaced', 'StopUnproven'].includes(name)) say(message);
+    if (['NodeCloned', 'TableReplaced', 'StopUnproven'].includes(name)) log(message);
     return false;
   }
 };
 
-/** How long the word of another guard is passed on. */
+/** How long a rival is reported as distress. */
 const rivalShownMs = 120_000;
 
 export class Reporter {
   readonly #options: ReporterOptions;
   #state: WriterState;
-  #chain: Promise<void> = Promise.resolve();
+  #writeQueue: Promise<void> = Promise.resolve();
   #promises: Promises | null = null;
   #rival: { readonly id: string; readonly atMs: SteadyMs } | null = null;
   #home: HomeTable | null = null;
-  /** This guard opens no term up to this one. */
-  #past = 0;
+  /** This guard never opens the gate for a term up to this one. */
+  #abandonedTerm = 0;
   health: Health = { synced: false, height: null, distress: null };
-  /** A refusal of the guard itself; goes away with the next time it opens. */
+  /** The guard's own refusal to open the gate. It is cleared when the gate next opens. */
   distress: Distress | null = null;
-  /** The lease as it was read last: it may prove that an earlier term of this node is over. */
+  /** The last lease read, which may prove that an earlier term of this node is over. */
   lease: Lease | undefined;
 
   constructor(options: ReporterOptions) {
@@ -121,11 +121,11 @@ export class Reporter {
     this.#state = createWriterState(options.writer);
   }
 
-  get word(): NodeReport | undefined {
+  get lastReport(): NodeReport | undefined {
     return this.#state.seen?.report;
   }
 
-  get #held(): WriterTiming {
+  get #writerTiming(): WriterTiming {
     const { timing, onControlPlaneLoss } = this.#options.config;
     return { leaseMs: timing.leaseMs, stopMs: timing.stopMs, timed: onControlPlaneLoss === 'stop' };
   }
@@ -134,82 +134,90 @@ export class Reporter {
     return this.#state;
   }
 
-  /** What was promised in this node's name; null until its item was taken over. */
+  /**
+   * The promises given on this node's behalf, or null until this guard has taken over the report.
+   */
   get promises(): Promises | null {
     return this.#promises;
   }
 
-  /** Records a promise. Call it before the answer leaves, so that every later report shows it. */
-  promise(promises: Promises): void {
+  /** Call this before the response is sent, so that every later report reflects the promise. */
+  recordPromises(promises: Promises): void {
     this.#promises = promises;
   }
 
-  /** The guard has not taken the item over yet. */
-  get waits(): boolean {
+  /** True until this guard has taken over the node's report. */
+  get isAwaitingTakeover(): boolean {
     return this.#state.mode === 'new';
   }
 
-  /** Null when this guard is the proven writer now: only then may anything be held. */
-  whyUnproven(): string | null {
-    if (isProvenWriter(this.#state, this.#options.clock.steadyMs(), this.#held)) return null;
+  /**
+   * Returns why this guard is not the proven writer now, or null if it is. Only the proven writer
+   * may hold a term.
+   */
+  explainUnproven(): string | null {
+    if (isProvenWriter(this.#state, this.#options.clock.steadyMs(), this.#writerTiming))
+      return null;
     return (
-      this.#whyNotWrite() ??
+      this.#checkTakeover() ??
       'No report of this guard was acknowledged in time: it may not be the only one of its node.'
     );
   }
 
-  #ended(): boolean {
+  #hasPreviousEnded(): boolean {
     const { memory } = this.#options;
     return (
-      this.word !== undefined &&
-      (hasEnded(this.word, memory.last, memory.place) || isStatedEnded(this.word, memory.stated))
+      this.lastReport !== undefined &&
+      (hasEnded(this.lastReport, memory.last, memory.place) ||
+        isStatedEnded(this.lastReport, memory.statedEnded))
     );
   }
 
-  #whyNotWrite(): string | null {
+  #checkTakeover(): string | null {
     const { config, clock } = this.#options;
     return checkTakeover(this.#state, {
       nowMs: clock.steadyMs(),
       timing: config.timing,
       idleReportMs: maxReportIntervalMs,
       lease: this.lease,
-      ended: this.#ended(),
+      ended: this.#hasPreviousEnded(),
     });
   }
 
-  /** True when the disk's record of the last duty does not go on from what this node has signed. */
+  /** True if the disk's record of the last duty may be missing signatures that this node made. */
   get lostRecord(): boolean {
-    return this.word !== undefined && hasLostRecord(this.word);
+    return this.lastReport !== undefined && hasLostRecord(this.lastReport);
   }
 
   /**
-   * Reads what was said before in this node's name, and by which lease. Nothing may be opened
-   * before that is known, so it tries until the signal.
-   * @returns what binds this guard from now on.
+   * Reads the node's last report and the lease. The gate must not open before they are known, so
+   * this retries until the signal aborts.
+   * @returns the highest term seen and the relinquished term, which bind this guard from now on.
    */
   async start(
     signal: AbortSignal,
   ): Promise<Pick<NodeReport, 'floor' | 'relinquished'> | undefined> {
-    const { read, readLease, pause, clock, config, termSeen } = this.#options;
+    const { read, readLease, pause, clock, config, readHighestTerm } = this.#options;
     this.#home = await this.#options.home();
     for (;;) {
       try {
-        const found = await read(signal);
-        // After the report: a lease that is older than what stands there was put back.
+        const stored = await read(signal);
+        // Read after the report, so that a lease that is older than the report must have been
+        // restored.
         const lease = await readLease(signal);
-        this.#state = onReportRead(this.#state, found, clock.steadyMs());
-        const seen = Math.max(found?.floor ?? 0, termSeen());
-        this.#past = findAbandonedTerm({
+        this.#state = onReportRead(this.#state, stored, clock.steadyMs());
+        const highestTermSeen = Math.max(stored?.floor ?? 0, readHighestTerm());
+        this.#abandonedTerm = findAbandonedTerm({
           node: config.node,
           moved: this.#home.moved,
-          highestTermSeen: seen,
-          report: found,
+          highestTermSeen,
+          report: stored,
           lease,
         });
-        const { relinquished } = findLostTerm(found, null, this.#past);
-        return this.#past === 0 || relinquished === undefined
-          ? found
-          : { floor: found?.floor ?? 0, relinquished };
+        const { relinquished } = findLostTerm(stored, null, this.#abandonedTerm);
+        return this.#abandonedTerm === 0 || relinquished === undefined
+          ? stored
+          : { floor: stored?.floor ?? 0, relinquished };
       } catch (error) {
         if (signal.aborted) return undefined;
         await pause(signal).catch(() => undefined);
@@ -219,68 +227,76 @@ export class Reporter {
   }
 
   /**
-   * Writes the item with this changed. Resolves when the table has acknowledged it. One write at a
-   * time.
+   * Writes the report with these changes, and resolves when the table has acknowledged it. Writes
+   * are serialized.
    */
-  write(word: Partial<Word>, signal?: AbortSignal): Promise<void> {
-    const done = this.#chain.then(() => this.#write(word, signal));
-    this.#chain = done.catch(() => undefined);
+  write(changes: Partial<ReportFields>, signal?: AbortSignal): Promise<void> {
+    const done = this.#writeQueue.then(() => this.#write(changes, signal));
+    this.#writeQueue = done.catch(() => undefined);
     return done;
   }
 
-  async #write(word: Partial<Word>, signal?: AbortSignal): Promise<void> {
-    const { clock, memory, forget, config, confirmStop } = this.#options;
-    const why = this.#whyNotWrite();
-    if (why !== null) throw this.#closed(why);
-    if (word.signing === true) this.distress = null;
+  async #write(changes: Partial<ReportFields>, signal?: AbortSignal): Promise<void> {
+    const { clock, memory, deleteWatermark, config, confirmStop } = this.#options;
+    const reason = this.#checkTakeover();
+    if (reason !== null) throw this.#toRefusalError(reason);
+    if (changes.signing === true) this.distress = null;
     // Delete the watermark first, then report it as lost.
-    const lost = this.waits ? findLostTerm(this.word, memory.last, this.#past) : {};
-    // A term that is given up at start is a proof like any other.
+    const lost = this.isAwaitingTakeover
+      ? findLostTerm(this.lastReport, memory.last, this.#abandonedTerm)
+      : {};
+    // A term that is given up at start counts as proof like any other, so the stop must be
+    // confirmed.
     if (lost.relinquished && confirmStop) await confirmStop();
-    if (lost.relinquished && this.word && !isFromThisDisk(this.word, memory.last)) forget();
-    const next = this.#next({ ...lost, ...word });
-    const over = buildReportCondition(this.#state);
-    const taken = this.waits
-      ? { before: this.word, ended: this.#ended(), timing: config.timing }
+    if (lost.relinquished && this.lastReport && !isFromThisDisk(this.lastReport, memory.last))
+      deleteWatermark();
+    const next = this.#buildReport({ ...lost, ...changes });
+    const condition = buildReportCondition(this.#state);
+    const takeover = this.isAwaitingTakeover
+      ? { before: this.lastReport, ended: this.#hasPreviousEnded(), timing: config.timing }
       : null;
     const sentMs = clock.steadyMs();
-    // The record of the guard before is needed until this one has taken over.
-    if (!this.waits) memory.save({ writer: next.writer, acked: next.after, sent: next.sequence });
+    // The previous guard's record is needed until this one has taken over.
+    if (!this.isAwaitingTakeover)
+      memory.save({ writer: next.writer, acked: next.after, sent: next.sequence });
     this.#state = onSent(this.#state, next.sequence);
-    const reply = await this.#options.write(next, over, signal ?? this.#options.timeout());
+    const reply = await this.#options.write(next, condition, signal ?? this.#options.timeout());
     if (reply.outcome === 'unknown') throw new Error('it is not known who wrote this report');
     if (reply.outcome === 'refused') {
-      await this.#refused(reply.found);
+      await this.#onWriteRefused(reply.found);
       return;
     }
-    this.#state = onAcknowledged(this.#state, next, { ...this.#held, sentMs });
-    if (taken) this.#promises = assumePromisesAtStart(taken, clock.steadyMs());
+    this.#state = onAcknowledged(this.#state, next, { ...this.#writerTiming, sentMs });
+    if (takeover) this.#promises = assumePromisesAtStart(takeover, clock.steadyMs());
     memory.save({ writer: next.writer, acked: next.sequence, sent: next.sequence });
-    void this.#home?.settle();
-    // A rival named in a restored table is old news.
-    const copied = taken !== null && this.#home?.moved === true;
+    void this.#home?.commit();
+    // A rival named in a restored table is out of date.
+    const copied = takeover !== null && this.#home?.moved === true;
     if (reply.rival !== null && reply.rival !== this.#state.me && !copied) {
       this.#rival = { id: reply.rival, atMs: clock.steadyMs() };
     }
   }
 
-  #closed(why: string): BatonError {
+  #toRefusalError(reason: string): BatonError {
     if (!this.#state.tableRolledBack) {
-      return new BatonError('NodeCloned', why, { fix: 'docs/runbooks/NeedsPerson.md' });
+      return new BatonError('NodeCloned', reason, { fix: 'docs/runbooks/NeedsPerson.md' });
     }
-    return new BatonError('TableReplaced', why, { fix: 'docs/runbooks/TableUnsafe.md' });
+    return new BatonError('TableReplaced', reason, { fix: 'docs/runbooks/TableUnsafe.md' });
   }
 
   /**
-   * Another guard has written here: alive on another machine, or a late word of one that has ended.
+   * Another guard has written the report: a live one on another machine, or one that has exited and
+   * whose last write was delayed.
    */
-  async #refused(found: NodeReport | undefined): Promise<never> {
-    const { clock, mark, timeout } = this.#options;
-    this.#state = onRefused(this.#state, found, clock.steadyMs());
+  async #onWriteRefused(stored: NodeReport | undefined): Promise<never> {
+    const { clock, markRival, timeout } = this.#options;
+    this.#state = onRefused(this.#state, stored, clock.steadyMs());
     const { tableRolledBack: wentBack } = this.#state;
-    if (wentBack) this.#options.onWentBack?.();
-    else if (found) await mark(found, this.#state.me, timeout()).catch(() => undefined);
-    throw this.#closed(this.#whyNotWrite() ?? 'another guard has written in the name of this node');
+    if (wentBack) this.#options.onTableRolledBack?.();
+    else if (stored) await markRival(stored, this.#state.me, timeout()).catch(() => undefined);
+    throw this.#toRefusalError(
+      this.#checkTakeover() ?? 'another guard has written in the name of this node',
+    );
   }
 
   #distress(): Distress | null {
@@ -295,17 +311,17 @@ export class Reporter {
     return this.distress ?? this.health.distress;
   }
 
-  #next(word: Partial<Word>): NodeReport & { writer: string; after: number } {
+  #buildReport(changes: Partial<ReportFields>): NodeReport & { writer: string; after: number } {
     const { config, clock, diskFreeBytes } = this.#options;
-    const last = this.word;
-    const { armedTerm, armed, asks, leaseMs, relinquished } = { ...last, ...word };
-    // Floor and promise flag are taken at one instant. No later promise goes to a term below that
-    // floor.
-    const floor = Math.max(word.floor ?? 0, last?.floor ?? 0);
-    const told =
+    const last = this.lastReport;
+    const { armedTerm, armed, asks, leaseMs, relinquished } = { ...last, ...changes };
+    // The highest term seen and the promise flag are taken at the same instant. No later promise
+    // goes to a lower term.
+    const highestTermSeen = Math.max(changes.floor ?? 0, last?.floor ?? 0);
+    const termFields =
       config.onControlPlaneLoss === 'ask'
-        ? buildPromiseFields({ highestTermSeen: floor }, this.#promises, clock.steadyMs())
-        : { floor };
+        ? buildPromiseFields({ highestTermSeen }, this.#promises, clock.steadyMs())
+        : { floor: highestTermSeen };
     return {
       validator: config.validator,
       node: config.node,
@@ -317,10 +333,10 @@ export class Reporter {
       ...(armedTerm === undefined ? {} : { armedTerm }),
       ...(asks === undefined ? {} : { asks }),
       ...(relinquished === undefined ? {} : { relinquished }),
-      // Never from the last report: only the process that enforces a ceiling may name it.
-      ...(word.ceiling === undefined ? {} : { ceiling: word.ceiling }),
-      signing: word.signing ?? false,
-      ...told,
+      // Never copied from the last report: only the process that enforces a ceiling may declare it.
+      ...(changes.ceiling === undefined ? {} : { ceiling: changes.ceiling }),
+      signing: changes.signing ?? false,
+      ...termFields,
       synced: this.health.synced,
       height: this.health.height,
       build: appendProtocols(config.build),

@@ -1,19 +1,22 @@
 import { expect, test } from 'vitest';
 import { v } from '../test/support/core.ts';
 import { never } from '../test/support/deps.ts';
-import { restart, type Restart } from './restart.ts';
+import { restart, type RestartOptions } from './restart.ts';
 
-const near: Restart['driver'] = {
+const near: RestartOptions['driver'] = {
   restartQuietly: async () => 'At 5.',
   cancelRestart: async () => 'Not at 5.',
 };
-const asked = (how: string, driver: Restart['driver'] = near) =>
+const requestRestart = (how: string, driver: RestartOptions['driver'] = near) =>
   restart({ config: { validator: v, chain: { kind: 'near' } }, how, driver }, never);
 
-test('tells what the validator will do', async () => {
-  expect([await asked('quietly'), await asked('cancel')]).toEqual(['At 5.', 'Not at 5.']);
+test('describes what the validator will do', async () => {
+  expect([await requestRestart('quietly'), await requestRestart('cancel')]).toEqual([
+    'At 5.',
+    'Not at 5.',
+  ]);
 });
-test.each<[string, string, Restart['driver'], string]>([
+test.each<[string, string, RestartOptions['driver'], string]>([
   ['what is neither', 'now', near, '--restart now: expected quietly or cancel'],
   [
     'a chain that has no such thing',
@@ -34,5 +37,8 @@ test.each<[string, string, Restart['driver'], string]>([
     'no restart is planned: none is long enough',
   ],
 ])('refuses %s', async (_, how, driver, message) => {
-  await expect(asked(how, driver)).rejects.toMatchObject({ name: 'GuardRefused', message });
+  await expect(requestRestart(how, driver)).rejects.toMatchObject({
+    name: 'GuardRefused',
+    message,
+  });
 });

@@ -3,20 +3,23 @@ import { BatonError } from '../core/errors.ts';
 import type { GuardConfig } from './config.ts';
 
 /**
- * `--restart quietly` and `--restart cancel`: planned work on the node that the validator does by
- * itself, while its guard runs on.
+ * `--restart quietly` and `--restart cancel`: a planned restart that the validator performs on its
+ * own, while its guard keeps running.
  */
 
-export interface Restart {
+export interface RestartOptions {
   readonly config: Pick<GuardConfig, 'validator' | 'chain'>;
-  /** As it was typed. */
+  /** The option's value, not yet validated. */
   readonly how: string;
   readonly driver: Pick<Driver, 'restartQuietly' | 'cancelRestart'>;
 }
 
-/** @returns what will happen. @throws BatonError GuardRefused when it will not. */
+/**
+ * @returns a description of what will happen.
+ * @throws BatonError GuardRefused if nothing will.
+ */
 export const restart = async (
-  { config, how, driver }: Restart,
+  { config, how, driver }: RestartOptions,
   signal: AbortSignal,
 ): Promise<string> => {
   const fix = `baton switchover ${config.validator}, then restart it as a standby.`;
@@ -27,8 +30,8 @@ export const restart = async (
       { field: 'restart', fix: '--restart quietly' },
     );
   }
-  const act = how === 'quietly' ? driver.restartQuietly?.(signal) : driver.cancelRestart?.();
-  if (act === undefined) {
+  const result = how === 'quietly' ? driver.restartQuietly?.(signal) : driver.cancelRestart?.();
+  if (result === undefined) {
     throw new BatonError(
       'GuardRefused',
       `a validator of kind ${config.chain.kind} does not restart by itself at a height`,
@@ -39,7 +42,7 @@ export const restart = async (
     );
   }
   try {
-    return await act;
+    return await result;
   } catch (cause) {
     throw new BatonError(
       'GuardRefused',

@@ -6,7 +6,7 @@ import { durationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { ServiceNotify } from './systemd-notify.ts';
 
-/** What systemd is told, by a systemd-notify that writes it down. */
+/** A fake systemd-notify records what is sent to systemd. */
 
 let dir = '';
 const { PATH: path = '' } = process.env;
@@ -23,8 +23,8 @@ afterEach(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('READY is said again with each feeding, for the first one may be lost, but not before it and not at the end', async () => {
-  const told = join(dir, 'told');
+test('READY is repeated with every watchdog message between READY and STOPPING, because the first may be lost', async () => {
+  const logFile = join(dir, 'told');
   const notify = new ServiceNotify();
   const expected: string[] = [];
   for (const [message, line] of [
@@ -36,17 +36,17 @@ test('READY is said again with each feeding, for the first one may be lost, but 
     ['WATCHDOG=1', 'WATCHDOG=1'],
   ] as const) {
     expected.push(line);
-    const isTold = (): void => {
-      expect(existsSync(told) ? readFileSync(told, 'utf8').trim().split('\n') : []).toEqual(
+    const expectNotified = (): void => {
+      expect(existsSync(logFile) ? readFileSync(logFile, 'utf8').trim().split('\n') : []).toEqual(
         expected,
       );
     };
     notify.send(message);
-    // A feeding is left out while another message is under way.
-    await vi.waitFor(isTold, { timeout: 3_000 }).catch(() => {
+    // A watchdog message is skipped while another message is in flight.
+    await vi.waitFor(expectNotified, { timeout: 3_000 }).catch(() => {
       notify.send(message);
     });
-    await vi.waitFor(isTold, { timeout: 10_000 });
+    await vi.waitFor(expectNotified, { timeout: 10_000 });
     await systemClock.sleep(durationMs(100));
   }
 });

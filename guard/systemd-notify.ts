@@ -3,10 +3,12 @@ import { execFile } from 'node:child_process';
 type NotifyMessage = 'READY=1' | 'WATCHDOG=1' | 'STOPPING=1';
 
 /**
- * Tells systemd READY and feeds its watchdog. Node has no datagram sockets of the unix family, so
- * `systemd-notify` sends the message; the unit has NotifyAccess=all for that. Before systemd 246 it
- * does not wait until it was heard, and what a process has sent that is gone by then is dropped: so
- * READY is said again with each feeding. Without NOTIFY_SOCKET nothing is sent.
+ * Notifies systemd of readiness and feeds its watchdog. Without NOTIFY_SOCKET it sends nothing.
+ *
+ * Node has no Unix datagram sockets, so `systemd-notify` sends the message, and the unit has
+ * NotifyAccess=all for that. Before systemd 246 that program does not wait for delivery, and a
+ * message from a process that has already exited is dropped. READY is therefore repeated with every
+ * watchdog message.
  */
 export class ServiceNotify {
   #pending = false;

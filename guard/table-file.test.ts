@@ -6,62 +6,62 @@ import { realDisk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { birch, leaseOf, reportOf, t } from '../test/support/core.ts';
 import { withGuard, type Bench } from '../test/support/guard-bench.ts';
-import { homeOf, type HomeTable } from './table-file.ts';
+import { identifyHomeTable, type HomeTable } from './table-file.ts';
 
-const plain: TableFacts = { id: 'table-a', restored: null };
+const original: TableFacts = { id: 'table-a', restored: null };
 const copy: TableFacts = { id: 'table-b', restored: { from: null, atMs: 0 } };
 
-describe('which table a guard rests on', () => {
+describe('the table that a guard uses', () => {
   const folder = (): string => mkdtempSync(join(tmpdir(), 'baton-home-'));
-  const ask = async (
+  const identify = async (
     stateDir: string,
     facts: TableFacts | null,
   ): Promise<{ home: HomeTable; said: string[]; told: string[] }> => {
-    const [said, told]: [string[], string[]] = [[], []];
-    const tell = async (id: string): Promise<void> => void told.push(id);
+    const [logs, published]: [string[], string[]] = [[], []];
+    const publishClaim = async (id: string): Promise<void> => void published.push(id);
     return {
-      home: await homeOf({
+      home: await identifyHomeTable({
         stateDir,
-        tell,
+        publishClaim,
         identity: async () => facts,
-        say: (sentence) => said.push(sentence),
+        log: (message) => logs.push(message),
       }),
-      said,
-      told,
+      said: logs,
+      told: published,
     };
   };
-  test('is kept once the table has taken a report, and is new to no guard after that', async () => {
+  test('is recorded once a report is acknowledged, and later guards do not count as moved', async () => {
     const dir = folder();
-    for (const facts of [plain, copy]) {
-      const { home, said, told } = await ask(dir, facts);
+    for (const facts of [original, copy]) {
+      const { home, said: logs, told: published } = await identify(dir, facts);
       expect(home.moved).toBe(facts === copy);
-      expect(said).toEqual(
+      expect(logs).toEqual(
         facts === copy
           ? ['This guard uses table table-b; the previous guard on this disk used table-a.']
           : [],
       );
-      expect((await ask(dir, facts)).home.moved).toBe(facts === copy);
-      await home.settle();
-      await home.settle();
-      expect(told).toEqual([facts.id]);
+      expect((await identify(dir, facts)).home.moved).toBe(facts === copy);
+      await home.commit();
+      await home.commit();
+      expect(published).toEqual([facts.id]);
       expect(readFileSync(join(dir, 'table'), 'utf8')).toBe(`${facts.id}\n`);
-      expect((await ask(dir, facts)).home.moved).toBe(false);
+      expect((await identify(dir, facts)).home.moved).toBe(false);
     }
   });
-  test('a disk that names none is new to a restored table, and to no other', async () => {
-    expect((await ask(folder(), plain)).home.moved).toBe(false);
-    expect((await ask(folder(), copy)).home.moved).toBe(true);
+  test('a disk that names no table counts as moved only in a restored table', async () => {
+    expect((await identify(folder(), original)).home.moved).toBe(false);
+    expect((await identify(folder(), copy)).home.moved).toBe(true);
   });
-  test('without an answer nothing is said of it, and nothing kept', async () => {
+  test('is neither published nor recorded if DynamoDB does not respond', async () => {
     const dir = folder();
-    const { home, said, told } = await ask(dir, null);
-    await home.settle();
+    const { home, said: logs, told: published } = await identify(dir, null);
+    await home.commit();
     expect(home.moved).toBe(false);
-    expect(told).toEqual([]);
-    expect(said).toHaveLength(1);
+    expect(published).toEqual([]);
+    expect(logs).toHaveLength(1);
     expect(() => readFileSync(join(dir, 'table'))).toThrow('ENOENT');
   });
-  test('a disk or a table that takes nothing is asked again with the next report', async () => {
+  test('a failed write to the disk or the table is retried with the next report', async () => {
     const dir = folder();
     let full = true;
     const disk = {
@@ -71,22 +71,22 @@ describe('which table a guard rests on', () => {
         return realDisk.openSync(file, flags);
       }) as typeof realDisk.openSync,
     };
-    const told: string[] = [];
-    const tell = async (id: string): Promise<void> => {
+    const published: string[] = [];
+    const publishClaim = async (id: string): Promise<void> => {
       if (full) throw new Error('AccessDeniedException');
-      told.push(id);
+      published.push(id);
     };
-    const home = await homeOf({
+    const home = await identifyHomeTable({
       stateDir: dir,
       identity: async () => copy,
-      tell,
-      say: () => undefined,
+      publishClaim,
+      log: () => undefined,
       disk,
     });
-    await home.settle();
+    await home.commit();
     full = false;
-    await home.settle();
-    expect(told).toEqual(['table-b']);
+    await home.commit();
+    expect(published).toEqual(['table-b']);
     expect(readFileSync(join(dir, 'table'), 'utf8')).toBe('table-b\n');
   });
 });
@@ -94,8 +94,8 @@ describe('which table a guard rests on', () => {
 const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
 const stored = reportOf({ writer: 'b'.repeat(32), sequence: 7, after: 6 });
 
-describe('a guard in a table that its disk has not rested on', () => {
-  test('never opens the term that the copy gives it, though its disk goes on from the copy; it opens the next one', async () => {
+describe('a guard in a table that its disk has not used', () => {
+  test('never opens the restored term, even if its disk matches the report, but opens the next one', async () => {
     const settled: unknown[] = [];
     const home = {
       moved: true,
@@ -103,39 +103,39 @@ describe('a guard in a table that its disk has not rested on', () => {
     };
     let settledOn: Bench | undefined;
     await withGuard(
-      async (bench) => {
-        settledOn = bench;
-        await bench.during(30_000);
-        expect(signs(bench)).toBe(false);
-        expect(bench.opens).toBe(0);
-        expect(bench.stored?.relinquished).toEqual({ term: 1, watermark: null });
-        expect(bench.driver.log).not.toContain('forget');
-        // It names its table only when it has given up what the copy gives it.
+      async (harness) => {
+        settledOn = harness;
+        await harness.during(30_000);
+        expect(signs(harness)).toBe(false);
+        expect(harness.opens).toBe(0);
+        expect(harness.stored?.relinquished).toEqual({ term: 1, watermark: null });
+        expect(harness.driver.log).not.toContain('forget');
+        // It publishes its table only after it has given up the restored term.
         expect(settled[0]).toBe(1);
-        bench.lease = leaseOf({ term: t(5), releasedTerm: t(5) });
-        await bench.during(3_000);
-        expect(signs(bench)).toBe(true);
+        harness.lease = leaseOf({ term: t(5), releasedTerm: t(5) });
+        await harness.during(3_000);
+        expect(signs(harness)).toBe(true);
       },
       { stored, home, termSeen: 4 },
     );
   });
-  test('gives up what the lease gives it, where its own item says nothing of that', async () => {
+  test("gives up the lease's term even if its own report does not mention it", async () => {
     await withGuard(
-      async (bench) => {
-        await bench.during(5_000);
-        expect(signs(bench)).toBe(false);
-        expect(bench.stored?.relinquished?.term).toBe(1);
+      async (harness) => {
+        await harness.during(5_000);
+        expect(signs(harness)).toBe(false);
+        expect(harness.stored?.relinquished?.term).toBe(1);
       },
       { home: { moved: true } },
     );
   });
-  test('sends nobody to look for another guard of which the copy tells', async () => {
+  test('does not report a rival that the restored table names', async () => {
     const marked = { ...stored, rival: 'c'.repeat(32) };
     await withGuard(
-      async (bench) => {
-        await bench.during(30_000);
-        expect(bench.stored?.writer).toBe('a'.repeat(32));
-        expect(bench.stored?.distress).not.toContain('NodeCloned');
+      async (harness) => {
+        await harness.during(30_000);
+        expect(harness.stored?.writer).toBe('a'.repeat(32));
+        expect(harness.stored?.distress).not.toContain('NodeCloned');
       },
       { stored: marked, home: { moved: true } },
     );
@@ -145,37 +145,40 @@ describe('a guard in a table that its disk has not rested on', () => {
 test('a guard that starts under a lease older than what it has seen gives up its term', async () => {
   const newer = reportOf({ ...stored, armedTerm: t(3), floor: 3 });
   await withGuard(
-    async (bench) => {
-      await bench.during(3_000);
-      expect(bench.stored?.relinquished).toEqual({ term: 3, watermark: null });
-      bench.lease = leaseOf({ term: t(4), holder: birch });
-      await bench.during(3_000);
-      expect(signs(bench)).toBe(false);
+    async (harness) => {
+      await harness.during(3_000);
+      expect(harness.stored?.relinquished).toEqual({ term: 3, watermark: null });
+      harness.lease = leaseOf({ term: t(4), holder: birch });
+      await harness.during(3_000);
+      expect(signs(harness)).toBe(false);
     },
     { stored: newer },
   );
 });
 
-describe('a table that is put back under a guard', () => {
-  test.each<[string, (bench: Bench) => Bench['stored']]>([
+describe('a table that is restored while a guard runs', () => {
+  test.each<[string, (harness: Bench) => Bench['stored']]>([
     ['to an older report', () => stored],
     ['to a time before its first report', () => undefined],
-  ])('%s closes it, and ends it; nobody looks for a copied machine', async (_, put) => {
-    await withGuard(
-      async (bench) => {
-        await bench.during(20_000);
-        expect(signs(bench)).toBe(true);
-        bench.stored = put(bench);
-        await bench.during(20_000);
-        expect(signs(bench)).toBe(false);
-        expect(bench.wentBack).toBe(1);
-        expect(bench.marked).toEqual([]);
-        expect(bench.said.join(' ')).toContain(
-          'TableReplaced: the table was put back to an earlier state',
-        );
-        expect(bench.said.join(' ')).not.toContain('NodeCloned');
-      },
-      { stored },
-    );
-  });
+  ])(
+    '%s closes the gate and makes the guard exit, without reporting a clone',
+    async (_, rollBack) => {
+      await withGuard(
+        async (harness) => {
+          await harness.during(20_000);
+          expect(signs(harness)).toBe(true);
+          harness.stored = rollBack(harness);
+          await harness.during(20_000);
+          expect(signs(harness)).toBe(false);
+          expect(harness.wentBack).toBe(1);
+          expect(harness.marked).toEqual([]);
+          expect(harness.said.join(' ')).toContain(
+            'TableReplaced: the table was put back to an earlier state',
+          );
+          expect(harness.said.join(' ')).not.toContain('NodeCloned');
+        },
+        { stored },
+      );
+    },
+  );
 });

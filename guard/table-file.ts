@@ -4,85 +4,87 @@ import type { TableFacts } from '../core/safety/table-identity.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 
 /**
- * Which table this node rests on: asked of DynamoDB once for each guard that starts, and kept on
- * the disk for the next one.
+ * Which table this node uses. Each guard queries DynamoDB once at start, and records the result on
+ * disk for the next guard.
  */
 
 export interface HomeTable {
-  /** This disk last used another table, so what this one says of the node may be out of date. */
+  /**
+   * True if this disk last used another table, so this table's view of the node may be out of date.
+   */
   readonly moved: boolean;
   /**
-   * After a report was acknowledged: says in the table that this guard rests there, and the next
-   * guard of this disk goes on there. Once.
+   * Call this after a report was acknowledged. It records on disk and in the table that this guard
+   * uses this table. Each is written once.
    */
-  settle(): Promise<void>;
+  commit(): Promise<void>;
 }
 
-const nowhere: HomeTable = { moved: false, settle: async () => undefined };
+const unidentifiedTable: HomeTable = { moved: false, commit: async () => undefined };
 
-/** Beside `writer.json`, which earlier guards read strictly. */
-const fileOf = (stateDir: string): string => join(stateDir, 'table');
+/** Separate from `writer.json`, which earlier guards parse strictly. */
+const getTableFile = (stateDir: string): string => join(stateDir, 'table');
 
 /** The table that the previous guard on this disk used, if it recorded one. */
 export const readLastTable = (stateDir: string, disk: Disk): string | null => {
   try {
-    return disk.readFileSync(fileOf(stateDir), 'utf8').trim();
+    return disk.readFileSync(getTableFile(stateDir), 'utf8').trim();
   } catch {
     return null;
   }
 };
 
 /**
- * @param of.identity DynamoDB's answer, or null.
- * @param of.say told when it is another table than in the life before.
+ * @param options `identity` resolves with null if DynamoDB does not respond. `log` is called if the
+ * table differs from the previous run's.
  */
-export const homeOf = async (of: {
+export const identifyHomeTable = async (options: {
   readonly stateDir: string;
   readonly identity: () => Promise<TableFacts | null>;
   /** Writes the table's id into the item that ReleaseKey reads. */
-  readonly tell: (id: string) => Promise<void>;
-  readonly say: (sentence: string) => void;
+  readonly publishClaim: (id: string) => Promise<void>;
+  readonly log: (message: string) => void;
   readonly disk?: Disk;
 }): Promise<HomeTable> => {
-  const { stateDir, say, tell, disk = realDisk } = of;
-  const facts = await of.identity();
+  const { stateDir, log, publishClaim, disk = realDisk } = options;
+  const facts = await options.identity();
   if (facts === null) {
-    say(
+    log(
       'DynamoDB did not report the id of the table. The guard keeps working, but cannot report which table it uses.',
     );
-    return nowhere;
+    return unidentifiedTable;
   }
-  const file = fileOf(stateDir);
+  const file = getTableFile(stateDir);
   const { id, restored } = facts;
-  let kept = readLastTable(stateDir, disk);
+  let recorded = readLastTable(stateDir, disk);
   // A new disk, or one of an earlier build, names no table. In a restored table it counts as moved.
-  const moved = kept === null ? restored !== null : kept !== id;
+  const moved = recorded === null ? restored !== null : recorded !== id;
   if (moved) {
-    say(
-      `This guard uses table ${id}; the previous guard on this disk used ${kept ?? 'a table that it did not record'}.`,
+    log(
+      `This guard uses table ${id}; the previous guard on this disk used ${recorded ?? 'a table that it did not record'}.`,
     );
   }
-  const keep = (): void => {
-    if (kept === id) return;
+  const record = (): void => {
+    if (recorded === id) return;
     try {
       replaceDurably({ file, temporary: `${file}.tmp`, text: `${id}\n`, what: 'the table' }, disk);
-      kept = id;
+      recorded = id;
     } catch {
       // If the disk refuses the write, the next guard gives up its term again, which is safe.
     }
   };
-  let told = false;
+  let published = false;
   return {
     moved,
-    settle: async () => {
-      keep();
-      if (told) return;
-      told = true;
+    commit: async () => {
+      record();
+      if (published) return;
+      published = true;
       try {
-        await tell(id);
+        await publishClaim(id);
       } catch {
-        // A restored table releases nobody until this write succeeds. The next report tries again.
-        told = false;
+        // A restored table releases no key until this write succeeds. The next report tries again.
+        published = false;
       }
     },
   };

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { t } from '../test/support/core.ts';
-import { keepTerm } from './term-file.ts';
+import { persistTerm } from './term-file.ts';
 
 let dir = '';
 const file = (): string => join(dir, 'term');
@@ -15,18 +15,18 @@ afterEach(() => {
 });
 
 test.each([null, '1 fenced\n', '2 rejoined\n', '3 held\n', 'nonsense\n'])(
-  'the term that is opened is kept, after %j',
+  'the opened term is recorded, after %j',
   (before) => {
     if (before !== null) writeFileSync(file(), before);
-    keepTerm(dir, t(3));
+    persistTerm(dir, t(3));
     expect(readFileSync(file(), 'utf8')).toBe('3 held\n');
   },
 );
-test('what a newer term has fenced does not open', () => {
+test('a term does not open after a newer one has fenced the node', () => {
   writeFileSync(file(), '10 fenced\n');
-  expect(() => keepTerm(dir, t(9))).toThrow('a command has seen term 10 on this node');
+  expect(() => persistTerm(dir, t(9))).toThrow('a command has seen term 10 on this node');
   expect(readFileSync(file(), 'utf8')).toBe('10 fenced\n');
 });
-test('a disk that does not take it opens nothing', () => {
-  expect(() => keepTerm(join(dir, 'none'), t(9))).toThrow('ENOENT');
+test('a term does not open if the disk write fails', () => {
+  expect(() => persistTerm(join(dir, 'none'), t(9))).toThrow('ENOENT');
 });

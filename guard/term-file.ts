@@ -5,17 +5,17 @@ import type { Term } from '../core/safety/ids.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 
 /**
- * The highest term seen on this node, as the documents `fence` and `rejoin` keep it: what comes
- * late from an older term is refused by it.
+ * The highest term seen on this node. The SSM documents `fence` and `rejoin` share this file, and
+ * use it to refuse a delayed command from an older term.
  */
 
-const known = /^([1-9]\d{0,15}) (?:fenced|rejoined|held)$/m;
+const linePattern = /^([1-9]\d{0,15}) (?:fenced|rejoined|held)$/m;
 
-const fileOf = (stateDir: string): string => join(stateDir, 'term');
+const getTermFile = (stateDir: string): string => join(stateDir, 'term');
 
-const seenIn = (file: string, disk: Disk): number => {
+const readTermFile = (file: string, disk: Disk): number => {
   try {
-    return Number(known.exec(disk.readFileSync(file, 'utf8'))?.[1] ?? 0);
+    return Number(linePattern.exec(disk.readFileSync(file, 'utf8'))?.[1] ?? 0);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return 0;
     throw cause;
@@ -23,29 +23,29 @@ const seenIn = (file: string, disk: Disk): number => {
 };
 
 /**
- * The highest term that this disk has seen, in whatever table; 0 when it cannot be read, which
- * `keepTerm` refuses.
+ * The highest term that this disk has seen, in any table. Returns 0 if the file cannot be read, in
+ * which case `persistTerm` throws.
  */
-export const termSeen = (stateDir: string, disk: Disk = realDisk): number => {
+export const readHighestTerm = (stateDir: string, disk: Disk = realDisk): number => {
   try {
-    return seenIn(fileOf(stateDir), disk);
+    return readTermFile(getTermFile(stateDir), disk);
   } catch {
     return 0;
   }
 };
 
 /**
- * Durable when it returns.
- * @throws BatonError GuardRefused when a command has seen a newer term here, or what the disk says:
- * then nothing may be signed.
+ * Durably records that this node holds the term. If it throws, nothing may be signed.
+ * @throws BatonError GuardRefused if a command has seen a newer term on this node, or the file
+ * system's error.
  */
-export const keepTerm = (stateDir: string, term: Term, disk: Disk = realDisk): void => {
-  const file = fileOf(stateDir);
-  const seen = seenIn(file, disk);
-  if (seen > term) {
+export const persistTerm = (stateDir: string, term: Term, disk: Disk = realDisk): void => {
+  const file = getTermFile(stateDir);
+  const highestTermSeen = readTermFile(file, disk);
+  if (highestTermSeen > term) {
     throw new BatonError(
       'GuardRefused',
-      `a command has seen term ${seen} on this node, and the lease names term ${term}`,
+      `a command has seen term ${highestTermSeen} on this node, and the lease names term ${term}`,
       {
         fix: 'Was the table, or this lease, restored from a backup? Follow docs/runbooks/TableUnsafe.md.',
       },

@@ -58,8 +58,8 @@ const observationFile = (file: string): UnitHost['observation'] => {
 };
 
 /**
- * @param options.isSandboxed the guard's own unit hides home folders and forbids what podman does,
- * so systemd runs these commands in a transient unit.
+ * @param options `isSandboxed`: the guard's own unit hides home folders and forbids what podman
+ * does, so systemd runs these commands in a transient unit.
  */
 const createUnitHost = (options: { stateDir: string; isSandboxed: boolean }): UnitHost => {
   const run: RunOnHost = (argv, settings) => {
@@ -89,7 +89,7 @@ const createUnitHost = (options: { stateDir: string; isSandboxed: boolean }): Un
   };
 };
 
-/** A guard that signs by itself needs little `stopMs`, but systemd still needs its time. */
+/** A guard that is the signer needs only a small `stopMs`, but systemd still needs its time. */
 const minSystemctlMs = 3_000;
 
 export const createValidatorUnit = (

@@ -21,16 +21,20 @@ const unprovenUnit = () => {
 test('signs and closes as usual, and relinquishes only once the stop is confirmed', async () => {
   const { state, unit } = unprovenUnit();
   await withGuard(
-    async (bench) => {
-      await bench.during(1_000);
-      expect([bench.driver.open, bench.stored?.distress, state.audits]).toEqual([true, null, 1]);
-      bench.lease = fencing();
-      await bench.during(20_000);
-      expect([bench.driver.open, bench.stored?.relinquished]).toEqual([false, undefined]);
-      expect(bench.said).toContain('relinquish failed: vc may run');
+    async (harness) => {
+      await harness.during(1_000);
+      expect([harness.driver.open, harness.stored?.distress, state.audits]).toEqual([
+        true,
+        null,
+        1,
+      ]);
+      harness.lease = fencing();
+      await harness.during(20_000);
+      expect([harness.driver.open, harness.stored?.relinquished]).toEqual([false, undefined]);
+      expect(harness.said).toContain('relinquish failed: vc may run');
       state.confirmed = true;
-      await bench.during(5_000);
-      expect(bench.stored?.relinquished?.term).toBe(2);
+      await harness.during(5_000);
+      expect(harness.stored?.relinquished?.term).toBe(2);
     },
     { unit },
   );
@@ -40,13 +44,13 @@ test('gives up the term of a lost record only once the stop is confirmed', async
   const { state, unit } = unprovenUnit();
   const stored = reportOf({ armedTerm: t(1), writer: 'b'.repeat(32) });
   await withGuard(
-    async (bench) => {
-      await bench.during(600_000);
-      expect([bench.driver.open, bench.stored?.relinquished]).toEqual([false, undefined]);
-      expect(bench.said).toContain('vc may run');
+    async (harness) => {
+      await harness.during(600_000);
+      expect([harness.driver.open, harness.stored?.relinquished]).toEqual([false, undefined]);
+      expect(harness.said).toContain('vc may run');
       state.confirmed = true;
-      await bench.during(60_000);
-      expect([bench.driver.open, bench.stored?.relinquished?.term]).toEqual([false, 1]);
+      await harness.during(60_000);
+      expect([harness.driver.open, harness.stored?.relinquished?.term]).toEqual([false, 1]);
     },
     { unit, stored, memory: new TestMemory(undefined) },
   );

@@ -40,13 +40,13 @@ export type ValidatorUnitOptions = ConstructorParameters<typeof Systemctl>[0] & 
 
 /**
  * The validator's unit together with the container that it launches, which runs outside the unit's
- * cgroup. `isDown` is true when nothing is known to run, so that a broken runtime or an unknown
- * launcher keeps no node from signing. A proof also needs `confirmStop`.
+ * cgroup. `isDown` is true if nothing is known to be running, so that a broken runtime or an
+ * unknown launcher does not keep a node from signing. A proof also needs `confirmStop`.
  */
 export class ValidatorUnit extends Systemctl {
   readonly #options: ValidatorUnitOptions;
   #workload: Workload | null = null;
-  /** Why the last `isDown` that was true proves nothing. */
+  /** Why the last true result of `isDown` is not a proof. */
   #unconfirmed: string | null = null;
 
   constructor(options: ValidatorUnitOptions) {
@@ -57,15 +57,16 @@ export class ValidatorUnit extends Systemctl {
   /** Reads the unit's definition again. A masked unit has none, and keeps the last one. */
   async resolve(): Promise<Workload> {
     const { unit, launches, host } = this.#options;
-    const shown = await this.show(unit, workloadProperties);
-    if (this.#workload === null || /^ExecStart=./m.test(shown)) {
-      const workload = await resolveWorkload(shown, {
+    const properties = await this.show(unit, workloadProperties);
+    if (this.#workload === null || /^ExecStart=./m.test(properties)) {
+      const workload = await resolveWorkload(properties, {
         declared: launches,
         readHead: host.readHead,
         wasPlain: (program) => host.observation.read() === `right :${program}`,
       });
       // Without the unit's user and environment, the runtime might show other containers.
-      if (shown === '') return { kind: 'unknown', reason: 'cannot be read', usesRuntime: false };
+      if (properties === '')
+        return { kind: 'unknown', reason: 'cannot be read', usesRuntime: false };
       this.#workload = workload;
     }
     return this.#workload;
@@ -113,19 +114,19 @@ export class ValidatorUnit extends Systemctl {
       this.#unconfirmed = this.#workload === null ? `${unit} cannot be read` : null;
       return true;
     }
-    const found = await runtime.settle();
-    if (found?.every(isStopped) === false) return false;
-    this.#unconfirmed = this.#runtimeObstacle(found);
+    const containers = await runtime.settle();
+    if (containers?.every(isStopped) === false) return false;
+    this.#unconfirmed = this.#runtimeObstacle(containers);
     return true;
   }
 
-  #runtimeObstacle(found: readonly Container[] | null): string | null {
+  #runtimeObstacle(containers: readonly Container[] | null): string | null {
     if (this.#workload?.kind !== 'container') return null;
     const { runtime, selector } = this.#workload;
-    if (found === null) {
+    if (containers === null) {
       return `${basename(runtime)} does not report the state of container ${selector}: check that it works for the unit's user`;
     }
-    return found.some(({ restarts }) => restarts)
+    return containers.some(({ restarts }) => restarts)
       ? `container ${selector} has a restart policy, which may start it after a reboot: create it without one`
       : null;
   }
@@ -148,7 +149,7 @@ export class ValidatorUnit extends Systemctl {
    * Compares an active unit with what it should have launched. After the stop, a misspelled name
    * would look like a removed container, and a hidden runtime like no container at all.
    */
-  async #observe(workload: Workload, found: readonly Container[] | null): Promise<void> {
+  async #observe(workload: Workload, containers: readonly Container[] | null): Promise<void> {
     const { unit, host } = this.#options;
     const isActive = async (): Promise<boolean> =>
       (await this.property(unit, 'ActiveState')) === 'active';
@@ -163,37 +164,37 @@ export class ValidatorUnit extends Systemctl {
       } else if (before !== 'wrong :processes' || (programs.length > 0 && (await isActive()))) {
         line = `right :${workload.program}`;
       }
-    } else if (workload.kind === 'container' && found !== null) {
+    } else if (workload.kind === 'container' && containers !== null) {
       const right = `right ${workload.selector}`;
-      if (found.length > 0) line = right;
+      if (containers.length > 0) line = right;
       else if (before !== right && (await isActive())) line = `wrong ${workload.selector}`;
     } else if (before.startsWith('right :')) line = '';
     if (line !== before) host.observation.write(line);
   }
 
   /**
-   * Turns restart policies off, because a machine that was fenced by its power must not boot into
+   * Turns restart policies off, because a machine that was fenced by a power-off must not boot into
    * a signing container.
-   * @returns what would prevent a proof, with the fix; null if nothing would.
+   * @returns what would prevent a proof, with the fix, or null.
    */
   async audit(): Promise<string | null> {
     const workload = await this.resolve();
     const runtime = await this.#containers();
     const listed = runtime && (await runtime.list());
     await this.#observe(workload, listed);
-    const found = runtime && (await runtime.settle(listed));
-    return this.#launchObstacle(workload) ?? this.#runtimeObstacle(found);
+    const containers = runtime && (await runtime.settle(listed));
+    return this.#launchObstacle(workload) ?? this.#runtimeObstacle(containers);
   }
 
   /** For the installer: like `audit`, but it changes nothing. */
   async preview(): Promise<{ readonly kind: Workload['kind']; readonly obstacle: string | null }> {
     const workload = await this.resolve();
-    const found = (await (await this.#containers())?.list()) ?? null;
-    const obstacle = this.#launchObstacle(workload) ?? this.#runtimeObstacle(found && []);
+    const containers = (await (await this.#containers())?.list()) ?? null;
+    const obstacle = this.#launchObstacle(workload) ?? this.#runtimeObstacle(containers && []);
     return { kind: workload.kind, obstacle };
   }
 
-  /** As `DriverOptions.containerUid`. */
+  /** See `DriverOptions.containerUid`. */
   async containerUid(): Promise<number | null | undefined> {
     const workload = await this.resolve();
     if (workload.kind !== 'unknown') return (await this.#containers())?.findUid();
@@ -203,7 +204,7 @@ export class ValidatorUnit extends Systemctl {
     return isOutside ? null : undefined;
   }
 
-  /** Whether the last `isDown` that was true covered everything that the unit launches. */
+  /** Whether the last true result of `isDown` covered everything that the unit launches. */
   isStopConfirmed(): boolean {
     return (
       this.#workload !== null &&
@@ -219,8 +220,8 @@ export class ValidatorUnit extends Systemctl {
   async confirmStop(): Promise<void> {
     const { unit, stopMs, clock } = this.#options;
     const workload = await this.resolve();
-    // A driver that took the key from a running node leaves its unit up. Otherwise ask once more:
-    // a daemon may complete a start after its client was killed.
+    // A driver that removed the key from a running node leaves its unit up. Otherwise stop it once
+    // more, because the container daemon may complete a start after its client was killed.
     if (
       this.#unconfirmed !== null ||
       (workload.kind === 'container' && (await super.isDown(unit)))

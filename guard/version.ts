@@ -1,5 +1,5 @@
 /**
- * What this build of the guard is; told by `--version`. The build puts the text in
+ * The build's version, which `--version` prints. The bundler defines it
  * (infra/build/bundle-guard.ts).
  */
 declare const BATON_GUARD_VERSION: string | undefined;
@@ -8,7 +8,7 @@ export const guardVersion: string =
   typeof BATON_GUARD_VERSION === 'string' ? BATON_GUARD_VERSION : 'not bundled';
 
 /**
- * Form of the watermark's file. Rises with every change that an older guard cannot read: the
- * installer takes no step back over it.
+ * The format of the watermark file. It increases with every change that an older guard cannot read,
+ * and the installer refuses to downgrade across it.
  */
 export const stateFormat = 1;

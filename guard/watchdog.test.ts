@@ -4,27 +4,27 @@ import { birch, leaseOf, t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard-bench.ts';
 import { loopLimits, Watchdog, type Loop } from './watchdog.ts';
 
-/** systemd's watchdog is fed while all loops go on. */
+/** systemd's watchdog is fed only while all loops make progress. */
 
 const limits = loopLimits({ pollMs: 1_000, readTimeoutMs: 2_000, stopMs: 3_000 });
 const run = (
   rounds: readonly (readonly [atMs: number, loop: Loop])[],
 ): { fed: number[]; said: string[] } => {
   let now = 0;
-  const [fed, said]: [number[], string[]] = [[], []];
+  const [fed, logs]: [number[], string[]] = [[], []];
   const watchdog = new Watchdog({
     clock: { steadyMs: () => steadyMs(now) },
     limits,
     feed: () => fed.push(now),
-    say: (sentence) => said.push(sentence),
+    log: (message) => logs.push(message),
   });
   for (const [atMs, loop] of rounds) {
     now = atMs;
     watchdog.beat(loop);
   }
-  return { fed, said };
+  return { fed, said: logs };
 };
-/** Each loop comes round once a second, except for one after a time. */
+/** Each loop iterates once a second, except for one that stops at the given time. */
 const seconds = (count: number, stops?: { loop: Loop; atS: number }): [number, Loop][] =>
   Array.from({ length: count }, (_, at) => at).flatMap((at) =>
     (['read', 'gate', 'report'] as const)
@@ -33,30 +33,30 @@ const seconds = (count: number, stops?: { loop: Loop; atS: number }): [number, L
   );
 
 describe('the watchdog', () => {
-  test('is fed once a second while all loops go on', () => {
+  test('is fed once a second while all loops make progress', () => {
     expect(run(seconds(40))).toEqual({
       fed: Array.from({ length: 40 }, (_, at) => at * 1_000),
       said: [],
     });
   });
-  test('limits leave each loop what its round may wait for', () => {
+  test("each loop's limit covers what an iteration may wait for", () => {
     expect(limits).toEqual({ read: 5_000, gate: 2_000, report: 21_000 });
   });
   test.each<[Loop, number]>([
     ['read', 5_000],
     ['gate', 2_000],
     ['report', 21_000],
-  ])('is fed no more when "%s" makes no progress', (loop, limitMs) => {
-    const { fed, said } = run(seconds(60, { loop, atS: 10 }));
+  ])('is no longer fed when "%s" makes no progress', (loop, limitMs) => {
+    const { fed, said: logs } = run(seconds(60, { loop, atS: 10 }));
     expect(fed.at(-1)).toBe(9_000 + limitMs);
-    expect(said).toEqual([
+    expect(logs).toEqual([
       `The loop "${loop}" makes no progress: systemd ends this guard if that lasts.`,
     ]);
   });
-  test('a loop that never came round is late too', () => {
+  test('a loop that never ran is late too', () => {
     expect(run(seconds(60, { loop: 'report', atS: 0 })).fed.at(-1)).toBe(21_000);
   });
-  test('a pause of all of them is over when they go on', () => {
+  test('recovers after a pause of all loops', () => {
     const { fed } = run([
       ...seconds(3),
       [9_000, 'gate'],
@@ -68,50 +68,50 @@ describe('the watchdog', () => {
   });
 });
 
-describe('the guard tells of', () => {
+describe('the guard sends a heartbeat', () => {
   type Change = (
-    bench: Parameters<Parameters<typeof withGuard>[0]>[0],
+    harness: Parameters<Parameters<typeof withGuard>[0]>[0],
     until: Promise<void>,
   ) => void;
   const loopsAfter = async (change: Change, afterMs = 4_000): Promise<string[]> => {
     const seen = new Set<Loop>();
     await withGuard(
-      async (bench) => {
-        await bench.during(500);
+      async (harness) => {
+        await harness.during(500);
         let end = (): void => undefined;
         const until = new Promise<void>((resolve) => (end = resolve));
-        change(bench, until);
-        await bench.during(afterMs);
-        bench.onCycle = (loop) => seen.add(loop);
-        await bench.during(4_000);
-        bench.onCycle = () => undefined;
+        change(harness, until);
+        await harness.during(afterMs);
+        harness.onCycle = (loop) => seen.add(loop);
+        await harness.during(4_000);
+        harness.onCycle = () => undefined;
         end();
       },
       { deadlineTickMs: 500 },
     );
     return [...seen].sort();
   };
-  test('each of its loops, also while the table is away', async () => {
+  test('for each loop, even while the table is unreachable', async () => {
     expect(await loopsAfter(() => undefined)).toEqual(['gate', 'read', 'report']);
-    expect(await loopsAfter((bench) => (bench.reachable = false))).toEqual([
+    expect(await loopsAfter((harness) => (harness.reachable = false))).toEqual([
       'gate',
       'read',
       'report',
     ]);
   });
-  test('no report when the health of the validator is never told', async () => {
+  test('for every loop but `report` if the health check hangs', async () => {
     expect(
       await loopsAfter(
-        (bench, until) =>
-          (bench.driver.health = () =>
+        (harness, until) =>
+          (harness.driver.health = () =>
             until.then(() => ({ synced: true, height: 1, distress: null }))),
       ),
     ).toEqual(['gate', 'read']);
   });
-  test('no gate when an action does not end', async () => {
-    const stuck: Change = (bench, until) => {
-      bench.driver.demote = () => until;
-      bench.lease = leaseOf({ holder: birch, term: t(2) });
+  test('for every loop but `gate` if an action hangs', async () => {
+    const stuck: Change = (harness, until) => {
+      harness.driver.demote = () => until;
+      harness.lease = leaseOf({ holder: birch, term: t(2) });
     };
     expect(await loopsAfter(stuck, 80_000)).toEqual(['read', 'report']);
   });

@@ -7,19 +7,22 @@ import {
 } from '../core/safety/time.ts';
 
 /**
- * systemd's watchdog is fed while every loop of the guard goes on, and no longer: one that hangs is
- * not covered by the others.
+ * Feeds systemd's watchdog only while every loop of the guard makes progress, so that the others
+ * cannot mask one that hangs.
  */
 
 /**
- * The loops: reads of the lease, the look at the deadline (with the actions that wait for their
- * turn), health and report.
+ * `read` reads the lease. `gate` enforces the deadline and watches the action queue. `report`
+ * checks health and reports.
  */
 export type Loop = 'read' | 'gate' | 'report';
 
 const feedEveryMs = durationMs(1_000);
 
-/** Longest time between two rounds of a loop, by what each round may wait for. */
+/**
+ * The maximum time between two iterations of each loop, derived from what an iteration may wait
+ * for.
+ */
 export const loopLimits = (timing: {
   pollMs: number;
   readTimeoutMs: number;
@@ -27,7 +30,8 @@ export const loopLimits = (timing: {
 }): Readonly<Record<Loop, DurationMs>> => ({
   read: durationMs(timing.pollMs + timing.readTimeoutMs + 2_000),
   gate: durationMs(2_000),
-  // The health command, systemd's word on the unit, three tries to write and to read the report.
+  // The health command, the unit's state from systemd, and three tries each to write and to read
+  // the report.
   report: durationMs(2 * timing.stopMs + 6 * timing.readTimeoutMs + 3_000),
 });
 
@@ -35,12 +39,12 @@ export interface WatchdogOptions {
   readonly clock: Pick<Clock, 'steadyMs'>;
   readonly limits: Readonly<Record<Loop, DurationMs>>;
   readonly feed: () => void;
-  readonly say: (sentence: string) => void;
+  readonly log: (message: string) => void;
 }
 
 export class Watchdog {
   readonly #options: WatchdogOptions;
-  readonly #seen = new Map<Loop, SteadyMs>();
+  readonly #lastBeatMs = new Map<Loop, SteadyMs>();
   #fedMs: SteadyMs | null = null;
   #late: Loop | null = null;
 
@@ -49,21 +53,21 @@ export class Watchdog {
   }
 
   /**
-   * A loop has gone round. Feeds only when none of the others is late; one that comes round again
-   * is late no more, as after a pause of all.
+   * Records an iteration of a loop, and feeds the watchdog unless another loop is late. A late loop
+   * recovers with its next iteration, for example after the whole process was paused.
    */
   beat(loop: Loop): void {
-    const { clock, limits, say } = this.#options;
+    const { clock, limits, log } = this.#options;
     const now = clock.steadyMs();
-    // From the first beat of any: a loop that never comes round is late too.
-    if (this.#seen.size === 0) {
-      for (const one of Object.keys(limits) as Loop[]) this.#seen.set(one, now);
+    // All loops are timed from the first beat of any, so that a loop that never runs is late too.
+    if (this.#lastBeatMs.size === 0) {
+      for (const name of Object.keys(limits) as Loop[]) this.#lastBeatMs.set(name, now);
     }
-    this.#seen.set(loop, now);
+    this.#lastBeatMs.set(loop, now);
     const [late] =
-      [...this.#seen].find(([one, seenMs]) => elapsedMs(seenMs, now) > limits[one]) ?? [];
+      [...this.#lastBeatMs].find(([name, beatMs]) => elapsedMs(beatMs, now) > limits[name]) ?? [];
     if (late !== undefined && late !== this.#late) {
-      say(`The loop "${late}" makes no progress: systemd ends this guard if that lasts.`);
+      log(`The loop "${late}" makes no progress: systemd ends this guard if that lasts.`);
     }
     this.#late = late ?? null;
     if (late === undefined) this.feed();

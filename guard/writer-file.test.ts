@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { realDisk } from '../chains/watermark-file.ts';
-import { WriterFile, placeOf } from './writer-file.ts';
+import { WriterFile, getLockScope } from './writer-file.ts';
 
 const folder = (): string => mkdtempSync(join(tmpdir(), 'baton-memory-'));
 const writer = 'a'.repeat(32);
 
-test('what was saved is there for the next guard of this machine, with its place', () => {
+test('the saved record and its lock scope are available to the next guard on this machine', () => {
   const stateDir = folder();
   const file = new WriterFile({ stateDir, place: 'boot 1' });
   expect(file.last).toBe(null);
@@ -24,11 +24,11 @@ test('what was saved is there for the next guard of this machine, with its place
   );
 });
 
-test('a statement is a writer, as a person wrote it', () => {
+test('reads the writer id that an operator stated to have exited', () => {
   const stateDir = folder();
-  expect(new WriterFile({ stateDir, place: null }).stated).toBe(null);
+  expect(new WriterFile({ stateDir, place: null }).statedEnded).toBe(null);
   writeFileSync(join(stateDir, 'ended'), `${writer}\n`);
-  expect(new WriterFile({ stateDir, place: null }).stated).toBe(writer);
+  expect(new WriterFile({ stateDir, place: null }).statedEnded).toBe(writer);
 });
 
 test.each([
@@ -37,13 +37,13 @@ test.each([
   'null',
   '{"writer":"a"}',
   '{"writer":"a","acked":1,"sent":1,"place":"p","more":1}',
-])('of %j nothing is remembered', (text) => {
+])('%j yields no record', (text) => {
   const stateDir = folder();
   writeFileSync(join(stateDir, 'writer.json'), text);
   expect(new WriterFile({ stateDir, place: 'boot 1' }).last).toBe(null);
 });
 
-test('a disk that takes nothing keeps what it had: the next guard waits', () => {
+test('a failed write keeps the old record, so the next guard waits', () => {
   const stateDir = folder();
   new WriterFile({ stateDir, place: 'boot 1' }).save({ writer, acked: 7, sent: 7 });
   const full = {
@@ -56,7 +56,7 @@ test('a disk that takes nothing keeps what it had: the next guard waits', () => 
   expect(new WriterFile({ stateDir, place: 'boot 1' }).last).toMatchObject({ acked: 7 });
 });
 
-test('a place is this boot and this network namespace', () => {
-  expect(placeOf()).toMatch(/^[0-9a-f-]{36} net:\[\d+\]$/);
-  expect(placeOf()).toBe(placeOf());
+test('the lock scope is this boot and this network namespace', () => {
+  expect(getLockScope()).toMatch(/^[0-9a-f-]{36} net:\[\d+\]$/);
+  expect(getLockScope()).toBe(getLockScope());
 });

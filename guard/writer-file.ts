@@ -6,33 +6,35 @@ import type { WriterRecord } from '../core/safety/sole-writer.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 
 /**
- * What this machine remembers of the guard that wrote here last: on the same disk as the watermark,
- * so that one is as old as the other.
+ * This machine's record of the last guard that reported from it. It is on the same disk as the
+ * watermark, so that a restored snapshot rolls both back together.
  */
 
 const number = z.number().int().min(0);
-const remembered = z.strictObject({
+const writerRecord = z.strictObject({
   place: z.string().max(200),
   writer: z.string().max(64),
   acked: number,
   sent: number,
 });
 
-export interface Memory {
+export interface WriterStore {
   readonly last: WriterRecord | null;
-  /** Null when it cannot be told: then nothing is ever proven by it. */
+  /**
+   * The lock scope (`getLockScope`), or null if it is unknown. Then it never proves that a guard
+   * has exited.
+   */
   readonly place: string | null;
-  /** The writer of which a person has stated on this machine that it has ended. */
-  readonly stated: string | null;
-  save(of: Omit<WriterRecord, 'place'>): void;
+  /** The writer that an operator has stated, on this machine, to have exited. */
+  readonly statedEnded: string | null;
+  save(record: Omit<WriterRecord, 'place'>): void;
 }
 
 /**
- * This boot of the kernel and this network namespace, where the lock of a guard can be had once. Of
- * two containers on one machine, or of two that are copies of each other, each has its own
- * namespace.
+ * This kernel boot and network namespace, within which only one guard can hold the lock. Two
+ * containers on one machine, or two copies of a container, have different namespaces.
  */
-export const placeOf = (): string | null => {
+export const getLockScope = (): string | null => {
   try {
     return `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${readlinkSync('/proc/self/ns/net')}`;
   } catch {
@@ -40,27 +42,27 @@ export const placeOf = (): string | null => {
   }
 };
 
-export class WriterFile implements Memory {
+export class WriterFile implements WriterStore {
   readonly place: string | null;
-  readonly stated: string | null;
+  readonly statedEnded: string | null;
   readonly #file: string;
   readonly #disk: Disk;
   #last: WriterRecord | null = null;
 
-  constructor(of: { stateDir: string; place: string | null; disk?: Disk }) {
-    this.place = of.place;
-    this.#file = join(of.stateDir, 'writer.json');
-    this.#disk = of.disk ?? realDisk;
+  constructor(options: { stateDir: string; place: string | null; disk?: Disk }) {
+    this.place = options.place;
+    this.#file = join(options.stateDir, 'writer.json');
+    this.#disk = options.disk ?? realDisk;
     this.#disk.mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
-    this.stated = this.#statement(of.stateDir);
+    this.statedEnded = this.#readStatedEnded(options.stateDir);
     try {
-      this.#last = remembered.parse(JSON.parse(this.#disk.readFileSync(this.#file, 'utf8')));
+      this.#last = writerRecord.parse(JSON.parse(this.#disk.readFileSync(this.#file, 'utf8')));
     } catch {
       // Without a readable record the guard proves nothing, and only waits longer.
     }
   }
 
-  #statement(stateDir: string): string | null {
+  #readStatedEnded(stateDir: string): string | null {
     try {
       return this.#disk.readFileSync(join(stateDir, 'ended'), 'utf8').trim();
     } catch {
@@ -72,8 +74,8 @@ export class WriterFile implements Memory {
     return this.#last;
   }
 
-  save(of: Omit<WriterRecord, 'place'>): void {
-    this.#last = { ...of, place: this.place ?? '' };
+  save(record: Omit<WriterRecord, 'place'>): void {
+    this.#last = { ...record, place: this.place ?? '' };
     try {
       const text = JSON.stringify(this.#last);
       replaceDurably(

@@ -1,6 +1,6 @@
 import { brotliCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { handedOver } from '../../guard/options.ts';
+import { readHandover } from '../../guard/options.ts';
 import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
 import { towerOf, voteHistoryOf } from '../../test/system/chains/fakes/solana/saved.ts';
 import { t } from '../../test/support/core.ts';
@@ -12,7 +12,7 @@ const historyOf = (slots: number): Buffer => voteHistoryOf(me, 450_000_000, slot
 /** What the next holder finds in the report. */
 const arrived = async (votes: Buffer): Promise<Buffer | null> => {
   const driver = { handover: async () => ({ term: t(1), bytes: packVotes(votes) }) };
-  const told = await handedOver(driver, { lostRecord: false });
+  const told = await readHandover(driver, { lostRecord: false });
   return told && unpackVotes(Buffer.from(told.bytes, 'base64'), me.address, 'alpenglow');
 };
 

@@ -5,7 +5,13 @@ import {
   type PromiseResponse,
   type PromiseRequest,
 } from '../../core/safety/peer-promises.ts';
-import { challengeLine, isSigned, lineOf, Lines, signedLine } from './wire.ts';
+import {
+  challengeLine,
+  hasValidSignature,
+  signedLineSchema,
+  LineReader,
+  encodeSignedLine,
+} from './wire.ts';
 
 export interface Peer {
   readonly host: string;
@@ -14,12 +20,12 @@ export interface Peer {
 }
 
 /**
- * Puts one question to one guard. Rejects when there is no answer that is signed by it, on this
- * connection, before the signal.
+ * Sends one request to one guard. Rejects unless a response signed by that guard arrives on this
+ * connection before the signal aborts.
  */
-export const ask = async (
+export const requestPromise = async (
   peer: Peer,
-  put: PromiseRequest,
+  request: PromiseRequest,
   privateKey: KeyObject,
   signal: AbortSignal,
 ): Promise<PromiseResponse> => {
@@ -30,11 +36,11 @@ export const ask = async (
   signal.addEventListener('abort', end);
   socket.on('error', () => undefined);
   try {
-    const lines = new Lines(socket);
+    const lines = new LineReader(socket);
     const { challenge } = await lines.read(challengeLine, signal);
-    socket.write(signedLine('question', challenge, put, privateKey));
-    const line = await lines.read(lineOf(promiseResponse), signal);
-    if (!isSigned('answer', challenge, line, peer.publicKey)) {
+    socket.write(encodeSignedLine('question', challenge, request, privateKey));
+    const line = await lines.read(signedLineSchema(promiseResponse), signal);
+    if (!hasValidSignature('answer', challenge, line, peer.publicKey)) {
       throw new Error('the answer is not signed by the guard that was asked');
     }
     return line.said;

@@ -10,26 +10,26 @@ import type { Timing } from '../../core/safety/timing.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 
 /**
- * Policy `ask`: where this guard is asked, the key that it signs with, and every other node of the
- * validator.
+ * The configuration for policy `ask`: this guard's address and signing key, and the validator's
+ * other nodes.
  */
 
-/** A name or IPv4 address, or an IPv6 address in brackets; then the port. */
+/** A host name, an IPv4 address or a bracketed IPv6 address, and a port. */
 const address = z
   .string()
   .regex(/^([A-Za-z0-9.-]{1,253}|\[[0-9a-fA-F:.]{2,45}\]):\d{1,5}$/, 'expected HOST:PORT');
 
 export const peers = z.strictObject({
-  /** What this guard listens on. */
+  /** The address that this guard listens on. */
   listen: address,
-  /** The private key: Ed25519, PEM. Nothing for group and others. */
+  /** The Ed25519 private key, in PEM. Group and others must have no access. */
   keyFile: z.string().startsWith('/').max(300),
   nodes: z
     .array(
       z.strictObject({
         node: nodeId,
         address,
-        /** Ed25519, 32 bytes raw, base64. */
+        /** Ed25519: the raw 32 bytes in base64. */
         publicKey: z.base64().length(44),
       }),
     )
@@ -38,13 +38,16 @@ export const peers = z.strictObject({
 });
 export type PeersConfig = z.infer<typeof peers>;
 
-/** @returns host without brackets, and the port. */
-export const endOf = (of: string): { host: string; port: number } => {
-  const at = of.lastIndexOf(':');
-  return { host: of.slice(0, at).replace(/^\[|\]$/g, ''), port: Number(of.slice(at + 1)) };
+/** @returns the host without brackets, and the port. */
+export const parseAddress = (text: string): { host: string; port: number } => {
+  const colon = text.lastIndexOf(':');
+  return {
+    host: text.slice(0, colon).replace(/^\[|\]$/g, ''),
+    port: Number(text.slice(colon + 1)),
+  };
 };
 
-interface Checked {
+interface PeerSettings {
   readonly node: NodeId;
   readonly onControlPlaneLoss: string;
   readonly peers?: PeersConfig | undefined;
@@ -56,16 +59,18 @@ const refuse = (field: string, message: string, fix: string): never => {
   throw new BatonError('ConfigInvalid', `${field}: ${message}`, { field, fix });
 };
 
-/** @throws BatonError ConfigInvalid or TimingUnsafe when the guard could not ask, or must not. */
+/**
+ * @throws BatonError ConfigInvalid or TimingUnsafe if policy `ask` cannot work or is not allowed.
+ */
 export const checkPeers = ({
   node,
   onControlPlaneLoss,
-  peers: of,
+  peers: settings,
   chain,
   timing,
-}: Checked): void => {
+}: PeerSettings): void => {
   if (onControlPlaneLoss !== 'ask') {
-    if (of) {
+    if (settings) {
       refuse(
         'peers',
         'peers are used only with onControlPlaneLoss ask',
@@ -81,44 +86,51 @@ export const checkPeers = ({
       'Set it to stop or hold.',
     );
   }
-  if (!of) {
+  if (!settings) {
     return refuse(
       'peers',
       'missing: ask needs every other node of the validator',
       'Add peers: {listen, keyFile, nodes}.',
     );
   }
-  const ports = [of.listen, ...of.nodes.map((one) => one.address)].map((one) => endOf(one).port);
+  const ports = [settings.listen, ...settings.nodes.map((entry) => entry.address)].map(
+    (entry) => parseAddress(entry).port,
+  );
   if (ports.some((port) => port < 1 || port > 65_535)) {
     refuse('peers', 'a port is not between 1 and 65535', 'Correct the address.');
   }
-  if (of.nodes.some((one) => one.node === node)) {
+  if (settings.nodes.some((entry) => entry.node === node)) {
     refuse(
       'peers.nodes',
       `${node} is this node itself`,
       'Name every other node, and not this one.',
     );
   }
-  for (const [what, values] of [
-    ['node', of.nodes.map((one) => one.node)],
-    ['address', of.nodes.map((one) => one.address)],
-    ['publicKey', of.nodes.map((one) => one.publicKey)],
+  for (const [field, values] of [
+    ['node', settings.nodes.map((entry) => entry.node)],
+    ['address', settings.nodes.map((entry) => entry.address)],
+    ['publicKey', settings.nodes.map((entry) => entry.publicKey)],
   ] as const) {
-    const found = findDuplicate(values);
-    if (found !== undefined) {
-      refuse('peers.nodes', `the ${what} ${found} is listed twice`, 'Give every node its own.');
+    const duplicate = findDuplicate(values);
+    if (duplicate !== undefined) {
+      refuse(
+        'peers.nodes',
+        `the ${field} ${duplicate} is listed twice`,
+        'Give every node its own.',
+      );
     }
   }
   checkAskTiming(timing);
 };
 
 /**
- * @throws BatonError GuardRefused: the file holds no Ed25519 key. Nothing of what it holds is told.
+ * @throws BatonError GuardRefused if the file holds no Ed25519 key. The error reveals nothing of
+ * its content.
  */
-export const privateKeyOf = (file: string): KeyObject => {
+export const loadPrivateKey = (file: string): KeyObject => {
   const fix = `openssl genpkey -algorithm ed25519 -out ${file} && chmod 0400 ${file}`;
-  const refused = (what: string): BatonError =>
-    new BatonError('GuardRefused', `peers.keyFile: ${file} ${what}`, {
+  const invalidKey = (problem: string): BatonError =>
+    new BatonError('GuardRefused', `peers.keyFile: ${file} ${problem}`, {
       field: 'peers.keyFile',
       fix,
     });
@@ -126,8 +138,8 @@ export const privateKeyOf = (file: string): KeyObject => {
   try {
     key = createPrivateKey(decodeText(readFileSync(file)));
   } catch {
-    throw refused('cannot be read as a private key');
+    throw invalidKey('cannot be read as a private key');
   }
-  if (key.asymmetricKeyType !== 'ed25519') throw refused('holds no Ed25519 key');
+  if (key.asymmetricKeyType !== 'ed25519') throw invalidKey('holds no Ed25519 key');
   return key;
 };

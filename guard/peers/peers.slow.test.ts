@@ -15,24 +15,24 @@ import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { toPublicKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 import { amber, birch, cedar, questionOf, reportOf, t, v } from '../../test/support/core.ts';
-import { ask } from './client.ts';
-import { checkPeers, endOf, peers as peersShape, type PeersConfig } from './config.ts';
+import { requestPromise } from './client.ts';
+import { checkPeers, parseAddress, peers as peersShape, type PeersConfig } from './config.ts';
 import { Peers, type GuardView } from './peers.ts';
 import { PeerServer } from './server.ts';
-import { signedLine } from './wire.ts';
+import { encodeSignedLine } from './wire.ts';
 
-/** Guards that ask each other over real connections, and others that would like to. */
+/** Guards that exchange promises over real connections, and clients that are not their peers. */
 
-const ends: AbortController[] = [];
+const controllers: AbortController[] = [];
 afterEach(() => {
-  for (const one of ends.splice(0)) one.abort();
+  for (const one of controllers.splice(0)) one.abort();
 });
 const signal = (): AbortSignal => {
   const one = new AbortController();
-  ends.push(one);
+  controllers.push(one);
   return one.signal;
 };
-const rawOf = (key: KeyObject): string => rawPublicKeyOf(key).toString('base64');
+const encodePublicKey = (key: KeyObject): string => rawPublicKeyOf(key).toString('base64');
 const [amberKey, birchKey, strangerKey] = [
   generateKeyPairSync('ed25519'),
   generateKeyPairSync('ed25519'),
@@ -48,18 +48,18 @@ const idle = (): ResponderState => ({
 });
 
 const serve = async (timeoutMs = 2_000): Promise<{ port: number; asked: PromiseRequest[] }> => {
-  const asked: PromiseRequest[] = [];
+  const requests: PromiseRequest[] = [];
   const server = new PeerServer({
     clock: systemClock,
     privateKey: birchKey.privateKey,
     keys: new Map([[amber, amberKey.publicKey]]),
     timeoutMs: durationMs(timeoutMs),
-    answer: (one) => {
-      asked.push(one);
+    respond: (one) => {
+      requests.push(one);
       return respondToRequest(idle(), one, steadyMs(1_000)).answer;
     },
   });
-  return { port: await server.listen({ host: '127.0.0.1', port: 0 }, signal()), asked };
+  return { port: await server.listen({ host: '127.0.0.1', port: 0 }, signal()), asked: requests };
 };
 const peerAt = (port: number, publicKey = birchKey.publicKey) => ({
   host: '127.0.0.1',
@@ -68,35 +68,40 @@ const peerAt = (port: number, publicKey = birchKey.publicKey) => ({
 });
 const soon = (): AbortSignal => systemClock.timeout(durationMs(1_500));
 
-/** Everything that comes until the other side ends; what is sent is made from the challenge. */
+/**
+ * Sends bytes built from the challenge, and returns everything received until the server closes the
+ * connection.
+ */
 const raw = (port: number, send: (challenge: string) => string | Buffer): Promise<string> =>
   new Promise((resolve) => {
     const socket: Socket = connect(port, '127.0.0.1');
-    let got = '';
+    let received = '';
     let first = true;
     socket
       .on('data', (chunk) => {
-        got += chunk.toString();
-        if (!first || !got.includes('\n')) return;
+        received += chunk.toString();
+        if (!first || !received.includes('\n')) return;
         first = false;
-        socket.write(send((JSON.parse(got) as { challenge: string }).challenge));
+        socket.write(send((JSON.parse(received) as { challenge: string }).challenge));
       })
       .on('error', () => undefined)
       .on('close', () => {
-        resolve(got);
+        resolve(received);
       });
   });
-const linesOf = (got: string): number => got.split('\n').length - 1;
+const countLines = (received: string): number => received.split('\n').length - 1;
 
-describe('one question', () => {
-  test('is answered', async () => {
+describe('a request', () => {
+  test('gets a response', async () => {
     const { port } = await serve();
-    expect(await ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).toMatchObject({
+    expect(
+      await requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon()),
+    ).toMatchObject({
       ...questionOf(),
       outcome: 'promised',
     });
     expect(
-      await ask(
+      await requestPromise(
         peerAt(port),
         questionOf({ term: t(1), asked: cedar }),
         amberKey.privateKey,
@@ -104,33 +109,34 @@ describe('one question', () => {
       ),
     ).toMatchObject({ outcome: 'refused' });
   });
-  test('is not answered to who does not sign as its asker', async () => {
-    const { port, asked } = await serve();
-    await expect(ask(peerAt(port), questionOf(), strangerKey.privateKey, soon())).rejects.toThrow(
-      'the connection ended',
-    );
+  test('gets no response unless its requester signed it', async () => {
+    const { port, asked: requests } = await serve();
     await expect(
-      ask(peerAt(port), questionOf({ asker: cedar }), amberKey.privateKey, soon()),
+      requestPromise(peerAt(port), questionOf(), strangerKey.privateKey, soon()),
     ).rejects.toThrow('the connection ended');
-    expect(asked).toEqual([]);
+    await expect(
+      requestPromise(peerAt(port), questionOf({ asker: cedar }), amberKey.privateKey, soon()),
+    ).rejects.toThrow('the connection ended');
+    expect(requests).toEqual([]);
   });
-  test('of an earlier connection is not answered', async () => {
-    const { port, asked } = await serve();
+  test('from an earlier connection gets no response', async () => {
+    const { port, asked: requests } = await serve();
     let heard = '';
     await raw(
       port,
-      (challenge) => (heard = signedLine('question', challenge, questionOf(), amberKey.privateKey)),
+      (challenge) =>
+        (heard = encodeSignedLine('question', challenge, questionOf(), amberKey.privateKey)),
     );
-    expect(asked.length).toBe(1);
-    expect(linesOf(await raw(port, () => heard))).toBe(1);
+    expect(requests.length).toBe(1);
+    expect(countLines(await raw(port, () => heard))).toBe(1);
     expect(
-      linesOf(
+      countLines(
         await raw(port, (challenge) =>
-          signedLine('answer', challenge, questionOf(), amberKey.privateKey),
+          encodeSignedLine('answer', challenge, questionOf(), amberKey.privateKey),
         ),
       ),
     ).toBe(1);
-    expect(asked.length).toBe(1);
+    expect(requests.length).toBe(1);
   });
   test.each<[string, string | Buffer]>([
     ['garbage', 'GET / HTTP/1.1\r\n\r\n'],
@@ -138,92 +144,102 @@ describe('one question', () => {
     ['JSON of another shape', '{"said":{},"signature":""}\n'],
     ['a line that is too long', `${'x'.repeat(5_000)}\n`],
     ['a line that does not end', 'x'.repeat(5_000)],
-  ])('%s ends the connection without an answer', async (_, bytes) => {
-    const { port, asked } = await serve();
-    expect(linesOf(await raw(port, () => bytes))).toBe(1);
-    expect(asked).toEqual([]);
+  ])('%s ends the connection without a response', async (_, bytes) => {
+    const { port, asked: requests } = await serve();
+    expect(countLines(await raw(port, () => bytes))).toBe(1);
+    expect(requests).toEqual([]);
   });
-  test('that comes too slowly is not waited for', async () => {
-    const { port, asked } = await serve(200);
-    expect(linesOf(await raw(port, () => '{'))).toBe(1);
-    expect(asked).toEqual([]);
+  test('that arrives too slowly times out', async () => {
+    const { port, asked: requests } = await serve(200);
+    expect(countLines(await raw(port, () => '{'))).toBe(1);
+    expect(requests).toEqual([]);
   });
-  test('finds no room while others keep the connections, and finds it again when they are gone', async () => {
+  test('is refused while all connections are in use, and served again once they close', async () => {
     const { port } = await serve(400);
     const flood = Array.from({ length: 40 }, () => raw(port, () => ''));
     await systemClock.sleep(durationMs(100));
-    await expect(ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).rejects.toThrow(
-      'the connection ended',
-    );
+    await expect(
+      requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon()),
+    ).rejects.toThrow('the connection ended');
     await Promise.all(flood);
-    expect(await ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).toMatchObject({
+    expect(
+      await requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon()),
+    ).toMatchObject({
       outcome: 'promised',
     });
   });
 });
 
-describe('an answer', () => {
-  const fake = async (say: (challenge: string, socket: Socket) => string): Promise<number> => {
+describe('a response', () => {
+  const fake = async (respond: (challenge: string, socket: Socket) => string): Promise<number> => {
     const server = createServer((socket) => {
       const challenge = 'c'.repeat(64);
       socket.write(`${JSON.stringify({ challenge })}\n`);
-      socket.on('error', () => undefined).once('data', () => socket.write(say(challenge, socket)));
+      socket
+        .on('error', () => undefined)
+        .once('data', () => socket.write(respond(challenge, socket)));
     });
     signal().addEventListener('abort', () => server.close());
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     return (server.address() as { port: number }).port;
   };
   const promised = { ...questionOf(), outcome: 'promised', why: 'w' } as const;
-  test('counts when it is signed by who was asked, for this connection', async () => {
+  test('counts if the addressed guard signed it for this connection', async () => {
     const port = await fake((challenge) =>
-      signedLine('answer', challenge, promised, birchKey.privateKey),
+      encodeSignedLine('answer', challenge, promised, birchKey.privateKey),
     );
-    expect(await ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).toEqual(promised);
+    expect(await requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon())).toEqual(
+      promised,
+    );
   });
   test.each<[string, (challenge: string) => string]>([
     [
       'by another',
-      (challenge) => signedLine('answer', challenge, promised, strangerKey.privateKey),
+      (challenge) => encodeSignedLine('answer', challenge, promised, strangerKey.privateKey),
     ],
     [
       'on another connection',
-      () => signedLine('answer', 'd'.repeat(64), promised, birchKey.privateKey),
+      () => encodeSignedLine('answer', 'd'.repeat(64), promised, birchKey.privateKey),
     ],
     [
       'as a question',
-      (challenge) => signedLine('question', challenge, promised, birchKey.privateKey),
+      (challenge) => encodeSignedLine('question', challenge, promised, birchKey.privateKey),
     ],
     [
       'and changed',
       (challenge) =>
-        signedLine('answer', challenge, promised, birchKey.privateKey).replace(
+        encodeSignedLine('answer', challenge, promised, birchKey.privateKey).replace(
           '"term":1',
           '"term":2',
         ),
     ],
-  ])('signed %s counts for nothing', async (_, say) => {
-    const port = await fake(say);
-    await expect(ask(peerAt(port), questionOf(), amberKey.privateKey, soon())).rejects.toThrow(
-      'the answer is not signed by the guard that was asked',
-    );
+  ])('signed %s does not count', async (_, respond) => {
+    const port = await fake(respond);
+    await expect(
+      requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon()),
+    ).rejects.toThrow('the answer is not signed by the guard that was asked');
   });
-  test('that never comes is not waited for, nor one without end', async () => {
+  test('that never arrives or never ends is abandoned', async () => {
     const short = (): AbortSignal => systemClock.timeout(durationMs(100));
     await expect(
-      ask(peerAt(await fake(() => '')), questionOf(), amberKey.privateKey, short()),
+      requestPromise(peerAt(await fake(() => '')), questionOf(), amberKey.privateKey, short()),
     ).rejects.toThrow('the connection ended');
     await expect(
-      ask(peerAt(await fake(() => 'x'.repeat(5_000))), questionOf(), amberKey.privateKey, soon()),
+      requestPromise(
+        peerAt(await fake(() => 'x'.repeat(5_000))),
+        questionOf(),
+        amberKey.privateKey,
+        soon(),
+      ),
     ).rejects.toThrow('the line is too long');
-    await expect(ask(peerAt(1), questionOf(), amberKey.privateKey, soon())).rejects.toThrow(
-      'the connection ended',
-    );
+    await expect(
+      requestPromise(peerAt(1), questionOf(), amberKey.privateKey, soon()),
+    ).rejects.toThrow('the connection ended');
   });
 });
 
 /**
- * amber, which holds and reads nothing, and birch, which stands by: each with its own memory of
- * promises.
+ * amber is the holder and cannot read the lease. birch is a standby. Each keeps its own promises.
  */
 const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) => {
   const ports = [await freePort(), await freePort()];
@@ -232,11 +248,11 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
     { node: birch, key: birchKey, address: `127.0.0.1:${ports[1] ?? 0}` },
   ];
   const rounds: number[] = [];
-  const said: string[] = [];
+  const logs: string[] = [];
   const run = signal();
   const promised = all.map(({ node, key, address }, index) => {
     const now = systemClock.steadyMs();
-    const word: NodeReport = reportOf({ node, asks: of.asks ?? [birch] });
+    const lastReport: NodeReport = reportOf({ node, asks: of.asks ?? [birch] });
     const state: { promises: Promises } = { promises: { untilMs: now } };
     const held: HoldState = {
       ...createHoldState(node, { relinquished: 0, highestTermSeen: 1 }),
@@ -247,7 +263,7 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
       .map((one) => ({
         node: one.node,
         address: one.address,
-        publicKey: rawOf(one.key.publicKey),
+        publicKey: encodePublicKey(one.key.publicKey),
       }));
     const own = new Peers({
       config: {
@@ -258,14 +274,14 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
       },
       clock: systemClock,
       privateKey: key.privateKey,
-      say: (sentence) => said.push(sentence),
+      log: (message) => logs.push(message),
       reporter: {
-        word,
+        lastReport,
         writer: { mode: 'writer', ackedMs: now },
         get promises() {
           return state.promises;
         },
-        promise: (promises) => {
+        recordPromises: (promises) => {
           state.promises = promises;
         },
       },
@@ -280,25 +296,25 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
     return state;
   });
   await systemClock.sleep(durationMs(900));
-  return { rounds, said, promised };
+  return { rounds, said: logs, promised };
 };
 
 describe('two guards', () => {
-  test('the holder goes on, round after round, and the other keeps what it promised', async () => {
+  test('the holder keeps signing round after round, and the standby records its promise', async () => {
     const { rounds, promised } = await pair();
     expect(rounds.length).toBeGreaterThan(1);
     expect(rounds.length).toBeLessThan(6);
     expect((promised[1]?.promises.untilMs ?? 0) - systemClock.steadyMs()).toBeGreaterThan(13_000);
   });
-  test('one that is not idle promises nothing', async () => {
-    const { rounds, said } = await pair({ birchIdle: false });
+  test('a guard that is not idle promises nothing', async () => {
+    const { rounds, said: logs } = await pair({ birchIdle: false });
     expect(rounds).toEqual([]);
-    expect(said).toContain(`Not all others promise: ${birch} refuses: this guard is not idle.`);
+    expect(logs).toContain(`Not all others promise: ${birch} refuses: this guard is not idle.`);
   });
-  test('a node that was declared and cannot be asked is missed', async () => {
-    const { rounds, said } = await pair({ asks: [birch, cedar] });
+  test('a declared peer that cannot be reached fails the round', async () => {
+    const { rounds, said: logs } = await pair({ asks: [birch, cedar] });
     expect(rounds).toEqual([]);
-    expect(said).toContain(`Not all others promise: ${cedar} gives no answer that counts.`);
+    expect(logs).toContain(`Not all others promise: ${cedar} gives no answer that counts.`);
   });
 });
 
@@ -306,7 +322,7 @@ describe('the configuration', () => {
   const node = (of: object = {}) => ({
     node: birch,
     address: 'birch.internal:7946',
-    publicKey: rawOf(birchKey.publicKey),
+    publicKey: encodePublicKey(birchKey.publicKey),
     ...of,
   });
   const of = (more: Partial<PeersConfig> = {}) => ({
@@ -326,18 +342,20 @@ describe('the configuration', () => {
       checkPeers(what);
     }).toThrow(expect.objectContaining({ field }) as Error);
   };
-  test('is taken', () => {
+  test('is accepted', () => {
     expect(() => {
       checkPeers(of());
       checkPeers({ ...of(), onControlPlaneLoss: 'stop', peers: undefined });
     }).not.toThrow();
-    expect(endOf('[::1]:80')).toEqual({ host: '::1', port: 80 });
-    expect(endOf('birch:7946')).toEqual({ host: 'birch', port: 7_946 });
+    expect(parseAddress('[::1]:80')).toEqual({ host: '::1', port: 80 });
+    expect(parseAddress('birch:7946')).toEqual({ host: 'birch', port: 7_946 });
     expect(
-      toPublicKey(Buffer.from(rawOf(birchKey.publicKey), 'base64')).equals(birchKey.publicKey),
+      toPublicKey(Buffer.from(encodePublicKey(birchKey.publicKey), 'base64')).equals(
+        birchKey.publicKey,
+      ),
     ).toBe(true);
   });
-  test('is refused where asking is wrong or cannot be', () => {
+  test('is refused if policy ask is not allowed or cannot work', () => {
     refused({ ...of(), onControlPlaneLoss: 'stop' }, 'peers');
     refused({ ...of(), chain: { kind: 'systemd' } }, 'onControlPlaneLoss');
     refused({ ...of(), peers: undefined }, 'peers');
@@ -349,12 +367,12 @@ describe('the configuration', () => {
   test.each([
     { node: birch },
     { address: 'birch.internal:7946' },
-    { publicKey: rawOf(birchKey.publicKey) },
+    { publicKey: encodePublicKey(birchKey.publicKey) },
   ])('%o twice is refused', (same) => {
     const other = {
       node: cedar,
       address: 'cedar:7946',
-      publicKey: rawOf(strangerKey.publicKey),
+      publicKey: encodePublicKey(strangerKey.publicKey),
       ...same,
     };
     refused(of({ nodes: [node(), other] as PeersConfig['nodes'] }), 'peers.nodes');

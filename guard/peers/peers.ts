@@ -13,23 +13,23 @@ import { randomHex } from '../../adapters/os/clock.ts';
 import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import type { GuardConfig } from '../config.ts';
 import type { Reporter } from '../report.ts';
-import { ask, type Peer } from './client.ts';
-import { endOf, type PeersConfig } from './config.ts';
+import { requestPromise, type Peer } from './client.ts';
+import { parseAddress, type PeersConfig } from './config.ts';
 import { PeerServer } from './server.ts';
 
 /**
- * Policy `ask` beside the guard's own loops: answers the other guards, and asks them while the
- * lease cannot be read.
+ * Policy `ask`. Runs next to the guard's own loops: it responds to the other guards, and requests
+ * their promises while the lease cannot be read.
  */
 
-/** What it sees of its guard, and the one thing that it may do to it. */
+/** What `Peers` may read from its guard, and the one change that it may make. */
 export interface GuardView {
   hold(): HoldState;
-  /** Its validator is verified to be stopped, and nothing of it is about to change. */
+  /** True if the validator is verified to be stopped, and no action on it is pending. */
   idle(): boolean;
-  /** The last read of the lease failed. */
+  /** True if the last read of the lease failed. */
   readFailed(): boolean;
-  /** All others have promised. */
+  /** Extends the deadline after all peers have promised. */
   extend(round: PromiseRound): void;
 }
 
@@ -38,34 +38,34 @@ export interface PeersOptions {
     readonly peers: PeersConfig;
   };
   readonly clock: Clock;
-  readonly reporter: Pick<Reporter, 'writer' | 'promises' | 'promise' | 'word'>;
+  readonly reporter: Pick<Reporter, 'writer' | 'promises' | 'recordPromises' | 'lastReport'>;
   readonly privateKey: KeyObject;
-  readonly say: (sentence: string) => void;
+  readonly log: (message: string) => void;
 }
 
-const lookEveryMs = durationMs(100);
+const pollIntervalMs = durationMs(100);
 
 export class Peers {
   readonly #options: PeersOptions;
   readonly #nodes: ReadonlyMap<NodeId, Peer>;
-  #said = '';
+  #lastMessage = '';
 
   constructor(options: PeersOptions) {
     this.#options = options;
     this.#nodes = new Map(
       options.config.peers.nodes.map(({ node, address, publicKey }) => [
         node,
-        { ...endOf(address), publicKey: toPublicKey(Buffer.from(publicKey, 'base64')) },
+        { ...parseAddress(address), publicKey: toPublicKey(Buffer.from(publicKey, 'base64')) },
       ]),
     );
   }
 
-  /** Every node that it asks: what the holder declares for its term. */
-  get asks(): NodeId[] {
+  /** The peers that the holder declares for its term. */
+  get peerIds(): NodeId[] {
     return [...this.#nodes.keys()];
   }
 
-  /** Rejects when it cannot listen. */
+  /** Rejects if it cannot listen. */
   async run(view: GuardView, signal: AbortSignal): Promise<void> {
     const { clock, config } = this.#options;
     const server = new PeerServer({
@@ -73,81 +73,83 @@ export class Peers {
       privateKey: this.#options.privateKey,
       keys: new Map([...this.#nodes].map(([node, { publicKey }]) => [node, publicKey])),
       timeoutMs: config.timing.readTimeoutMs,
-      answer: (put) => this.#answer(view, put),
+      respond: (request) => this.#respond(view, request),
     });
-    await server.listen(endOf(config.peers.listen), signal);
-    let askedMs = null;
+    await server.listen(parseAddress(config.peers.listen), signal);
+    let lastRoundMs = null;
     while (!signal.aborted) {
       const now = clock.steadyMs();
-      const due = askedMs === null || elapsedMs(askedMs, now) >= config.timing.pollMs;
+      const due = lastRoundMs === null || elapsedMs(lastRoundMs, now) >= config.timing.pollMs;
       if (due && view.readFailed() && maySign(view.hold(), now)) {
-        askedMs = now;
-        await this.#round(view, signal);
+        lastRoundMs = now;
+        await this.#runRound(view, signal);
       }
-      await clock.sleep(lookEveryMs, signal).catch(() => undefined);
+      await clock.sleep(pollIntervalMs, signal).catch(() => undefined);
     }
   }
 
-  // What the node said last counts too: its floor may be above what this guard has read.
-  #answer(view: GuardView, put: PromiseRequest): PromiseResponse {
+  // The node's last report counts too, because it may name a higher term than this guard has read.
+  #respond(view: GuardView, request: PromiseRequest): PromiseResponse {
     const { clock, config, reporter } = this.#options;
     const hold = view.hold();
-    const floor = Math.max(hold.highestTermSeen, reporter.word?.floor ?? 0);
+    const highestTermSeen = Math.max(hold.highestTermSeen, reporter.lastReport?.floor ?? 0);
     const { validator } = config;
-    const asked = {
+    const responder = {
       validator,
-      hold: { ...hold, highestTermSeen: floor },
+      hold: { ...hold, highestTermSeen },
       promises: reporter.promises,
       writer: reporter.writer,
       idle: view.idle(),
-      peers: this.asks,
+      peers: this.peerIds,
     };
-    const { answer, promises } = respondToRequest(asked, put, clock.steadyMs());
-    if (promises !== null) reporter.promise(promises);
-    return answer;
+    const { answer: response, promises } = respondToRequest(responder, request, clock.steadyMs());
+    if (promises !== null) reporter.recordPromises(promises);
+    return response;
   }
 
-  #sayOnce(sentence: string): void {
-    if (sentence !== this.#said) this.#options.say(sentence);
-    this.#said = sentence;
+  #logOnce(message: string): void {
+    if (message !== this.#lastMessage) this.#options.log(message);
+    this.#lastMessage = message;
   }
 
-  async #round(view: GuardView, signal: AbortSignal): Promise<void> {
+  async #runRound(view: GuardView, signal: AbortSignal): Promise<void> {
     const { clock, config, reporter } = this.#options;
     const { validator, node, timing } = config;
     const { term } = view.hold();
-    const asks = reporter.word?.armedTerm === term ? reporter.word?.asks : undefined;
-    if (term === null || asks === undefined) return;
+    const peerIds = reporter.lastReport?.armedTerm === term ? reporter.lastReport?.asks : undefined;
+    if (term === null || peerIds === undefined) return;
     const sentMs = clock.steadyMs();
     const { promiseMs } = timing;
     const nonce = (): string => randomHex(32);
-    const questions = asks.map((asked): PromiseRequest => ({
+    const requests = peerIds.map((peerId): PromiseRequest => ({
       validator,
       asker: node,
-      asked,
+      asked: peerId,
       term,
       promiseMs,
       nonce: nonce(),
     }));
-    const round: PromiseRound = { term, sentMs, promiseMs, requests: questions };
-    const until = AbortSignal.any([signal, clock.timeout(timing.readTimeoutMs)]);
-    const given = await Promise.all(questions.map((put) => this.#put(put, until)));
-    const why = checkUnanimous(round, asks, given);
-    if (why === null) view.extend(round);
-    this.#sayOnce(
-      why === null
+    const round: PromiseRound = { term, sentMs, promiseMs, requests };
+    const roundSignal = AbortSignal.any([signal, clock.timeout(timing.readTimeoutMs)]);
+    const responses = await Promise.all(
+      requests.map((request) => this.#send(request, roundSignal)),
+    );
+    const reason = checkUnanimous(round, peerIds, responses);
+    if (reason === null) view.extend(round);
+    this.#logOnce(
+      reason === null
         ? `The lease cannot be read; all others promise: term ${term} goes on.`
-        : `Not all others promise: ${why}.`,
+        : `Not all others promise: ${reason}.`,
     );
   }
 
-  async #put(put: PromiseRequest, signal: AbortSignal): Promise<PromiseResponse | null> {
-    const peer = this.#nodes.get(put.asked);
+  async #send(request: PromiseRequest, signal: AbortSignal): Promise<PromiseResponse | null> {
+    const peer = this.#nodes.get(request.asked);
     if (!peer) return null;
     try {
-      return await ask(peer, put, this.#options.privateKey, signal);
+      return await requestPromise(peer, request, this.#options.privateKey, signal);
     } catch {
-      // No answer is no promise, whatever the reason.
+      // A missing response is not a promise, whatever the cause.
       return null;
     }
   }

@@ -7,27 +7,27 @@ import {
 } from '../../core/safety/peer-promises.ts';
 import type { Clock, DurationMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { isSigned, lineOf, Lines, signedLine } from './wire.ts';
+import { hasValidSignature, signedLineSchema, LineReader, encodeSignedLine } from './wire.ts';
 
 /**
- * Where other guards ask this one: one question and one answer for each connection, and few
- * connections at once.
+ * The server that gives promises to other guards. Each connection carries one request and one
+ * response, and few are open at a time.
  */
 
-const mostConnections = 16;
+const maxConnections = 16;
 
 export interface PeerServerOptions {
   readonly clock: Pick<Clock, 'timeout'>;
   readonly privateKey: KeyObject;
-  /** The keys of the nodes that may ask, by node. */
+  /** The public keys of the nodes that may send requests, by node id. */
   readonly keys: ReadonlyMap<string, KeyObject>;
-  /** Longest time for one connection. */
+  /** The maximum duration of one connection. */
   readonly timeoutMs: DurationMs;
   /**
-   * Asked of a question that is signed by its asker. Synchronous: a promise is kept before its
-   * answer leaves.
+   * Called for each request with a valid signature. It is synchronous, so that a promise is
+   * recorded before its response is sent.
    */
-  readonly answer: (put: PromiseRequest) => PromiseResponse;
+  readonly respond: (request: PromiseRequest) => PromiseResponse;
 }
 
 export class PeerServer {
@@ -44,41 +44,41 @@ export class PeerServer {
           socket.destroy();
         });
     });
-    this.#server.maxConnections = mostConnections;
+    this.#server.maxConnections = maxConnections;
   }
 
   /**
-   * Resolves with the port once it listens.
-   * @throws the system's error when the address cannot be had.
+   * Resolves with the port once the server listens.
+   * @throws the system's error if the address is unavailable.
    */
-  listen(at: { host: string; port: number }, signal: AbortSignal): Promise<number> {
+  listen(endpoint: { host: string; port: number }, signal: AbortSignal): Promise<number> {
     signal.addEventListener('abort', () => {
       this.#server.close();
       for (const socket of this.#open) socket.destroy();
     });
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject);
-      this.#server.listen(at, () => {
+      this.#server.listen(endpoint, () => {
         this.#server.off('error', reject);
         this.#server.on('error', () => undefined);
         const address = this.#server.address();
-        resolve(typeof address === 'object' && address !== null ? address.port : at.port);
+        resolve(typeof address === 'object' && address !== null ? address.port : endpoint.port);
       });
     });
   }
 
   async #serve(socket: Socket): Promise<void> {
-    const { clock, privateKey, keys, timeoutMs, answer } = this.#options;
+    const { clock, privateKey, keys, timeoutMs, respond } = this.#options;
     this.#open.add(socket);
     socket.on('error', () => undefined).once('close', () => this.#open.delete(socket));
     const signal = clock.timeout(timeoutMs);
     const challenge = randomHex(32);
     socket.write(`${JSON.stringify({ challenge })}\n`);
-    const line = await new Lines(socket).read(lineOf(promiseRequest), signal);
+    const line = await new LineReader(socket).read(signedLineSchema(promiseRequest), signal);
     const key = keys.get(line.said.asker);
-    // Whoever cannot sign learns nothing, not even a refusal.
-    if (key === undefined || !isSigned('question', challenge, line, key)) return;
-    const said = signedLine('answer', challenge, answer(line.said), privateKey);
+    // An unauthenticated client learns nothing, not even a refusal.
+    if (key === undefined || !hasValidSignature('question', challenge, line, key)) return;
+    const responseLine = encodeSignedLine('answer', challenge, respond(line.said), privateKey);
     await new Promise<void>((resolve) => {
       signal.addEventListener('abort', () => {
         resolve();
@@ -86,7 +86,7 @@ export class PeerServer {
       socket.once('close', () => {
         resolve();
       });
-      socket.end(said, () => {
+      socket.end(responseLine, () => {
         resolve();
       });
     });

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { parseCompatible } from '../../core/other-builds.ts';
 import { promiseResponse, promiseRequest } from '../../core/safety/peer-promises.ts';
 import { questionOf } from '../../test/support/core.ts';
-import { isSigned, lineOf, signedLine } from './wire.ts';
+import { hasValidSignature, signedLineSchema, encodeSignedLine } from './wire.ts';
 
 /** Two guards of different builds. */
 
@@ -11,20 +11,20 @@ const { privateKey, publicKey } = generateKeyPairSync('ed25519');
 const challenge = 'c'.repeat(64);
 const of = { what: 'line', code: 'InputInvalid' } as const;
 
-describe('a line of a guard of a newer build', () => {
-  test('is read without what is not known, and its signature is over all of it', () => {
+describe('a line from a newer guard', () => {
+  test('is read without its unknown fields, and its signature covers them', () => {
     const put = { ...questionOf(), region: 'eu-central-1' };
     const line = parseCompatible(
-      lineOf(promiseRequest),
-      JSON.parse(signedLine('question', challenge, put, privateKey)),
+      signedLineSchema(promiseRequest),
+      JSON.parse(encodeSignedLine('question', challenge, put, privateKey)),
       of,
     );
     expect(JSON.parse(JSON.stringify(line.said))).toEqual(questionOf());
-    expect(isSigned('question', challenge, line, publicKey)).toBe(true);
+    expect(hasValidSignature('question', challenge, line, publicKey)).toBe(true);
   });
-  test('whose unknown part was changed on the way is not signed', () => {
+  test('whose unknown field was changed in transit has an invalid signature', () => {
     const sent = JSON.parse(
-      signedLine(
+      encodeSignedLine(
         'question',
         challenge,
         { ...questionOf(), region: 'eu-central-1' } as never,
@@ -32,13 +32,13 @@ describe('a line of a guard of a newer build', () => {
       ),
     ) as { said: object };
     const line = parseCompatible(
-      lineOf(promiseRequest),
+      signedLineSchema(promiseRequest),
       { ...sent, said: { ...sent.said, region: 'us-east-1' } },
       of,
     );
-    expect(isSigned('question', challenge, line, publicKey)).toBe(false);
+    expect(hasValidSignature('question', challenge, line, publicKey)).toBe(false);
   });
-  test('that needs more than this build knows is not taken: no promise is made, and none counts', () => {
+  test('that needs fields this build does not know is rejected, so no promise is made or counted', () => {
     const given = {
       ...questionOf(),
       outcome: 'promised',
@@ -46,15 +46,20 @@ describe('a line of a guard of a newer build', () => {
       until: 5,
       needs: ['until'],
     };
-    const line = JSON.parse(signedLine('answer', challenge, given, privateKey)) as unknown;
-    expect(() => parseCompatible(lineOf(promiseResponse), line, of)).toThrow(
+    const line = JSON.parse(encodeSignedLine('answer', challenge, given, privateKey)) as unknown;
+    expect(() => parseCompatible(signedLineSchema(promiseResponse), line, of)).toThrow(
       'upgrade this program: a newer one wrote it, for readers that know until',
     );
   });
-  test('with a wrong value is refused', () => {
+  test('with an invalid value is refused', () => {
     const line = JSON.parse(
-      signedLine('question', challenge, { ...questionOf(), promiseMs: 0 } as never, privateKey),
+      encodeSignedLine(
+        'question',
+        challenge,
+        { ...questionOf(), promiseMs: 0 } as never,
+        privateKey,
+      ),
     ) as unknown;
-    expect(() => parseCompatible(lineOf(promiseRequest), line, of)).toThrow('promiseMs');
+    expect(() => parseCompatible(signedLineSchema(promiseRequest), line, of)).toThrow('promiseMs');
   });
 });

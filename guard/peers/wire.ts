@@ -6,41 +6,46 @@ import { parseCompatible } from '../../core/other-builds.ts';
 import type { PromiseResponse, PromiseRequest } from '../../core/safety/peer-promises.ts';
 
 /**
- * What goes over a connection between two guards, one line of JSON each:
+ * The protocol between two guards. Each message is one line of JSON:
  *
- *     server ── {challenge} ──▶ client ── {said: question, signature} ──▶ server ── {said: answer, signature} ──▶ client
+ *     server ── {challenge} ──────────────────▶ client
+ *     server ◀─ {said: request, signature} ──── client
+ *     server ── {said: response, signature} ──▶ client
  *
- * The challenge is drawn for the connection and the nonce for the question: what was said before,
- * or to another, has another signature. The two guards may be of different builds: the signature is
- * over all that was said, and what of it is not known is ignored. Guards of the first release know
- * exactly the fields of today, and refuse a line with one more.
+ * The challenge is random for each connection and the nonce for each request, so a message cannot
+ * be replayed or redirected. The two guards may be different builds: the signature covers the whole
+ * message, and unknown fields are ignored. Guards of the first release know exactly today's fields,
+ * and reject a line with any other.
  */
 
-/** Longest line; more is no guard. */
-export const mostBytes = 4_096;
+/** No guard sends a longer line. */
+export const maxLineBytes = 4_096;
 
 const signature = z.base64().length(88);
 export const challengeLine = z.strictObject({ challenge: z.string().regex(/^[0-9a-f]{64}$/) });
-const written = { what: 'a line of another guard', code: 'InputInvalid' } as const;
-/** `heard` is what was said as it came: the signature is over that. */
-export const lineOf = <T extends z.ZodType>(said: T) =>
-  z.object({ said: z.unknown(), signature }).transform(({ said: heard, ...line }) => ({
+const parseOptions = { what: 'a line of another guard', code: 'InputInvalid' } as const;
+/**
+ * Keeps the message as it was received next to the parsed one, because the signature covers the
+ * former.
+ */
+export const signedLineSchema = <T extends z.ZodType>(messageSchema: T) =>
+  z.object({ said: z.unknown(), signature }).transform(({ said: raw, ...line }) => ({
     ...line,
-    heard,
-    said: parseCompatible(said, heard, written),
+    heard: raw,
+    said: parseCompatible(messageSchema, raw, parseOptions),
   }));
 
 type Purpose = 'question' | 'answer';
 
-export const signedLine = (
+export const encodeSignedLine = (
   purpose: Purpose,
   challenge: string,
-  said: PromiseRequest | PromiseResponse,
+  message: PromiseRequest | PromiseResponse,
   key: KeyObject,
 ): string =>
-  `${JSON.stringify({ said, signature: sign(null, Buffer.from(signedText(purpose, challenge, said)), key).toString('base64') })}\n`;
+  `${JSON.stringify({ said: message, signature: sign(null, Buffer.from(signedText(purpose, challenge, message)), key).toString('base64') })}\n`;
 
-export const isSigned = (
+export const hasValidSignature = (
   purpose: Purpose,
   challenge: string,
   line: { heard: unknown; signature: string },
@@ -54,12 +59,12 @@ export const isSigned = (
   );
 
 /**
- * The first line, and nothing after it. Rejects when it is too long, when the connection ends
- * before it, and with the signal.
+ * Reads one line at a time. A read rejects if the line is too long, the connection ends first, or
+ * the signal aborts.
  */
-export class Lines {
+export class LineReader {
   readonly #socket: Socket;
-  #rest = Buffer.alloc(0);
+  #buffer = Buffer.alloc(0);
 
   constructor(socket: Socket) {
     this.#socket = socket;
@@ -68,31 +73,31 @@ export class Lines {
   next(signal: AbortSignal): Promise<string> {
     const socket = this.#socket;
     return new Promise<string>((resolve, reject) => {
-      const done = (act: () => void): void => {
+      const done = (settle: () => void): void => {
         socket.off('data', onData).off('error', onEnd).off('close', onEnd);
         signal.removeEventListener('abort', onEnd);
         socket.pause();
-        act();
+        settle();
       };
-      const take = (): void => {
-        const end = this.#rest.indexOf(0x0a);
-        const size = end === -1 ? this.#rest.length : end;
-        if (size > mostBytes) {
+      const takeLine = (): void => {
+        const end = this.#buffer.indexOf(0x0a);
+        const size = end === -1 ? this.#buffer.length : end;
+        if (size > maxLineBytes) {
           done(() => {
             reject(new Error('the line is too long'));
           });
           return;
         }
         if (end === -1) return;
-        const line = this.#rest.subarray(0, end).toString('utf8');
-        this.#rest = this.#rest.subarray(end + 1);
+        const line = this.#buffer.subarray(0, end).toString('utf8');
+        this.#buffer = this.#buffer.subarray(end + 1);
         done(() => {
           resolve(line);
         });
       };
       const onData = (chunk: Buffer): void => {
-        this.#rest = Buffer.concat([this.#rest, chunk]);
-        take();
+        this.#buffer = Buffer.concat([this.#buffer, chunk]);
+        takeLine();
       };
       const onEnd = (): void => {
         done(() => {
@@ -106,12 +111,12 @@ export class Lines {
       socket.on('data', onData).on('error', onEnd).on('close', onEnd);
       signal.addEventListener('abort', onEnd);
       socket.resume();
-      take();
+      takeLine();
     });
   }
 
-  /** The next line as JSON of this shape. */
-  async read<T extends z.ZodType>(shape: T, signal: AbortSignal): Promise<z.output<T>> {
-    return parseCompatible(shape, JSON.parse(await this.next(signal)), written);
+  /** Reads the next line as JSON with this schema. */
+  async read<T extends z.ZodType>(schema: T, signal: AbortSignal): Promise<z.output<T>> {
+    return parseCompatible(schema, JSON.parse(await this.next(signal)), parseOptions);
   }
 }

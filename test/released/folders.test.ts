@@ -13,9 +13,9 @@ import { StateFile } from '../../chains/watermark-file.ts';
 import { term } from '../../core/safety/ids.ts';
 import { epochMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { guardConfigOf } from '../../guard/config.ts';
-import { homeOf } from '../../guard/table-file.ts';
-import { keepTerm } from '../../guard/term-file.ts';
+import { parseGuardConfig } from '../../guard/config.ts';
+import { identifyHomeTable } from '../../guard/table-file.ts';
+import { persistTerm } from '../../guard/term-file.ts';
 import { WriterFile } from '../../guard/writer-file.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
@@ -66,10 +66,10 @@ describe.each(releases)('%s', (release) => {
       expect(seen).toBeGreaterThan(0);
       if (seen > 1) {
         expect(() => {
-          keepTerm(at(name), term.parse(seen - 1));
+          persistTerm(at(name), term.parse(seen - 1));
         }).toThrow(`a command has seen term ${seen} on this node`);
       }
-      keepTerm(at(name), term.parse(seen));
+      persistTerm(at(name), term.parse(seen));
     },
   );
 
@@ -146,7 +146,7 @@ describe.each(releases)('%s', (release) => {
 
   test('the configuration of a guard is taken, with all that it says', () => {
     const text = readFileSync(sampleFile(release, 'guard.json'), 'utf8');
-    expect(guardConfigOf(text, 'drill.json')).toMatchObject(JSON.parse(text) as object);
+    expect(parseGuardConfig(text, 'drill.json')).toMatchObject(JSON.parse(text) as object);
   });
 });
 
@@ -163,7 +163,9 @@ describe('the files that 0f1f427 added', () => {
     const stateDir = restore('systemd-birch');
     const hasMoved = async (id: string): Promise<boolean> => {
       const identity = async () => ({ id, restored: null });
-      return (await homeOf({ stateDir, identity, tell: async () => {}, say: () => {} })).moved;
+      return (
+        await identifyHomeTable({ stateDir, identity, publishClaim: async () => {}, log: () => {} })
+      ).moved;
     };
     expect(await hasMoved(folders['systemd-birch']?.['table']?.trim() ?? '')).toBe(false);
     expect(await hasMoved('another-table')).toBe(true);

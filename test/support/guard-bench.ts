@@ -10,7 +10,7 @@ import type { GuardOptions } from '../../guard/options.ts';
 import { Reporter } from '../../guard/report.ts';
 import type { HomeTable } from '../../guard/table-file.ts';
 import type { Loop } from '../../guard/watchdog.ts';
-import type { Memory } from '../../guard/writer-file.ts';
+import type { WriterStore } from '../../guard/writer-file.ts';
 import { amber, leaseOf, v } from './core.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
@@ -107,12 +107,12 @@ class TestDriver implements Driver {
  * Of a machine on which the guard that wrote the stored report has just ended, unless it is told
  * otherwise.
  */
-export class TestMemory implements Memory {
+export class TestMemory implements WriterStore {
   last: WriterRecord | null;
   readonly place: string | null;
-  readonly stated: string | null;
+  readonly statedEnded: string | null;
   constructor(stored: NodeReport | undefined, of: { place?: string | null; stated?: string } = {}) {
-    this.stated = of.stated ?? null;
+    this.statedEnded = of.stated ?? null;
     this.place = of.place === undefined ? 'here' : of.place;
     this.last =
       stored?.writer === undefined
@@ -148,7 +148,7 @@ export interface Bench {
   said: string[];
   /** The distress in the table at each ring. */
   rings: (string | null | undefined)[];
-  memory: Memory;
+  memory: WriterStore;
   onCycle: (loop: Loop) => void;
   during: (ms: number) => Promise<void>;
 }
@@ -160,7 +160,7 @@ export const withGuard = async (
     stored?: NodeReport;
     deadlineTickMs?: number;
     writer?: string;
-    memory?: Memory;
+    memory?: WriterStore;
     home?: Partial<HomeTable>;
     termSeen?: number;
     peers?: GuardOptions['peers'];
@@ -198,19 +198,19 @@ export const withGuard = async (
     clock,
     writer: of.writer ?? 'a'.repeat(32),
     memory: bench.memory,
-    forget: () => {
+    deleteWatermark: () => {
       driver.log.push('forget');
       driver.lost = true;
     },
-    mark: async (_report, rival) => {
+    markRival: async (_report, rival) => {
       bench.marked.push(rival);
     },
     confirmStop: of.unit?.confirmStop,
     diskFreeBytes: () => 1,
-    home: async () => ({ moved: false, settle: async () => undefined, ...of.home }),
+    home: async () => ({ moved: false, commit: async () => undefined, ...of.home }),
     readLease: async () => bench.lease,
-    termSeen: () => of.termSeen ?? 0,
-    onWentBack: () => {
+    readHighestTerm: () => of.termSeen ?? 0,
+    onTableRolledBack: () => {
       bench.wentBack += 1;
     },
     pause: (signal) => clock.sleep(durationMs(500), signal),
@@ -237,10 +237,10 @@ export const withGuard = async (
     unit: of.unit,
     clock,
     reporter,
-    ring: async () => {
+    wakeWatch: async () => {
       bench.rings.push(bench.stored?.distress);
     },
-    say: (sentence) => {
+    log: (sentence) => {
       bench.said.push(sentence);
     },
     onCycle: (loop) => {

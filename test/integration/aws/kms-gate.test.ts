@@ -18,7 +18,7 @@ import { signBytes } from '../../../chains/cometbft/privval/write.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { kmsKeyArn, type KmsKeyArn } from '../../../core/config/kms-key.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
-import { memberKeyOf } from '../../../guard/member-key.ts';
+import { createMemberKeyOpener } from '../../../guard/member-key.ts';
 import { LocalKms } from '../../../local/aws/kms.ts';
 import { LocalSigning } from '../../../local/aws/kms-signing.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../../local/aws/server.ts';
@@ -148,10 +148,12 @@ describe('the guard takes the key of a membership', () => {
   const never = new AbortController().signal;
   const keys = { open: async () => Buffer.from('sealed') };
   const open = (publicKey: string | null, kmsKey: KmsKeyArn, as = nodeArn(amber)) =>
-    memberKeyOf({ config: { validator: v }, keys, publicKey, clientFor: () => kmsAs(as) })(
-      memberOf(kmsKey),
-      never,
-    );
+    createMemberKeyOpener({
+      config: { validator: v },
+      keys,
+      publicKey,
+      clientFor: () => kmsAs(as),
+    })(memberOf(kmsKey), never);
   test('when it is the validator’s', async () => {
     const { arn, publicKey } = await make();
     expect(await open(publicKey, arn)).toBeInstanceOf(KmsKey);
@@ -167,7 +169,7 @@ describe('the guard takes the key of a membership', () => {
   });
   test('and a sealed one as ever', async () => {
     const sealed = { node: amber, term: 1, box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' } as never;
-    const given = await memberKeyOf({ config: { validator: v }, keys, publicKey: null })(
+    const given = await createMemberKeyOpener({ config: { validator: v }, keys, publicKey: null })(
       { ...memberOf(undefined as never), sealed },
       never,
     );

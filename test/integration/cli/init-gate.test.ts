@@ -6,7 +6,7 @@ import { init } from '../../../cli/init/init.ts';
 import type { Terminal } from '../../../cli/init/terminal.ts';
 import { parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
-import { guardConfigOf } from '../../../guard/config.ts';
+import { parseGuardConfig } from '../../../guard/config.ts';
 import { dir, useCli } from '../../support/cli-bench.ts';
 import { amber } from '../../support/core.ts';
 import { hub, install, typed, whole } from '../../support/init.ts';
@@ -60,7 +60,7 @@ describe('init at a terminal, with custody gate', () => {
       ],
     });
     for (const { guard } of json.nodes) {
-      expect(guardConfigOf(JSON.stringify(guard), 'g').custody).toBe('gate');
+      expect(parseGuardConfig(JSON.stringify(guard), 'g').custody).toBe('gate');
     }
     expect(lines.join('\n')).toContain(
       'attach NodePolicyArn, GateNodePolicyArn, SigningNodePolicyArn of the outputs',

@@ -6,7 +6,7 @@ import { init, type InitOptions } from '../../../cli/init/init.ts';
 import type { Terminal } from '../../../cli/init/terminal.ts';
 import { parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
-import { guardConfigOf } from '../../../guard/config.ts';
+import { parseGuardConfig } from '../../../guard/config.ts';
 import { baton, dir, file, inWords, text, told, useCli } from '../../support/cli-bench.ts';
 import { amber, yaml } from '../../support/core.ts';
 import {
@@ -88,7 +88,7 @@ describe('init at a terminal', () => {
       `    aws iam tag-role --role-name baton-node-amber --tags Key=baton-node,Value=${amber} Key=baton-validator,Value=hub-1`,
     );
     for (const { guard } of json.nodes) {
-      expect(guardConfigOf(JSON.stringify(guard), 'g')).toMatchObject({
+      expect(parseGuardConfig(JSON.stringify(guard), 'g')).toMatchObject({
         validator: 'hub-1',
         unit: 'gaiad.service',
         timing: { leaseMs: 15_000 },
@@ -440,7 +440,7 @@ describe('init, for a newcomer', () => {
     const stack = { region: 'eu-west-1', table: 'leases', keyId: 'arn:key' };
     await withTerminal(typed([...whole, 'y']).terminal, { stack, force: true });
     const guardFile = join(dir, 'guards', 'cedar', 'hub-1.json');
-    expect(guardConfigOf(readFileSync(guardFile, 'utf8'), guardFile)).toMatchObject({
+    expect(parseGuardConfig(readFileSync(guardFile, 'utf8'), guardFile)).toMatchObject({
       ...stack,
       node: cedar.id,
     });

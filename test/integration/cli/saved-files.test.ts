@@ -6,7 +6,7 @@ import { parseAt } from '../../../cli/failover/move-window.ts';
 import { readValidatorsText, parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { epochMs } from '../../../core/safety/time.ts';
-import { guardConfigOf, loadGuardConfig } from '../../../guard/config.ts';
+import { parseGuardConfig, loadGuardConfig } from '../../../guard/config.ts';
 import { deployedHere } from '../../../infra/build/artifacts.ts';
 import { countMinute, plainConfig } from '../../../cli/cost/minute.ts';
 import { dir, file, inWords, text, useCli } from '../../support/cli-bench.ts';
@@ -26,7 +26,7 @@ describe.each(savedForms)('saved as %s', (_, save) => {
       ),
     ).toEqual(yaml());
     const guard = read('../../released/37763fa/guard.json');
-    expect(loadGuardConfig(file('guard.json', save(guard)))).toEqual(guardConfigOf(guard, 'f'));
+    expect(loadGuardConfig(file('guard.json', save(guard)))).toEqual(parseGuardConfig(guard, 'f'));
   });
   test('a bundle is sound, and one with a changed record is not', async () => {
     await happened();

@@ -3,7 +3,7 @@ import { dirname, join, relative } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { defaultParts, fullParts } from '../../../.ci/parts.ts';
 import { examples } from '../../../cli/program/examples.ts';
-import { guardConfigOf } from '../../../guard/config.ts';
+import { parseGuardConfig } from '../../../guard/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
 import { treeOf } from '../../../local/template/read.ts';
 import { wholeProgram } from './schema.ts';
@@ -143,7 +143,7 @@ describe('the pages on deploying', () => {
   });
   test('its guard configuration is one that the guard takes', () => {
     const [, json = ''] = /```json\n([\s\S]*?)```/.exec(text) ?? [];
-    expect(guardConfigOf(json, 'hub-1.json')).toMatchObject({
+    expect(parseGuardConfig(json, 'hub-1.json')).toMatchObject({
       validator: 'hub-1',
       region: 'eu-central-1',
       chain: { kind: 'cometbft' },

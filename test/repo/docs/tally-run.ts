@@ -8,7 +8,7 @@ import { getChain, registry } from '../../../chains/registry.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { guardConfigOf } from '../../../guard/config.ts';
+import { parseGuardConfig } from '../../../guard/config.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { Systemctl } from '../../../adapters/os/commands.ts';
 
@@ -79,7 +79,7 @@ const landed = [
 ];
 
 const dir = mkdtempSync(join(tmpdir(), 'tally-'));
-const guard = guardConfigOf(
+const guard = parseGuardConfig(
   JSON.stringify({
     validator: 'hub-1',
     node: 'i-00000000',

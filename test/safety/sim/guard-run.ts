@@ -4,7 +4,7 @@ import type { Driver } from '../../../chains/driver.ts';
 import { parseNode as parseDaemonNode } from '../../../chains/systemd/config.ts';
 import { SystemdDriver } from '../../../chains/systemd/driver.ts';
 import type { ValidatorUnit } from '../../../guard/validator-unit.ts';
-import { launchOf, watchClient } from '../../../guard/client-watch.ts';
+import { inspectLaunch, watchClient } from '../../../guard/client-watch.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { dirname } from 'node:path';
 import { Keys } from '../../../adapters/aws/keys.ts';
@@ -18,13 +18,13 @@ import type { ConnectionOptions } from '../../../chains/cometbft/privval/connect
 import type { CometbftMemberOptions } from '../../../chains/cometbft/member-driver.ts';
 import type { Member } from '../../../core/guard/member.ts';
 import { Guard } from '../../../guard/guard.ts';
-import { homeOf } from '../../../guard/table-file.ts';
+import { identifyHomeTable } from '../../../guard/table-file.ts';
 import { WriterFile } from '../../../guard/writer-file.ts';
 import { refusalCodes } from '../../../chains/cometbft/privval/write.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../../chains/cometbft/privval/signer.ts';
 import { Reporter } from '../../../guard/report.ts';
-import { keepTerm, termSeen } from '../../../guard/term-file.ts';
+import { persistTerm, readHighestTerm } from '../../../guard/term-file.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { clientsFor, type Clients, type Services } from './clients.ts';
 import { createMemberGuard, createMemberTable } from './member-guard.ts';
@@ -256,38 +256,38 @@ export class GuardRun {
         place: this.#machine.place,
         disk: this.#machine.disk.asDisk(),
       }),
-      forget: () => {
+      deleteWatermark: () => {
         new StateFile(markFile, this.#machine.disk.asDisk()).remove();
       },
       read: (signal) => records.readReport(config.validator, config.node, signal),
       write: (report, over, signal) => records.writeReport(report, over, signal),
-      mark: (report, rival, signal) => records.markRival(report, rival, signal),
+      markRival: (report, rival, signal) => records.markRival(report, rival, signal),
       diskFreeBytes: () => (this.#machine.disk.full ? 0 : 5_000_000_000),
       pause: (signal) => clock.sleep(durationMs(500), signal),
       timeout: () => clock.timeout(config.timing.readTimeoutMs),
       home: () =>
-        homeOf({
+        identifyHomeTable({
           stateDir: dirname(markFile),
           disk: this.#machine.disk.asDisk(),
           identity: () =>
             new TableCheck(table).identity(clock.timeout(config.timing.readTimeoutMs)),
-          tell: async (id) => {
+          publishClaim: async (id) => {
             if (memberTable) {
               await memberTable.requireRecorded(id, clock.timeout(config.timing.readTimeoutMs));
             }
             const where = {
               table: id,
-              term: termSeen(dirname(markFile), this.#machine.disk.asDisk()),
+              term: readHighestTerm(dirname(markFile), this.#machine.disk.asDisk()),
             };
             return records.writeRest(config, where, clock.timeout(config.timing.readTimeoutMs));
           },
-          say: (sentence) => {
+          log: (sentence) => {
             this.#machine.options.say(`Guard of ${this.#machine.name}: ${sentence}`);
           },
         }),
       readLease: (signal) => lease.read(config.validator, signal),
-      termSeen: () => termSeen(dirname(markFile), this.#machine.disk.asDisk()),
-      onWentBack: restart,
+      readHighestTerm: () => readHighestTerm(dirname(markFile), this.#machine.disk.asDisk()),
+      onTableRolledBack: restart,
     });
     const openKey = async (
       { sealed }: Pick<Member, 'sealed'>,
@@ -314,17 +314,18 @@ export class GuardRun {
       const { folder } = this.#machine.options;
       if (folder === undefined) throw new TypeError('a member needs a real folder');
       const node = this.#connectNode();
-      return createMemberGuard(parts, { reporter, say, openKey, memberTable, folder, node });
+      return createMemberGuard(parts, { reporter, log: say, openKey, memberTable, folder, node });
     }
     return new Guard({
       config,
       clock,
       reporter,
-      ring: (report) => records.journal.ring(report, clock.timeout(config.timing.readTimeoutMs)),
+      wakeWatch: (report) =>
+        records.journal.ring(report, clock.timeout(config.timing.readTimeoutMs)),
       deadlineTickMs,
-      say,
-      keepTerm: (term) => {
-        keepTerm(dirname(markFile), term, this.#machine.disk.asDisk());
+      log: say,
+      persistTerm: (term) => {
+        persistTerm(dirname(markFile), term, this.#machine.disk.asDisk());
       },
       driver: (maySign) => this.#driver(config, maySign, unit),
       unit,
@@ -342,7 +343,7 @@ export class GuardRun {
         chain: config.chain,
         clock,
         check: undefined,
-        launch: () => launchOf(unit, config.unit),
+        launch: () => inspectLaunch(unit, config.unit),
         audit: () => unit.audit(),
         write: (seen) =>
           records.writeClient(config, seen, clock.timeout(config.timing.readTimeoutMs)),

@@ -5,7 +5,7 @@ import type * as Http from '../../../chains/http.ts';
 import { chains } from '../../../chains/index.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { watch } from '../../../functions/watch/watch.ts';
-import { Bell } from '../../../guard/bell.ts';
+import { WakeSchedule } from '../../../guard/bell.ts';
 import { birch, reportOf } from '../../support/core.ts';
 import { never, World } from '../../support/deps.ts';
 import { Sfc32 } from '../../support/sfc32.ts';
@@ -85,7 +85,7 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
   const standby = async (): Promise<void> => {
     const ask = async (_: string, path: string) => answer(new URL(path, 'http://node'), 0);
     const doubt = new MissDetector({ clock, rpc: '', fetchJson: ask, address });
-    const bell = new Bell();
+    const bell = new WakeSchedule();
     while (clock.steadyMs() < of.forMs) {
       const worry = (await doubt.check(head(), never)) ? 'doubt' : null;
       if (bell.isDue(worry, String(world.calls.length), clock.steadyMs())) {

@@ -1,5 +1,5 @@
 import { fromSignState } from '../../../../chains/cometbft/sign-state.ts';
-import { guardConfigOf } from '../../../../guard/config.ts';
+import { parseGuardConfig } from '../../../../guard/config.ts';
 import { parseHealth, parseSlot } from '../../../../chains/systemd/driver.ts';
 import { signedFrame } from '../../../../chains/cometbft/privval/write.ts';
 import { parseSignState } from '../../../../chains/watermark-file.ts';
@@ -166,7 +166,7 @@ const guardConfig = target<Input>({
     };
   },
   run: ({ text }) => {
-    const found = guardConfigOf(text, 'guard.json');
+    const found = parseGuardConfig(text, 'guard.json');
     check.must(isGuardConfig, found, 'a configuration');
     hold(mayAsk(found), 'a guard that asks where it must not or cannot');
     hold(
