@@ -16,7 +16,7 @@ import {
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
 import { maxWatermark, type Watermark } from '../core/safety/watermark.ts';
 import { ActionQueue } from './action-queue.ts';
-import { WakeSchedule, getWakeReason } from './bell.ts';
+import { WakeSchedule, getWakeReason } from './wake-schedule.ts';
 import {
   buildDeclaration,
   readHandover,

@@ -5,7 +5,7 @@ import type * as Http from '../../../chains/http.ts';
 import { chains } from '../../../chains/index.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { watch } from '../../../functions/watch/watch.ts';
-import { WakeSchedule } from '../../../guard/bell.ts';
+import { WakeSchedule } from '../../../guard/wake-schedule.ts';
 import { birch, reportOf } from '../../support/core.ts';
 import { never, World } from '../../support/deps.ts';
 import { Sfc32 } from '../../support/sfc32.ts';

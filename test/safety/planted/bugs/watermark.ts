@@ -65,7 +65,7 @@ export const watermarkBugs: readonly Bug[] = [
         'if (!covers(mark, told.watermark)) return true;',
       ),
     ],
-    catchers: [test('guard/put-back.integration.test.ts')],
+    catchers: [test('guard/restored-files.test.ts')],
   },
   {
     name: 'signature-of-another-message',
@@ -91,7 +91,7 @@ export const watermarkBugs: readonly Bug[] = [
         "birth !== ''",
       ),
     ],
-    catchers: [test('guard/put-back.integration.test.ts')],
+    catchers: [test('guard/restored-files.test.ts')],
   },
   {
     name: 'file-before-its-first-tag',
@@ -191,7 +191,7 @@ export const watermarkBugs: readonly Bug[] = [
         'before?.armedTerm === term && this.#declared === term',
       ),
     ],
-    catchers: [test('guard/again.test.ts')],
+    catchers: [test('guard/reopen.test.ts')],
   },
   {
     name: 'head-moves-with-each-try',
