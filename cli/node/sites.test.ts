@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { loadTemplate } from './ejected.ts';
 import { root } from '../../adapters/os/installation.ts';
@@ -44,7 +45,9 @@ test('the longest name that the templates accept is deployed', async () => {
   expect(deployed).toEqual([`${stack}-reach`, `${stack}-documents`, `${stack}-machines`]);
   for (const name of ['reach', 'machines'] as const) {
     const [, pattern = ''] =
-      /HomeStack:[^]*?AllowedPattern: ['"]?([^'"\n]+)/.exec(loadTemplate(root, name)) ?? [];
+      /HomeStack:[^]*?AllowedPattern: ['"]?([^'"\n]+)/.exec(
+        loadTemplate(join(root, 'infra'), name),
+      ) ?? [];
     expect([stack, `${stack}b`].map((one) => new RegExp(pattern).test(one))).toEqual([true, false]);
   }
 });

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { loadTemplate } from '../../../cli/node/ejected.ts';
 import { maxHomeStackName } from '../../../cli/node/sites.ts';
 import { type Resolved, resolveTemplate, type Template } from '../../../local/template/index.ts';
@@ -96,8 +97,8 @@ export const bodyFindings = (): Finding[] =>
   smallTemplates
     .filter(
       (name) =>
-        Buffer.byteLength(loadTemplate(root, name)) > 51_200 ||
-        /[^\n -~]/.test(loadTemplate(root, name)),
+        Buffer.byteLength(loadTemplate(join(root, 'infra'), name)) > 51_200 ||
+        /[^\n -~]/.test(loadTemplate(join(root, 'infra'), name)),
     )
     .map((name) =>
       finding(

@@ -62,7 +62,7 @@ export const lintFindings = async (
     add(
       `infra/templates/${name}.yaml`,
       `${name}.json`,
-      readYaml(loadTemplate(template.folder, name), { tags: true }),
+      readYaml(loadTemplate(join(template.folder, 'infra'), name), { tags: true }),
     );
   }
   add('planted', 'planted.json', planted);

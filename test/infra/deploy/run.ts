@@ -88,12 +88,14 @@ const workflow = (template: Tree): Finding[] => {
 const documents =
   (tools: Tools): (() => Promise<Finding[]>) =>
   async () => {
-    const files = readdirSync(pathOf('documents')).filter((file) => file.endsWith('.yaml'));
+    const files = readdirSync(pathOf('infra', 'documents')).filter((file) =>
+      file.endsWith('.yaml'),
+    );
     counts['documents'] = files.length;
     counts['documentExamples'] = 0;
     const found: Finding[] = [];
     for (const file of files) {
-      const [name, path] = [basename(file, '.yaml'), pathOf('documents', file)];
+      const [name, path] = [basename(file, '.yaml'), pathOf('infra', 'documents', file)];
       const document = readDocument(path);
       counts['documentExamples'] += countExamples(document);
       found.push(

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { loadTemplate, type TemplateName } from '../../../cli/node/ejected.ts';
 import type { Site } from '../../../core/config/site.ts';
 import { namedIn } from '../../../local/aws/sites.ts';
@@ -28,7 +29,7 @@ export const stacksFor = (
 ): Resolved[] => {
   const output = (name: string): string => home.outputs[name]?.Value ?? '';
   const deploy = (name: TemplateName, site: Site, parameters: Record<string, string>) =>
-    resolveText(loadTemplate(root, name), site, `${home.stack}-${name}`, parameters);
+    resolveText(loadTemplate(join(root, 'infra'), name), site, `${home.stack}-${name}`, parameters);
   const common = { HomeStack: home.stack, HomeAccount: home.account };
   const roles = Object.fromEntries(
     ['FenceRoleArn', 'RejoinRoleArn', 'FenceTestRoleArn'].map((name) => [name, output(name)]),
