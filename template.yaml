@@ -1,62 +1,56 @@
+# Generated from infra/stack. Do not edit: change the source and run `npm run template`.
 AWSTemplateFormatVersion: '2010-09-09'
+
 Transform: AWS::Serverless-2016-10-31
-Description: >-
-  Baton: only the holder signs. Watches blockchain validators from outside, moves the right to sign to a healthy standby, and never lets two nodes
-  sign. By default it moves nothing (DryRun), and every failover needs approval (ApprovalRequired).
+
+Description: 'Baton: only the holder signs. Watches blockchain validators from outside, moves the right to sign to a healthy standby, and never lets two nodes sign. By default it moves nothing (DryRun), and every failover needs approval (ApprovalRequired).'
 
 Metadata:
   AWS::CloudFormation::Interface:
     ParameterGroups:
       - Label: { default: What Baton may do }
-        Parameters: [DryRun, ApprovalRequired, FailoversPerHour, NodeRolePrefix, SigningKeyArns, DrillsEnabled]
+        Parameters: [ DryRun, ApprovalRequired, FailoversPerHour, NodeRolePrefix, SigningKeyArns, DrillsEnabled ]
       - Label: { default: Alerts }
         Parameters:
-          [
-            AlertEmail,
-            RelayEnabled,
-            ApprovalWaitingSeconds,
-            DrillOverdueDays,
-            AlertTestOverdueDays,
-            AlertTestEvery,
-            AlertTestAnswerHours,
-            FenceTestEvery,
-          ]
-      - Label: { default: Power switches in your network }
-        Parameters: [PowerSubnetIds, PowerSecurityGroupIds]
+          - AlertEmail
+          - RelayEnabled
+          - ApprovalWaitingSeconds
+          - DrillOverdueDays
+          - AlertTestOverdueDays
+          - AlertTestEvery
+          - AlertTestAnswerHours
+          - FenceTestEvery
+      - { Label: { default: Power switches in your network }, Parameters: [ PowerSubnetIds, PowerSecurityGroupIds ] }
       - Label: { default: People }
-        Parameters: [CreateHumanRoles, PipelineRoleArn, PermissionsBoundaryArn, ApprovalsPerSecond, SlackEnabled]
+        Parameters: [ CreateHumanRoles, PipelineRoleArn, PermissionsBoundaryArn, ApprovalsPerSecond, SlackEnabled ]
       - Label: { default: Copies of the table in two more Regions }
-        Parameters: [ReplicaRegion1, ReplicaKeyArn1, ReplicaRegion2, ReplicaKeyArn2]
+        Parameters: [ ReplicaRegion1, ReplicaKeyArn1, ReplicaRegion2, ReplicaKeyArn2 ]
       - Label: { default: A vantage in another Region }
-        Parameters: [Mode, VantageName, HomeRegion, HomeTableArn, HomeTableKeyArn, HomeStateMachineArn]
+        Parameters: [ Mode, VantageName, HomeRegion, HomeTableArn, HomeTableKeyArn, HomeStateMachineArn ]
       - Label: { default: Upgrading and moving }
-        Parameters: [CanaryValidators, LegacyRequesterRights, CarryToKeyArn, CarryFromRoleArn]
+        Parameters: [ CanaryValidators, LegacyRequesterRights, CarryToKeyArn, CarryFromRoleArn ]
       - Label: { default: Costs }
-        Parameters: [WatchMemoryMb, WatchShards, ValidatorsMeasured, LogRetentionDays, RunbooksUrl]
+        Parameters: [ WatchMemoryMb, WatchShards, ValidatorsMeasured, LogRetentionDays, RunbooksUrl ]
 
 Parameters:
   Mode:
     Type: String
-    Description: >-
-      home: deploys all of Baton. vantage: deploys only a watcher in another Region, which probes from there and starts failovers in the home
-      stack.
+    Description: 'home: deploys all of Baton. vantage: deploys only a watcher in another Region, which probes from there and starts failovers in the home stack.'
     Default: home
-    AllowedValues: [home, vantage]
+    AllowedValues: [ home, vantage ]
   DryRun:
     Type: String
     Description: 'true: every failover ends after Assess and reports what it would have done. A real drill needs false.'
     Default: 'true'
-    AllowedValues: ['true', 'false']
+    AllowedValues: [ 'true', 'false' ]
   ApprovalRequired:
     Type: String
     Description: 'true: a person must approve every failover, even for validators whose policy is auto.'
     Default: 'true'
-    AllowedValues: ['true', 'false']
+    AllowedValues: [ 'true', 'false' ]
   FailoversPerHour:
     Type: Number
-    Description: >-
-      Maximum number of automatic failovers on one chain in an hour. It limits the harm when several vantages have the same fault. baton
-      breaker --lift lets the rest start. Use the same value in every vantage stack.
+    Description: Maximum number of automatic failovers on one chain in an hour. It limits the harm when several vantages have the same fault. baton breaker --lift lets the rest start. Use the same value in every vantage stack.
     Default: 5
     MinValue: 1
     MaxValue: 100
@@ -64,23 +58,19 @@ Parameters:
     Type: String
     Description: Prefix of the names of the nodes' IAM roles. Baton releases keys only to roles with this prefix.
     Default: baton-node-
-    AllowedPattern: '^[A-Za-z0-9_-]{4,40}$'
+    AllowedPattern: ^[A-Za-z0-9_-]{4,40}$
     ConstraintDescription: 4 to 40 of A-Z, a-z, 0-9, _ and -
   SigningKeyArns:
     Type: CommaDelimitedList
-    Description: >-
-      Comma-separated ARNs of the KMS signing keys of validators with custody gate (docs/active-active.md). With more than eight, only the tag
-      baton-validator limits which key a node may use.
+    Description: Comma-separated ARNs of the KMS signing keys of validators with custody gate (docs/active-active.md). With more than eight, only the tag baton-validator limits which key a node may use.
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$
     ConstraintDescription: empty, or ARNs of KMS keys, no aliases
   AlertEmail:
     Type: String
-    Description: >-
-      E-mail address that receives all alerts. The recipient must confirm the subscription once. Leave empty for none. You can add other
-      subscribers to the topic.
+    Description: E-mail address that receives all alerts. The recipient must confirm the subscription once. Leave empty for none. You can add other subscribers to the topic.
     Default: ''
-    AllowedPattern: '^$|^[^@\s]{1,64}@[^@\s]{1,190}$'
+    AllowedPattern: ^$|^[^@\s]{1,64}@[^@\s]{1,190}$
     ConstraintDescription: empty or an e-mail address
   ApprovalWaitingSeconds:
     Type: Number
@@ -104,7 +94,7 @@ Parameters:
     Type: String
     Description: How often Baton sends a test alert for someone to acknowledge. Choose never to turn the test off.
     Default: rate(7 days)
-    AllowedValues: [never, rate(1 day), rate(7 days), rate(14 days), rate(28 days)]
+    AllowedValues: [ never, rate(1 day), rate(7 days), rate(14 days), rate(28 days) ]
   AlertTestAnswerHours:
     Type: Number
     Description: The alarm AlertDeliveryUntested fires when neither a test alert nor a later one is acknowledged within this many hours.
@@ -113,49 +103,42 @@ Parameters:
     MaxValue: 720
   FenceTestEvery:
     Type: String
-    Description: >-
-      How often Baton tests each fence that acts on a machine. The test stops nothing. FenceTestFailed fires after 26 hours without success.
+    Description: How often Baton tests each fence that acts on a machine. The test stops nothing. FenceTestFailed fires after 26 hours without success.
     Default: rate(1 day)
-    AllowedValues: [rate(1 hour), rate(6 hours), rate(1 day)]
+    AllowedValues: [ rate(1 hour), rate(6 hours), rate(1 day) ]
   PowerSubnetIds:
     Type: CommaDelimitedList
-    Description: >-
-      Comma-separated subnets from which Fence and FenceTest reach management controllers and webhooks (docs/fences.md). If empty, the two
-      functions run outside any VPC.
+    Description: Comma-separated subnets from which Fence and FenceTest reach management controllers and webhooks (docs/fences.md). If empty, the two functions run outside any VPC.
     Default: ''
-    AllowedPattern: '^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$'
+    AllowedPattern: ^$|^subnet-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of subnets
   PowerSecurityGroupIds:
     Type: CommaDelimitedList
-    Description: >-
-      Security groups of Fence and FenceTest. They must allow outbound traffic to the controllers. They must also allow HTTPS to DynamoDB and
-      STS, and to SSM and EC2 in the nodes' Regions.
+    Description: Security groups of Fence and FenceTest. They must allow outbound traffic to the controllers. They must also allow HTTPS to DynamoDB and STS, and to SSM and EC2 in the nodes' Regions.
     Default: ''
-    AllowedPattern: '^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$'
+    AllowedPattern: ^$|^sg-([0-9a-f]{8}|[0-9a-f]{17})$
     ConstraintDescription: empty, or ids of security groups
   RelayEnabled:
     Type: String
-    Description: >-
-      true: alerts also go to PagerDuty, Opsgenie, Telegram or webhooks. This needs the SSM parameter described in docs/alerts.md. false: the
-      stack creates no relay.
+    Description: 'true: alerts also go to PagerDuty, Opsgenie, Telegram or webhooks. This needs the SSM parameter described in docs/alerts.md. false: the stack creates no relay.'
     Default: 'false'
-    AllowedValues: ['true', 'false']
+    AllowedValues: [ 'true', 'false' ]
   CreateHumanRoles:
     Type: String
     Description: 'true: creates the roles requester, approver, custodian and deployer. false: only their policies, for IAM Identity Center.'
     Default: 'true'
-    AllowedValues: ['true', 'false']
+    AllowedValues: [ 'true', 'false' ]
   PermissionsBoundaryArn:
     Type: String
     Description: A permissions boundary for every role of this stack. Empty for none.
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:iam::(\d{12}|aws):policy/[\w+=,.@/-]{1,512}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:iam::(\d{12}|aws):policy/[\w+=,.@/-]{1,512}$
     ConstraintDescription: empty or the ARN of an IAM policy
   PipelineRoleArn:
     Type: String
     Description: The IAM role of your pipeline. It may assume the deployer role without MFA. Empty for none.
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$
     ConstraintDescription: empty or the ARN of an IAM role
   ApprovalsPerSecond:
     Type: Number
@@ -165,23 +148,17 @@ Parameters:
     MaxValue: 100
   SlackEnabled:
     Type: String
-    Description: >-
-      true: Baton posts to Slack, and people can answer there. This needs the SSM parameter described in docs/slack.md. false: the stack
-      creates nothing for Slack.
+    Description: 'true: Baton posts to Slack, and people can answer there. This needs the SSM parameter described in docs/slack.md. false: the stack creates nothing for Slack.'
     Default: 'false'
-    AllowedValues: ['true', 'false']
+    AllowedValues: [ 'true', 'false' ]
   DrillsEnabled:
     Type: String
-    Description: >-
-      true: a schedule moves each validator whose policy asks for drills to a standby and back. Drills pass the same checks as other moves.
-      false: the stack creates no drill schedule.
+    Description: 'true: a schedule moves each validator whose policy asks for drills to a standby and back. Drills pass the same checks as other moves. false: the stack creates no drill schedule.'
     Default: 'false'
-    AllowedValues: ['true', 'false']
+    AllowedValues: [ 'true', 'false' ]
   WatchMemoryMb:
     Type: Number
-    Description: >-
-      Memory of each watcher in MB. Watchers run all the time, and their CPU share grows with memory. 256 is enough for a few dozen
-      validators.
+    Description: Memory of each watcher in MB. Watchers run all the time, and their CPU share grows with memory. 256 is enough for a few dozen validators.
     Default: 256
     MinValue: 256
     MaxValue: 3008
@@ -189,12 +166,10 @@ Parameters:
     Type: String
     Description: Number of watchers that share the fleet. Each runs all the time. One is enough for 1000 validators on a few chains.
     Default: '1'
-    AllowedValues: ['1', '2', '5', '10']
+    AllowedValues: [ '1', '2', '5', '10' ]
   ValidatorsMeasured:
     Type: Number
-    Description: >-
-      Number of validators, counted from the start of the fleet, that get their own metrics for term, phase and verdict. Each costs one
-      metric, plus two in hours when it is moved or unhealthy.
+    Description: Number of validators, counted from the start of the fleet, that get their own metrics for term, phase and verdict. Each costs one metric, plus two in hours when it is moved or unhealthy.
     Default: 10
     MinValue: 0
     MaxValue: 50
@@ -208,218 +183,206 @@ Parameters:
     Type: Number
     Description: Number of days that logs are kept.
     Default: 90
-    AllowedValues: [14, 30, 60, 90, 180, 365, 400, 731, 1827]
+    AllowedValues: [ 14, 30, 60, 90, 180, 365, 400, 731, 1827 ]
   CanaryValidators:
     Type: String
     Description: baton upgrade --canary sets this. These validators get the newest functions; all others get the alias stable. Leave it at none.
     Default: none
-    AllowedPattern: '^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,19}$'
+    AllowedPattern: ^[a-z0-9-]{1,40}(,[a-z0-9-]{1,40}){0,19}$
     ConstraintDescription: none, or up to 20 validators separated by commas
   LegacyRequesterRights:
     Type: String
-    Description: >-
-      true: the first release's command line can start failovers and alert tests while you migrate. The cost: a requester can start a failover
-      in any name, or as an automatic one, and so bypass the second person. Anyone with sns:Publish can forge alerts and close pages. Fencing
-      still applies. Set it back to false afterwards.
+    Description: "true: the first release's command line can start failovers and alert tests while you migrate. The cost: a requester can start a failover in any name, or as an automatic one, and so bypass the second person. Anyone with sns:Publish can forge alerts and close pages. Fencing still applies. Set it back to false afterwards."
     Default: 'false'
-    AllowedValues: ['true', 'false']
+    AllowedValues: [ 'true', 'false' ]
   CarryToKeyArn:
     Type: String
     Description: While you move keys to another stack in this Region, the CustodyKeyArn of that stack (docs/retire.md). Otherwise empty.
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$
     ConstraintDescription: empty or the ARN of a KMS key
   CarryFromRoleArn:
     Type: String
     Description: While you move keys here from another stack, the custodian role of that stack. Otherwise empty.
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:iam::\d{12}:role/[\w+=,.@/-]{1,512}$
     ConstraintDescription: empty or the ARN of an IAM role
   ReplicaRegion1:
     Type: String
-    Description: >-
-      The first of two more Regions that keep a consistent copy of the table. The copies protect only the records. Guards, functions and
-      sealed keys use only the home Region. While it is down, nothing fails over and guards follow onControlPlaneLoss. Empty for one Region.
+    Description: The first of two more Regions that keep a consistent copy of the table. The copies protect only the records. Guards, functions and sealed keys use only the home Region. While it is down, nothing fails over and guards follow onControlPlaneLoss. Empty for one Region.
     Default: ''
-    AllowedPattern: '^$|^[a-z]{2}(-[a-z]+){1,2}-\d$'
+    AllowedPattern: ^$|^[a-z]{2}(-[a-z]+){1,2}-\d$
     ConstraintDescription: empty or a Region
   ReplicaKeyArn1:
     Type: String
     Description: KMS key in ReplicaRegion1 for the table there.
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$
     ConstraintDescription: empty or the ARN of a KMS key
   ReplicaRegion2:
     Type: String
     Description: The second of two more Regions.
     Default: ''
-    AllowedPattern: '^$|^[a-z]{2}(-[a-z]+){1,2}-\d$'
+    AllowedPattern: ^$|^[a-z]{2}(-[a-z]+){1,2}-\d$
     ConstraintDescription: empty or a Region
   ReplicaKeyArn2:
     Type: String
     Description: KMS key in ReplicaRegion2 for the table there.
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$
     ConstraintDescription: empty or the ARN of a KMS key
   VantageName:
     Type: String
     Description: Name of the vantage that this stack watches from. Each stack needs a different name.
     Default: home
-    AllowedPattern: '^[a-z0-9][a-z0-9-]{0,39}$'
+    AllowedPattern: ^[a-z0-9][a-z0-9-]{0,39}$
     ConstraintDescription: 1 to 40 of a-z, 0-9 and -
   HomeRegion:
     Type: String
     Description: 'Mode vantage: the Region of the home stack. Take this value and the next three from the outputs of that stack.'
     Default: ''
-    AllowedPattern: '^$|^[a-z]{2}(-[a-z]+){1,2}-\d$'
+    AllowedPattern: ^$|^[a-z]{2}(-[a-z]+){1,2}-\d$
     ConstraintDescription: empty or a Region
   HomeTableArn:
     Type: String
     Description: 'Mode vantage: LeaseTableArn of the home stack.'
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:dynamodb:[a-z0-9-]+:\d{12}:table/[A-Za-z0-9_.-]{3,255}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:dynamodb:[a-z0-9-]+:\d{12}:table/[A-Za-z0-9_.-]{3,255}$
     ConstraintDescription: empty or the ARN of a DynamoDB table
   HomeTableKeyArn:
     Type: String
     Description: 'Mode vantage: TableKeyArn of the home stack.'
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key/[a-f0-9-]{36}$
     ConstraintDescription: empty or the ARN of a KMS key
   HomeStateMachineArn:
     Type: String
     Description: 'Mode vantage: StateMachineArn of the home stack.'
     Default: ''
-    AllowedPattern: '^$|^arn:aws[a-z-]*:states:[a-z0-9-]+:\d{12}:stateMachine:[A-Za-z0-9_-]{1,80}$'
+    AllowedPattern: ^$|^arn:aws[a-z-]*:states:[a-z0-9-]+:\d{12}:stateMachine:[A-Za-z0-9_-]{1,80}$
     ConstraintDescription: empty or the ARN of a state machine
 
 Rules:
-  # A table with one replica, or with replicas and no strong consistency, is not a lock. What cannot be one is refused before anything is made.
   ThreeRegionsOrOne:
     Assertions:
       - Assert: !Or
-          - !And [!Equals [!Ref ReplicaRegion1, ''], !Equals [!Ref ReplicaRegion2, '']]
-          - !And [!Not [!Equals [!Ref ReplicaRegion1, '']], !Not [!Equals [!Ref ReplicaRegion2, '']]]
+          - !And [ !Equals [ !Ref ReplicaRegion1, '' ], !Equals [ !Ref ReplicaRegion2, '' ] ]
+          - !And
+            - !Not [ !Equals [ !Ref ReplicaRegion1, '' ] ]
+            - !Not [ !Equals [ !Ref ReplicaRegion2, '' ] ]
         AssertDescription: Give both ReplicaRegion1 and ReplicaRegion2, or neither. Strong consistency needs exactly three Regions.
   ReplicasHaveKeys:
-    RuleCondition: !Not [!Equals [!Ref ReplicaRegion1, '']]
+    RuleCondition: !Not [ !Equals [ !Ref ReplicaRegion1, '' ] ]
     Assertions:
-      - Assert: !Not [!Equals [!Ref ReplicaKeyArn1, '']]
+      - Assert: !Not [ !Equals [ !Ref ReplicaKeyArn1, '' ] ]
         AssertDescription: Give ReplicaKeyArn1, a KMS key in ReplicaRegion1.
-      - Assert: !Not [!Equals [!Ref ReplicaKeyArn2, '']]
+      - Assert: !Not [ !Equals [ !Ref ReplicaKeyArn2, '' ] ]
         AssertDescription: Give ReplicaKeyArn2, a KMS key in ReplicaRegion2.
   PowerNetworkIsWhole:
     Assertions:
       - Assert: !Or
-          - !And [{ 'Fn::EachMemberEquals': [!Ref PowerSubnetIds, ''] }, { 'Fn::EachMemberEquals': [!Ref PowerSecurityGroupIds, ''] }]
-          - !And [!Not [{ 'Fn::EachMemberEquals': [!Ref PowerSubnetIds, ''] }], !Not [{ 'Fn::EachMemberEquals': [!Ref PowerSecurityGroupIds, ''] }]]
+          - !And
+            - { Fn::EachMemberEquals: [ !Ref PowerSubnetIds, '' ] }
+            - { Fn::EachMemberEquals: [ !Ref PowerSecurityGroupIds, '' ] }
+          - !And
+            - !Not [ { Fn::EachMemberEquals: [ !Ref PowerSubnetIds, '' ] } ]
+            - !Not [ { Fn::EachMemberEquals: [ !Ref PowerSecurityGroupIds, '' ] } ]
         AssertDescription: Give both PowerSubnetIds and PowerSecurityGroupIds, or neither.
   VantageKnowsHome:
-    RuleCondition: !Equals [!Ref Mode, vantage]
+    RuleCondition: !Equals [ !Ref Mode, vantage ]
     Assertions:
-      - Assert: !And [!Not [!Equals [!Ref HomeRegion, '']], !Not [!Equals [!Ref HomeTableArn, '']]]
+      - Assert: !And
+          - !Not [ !Equals [ !Ref HomeRegion, '' ] ]
+          - !Not [ !Equals [ !Ref HomeTableArn, '' ] ]
         AssertDescription: Mode vantage needs HomeRegion and HomeTableArn from the outputs of the home stack.
-      - Assert: !And [!Not [!Equals [!Ref HomeTableKeyArn, '']], !Not [!Equals [!Ref HomeStateMachineArn, '']]]
+      - Assert: !And
+          - !Not [ !Equals [ !Ref HomeTableKeyArn, '' ] ]
+          - !Not [ !Equals [ !Ref HomeStateMachineArn, '' ] ]
         AssertDescription: Mode vantage needs HomeTableKeyArn and HomeStateMachineArn from the outputs of the home stack.
-      - Assert: !Not [!Equals [!Ref VantageName, home]]
+      - Assert: !Not [ !Equals [ !Ref VantageName, home ] ]
         AssertDescription: Give a VantageName other than home.
 
-Mappings:
-  # Each watcher counts its own part of the fleet, and alarms look at the mean of what all of them count: half a validator is so much of it.
-  WatchShards:
-    '1': { HalfOfOne: 0.5 }
-    '2': { HalfOfOne: 0.25 }
-    '5': { HalfOfOne: 0.1 }
-    '10': { HalfOfOne: 0.05 }
+Mappings: { WatchShards: { '1': { HalfOfOne: 0.5 }, '2': { HalfOfOne: 0.25 }, '5': { HalfOfOne: 0.1 }, '10': { HalfOfOne: 0.05 } } }
 
 Conditions:
-  Shards2: !Not [!Equals [!Ref WatchShards, '1']]
-  Shards5: !Or [!Equals [!Ref WatchShards, '5'], !Equals [!Ref WatchShards, '10']]
-  Shards10: !Equals [!Ref WatchShards, '10']
-  Home: !Equals [!Ref Mode, home]
-  HasReplicas: !Not [!Equals [!Ref ReplicaRegion1, '']]
-  HasEmail: !Not [!Equals [!Ref AlertEmail, '']]
-  HasBoundary: !Not [!Equals [!Ref PermissionsBoundaryArn, '']]
-  HasDrills: !And [!Condition Home, !Equals [!Ref DrillsEnabled, 'true']]
-  HasSlack: !And [!Condition Home, !Equals [!Ref SlackEnabled, 'true']]
-  HasRelay: !And [!Condition Home, !Equals [!Ref RelayEnabled, 'true']]
-  HasSigningKeys: !And [!Condition Home, !Not [!Equals [!Join ['', !Ref SigningKeyArns], '']]]
-  # The commas give the list a ninth place. More than eight keys would not fit into a policy.
-  ManySigningKeys: !Not [!Equals [!Select [8, !Split [',', !Join ['', [!Join [',', !Ref SigningKeyArns], ',,,,,,,,']]]], '']]
-  HasCanaries: !And [!Condition Home, !Not [!Equals [!Ref CanaryValidators, none]]]
-  HasLegacyRights: !And [!Condition Home, !Equals [!Ref LegacyRequesterRights, 'true']]
-  CarriesTo: !And [!Condition Home, !Not [!Equals [!Ref CarryToKeyArn, '']]]
-  CarriesFrom: !Not [!Equals [!Ref CarryFromRoleArn, '']]
-  HasPowerNetwork: !And [!Condition Home, !Not [!Equals [!Join ['', !Ref PowerSubnetIds], '']]]
-  HasAlertTest: !And [!Condition Home, !Not [!Equals [!Ref AlertTestEvery, never]]]
-  HasPipeline: !And [!Condition Home, !Not [!Equals [!Ref PipelineRoleArn, '']]]
-  HasDeployer: !Or [!Condition HumanRoles, !Condition HasPipeline]
-  HumanRoles: !And [!Condition Home, !Equals [!Ref CreateHumanRoles, 'true']]
+  Shards2: !Not [ !Equals [ !Ref WatchShards, '1' ] ]
+  Shards5: !Or [ !Equals [ !Ref WatchShards, '5' ], !Equals [ !Ref WatchShards, '10' ] ]
+  Shards10: !Equals [ !Ref WatchShards, '10' ]
+  Home: !Equals [ !Ref Mode, home ]
+  HasReplicas: !Not [ !Equals [ !Ref ReplicaRegion1, '' ] ]
+  HasEmail: !Not [ !Equals [ !Ref AlertEmail, '' ] ]
+  HasBoundary: !Not [ !Equals [ !Ref PermissionsBoundaryArn, '' ] ]
+  HasDrills: !And [ !Condition Home, !Equals [ !Ref DrillsEnabled, 'true' ] ]
+  HasSlack: !And [ !Condition Home, !Equals [ !Ref SlackEnabled, 'true' ] ]
+  HasRelay: !And [ !Condition Home, !Equals [ !Ref RelayEnabled, 'true' ] ]
+  HasSigningKeys: !And [ !Condition Home, !Not [ !Equals [ !Join [ '', !Ref SigningKeyArns ], '' ] ] ]
+  ManySigningKeys: !Not
+    - !Equals
+      - !Select [ 8, !Split [ ',', !Join [ '', [ !Join [ ',', !Ref SigningKeyArns ], ',,,,,,,,' ] ] ] ]
+      - ''
+  HasCanaries: !And [ !Condition Home, !Not [ !Equals [ !Ref CanaryValidators, none ] ] ]
+  HasLegacyRights: !And [ !Condition Home, !Equals [ !Ref LegacyRequesterRights, 'true' ] ]
+  CarriesTo: !And [ !Condition Home, !Not [ !Equals [ !Ref CarryToKeyArn, '' ] ] ]
+  CarriesFrom: !Not [ !Equals [ !Ref CarryFromRoleArn, '' ] ]
+  HasPowerNetwork: !And [ !Condition Home, !Not [ !Equals [ !Join [ '', !Ref PowerSubnetIds ], '' ] ] ]
+  HasAlertTest: !And [ !Condition Home, !Not [ !Equals [ !Ref AlertTestEvery, never ] ] ]
+  HasPipeline: !And [ !Condition Home, !Not [ !Equals [ !Ref PipelineRoleArn, '' ] ] ]
+  HasDeployer: !Or [ !Condition HumanRoles, !Condition HasPipeline ]
+  HumanRoles: !And [ !Condition Home, !Equals [ !Ref CreateHumanRoles, 'true' ] ]
 
 Globals:
   Function:
     Runtime: nodejs24.x
-    Architectures: [arm64]
+    Architectures: [ arm64 ]
     CodeUri: functions/
     Tracing: Active
     Environment:
       Variables:
-        BATON_TABLE: !If [Home, !Ref LeaseTable, !Ref HomeTableArn]
-        BATON_KMS_KEY: !If [Home, !GetAtt CustodyKey.Arn, !Ref AWS::NoValue]
-        # By name: its ARN as an attribute would make a circle, for its definition names the functions.
+        BATON_TABLE: !If [ Home, !Ref LeaseTable, !Ref HomeTableArn ]
+        BATON_KMS_KEY: !If [ Home, !GetAtt CustodyKey.Arn, !Ref AWS::NoValue ]
         BATON_STATE_MACHINE: !If
           - Home
           - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
           - !Ref HomeStateMachineArn
-        BATON_FENCE_DOCUMENT: !If [Home, !Sub '${AWS::StackName}-fence', !Ref AWS::NoValue]
-        BATON_REJOIN_DOCUMENT: !If [Home, !Sub '${AWS::StackName}-rejoin', !Ref AWS::NoValue]
-        BATON_INSPECT_DOCUMENT: !If [Home, !Sub '${AWS::StackName}-inspect', !Ref AWS::NoValue]
-        BATON_POWER_PATH: !If [Home, !Sub '/${AWS::StackName}/power/', !Ref AWS::NoValue]
+        BATON_FENCE_DOCUMENT: !If [ Home, !Sub '${AWS::StackName}-fence', !Ref AWS::NoValue ]
+        BATON_REJOIN_DOCUMENT: !If [ Home, !Sub '${AWS::StackName}-rejoin', !Ref AWS::NoValue ]
+        BATON_INSPECT_DOCUMENT: !If [ Home, !Sub '${AWS::StackName}-inspect', !Ref AWS::NoValue ]
+        BATON_POWER_PATH: !If [ Home, !Sub '/${AWS::StackName}/power/', !Ref AWS::NoValue ]
         BATON_TOPIC: !Ref Topic
-        BATON_HOME_REGION: !If [Home, !Ref AWS::Region, !Ref HomeRegion]
+        BATON_HOME_REGION: !If [ Home, !Ref AWS::Region, !Ref HomeRegion ]
         BATON_DRY_RUN: !Ref DryRun
         BATON_APPROVAL_REQUIRED: !Ref ApprovalRequired
         BATON_FAILOVERS_PER_HOUR: !Ref FailoversPerHour
         BATON_VALIDATORS_MEASURED: !Ref ValidatorsMeasured
         BATON_RUNBOOKS_URL: !Ref RunbooksUrl
         BATON_WATCH_SHARDS: !Ref WatchShards
-        # The name alone; what it holds is read by the three functions that need it.
-        BATON_SLACK_PARAMETER: !If [HasSlack, !Sub '/${AWS::StackName}/slack', '']
-        BATON_RELAY_PARAMETER: !If [HasRelay, !Sub '/${AWS::StackName}/relay', '']
+        BATON_SLACK_PARAMETER: !If [ HasSlack, !Sub '/${AWS::StackName}/slack', '' ]
+        BATON_RELAY_PARAMETER: !If [ HasRelay, !Sub '/${AWS::StackName}/relay', '' ]
         BATON_RELAY_REACH: public
         BATON_ALARM_PREFIX: !Sub ${AWS::StackName}-failover-
         NODE_OPTIONS: --enable-source-maps
         POWERTOOLS_SERVICE_NAME: !Ref AWS::StackName
         POWERTOOLS_METRICS_NAMESPACE: Baton
-    Tags:
-      baton: !Ref AWS::StackName
+    Tags: { baton: !Ref AWS::StackName }
 
 Resources:
-  # == The lease
-  # One partition key, no TTL, no index, no stream: so the table can also be a strongly consistent one over three Regions.
   LeaseTable:
     Type: AWS::DynamoDB::GlobalTable
     Condition: Home
-    # Also after a failed first deployment: deletion protection would make the rollback fail.
     DeletionPolicy: Retain
     UpdateReplacePolicy: Retain
     Properties:
-      AttributeDefinitions:
-        - { AttributeName: pk, AttributeType: S }
-      KeySchema:
-        - { AttributeName: pk, KeyType: HASH }
+      AttributeDefinitions: [ { AttributeName: pk, AttributeType: S } ]
+      KeySchema: [ { AttributeName: pk, KeyType: HASH } ]
       BillingMode: PAY_PER_REQUEST
-      # The default is last-writer-wins, where a conditional write is judged by one copy alone: no lock.
-      MultiRegionConsistency: !If [HasReplicas, STRONG, !Ref AWS::NoValue]
-      SSESpecification:
-        SSEEnabled: true
-        SSEType: KMS
+      MultiRegionConsistency: !If [ HasReplicas, STRONG, !Ref AWS::NoValue ]
+      SSESpecification: { SSEEnabled: true, SSEType: KMS }
       Replicas:
         - Region: !Ref AWS::Region
           DeletionProtectionEnabled: true
           PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true }
           SSESpecification: { KMSMasterKeyId: !GetAtt TableKey.Arn }
-          Tags:
-            - { Key: baton, Value: !Ref AWS::StackName }
+          Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
         - !If
           - HasReplicas
           - Region: !Ref ReplicaRegion1
@@ -435,412 +398,156 @@ Resources:
             SSESpecification: { KMSMasterKeyId: !Ref ReplicaKeyArn2 }
           - !Ref AWS::NoValue
 
-  # == What people are told
-  Topic:
-    Type: AWS::SNS::Topic
+  TableKey:
+    Type: AWS::KMS::Key
+    DeletionPolicy: Retain
+    UpdateReplacePolicy: Retain
     Properties:
-      DisplayName: Baton
-      KmsMasterKeyId: !GetAtt TableKey.Arn
-      Tags:
-        - { Key: baton, Value: !Ref AWS::StackName }
-  TopicPolicy:
-    Type: AWS::SNS::TopicPolicy
-    Properties:
-      Topics: [!Ref Topic]
-      PolicyDocument:
+      Description: !Sub Baton ${AWS::StackName}, table, topic, queue and logs
+      EnableKeyRotation: true
+      PendingWindowInDays: 30
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KeyPolicy:
         Version: '2012-10-17'
         Statement:
-          - Sid: AlarmsOfThisAccount
+          - Sid: Administer
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action:
+              - kms:CancelKeyDeletion
+              - kms:CreateAlias
+              - kms:DeleteAlias
+              - kms:DescribeKey
+              - kms:DisableKey
+              - kms:DisableKeyRotation
+              - kms:EnableKey
+              - kms:EnableKeyRotation
+              - kms:GetKeyPolicy
+              - kms:GetKeyRotationStatus
+              - kms:ListGrants
+              - kms:ListKeyPolicies
+              - kms:ListKeyRotations
+              - kms:ListResourceTags
+              - kms:PutKeyPolicy
+              - kms:RetireGrant
+              - kms:RevokeGrant
+              - kms:ScheduleKeyDeletion
+              - kms:TagResource
+              - kms:UntagResource
+              - kms:UpdateAlias
+              - kms:UpdateKeyDescription
+            Resource: '*'
+          - Sid: ThroughServices
+            Effect: Allow
+            Principal: { AWS: '*' }
+            Action:
+              - kms:Decrypt
+              - kms:DescribeKey
+              - kms:Encrypt
+              - kms:GenerateDataKey
+              - kms:GenerateDataKeyWithoutPlaintext
+              - kms:ReEncryptFrom
+              - kms:ReEncryptTo
+            Resource: '*'
+            Condition:
+              StringEquals: { kms:CallerAccount: !Ref AWS::AccountId }
+              StringLike:
+                kms:ViaService:
+                  - !Sub dynamodb.*.${AWS::URLSuffix}
+                  - !Sub sns.${AWS::Region}.${AWS::URLSuffix}
+                  - !Sub sqs.${AWS::Region}.${AWS::URLSuffix}
+                  - !Sub logs.${AWS::Region}.${AWS::URLSuffix}
+          - Sid: TableGrants
+            Effect: Allow
+            Principal: { AWS: '*' }
+            Action: kms:CreateGrant
+            Resource: '*'
+            Condition:
+              StringEquals: { kms:CallerAccount: !Ref AWS::AccountId }
+              StringLike: { kms:ViaService: !Sub 'dynamodb.*.${AWS::URLSuffix}' }
+              Bool: { kms:GrantIsForAWSResource: 'true' }
+          - Sid: Alarms
             Effect: Allow
             Principal: { Service: cloudwatch.amazonaws.com }
-            Action: sns:Publish
-            Resource: !Ref Topic
+            Action: [ kms:Decrypt, kms:GenerateDataKey ]
+            Resource: '*'
+            Condition: { StringEquals: { aws:SourceAccount: !Ref AWS::AccountId } }
+          - Sid: DeadLetters
+            Effect: Allow
+            Principal: { Service: events.amazonaws.com }
+            Action: [ kms:Decrypt, kms:GenerateDataKey ]
+            Resource: '*'
+          - Sid: Logs
+            Effect: Allow
+            Principal: { Service: !Sub 'logs.${AWS::Region}.${AWS::URLSuffix}' }
+            Action:
+              - kms:Decrypt
+              - kms:DescribeKey
+              - kms:Encrypt
+              - kms:GenerateDataKey
+              - kms:GenerateDataKeyWithoutPlaintext
+              - kms:ReEncryptFrom
+              - kms:ReEncryptTo
+            Resource: '*'
             Condition:
-              StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
-          # A message on this topic can close a page. Legacy requesters publish under roles whose names are unknown here.
-          - !If
-            - HasLegacyRights
-            - !Ref AWS::NoValue
-            - Sid: OnlyBaton
-              Effect: Deny
-              Principal: '*'
-              Action: sns:Publish
-              Resource: !Ref Topic
-              Condition:
-                Bool: { aws:PrincipalIsAWSService: 'false' }
-                ArnNotEquals:
-                  aws:PrincipalArn:
-                    - !GetAtt WatchRole.Arn
-                    - !If [Home, !GetAtt SurveyRole.Arn, !Ref AWS::NoValue]
-                    - !If [Home, !GetAtt StartOnAlarmRole.Arn, !Ref AWS::NoValue]
-                    - !If [Home, !GetAtt FailoverRole.Arn, !Ref AWS::NoValue]
-                    - !If [Home, !GetAtt RequestApprovalRole.Arn, !Ref AWS::NoValue]
-                    - !If [Home, !GetAtt ConcludeRole.Arn, !Ref AWS::NoValue]
-                    - !If [Home, !GetAtt TakeRequestRole.Arn, !Ref AWS::NoValue]
-                    - !If [Home, !GetAtt AnswerRole.Arn, !Ref AWS::NoValue]
-                    - !If [HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue]
-                    - !If [HasAlertTest, !GetAtt AlertTestRole.Arn, !Ref AWS::NoValue]
-          - Sid: OnlyEncrypted
-            Effect: Deny
-            Principal: '*'
-            Action: sns:Publish
-            Resource: !Ref Topic
-            Condition:
-              Bool: { aws:SecureTransport: 'false' }
-  EmailSubscription:
-    Type: AWS::SNS::Subscription
-    Condition: HasEmail
-    Properties:
-      TopicArn: !Ref Topic
-      Protocol: email
-      Endpoint: !Ref AlertEmail
-  DeadLetterQueue:
-    Type: AWS::SQS::Queue
-    Properties:
-      KmsMasterKeyId: !GetAtt TableKey.Arn
-      MessageRetentionPeriod: 1209600
-      Tags:
-        - { Key: baton, Value: !Ref AWS::StackName }
-  DeadLetterQueuePolicy:
-    Type: AWS::SQS::QueuePolicy
-    Properties:
-      Queues: [!Ref DeadLetterQueue]
-      PolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Sid: OnlyEncrypted
-            Effect: Deny
-            Principal: '*'
-            Action: sqs:*
-            Resource: !GetAtt DeadLetterQueue.Arn
-            Condition:
-              Bool: { aws:SecureTransport: 'false' }
-          - !If
-            - Home
-            - Sid: AlarmRule
-              Effect: Allow
-              Principal: { Service: events.amazonaws.com }
-              Action: sqs:SendMessage
-              Resource: !GetAtt DeadLetterQueue.Arn
-              Condition:
-                ArnEquals: { aws:SourceArn: !GetAtt AlarmRule.Arn }
-            - !Ref AWS::NoValue
-          - !If
-            - HasSlack
-            - Sid: EndRule
-              Effect: Allow
-              Principal: { Service: events.amazonaws.com }
-              Action: sqs:SendMessage
-              Resource: !GetAtt DeadLetterQueue.Arn
-              Condition:
-                ArnEquals: { aws:SourceArn: !GetAtt EndRule.Arn }
-            - !Ref AWS::NoValue
+              ArnLike:
+                kms:EncryptionContext:aws:logs:arn:
+                  - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/lambda/${AWS::StackName}-*
+                  - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/vendedlogs/*/${AWS::StackName}-*
 
-  # == What runs when
-  # Each minute; an invocation looks on until the next one takes over, so there is no gap.
-  WatchSchedule:
-    Type: AWS::Scheduler::Schedule
-    Properties:
-      Description: Starts the watch each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":0,"shards":${WatchShards}}'
-        # A look that comes late is worth nothing: the next minute looks again.
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  # The others who share the fleet; who of them is silent is covered by those who live, and pages (WatcherSilent).
-  WatchSchedule1:
-    Type: AWS::Scheduler::Schedule
-    Condition: Shards2
-    Properties:
-      Description: Starts watcher 1 each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":1,"shards":${WatchShards}}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  WatchSchedule2:
-    Type: AWS::Scheduler::Schedule
-    Condition: Shards5
-    Properties:
-      Description: Starts watcher 2 each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":2,"shards":${WatchShards}}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  WatchSchedule3:
-    Type: AWS::Scheduler::Schedule
-    Condition: Shards5
-    Properties:
-      Description: Starts watcher 3 each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":3,"shards":${WatchShards}}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  WatchSchedule4:
-    Type: AWS::Scheduler::Schedule
-    Condition: Shards5
-    Properties:
-      Description: Starts watcher 4 each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":4,"shards":${WatchShards}}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  WatchSchedule5:
-    Type: AWS::Scheduler::Schedule
-    Condition: Shards10
-    Properties:
-      Description: Starts watcher 5 each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":5,"shards":${WatchShards}}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  WatchSchedule6:
-    Type: AWS::Scheduler::Schedule
-    Condition: Shards10
-    Properties:
-      Description: Starts watcher 6 each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":6,"shards":${WatchShards}}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  WatchSchedule7:
-    Type: AWS::Scheduler::Schedule
-    Condition: Shards10
-    Properties:
-      Description: Starts watcher 7 each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":7,"shards":${WatchShards}}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  WatchSchedule8:
-    Type: AWS::Scheduler::Schedule
-    Condition: Shards10
-    Properties:
-      Description: Starts watcher 8 each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":8,"shards":${WatchShards}}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  WatchSchedule9:
-    Type: AWS::Scheduler::Schedule
-    Condition: Shards10
-    Properties:
-      Description: Starts watcher 9 each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn]
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","shard":9,"shards":${WatchShards}}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  CanarySchedule:
-    Type: AWS::Scheduler::Schedule
-    Condition: HasCanaries
-    Properties:
-      Description: Lets the newest Watch look at the canaries, beside the stable one.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !GetAtt WatchFunction.Arn
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: !Sub '{"vantage":"${VantageName}","canaries":"${CanaryValidators}"}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  StableWatchEvents:
-    Type: AWS::Lambda::EventInvokeConfig
-    Condition: HasCanaries
-    Properties:
-      FunctionName: !Ref WatchFunction
-      Qualifier: stable
-      MaximumEventAgeInSeconds: 60
-      MaximumRetryAttempts: 0
-  SurveySchedule:
-    Type: AWS::Scheduler::Schedule
+  TableThrottled:
+    Type: AWS::CloudWatch::Alarm
     Condition: Home
     Properties:
-      Description: Starts the survey each minute.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !GetAtt SurveyFunction.Arn
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: '{}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  DrillSchedule:
-    Type: AWS::Scheduler::Schedule
-    Condition: HasDrills
-    Properties:
-      Description: Asks every ten minutes whether a drill is due.
-      ScheduleExpression: rate(10 minutes)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !GetAtt DrillFunction.Arn
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: '{}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 300, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  # A failover is rare, and Lambda ends what is not called. Each function of its way is called every five minutes, as nothing but a warm-up
-  # (functions/middleware/handler.ts). What is not delivered is not kept: the next one comes.
-  WarmAssess:
-    Type: AWS::Scheduler::Schedule
-    Condition: Home
-    Properties:
-      Description: Keeps Assess warm.
-      ScheduleExpression: rate(5 minutes)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${AssessFunction.Arn}:stable', !GetAtt AssessFunction.Arn]
-        RoleArn: !GetAtt WarmRole.Arn
-        Input: '{"warm":true}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-  WarmRequestApproval:
-    Type: AWS::Scheduler::Schedule
-    Condition: Home
-    Properties:
-      Description: Keeps RequestApproval warm.
-      ScheduleExpression: rate(5 minutes)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${RequestApprovalFunction.Arn}:stable', !GetAtt RequestApprovalFunction.Arn]
-        RoleArn: !GetAtt WarmRole.Arn
-        Input: '{"warm":true}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-  WarmTakeTerm:
-    Type: AWS::Scheduler::Schedule
-    Condition: Home
-    Properties:
-      Description: Keeps TakeTerm warm.
-      ScheduleExpression: rate(5 minutes)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${TakeTermFunction.Arn}:stable', !GetAtt TakeTermFunction.Arn]
-        RoleArn: !GetAtt WarmRole.Arn
-        Input: '{"warm":true}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-  WarmFence:
-    Type: AWS::Scheduler::Schedule
-    Condition: Home
-    Properties:
-      Description: Keeps Fence warm.
-      ScheduleExpression: rate(5 minutes)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${FenceFunction.Arn}:stable', !GetAtt FenceFunction.Arn]
-        RoleArn: !GetAtt WarmRole.Arn
-        Input: '{"warm":true}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-  WarmReleaseKey:
-    Type: AWS::Scheduler::Schedule
-    Condition: Home
-    Properties:
-      Description: Keeps ReleaseKey warm.
-      ScheduleExpression: rate(5 minutes)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${ReleaseKeyFunction.Arn}:stable', !GetAtt ReleaseKeyFunction.Arn]
-        RoleArn: !GetAtt WarmRole.Arn
-        Input: '{"warm":true}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-  WarmVerify:
-    Type: AWS::Scheduler::Schedule
-    Condition: Home
-    Properties:
-      Description: Keeps Verify warm.
-      ScheduleExpression: rate(5 minutes)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${VerifyFunction.Arn}:stable', !GetAtt VerifyFunction.Arn]
-        RoleArn: !GetAtt WarmRole.Arn
-        Input: '{"warm":true}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-  WarmSettle:
-    Type: AWS::Scheduler::Schedule
-    Condition: Home
-    Properties:
-      Description: Keeps Settle warm.
-      ScheduleExpression: rate(5 minutes)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !If [HasCanaries, !Sub '${SettleFunction.Arn}:stable', !GetAtt SettleFunction.Arn]
-        RoleArn: !GetAtt WarmRole.Arn
-        Input: '{"warm":true}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-  WarmSlack:
-    Type: AWS::Scheduler::Schedule
-    Condition: HasSlack
-    Properties:
-      Description: Keeps Slack warm.
-      ScheduleExpression: rate(5 minutes)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !GetAtt SlackFunction.Arn
-        RoleArn: !GetAtt WarmRole.Arn
-        Input: '{"warm":true}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-  # An alarm of yours whose name is the stack's, -failover- and a validator starts a failover of that validator; Assess decides as ever.
-  AlarmRule:
-    Type: AWS::Events::Rule
-    Condition: Home
-    Properties:
-      Description: An alarm named for a validator starts its failover, through Assess like all others.
-      EventPattern:
-        source: [aws.cloudwatch]
-        detail-type: [CloudWatch Alarm State Change]
-        detail:
-          alarmName: [{ prefix: !Sub '${AWS::StackName}-failover-' }]
-          state: { value: [ALARM] }
-      Targets:
-        - Id: start-on-alarm
-          Arn: !GetAtt StartOnAlarmFunction.Arn
-          RetryPolicy: { MaximumEventAgeInSeconds: 300, MaximumRetryAttempts: 4 }
-          DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  AlarmRulePermission:
-    Type: AWS::Lambda::Permission
-    Condition: Home
-    Properties:
-      Action: lambda:InvokeFunction
-      FunctionName: !GetAtt StartOnAlarmFunction.Arn
-      Principal: events.amazonaws.com
-      SourceArn: !GetAtt AlarmRule.Arn
+      AlarmName: !Sub ${AWS::StackName}-TableThrottled
+      AlarmDescription: 'baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. Armed guards that cannot read the lease in time stop signing. Risk of two signers: no. Runbook: docs/runbooks/TableThrottled.md'
+      Metrics:
+        - Id: m1
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: AWS/DynamoDB
+              MetricName: ReadThrottleEvents
+              Dimensions: [ { Name: TableName, Value: !Ref LeaseTable } ]
+            Period: 60
+            Stat: Sum
+        - Id: m2
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: AWS/DynamoDB
+              MetricName: WriteThrottleEvents
+              Dimensions: [ { Name: TableName, Value: !Ref LeaseTable } ]
+            Period: 60
+            Stat: Sum
+        - { Id: 'e1', Expression: 'FILL(m1, 0) + FILL(m2, 0)', Label: throttles, ReturnData: true }
+      EvaluationPeriods: 3
+      DatapointsToAlarm: 2
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
+      AlarmActions: [ !Ref Topic ]
+      OKActions: [ !Ref Topic ]
 
-  # == The workflow
+  TableUnsafe:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-TableUnsafe
+      AlarmDescription: 'baton status - The lease table is unsafe for one of two reasons. If it has replicas without strong consistency, its conditional writes do not lock: pause every validator first. If it was restored and nobody has adopted it, Baton releases no key. Risk of two signers: YES, when two Regions write. Do not start a failover. Runbook: docs/runbooks/TableUnsafe.md'
+      Namespace: Baton
+      MetricName: TableUnsafe
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 1
+      DatapointsToAlarm: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+      AlarmActions: [ !Ref Topic ]
+      OKActions: [ !Ref Topic ]
+
   FailoverStateMachine:
     Type: AWS::Serverless::StateMachine
     Condition: Home
@@ -855,124 +562,161 @@ Resources:
         FenceFunctionArn: !GetAtt FenceFunction.Arn
         ReleaseKeyFunctionArn: !GetAtt ReleaseKeyFunction.Arn
         VerifyFunctionArn: !GetAtt VerifyFunction.Arn
-        ConcludeFunctionArn: !GetAtt ConcludeFunction.Arn
         SettleFunctionArn: !GetAtt SettleFunction.Arn
         RejoinFunctionArn: !GetAtt RejoinFunction.Arn
         ReinstateFunctionArn: !GetAtt ReinstateFunction.Arn
+        ConcludeFunctionArn: !GetAtt ConcludeFunction.Arn
         CanaryValidators: !Ref CanaryValidators
         TopicArn: !Ref Topic
       Role: !GetAtt FailoverRole.Arn
       Tracing: { Enabled: true }
       Logging:
-        # Without execution data: the input of a waiting task holds its token.
         Level: ALL
         IncludeExecutionData: false
-        Destinations:
-          - CloudWatchLogsLogGroup: { LogGroupArn: !GetAtt FailoverLogs.Arn }
-      Tags:
-        baton: !Ref AWS::StackName
+        Destinations: [ { CloudWatchLogsLogGroup: { LogGroupArn: !GetAtt FailoverLogs.Arn } } ]
+      Tags: { baton: !Ref AWS::StackName }
+
   FailoverLogs:
     Type: AWS::Logs::LogGroup
     Condition: Home
     Properties:
-      # Step Functions asks for this prefix: it keeps the log resource policy short.
       LogGroupName: !Sub /aws/vendedlogs/states/${AWS::StackName}-failover
       RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
 
-  # == What is run on the nodes
-  FenceDocument:
-    Type: AWS::SSM::Document
+  FailoverRole:
+    Type: AWS::IAM::Role
     Condition: Home
     Properties:
-      Name: !Sub ${AWS::StackName}-fence
-      DocumentType: Command
-      DocumentFormat: YAML
-      TargetType: /
-      UpdateMethod: NewVersion
-      Content:
-        Fn::Transform: { Name: AWS::Include, Parameters: { Location: infra/documents/fence.yaml } }
-  RejoinDocument:
-    Type: AWS::SSM::Document
-    Condition: Home
-    Properties:
-      Name: !Sub ${AWS::StackName}-rejoin
-      DocumentType: Command
-      DocumentFormat: YAML
-      TargetType: /
-      UpdateMethod: NewVersion
-      Content:
-        Fn::Transform: { Name: AWS::Include, Parameters: { Location: infra/documents/rejoin.yaml } }
-  InspectDocument:
-    Type: AWS::SSM::Document
-    Condition: Home
-    Properties:
-      Name: !Sub ${AWS::StackName}-inspect
-      DocumentType: Command
-      DocumentFormat: YAML
-      TargetType: /
-      UpdateMethod: NewVersion
-      Content:
-        Fn::Transform: { Name: AWS::Include, Parameters: { Location: infra/documents/inspect.yaml } }
-  # What baton node add and baton upgrade hand to nodes. A node fetches a file by a signed link, and checks its sum.
-  # Kept, because CloudFormation cannot delete a bucket that holds files. It empties itself within a week.
-  InstallBucket:
-    Type: AWS::S3::Bucket
-    Condition: Home
-    DeletionPolicy: RetainExceptOnCreate
-    UpdateReplacePolicy: Retain
-    Properties:
-      PublicAccessBlockConfiguration: { BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true }
-      LifecycleConfiguration:
-        Rules:
-          - { Status: Enabled, ExpirationInDays: 7 }
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Effect: Allow
+            Principal: { Service: states.amazonaws.com }
+            Action: sts:AssumeRole
+            Condition:
+              StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
+              ArnLike:
+                aws:SourceArn: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: InvokeSteps
+                Effect: Allow
+                Action: lambda:InvokeFunction
+                Resource:
+                  - !GetAtt AssessFunction.Arn
+                  - !GetAtt RequestApprovalFunction.Arn
+                  - !GetAtt TakeTermFunction.Arn
+                  - !GetAtt FenceFunction.Arn
+                  - !GetAtt ReleaseKeyFunction.Arn
+                  - !GetAtt VerifyFunction.Arn
+                  - !GetAtt SettleFunction.Arn
+                  - !GetAtt RejoinFunction.Arn
+                  - !GetAtt ReinstateFunction.Arn
+                  - !GetAtt ConcludeFunction.Arn
+              - Sid: InvokeStableSteps
+                Effect: Allow
+                Action: lambda:InvokeFunction
+                Resource:
+                  - !Sub ${AssessFunction.Arn}:stable
+                  - !Sub ${RequestApprovalFunction.Arn}:stable
+                  - !Sub ${TakeTermFunction.Arn}:stable
+                  - !Sub ${FenceFunction.Arn}:stable
+                  - !Sub ${ReleaseKeyFunction.Arn}:stable
+                  - !Sub ${VerifyFunction.Arn}:stable
+                  - !Sub ${SettleFunction.Arn}:stable
+                  - !Sub ${RejoinFunction.Arn}:stable
+                  - !Sub ${ReinstateFunction.Arn}:stable
+                  - !Sub ${ConcludeFunction.Arn}:stable
+              - { Sid: CallPerson, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: DeliverLog
+                Effect: Allow
+                Action:
+                  - logs:CreateLogDelivery
+                  - logs:GetLogDelivery
+                  - logs:UpdateLogDelivery
+                  - logs:DeleteLogDelivery
+                  - logs:ListLogDeliveries
+                  - logs:PutResourcePolicy
+                  - logs:DescribeResourcePolicies
+                  - logs:DescribeLogGroups
+                Resource: '*'
+              - Sid: Trace
+                Effect: Allow
+                Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords, xray:GetSamplingRules, xray:GetSamplingTargets ]
+                Resource: '*'
 
-  # == Where people ask and answer
-  # Signed by IAM: API Gateway tells the function who called, which no caller can choose.
-  ApprovalsApi:
-    Type: AWS::Serverless::HttpApi
+  FailoverFailed:
+    Type: AWS::CloudWatch::Alarm
     Condition: Home
     Properties:
-      Name: !Sub ${AWS::StackName}-approvals
-      StageName: $default
-      Auth: { EnableIamAuthorizer: true, DefaultAuthorizer: AWS_IAM }
-      DefaultRouteSettings:
-        ThrottlingRateLimit: !Ref ApprovalsPerSecond
-        ThrottlingBurstLimit: 10
-      AccessLogSettings:
-        DestinationArn: !GetAtt ApprovalsLogs.Arn
-        Format: >-
-          {"requestId":"$context.requestId","at":"$context.requestTime","route":"$context.routeKey","status":"$context.status",
-          "caller":"$context.identity.userArn","latencyMs":"$context.responseLatency"}
-      Tags:
-        baton: !Ref AWS::StackName
-  ApprovalsLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/vendedlogs/apigateway/${AWS::StackName}-approvals
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
+      AlarmName: !Sub ${AWS::StackName}-FailoverFailed
+      AlarmDescription: 'baton status - A failover ended in a state other than Done. Its message says what happened, who may sign, and what to run next. baton explain EXECUTION shows every step. Risk of two signers: no. Baton releases a key only after proof, even when a failover fails. Runbook: docs/runbooks/FailoverFailed.md'
+      Namespace: AWS/States
+      MetricName: ExecutionsFailed
+      Dimensions: [ { Name: StateMachineArn, Value: !Ref FailoverStateMachine } ]
+      Statistic: Sum
+      Period: 60
+      EvaluationPeriods: 1
+      DatapointsToAlarm: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
 
-  # == Functions
+  FailoverTimedOut:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-FailoverTimedOut
+      AlarmDescription: 'baton status - A failover ran longer than two days and timed out. A validator may be in phase FENCING or FENCED, with no node signing. Risk of two signers: no. Runbook: docs/runbooks/FailoverTimedOut.md'
+      Namespace: AWS/States
+      MetricName: ExecutionsTimedOut
+      Dimensions: [ { Name: StateMachineArn, Value: !Ref FailoverStateMachine } ]
+      Statistic: Sum
+      Period: 60
+      EvaluationPeriods: 1
+      DatapointsToAlarm: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
+
+  FailoverAborted:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-FailoverAborted
+      AlarmDescription: 'baton status - Someone stopped a failover by hand, so it sent no message. A validator may be in phase FENCING or FENCED, with no node signing. Risk of two signers: no. Runbook: docs/runbooks/FailoverAborted.md'
+      Namespace: AWS/States
+      MetricName: ExecutionsAborted
+      Dimensions: [ { Name: StateMachineArn, Value: !Ref FailoverStateMachine } ]
+      Statistic: Sum
+      Period: 60
+      EvaluationPeriods: 1
+      DatapointsToAlarm: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
+
   AssessFunction:
     Type: AWS::Serverless::Function
     Condition: Home
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [failover/assess.ts]
+        EntryPoints: [ failover/assess.ts ]
         Format: esm
-        OutExtension: [.js=.mjs]
+        OutExtension: [ .js=.mjs ]
         Target: node24
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-assess
       Description: Probes afresh, reads the lease and the nodes, and makes the plan that people approve.
@@ -980,16 +724,106 @@ Resources:
       Role: !GetAtt AssessRole.Arn
       Timeout: 50
       MemorySize: 512
-      LoggingConfig:
-        LogGroup: !Ref AssessLogs
+      LoggingConfig: { LogGroup: !Ref AssessLogs }
+
   AssessLogs:
     Type: AWS::Logs::LogGroup
     Condition: Home
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-assess
       RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
+
+  AssessRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys:
+                      - lease#*
+                      - node#*
+                      - config#*
+                      - signed#*
+                      - pause#*
+                      - breaker#*
+                      - quarantine#*
+                      - planned#*
+                      - history#*
+                      - watch#*
+                      - table
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadImportedVote
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ vault#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, watermark ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+              - Sid: CallGuards
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, call ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: CountStarts
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#starts#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: SeeClaim
+                Effect: Allow
+                Action: states:DescribeExecution
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
+              - Sid: NoteAttempt
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ history#*#attempts ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt AssessLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  WarmAssess:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Keeps Assess warm.
+      ScheduleExpression: rate(5 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${AssessFunction.Arn}:stable', !GetAtt AssessFunction.Arn ]
+        RoleArn: !GetAtt WarmRole.Arn
+        Input: '{"warm":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
 
   RequestApprovalFunction:
     Type: AWS::Serverless::Function
@@ -997,16 +831,15 @@ Resources:
     Metadata:
       BuildMethod: esbuild
       BuildProperties:
-        EntryPoints: [failover/request-approval.ts]
+        EntryPoints: [ failover/request-approval.ts ]
         Format: esm
-        OutExtension: [.js=.mjs]
+        OutExtension: [ .js=.mjs ]
         Target: node24
         MainFields: module,main
         Minify: true
         Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
     Properties:
       FunctionName: !Sub ${AWS::StackName}-request-approval
       Description: Stores what waits for people and tells them.
@@ -1014,1048 +847,25 @@ Resources:
       Role: !GetAtt RequestApprovalRole.Arn
       Timeout: 30
       MemorySize: 256
-      LoggingConfig:
-        LogGroup: !Ref RequestApprovalLogs
+      LoggingConfig: { LogGroup: !Ref RequestApprovalLogs }
+
   RequestApprovalLogs:
     Type: AWS::Logs::LogGroup
     Condition: Home
     Properties:
       LogGroupName: !Sub /aws/lambda/${AWS::StackName}-request-approval
       RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
       KmsKeyId: !GetAtt TableKey.Arn
 
-  TakeTermFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [failover/take-term.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-take-term
-      Description: Takes exactly the assessed term, after it judged plan and approval again.
-      Handler: take-term.handler
-      Role: !GetAtt TakeTermRole.Arn
-      Timeout: 30
-      MemorySize: 256
-      LoggingConfig:
-        LogGroup: !Ref TakeTermLogs
-  TakeTermLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-take-term
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  FenceFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [failover/fence.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-fence
-      Description: One pass over every accepted kind of evidence.
-      Handler: fence.handler
-      Role: !GetAtt FenceRole.Arn
-      VpcConfig: !If
-        - HasPowerNetwork
-        - SubnetIds: !Ref PowerSubnetIds
-          SecurityGroupIds: !Ref PowerSecurityGroupIds
-        - !Ref AWS::NoValue
-      Timeout: 30
-      MemorySize: 512
-      LoggingConfig:
-        LogGroup: !Ref FenceLogs
-  FenceLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-fence
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  ReleaseKeyFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [failover/release-key.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-release-key
-      Description: Seals the key for the new holder and publishes it with the lease, only from FENCED.
-      Handler: release-key.handler
-      Role: !GetAtt ReleaseKeyRole.Arn
-      Timeout: 30
-      MemorySize: 256
-      LoggingConfig:
-        LogGroup: !Ref ReleaseKeyLogs
-  ReleaseKeyLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-release-key
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  VerifyFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [failover/verify.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-verify
-      Description: Looks for the holder's signatures on the chain, from outside.
-      Handler: verify.handler
-      Role: !GetAtt VerifyRole.Arn
-      Timeout: 30
-      MemorySize: 256
-      LoggingConfig:
-        LogGroup: !Ref VerifyLogs
-  VerifyLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-verify
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  SettleFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [failover/settle.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-settle
-      Description: RELEASED to HELD, after the holder was seen signing.
-      Handler: settle.handler
-      Role: !GetAtt SettleRole.Arn
-      Timeout: 30
-      MemorySize: 256
-      LoggingConfig:
-        LogGroup: !Ref SettleLogs
-  SettleLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-settle
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  RejoinFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [failover/rejoin.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-rejoin
-      Description: Makes the old node a standby again, without a key.
-      Handler: rejoin.handler
-      Role: !GetAtt RejoinRole.Arn
-      Timeout: 100
-      MemorySize: 256
-      LoggingConfig:
-        LogGroup: !Ref RejoinLogs
-  RejoinLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-rejoin
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  ReinstateFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [failover/reinstate.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-reinstate
-      Description: Gives a new term to the recorded active itself.
-      Handler: reinstate.handler
-      Role: !GetAtt ReinstateRole.Arn
-      Timeout: 30
-      MemorySize: 256
-      LoggingConfig:
-        LogGroup: !Ref ReinstateLogs
-  ReinstateLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-reinstate
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  ConcludeFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [failover/conclude.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-conclude
-      Description: Notes how an execution ended, and reads the lease for its last message.
-      Handler: conclude.handler
-      Role: !GetAtt ConcludeRole.Arn
-      Timeout: 15
-      MemorySize: 256
-      LoggingConfig:
-        LogGroup: !Ref ConcludeLogs
-  ConcludeLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-conclude
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  AnswerFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [operators/answer.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-answer
-      Description: Counts the answer of a person whom API Gateway has identified.
-      Handler: answer.handler
-      Role: !GetAtt AnswerRole.Arn
-      Timeout: 15
-      MemorySize: 256
-      Events:
-        Post:
-          Type: HttpApi
-          Properties: { ApiId: !Ref ApprovalsApi, Method: POST, Path: /answers }
-      LoggingConfig:
-        LogGroup: !Ref AnswerLogs
-  AnswerLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-answer
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  TakeRequestFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [operators/take-request.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-take-request
-      Description: Starts a move or sends a notice for a person whom API Gateway has identified.
-      Handler: take-request.handler
-      Role: !GetAtt TakeRequestRole.Arn
-      Timeout: 15
-      MemorySize: 256
-      Events:
-        Post:
-          Type: HttpApi
-          Properties: { ApiId: !Ref ApprovalsApi, Method: POST, Path: /requests }
-      LoggingConfig:
-        LogGroup: !Ref TakeRequestLogs
-  TakeRequestLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-take-request
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  SlackFunction:
-    Type: AWS::Serverless::Function
-    Condition: HasSlack
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [operators/slack.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-slack
-      Description: Counts the answer of a person who pressed a button in Slack or sent its dialog; Slack's signature identifies it.
-      Handler: slack.handler
-      Role: !GetAtt SlackRole.Arn
-      Timeout: 15
-      MemorySize: 512
-      Events:
-        Post:
-          Type: HttpApi
-          Properties:
-            ApiId: !Ref ApprovalsApi
-            Method: POST
-            Path: /slack
-            # Slack cannot sign as IAM does: the function checks its signature over the raw body before it reads anything.
-            Auth: { Authorizer: NONE }
-      LoggingConfig:
-        LogGroup: !Ref SlackLogs
-  SlackLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: HasSlack
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-slack
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  # == What is told in Slack: whatever is published, how failovers end, and each minute how much time is left.
-  AnnounceFunction:
-    Type: AWS::Serverless::Function
-    Condition: HasSlack
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [operators/announce.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-announce
-      Description: Tells in Slack what happens, and keeps the messages there true.
-      Handler: announce.handler
-      Role: !GetAtt AnnounceRole.Arn
-      Timeout: 45
-      MemorySize: 256
-      # An event that no attempt could handle is kept, and the alarm DeadLetters rings.
-      EventInvokeConfig:
-        MaximumEventAgeInSeconds: 300
-        MaximumRetryAttempts: 2
-        DestinationConfig:
-          OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn }
-      LoggingConfig:
-        LogGroup: !Ref AnnounceLogs
-  AnnounceLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: HasSlack
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-announce
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-  AnnounceSubscription:
-    Type: AWS::SNS::Subscription
-    Condition: HasSlack
-    Properties:
-      TopicArn: !Ref Topic
-      Protocol: lambda
-      Endpoint: !GetAtt AnnounceFunction.Arn
-  AnnounceTopicPermission:
-    Type: AWS::Lambda::Permission
-    Condition: HasSlack
-    Properties:
-      Action: lambda:InvokeFunction
-      FunctionName: !GetAtt AnnounceFunction.Arn
-      Principal: sns.amazonaws.com
-      SourceArn: !Ref Topic
-  EndRule:
-    Type: AWS::Events::Rule
-    Condition: HasSlack
-    Properties:
-      Description: How a failover ended is shown in Slack.
-      EventPattern:
-        source: [aws.states]
-        detail-type: [Step Functions Execution Status Change]
-        detail:
-          stateMachineArn: [!Sub 'arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover']
-          status: [SUCCEEDED, FAILED, TIMED_OUT, ABORTED]
-      Targets:
-        - Id: announce
-          Arn: !GetAtt AnnounceFunction.Arn
-          RetryPolicy: { MaximumEventAgeInSeconds: 300, MaximumRetryAttempts: 4 }
-          DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  EndRulePermission:
-    Type: AWS::Lambda::Permission
-    Condition: HasSlack
-    Properties:
-      Action: lambda:InvokeFunction
-      FunctionName: !GetAtt AnnounceFunction.Arn
-      Principal: events.amazonaws.com
-      SourceArn: !GetAtt EndRule.Arn
-  AnnounceSchedule:
-    Type: AWS::Scheduler::Schedule
-    Condition: HasSlack
-    Properties:
-      Description: Shows each minute how much time is left.
-      ScheduleExpression: rate(1 minute)
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !GetAtt AnnounceFunction.Arn
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: '{"refresh":true}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-  # It answers nothing: it cannot write a record, and no task token reaches it.
-  AnnounceRole:
-    Type: AWS::IAM::Role
-    Condition: HasSlack
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approvals#*', 'slack#*', config#*, lease#*, watch#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # All but the task token.
-              - Sid: ReadApprovals
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approval#*'] }
-                  ForAllValues:StringEquals:
-                    dynamodb:Attributes:
-                      [
-                        pk,
-                        id,
-                        purpose,
-                        validator,
-                        execution,
-                        planHash,
-                        term,
-                        node,
-                        requester,
-                        approvers,
-                        quorum,
-                        state,
-                        decisions,
-                        createdAtMs,
-                        expiresAtMs,
-                        sentence,
-                        accepts,
-                        version,
-                      ]
-                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # What it has said, so that it says nothing twice.
-              - Sid: KeepSaid
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['slack#*'] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: SeeRunning
-                Effect: Allow
-                Action: states:ListExecutions
-                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
-              - Sid: SeeEnd
-                Effect: Allow
-                Action: [states:DescribeExecution, states:GetExecutionHistory]
-                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-              - Sid: ReadSlack
-                Effect: Allow
-                Action: ssm:GetParameter
-                Resource:
-                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
-                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack.moving
-              # What it could not handle.
-              - Sid: KeepFailedEvents
-                Effect: Allow
-                Action: sqs:SendMessage
-                Resource: !GetAtt DeadLetterQueue.Arn
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt AnnounceLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-
-  SurveyFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [watch/survey.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-survey
-      Description: Looks once a minute at leases, guards and what waits. Pages about each problem once.
-      Handler: survey.handler
-      Role: !GetAtt SurveyRole.Arn
-      Timeout: 50
-      MemorySize: 512
-      # The next minute looks again. Kept events would arrive in a burst.
-      EventInvokeConfig: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-      LoggingConfig:
-        LogGroup: !Ref SurveyLogs
-  SurveyLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-survey
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  RelayFunction:
-    Type: AWS::Serverless::Function
-    Condition: HasRelay
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [operators/relay.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-relay
-      Description: Passes on what the topic tells people to PagerDuty, Opsgenie, Telegram and webhooks.
-      Handler: relay.handler
-      Role: !GetAtt RelayRole.Arn
-      Timeout: 30
-      MemorySize: 256
-      # What no try could do is kept, and the alarm DeadLetters rings.
-      EventInvokeConfig:
-        MaximumEventAgeInSeconds: 3600
-        MaximumRetryAttempts: 2
-        DestinationConfig:
-          OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn }
-      LoggingConfig:
-        LogGroup: !Ref RelayLogs
-  RelayLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: HasRelay
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-relay
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-  RelaySubscription:
-    Type: AWS::SNS::Subscription
-    Condition: HasRelay
-    Properties:
-      TopicArn: !Ref Topic
-      Protocol: lambda
-      Endpoint: !GetAtt RelayFunction.Arn
-  RelayPermission:
-    Type: AWS::Lambda::Permission
-    Condition: HasRelay
-    Properties:
-      Action: lambda:InvokeFunction
-      FunctionName: !GetAtt RelayFunction.Arn
-      Principal: sns.amazonaws.com
-      SourceArn: !Ref Topic
-
-  AlertTestFunction:
-    Type: AWS::Serverless::Function
-    Condition: HasAlertTest
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [drills/alert-test.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-alert-test
-      Description: Sends a test the way that alerts take; somebody acknowledges it.
-      Handler: alert-test.handler
-      Role: !GetAtt AlertTestRole.Arn
-      Timeout: 15
-      MemorySize: 256
-      # What no try could do is kept, and the alarm DeadLetters rings.
-      EventInvokeConfig:
-        MaximumEventAgeInSeconds: 3600
-        MaximumRetryAttempts: 2
-        DestinationConfig:
-          OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn }
-      LoggingConfig:
-        LogGroup: !Ref AlertTestLogs
-  AlertTestLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: HasAlertTest
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-alert-test
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-  AlertTestSchedule:
-    Type: AWS::Scheduler::Schedule
-    Condition: HasAlertTest
-    Properties:
-      Description: Sends an alert test as often as AlertTestEvery says.
-      ScheduleExpression: !Ref AlertTestEvery
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !GetAtt AlertTestFunction.Arn
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: '{}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 3600, MaximumRetryAttempts: 4 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-
-  FenceTestFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [drills/fence-test.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-fence-test
-      Description: Tries every fence that acts on a machine, without stopping anything.
-      Handler: fence-test.handler
-      Role: !GetAtt FenceTestRole.Arn
-      VpcConfig: !If
-        - HasPowerNetwork
-        - SubnetIds: !Ref PowerSubnetIds
-          SecurityGroupIds: !Ref PowerSecurityGroupIds
-        - !Ref AWS::NoValue
-      Timeout: 600
-      MemorySize: 256
-      # What no try could do is kept, and the alarm DeadLetters rings.
-      EventInvokeConfig:
-        MaximumEventAgeInSeconds: 3600
-        MaximumRetryAttempts: 2
-        DestinationConfig:
-          OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn }
-      LoggingConfig:
-        LogGroup: !Ref FenceTestLogs
-  FenceTestLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-fence-test
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-  FenceTestSchedule:
-    Type: AWS::Scheduler::Schedule
-    Condition: Home
-    Properties:
-      Description: Tests the fences as often as FenceTestEvery says.
-      ScheduleExpression: !Ref FenceTestEvery
-      FlexibleTimeWindow: { Mode: 'OFF' }
-      Target:
-        Arn: !GetAtt FenceTestFunction.Arn
-        RoleArn: !GetAtt ScheduleRole.Arn
-        Input: '{}'
-        RetryPolicy: { MaximumEventAgeInSeconds: 3600, MaximumRetryAttempts: 4 }
-        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
-
-  ConsoleFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [operators/console.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-console
-      Description: A page for the dashboard, who signs and what waits. Changes nothing.
-      Handler: console.handler
-      Role: !GetAtt ConsoleRole.Arn
-      Timeout: 25
-      MemorySize: 512
-      LoggingConfig:
-        LogGroup: !Ref ConsoleLogs
-  ConsoleLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-console
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  StartOnAlarmFunction:
-    Type: AWS::Serverless::Function
-    Condition: Home
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [watch/start-on-alarm.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-start-on-alarm
-      Description: Starts a failover because an alarm asks for it; Assess decides.
-      Handler: start-on-alarm.handler
-      Role: !GetAtt StartOnAlarmRole.Arn
-      Timeout: 15
-      MemorySize: 256
-      # An event that no attempt could handle is kept, and the alarm DeadLetters rings.
-      EventInvokeConfig:
-        MaximumEventAgeInSeconds: 300
-        MaximumRetryAttempts: 2
-        DestinationConfig:
-          OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn }
-      LoggingConfig:
-        LogGroup: !Ref StartOnAlarmLogs
-  StartOnAlarmLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: Home
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-start-on-alarm
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  DrillFunction:
-    Type: AWS::Serverless::Function
-    Condition: HasDrills
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [drills/drill.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-drill
-      Description: Starts a drill when one is due and nothing else happens; Assess decides.
-      Handler: drill.handler
-      Role: !GetAtt DrillRole.Arn
-      Timeout: 60
-      MemorySize: 512
-      # A look that no attempt could finish is kept, and the alarm DeadLetters rings.
-      EventInvokeConfig:
-        MaximumEventAgeInSeconds: 300
-        MaximumRetryAttempts: 2
-        DestinationConfig:
-          OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn }
-      LoggingConfig:
-        LogGroup: !Ref DrillLogs
-  DrillLogs:
-    Type: AWS::Logs::LogGroup
-    Condition: HasDrills
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-drill
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  WatchFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: esbuild
-      BuildProperties:
-        EntryPoints: [watch/watch.ts]
-        Format: esm
-        OutExtension: [.js=.mjs]
-        Target: node24
-        MainFields: module,main
-        Minify: true
-        Sourcemap: true
-        External: ['./driver*', './member-driver*', './client-check*']
-        Banner:
-          - js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-watch
-      Description: Probes every validator every few seconds and starts a failover on a verdict.
-      Handler: watch.handler
-      Role: !GetAtt WatchRole.Arn
-      Timeout: 120
-      MemorySize: !Ref WatchMemoryMb
-      # The next minute looks again. Kept events would arrive in a burst.
-      EventInvokeConfig: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
-      LoggingConfig:
-        LogGroup: !Ref WatchLogs
-  WatchLogs:
-    Type: AWS::Logs::LogGroup
-    Properties:
-      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-watch
-      RetentionInDays: !Ref LogRetentionDays
-      Tags: [{ Key: baton, Value: !Ref AWS::StackName }]
-      KmsKeyId: !GetAtt TableKey.Arn
-
-  # == Permissions
-  # One role per function, with the calls that it makes and no others; docs/permissions.md says the same in words, test/infra/iam holds both to it.
-  # Conditions on sets come with a Null check: ForAllValues holds of a set that is empty.
-  # ReadItems is held to the kinds of items that the function reads, WriteLease to the attributes that its transition writes.
-
-  # Looks and decides. Counts what starts by itself, and writes nothing else.
-  AssessRole:
-    Type: AWS::IAM::Role
-    Condition: Home
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike:
-                    {
-                      dynamodb:LeadingKeys:
-                        [lease#*, node#*, config#*, signed#*, pause#*, breaker#*, quarantine#*, planned#*, history#*, watch#*, table],
-                    }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # The last vote of the imported sign state, and nothing of the sealed key.
-              - Sid: ReadImportedVote
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [vault#*] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, watermark] }
-                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # Wakes the guards; the field says nothing of who may sign.
-              - Sid: CallGuards
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, call] }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # How many failovers of a chain have started by themselves.
-              - Sid: CountStarts
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['breaker#starts#*'] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Whether the execution that claims the lease still runs.
-              - Sid: SeeClaim
-                Effect: Allow
-                Action: states:DescribeExecution
-                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-              # A table that was restored is another one: nobody is released before every node rests on it.
-              - Sid: SeeTable
-                Effect: Allow
-                Action: dynamodb:DescribeTable
-                Resource: !GetAtt LeaseTable.Arn
-              # The attempts, for people; not the failovers that the circuit breaker counts.
-              - Sid: NoteAttempt
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ['history#*#attempts']
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt AssessLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-
-  # Stores what waits for people and tells them.
   RequestApprovalRole:
     Type: AWS::IAM::Role
     Condition: Home
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -2066,30 +876,23 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [config#*, lease#*, watch#*, history#*, approval#*, approvals#*] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ config#*, lease#*, watch#*, history#*, approval#*, approvals#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: StoreApproval
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [approval#*, approvals#*, looks#*] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, looks#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
-              # The question that waits.
-              - Sid: TellPeople
-                Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
-              # Where its message in Slack is.
+              - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - !If
                 - HasSlack
                 - Sid: KeepSlackMessage
                   Effect: Allow
-                  Action: [dynamodb:GetItem, dynamodb:PutItem]
+                  Action: [ dynamodb:GetItem, dynamodb:PutItem ]
                   Resource: !GetAtt LeaseTable.Arn
-                  Condition:
-                    ForAllValues:StringLike: { dynamodb:LeadingKeys: ['slack#*'] }
-                    'Null': { dynamodb:LeadingKeys: 'false' }
+                  Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ slack#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
                 - !Ref AWS::NoValue
               - !If
                 - HasSlack
@@ -2100,38 +903,74 @@ Resources:
                     - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
                     - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack.moving
                 - !Ref AWS::NoValue
-              # Whether the execution of the open question still runs.
               - Sid: SeeAsker
                 Effect: Allow
                 Action: states:DescribeExecution
                 Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-              # Ends the execution of a replaced question. Step Functions knows no resources for it.
-              - Sid: EndReplaced
-                Effect: Allow
-                Action: states:SendTaskFailure
-                Resource: '*'
+              - { Sid: EndReplaced, Effect: Allow, Action: states:SendTaskFailure, Resource: '*' }
               - Sid: OwnLog
                 Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt RequestApprovalLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
-  # Can take a term and remove what the term before sealed; cannot name a holder.
+  WarmRequestApproval:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Keeps RequestApproval warm.
+      ScheduleExpression: rate(5 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If
+          - HasCanaries
+          - !Sub ${RequestApprovalFunction.Arn}:stable
+          - !GetAtt RequestApprovalFunction.Arn
+        RoleArn: !GetAtt WarmRole.Arn
+        Input: '{"warm":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
+
+  TakeTermFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ failover/take-term.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-take-term
+      Description: Takes exactly the assessed term, after it judged plan and approval again.
+      Handler: take-term.handler
+      Role: !GetAtt TakeTermRole.Arn
+      Timeout: 30
+      MemorySize: 256
+      LoggingConfig: { LogGroup: !Ref TakeTermLogs }
+
+  TakeTermLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-take-term
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
   TakeTermRole:
     Type: AWS::IAM::Role
     Condition: Home
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -2142,53 +981,86 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*, pause#*, breaker#*, approval#*, table] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#*, pause#*, breaker#*, approval#*, table ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
-              # Its write to the lease drops the proof, so it logs the proof's vote first.
               - Sid: LogVotes
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [signed#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Without holder: the recorded active stays.
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ signed#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - Sid: WriteLease
                 Effect: Allow
                 Action: dynamodb:UpdateItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
                   ForAllValues:StringEquals:
-                    dynamodb:Attributes: [pk, validator, attempt, version, term, phase, claim, candidate, evidence, sealed, call]
+                    dynamodb:Attributes: [ pk, validator, attempt, version, term, phase, claim, candidate, evidence, sealed, call ]
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # A table that was restored is another one: nobody is released before every node rests on it.
               - Sid: SeeTable
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
               - Sid: OwnLog
                 Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt TakeTermLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
-  # Can prove a fence, and release nothing.
-  FenceRole:
+  WarmTakeTerm:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Keeps TakeTerm warm.
+      ScheduleExpression: rate(5 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${TakeTermFunction.Arn}:stable', !GetAtt TakeTermFunction.Arn ]
+        RoleArn: !GetAtt WarmRole.Arn
+        Input: '{"warm":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
+
+  VerifyFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ failover/verify.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-verify
+      Description: Looks for the holder's signatures on the chain, from outside.
+      Handler: verify.handler
+      Role: !GetAtt VerifyRole.Arn
+      Timeout: 30
+      MemorySize: 256
+      LoggingConfig: { LogGroup: !Ref VerifyLogs }
+
+  VerifyLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-verify
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  VerifyRole:
     Type: AWS::IAM::Role
     Condition: Home
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -2199,27 +1071,315 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, approval#*, fence#*, watch#*#silent#home] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
-              # What it is about to send, before it is sent.
-              - Sid: StoreIntent
+              - Sid: ReadImportedVote
                 Effect: Allow
-                Action: dynamodb:PutItem
+                Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [fence#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Without holder and sealed: a proof moves no right.
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ vault#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, watermark ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt VerifyLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  WarmVerify:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Keeps Verify warm.
+      ScheduleExpression: rate(5 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${VerifyFunction.Arn}:stable', !GetAtt VerifyFunction.Arn ]
+        RoleArn: !GetAtt WarmRole.Arn
+        Input: '{"warm":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
+
+  SettleFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ failover/settle.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-settle
+      Description: RELEASED to HELD, after the holder was seen signing.
+      Handler: settle.handler
+      Role: !GetAtt SettleRole.Arn
+      Timeout: 30
+      MemorySize: 256
+      LoggingConfig: { LogGroup: !Ref SettleLogs }
+
+  SettleLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-settle
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  SettleRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
               - Sid: WriteLease
                 Effect: Allow
                 Action: dynamodb:UpdateItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*] }
-                  ForAllValues:StringEquals:
-                    dynamodb:Attributes: [pk, validator, attempt, version, term, phase, claim, evidence]
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, validator, attempt, version, term, phase, claim ] }
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # SendCommand is asked twice: for the document, and for the machine.
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ history#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: StoreHistory
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ history#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt SettleLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  WarmSettle:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Keeps Settle warm.
+      ScheduleExpression: rate(5 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${SettleFunction.Arn}:stable', !GetAtt SettleFunction.Arn ]
+        RoleArn: !GetAtt WarmRole.Arn
+        Input: '{"warm":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
+
+  ConcludeFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ failover/conclude.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-conclude
+      Description: Notes how an execution ended, and reads the lease for its last message.
+      Handler: conclude.handler
+      Role: !GetAtt ConcludeRole.Arn
+      Timeout: 15
+      MemorySize: 256
+      LoggingConfig: { LogGroup: !Ref ConcludeLogs }
+
+  ConcludeLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-conclude
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  ConcludeRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys:
+                      - lease#*
+                      - node#*
+                      - config#*
+                      - pause#*
+                      - breaker#*
+                      - quarantine#*
+                      - approvals#*
+                      - history#*
+                      - watch#*
+                      - watcher#*
+                      - survey#*
+                      - table
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadApprovals
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
+                  ForAllValues:StringEquals:
+                    dynamodb:Attributes:
+                      - pk
+                      - id
+                      - purpose
+                      - validator
+                      - execution
+                      - planHash
+                      - term
+                      - node
+                      - requester
+                      - approvers
+                      - quorum
+                      - state
+                      - decisions
+                      - createdAtMs
+                      - expiresAtMs
+                      - sentence
+                      - version
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+              - Sid: SeeExecutions
+                Effect: Allow
+                Action: states:DescribeExecution
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
+              - Sid: NoteAttempt
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ history#*#attempts ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt ConcludeLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  FenceDocument:
+    Type: AWS::SSM::Document
+    Condition: Home
+    Properties:
+      Name: !Sub ${AWS::StackName}-fence
+      DocumentType: Command
+      DocumentFormat: YAML
+      TargetType: /
+      UpdateMethod: NewVersion
+      Content: { Fn::Transform: { Name: AWS::Include, Parameters: { Location: infra/documents/fence.yaml } } }
+
+  FenceFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ failover/fence.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-fence
+      Description: One pass over every accepted kind of evidence.
+      Handler: fence.handler
+      Role: !GetAtt FenceRole.Arn
+      VpcConfig: !If
+        - HasPowerNetwork
+        - { SubnetIds: !Ref PowerSubnetIds, SecurityGroupIds: !Ref PowerSecurityGroupIds }
+        - !Ref AWS::NoValue
+      Timeout: 30
+      MemorySize: 512
+      LoggingConfig: { LogGroup: !Ref FenceLogs }
+
+  FenceLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-fence
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  FenceRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, approval#*, fence#*, watch#*#silent#home ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: StoreIntent
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: WriteLease
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, validator, attempt, version, term, phase, claim, evidence ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
               - Sid: SendThisDocument
                 Effect: Allow
                 Action: ssm:SendCommand
@@ -2230,50 +1390,34 @@ Resources:
                 Resource:
                   - !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
                   - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:managed-instance/*
-                Condition:
-                  StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName }
-              # SSM knows no resources for these two reads.
+                Condition: { StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName } }
               - Sid: FollowCommands
                 Effect: Allow
-                Action: [ssm:ListCommands, ssm:GetCommandInvocation]
+                Action: [ ssm:ListCommands, ssm:GetCommandInvocation ]
                 Resource: '*'
-              # Stop, never terminate; only machines that carry the tag.
               - Sid: CutPower
                 Effect: Allow
                 Action: ec2:StopInstances
                 Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
-                Condition:
-                  StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName }
-              # EC2 knows no resources for this read.
-              - Sid: SeePower
-                Effect: Allow
-                Action: ec2:DescribeInstances
-                Resource: '*'
-              # What opens controllers and webhooks.
+                Condition: { StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName } }
+              - { Sid: SeePower, Effect: Allow, Action: ec2:DescribeInstances, Resource: '*' }
               - Sid: ReadPowerSecrets
                 Effect: Allow
                 Action: ssm:GetParameter
                 Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
-              # A table that was restored is another one: time proves nothing of a guard that rests on the one before.
               - Sid: SeeTable
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
-              # Nodes in other accounts and Regions: infra/templates/reach.yaml makes this role there.
               - Sid: Reach
                 Effect: Allow
                 Action: sts:AssumeRole
                 Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-fence
               - Sid: OwnLog
                 Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt FenceLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-        # The service makes the function's network interfaces with it, in subnets that EC2 checks by no resource; the code itself gets none of it.
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
         - !If
           - HasPowerNetwork
           - PolicyName: network
@@ -2305,205 +1449,71 @@ Resources:
                       lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-fence
           - !Ref AWS::NoValue
 
-  # Moves the key to the candidate. It never holds a key: KMS re-encrypts inside, and only the node may decrypt.
-  ReleaseKeyRole:
-    Type: AWS::IAM::Role
+  WarmFence:
+    Type: AWS::Scheduler::Schedule
     Condition: Home
     Properties:
-      RoleName: !Sub ${AWS::StackName}-release-key
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*, vault#*, breaker#*, quarantine#*, table] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # With Reinstate and Enrol the only one that writes holder.
-              - Sid: Quarantine
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [quarantine#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: WriteLease
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*] }
-                  ForAllValues:StringEquals:
-                    dynamodb:Attributes: [pk, validator, attempt, version, term, phase, claim, holder, releasedTerm, sealed, watermark]
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # Only what lies in the vault: nothing that was sealed for a node before.
-              - Sid: OpenVault
-                Effect: Allow
-                Action: kms:ReEncryptFrom
-                Resource: !GetAtt CustodyKey.Arn
-                Condition:
-                  ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
-                  'Null': { kms:EncryptionContext:validator: 'false' }
-              - Sid: SealForNode
-                Effect: Allow
-                Action: kms:ReEncryptTo
-                Resource: !GetAtt CustodyKey.Arn
-                Condition:
-                  ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator, node, term] }
-                  'Null': { kms:EncryptionContext:validator: 'false', kms:EncryptionContext:node: 'false', kms:EncryptionContext:term: 'false' }
-                  Bool: { kms:ReEncryptOnSameKey: 'true' }
-              # Only Decrypt, only of what is sealed for one validator, node and term, only to a node of this account.
-              - Sid: GrantToNode
-                Effect: Allow
-                Action: kms:CreateGrant
-                Resource: !GetAtt CustodyKey.Arn
-                Condition:
-                  StringEquals: { kms:GrantConstraintType: EncryptionContextEquals }
-                  StringLike:
-                    kms:GranteePrincipal:
-                      - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
-                      - !Sub arn:${AWS::Partition}:sts::${AWS::AccountId}:assumed-role/${NodeRolePrefix}*/*
-                  ForAllValues:StringEquals:
-                    kms:GrantOperations: [Decrypt]
-                    kms:EncryptionContextKeys: [validator, node, term]
-                  'Null':
-                    kms:GrantOperations: 'false'
-                    kms:EncryptionContext:validator: 'false'
-                    kms:EncryptionContext:node: 'false'
-                    kms:EncryptionContext:term: 'false'
-              # A table that was restored is another one: nobody is released before every node rests on it.
-              - Sid: SeeTable
-                Effect: Allow
-                Action: dynamodb:DescribeTable
-                Resource: !GetAtt LeaseTable.Arn
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt ReleaseKeyLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+      Description: Keeps Fence warm.
+      ScheduleExpression: rate(5 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${FenceFunction.Arn}:stable', !GetAtt FenceFunction.Arn ]
+        RoleArn: !GetAtt WarmRole.Arn
+        Input: '{"warm":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
 
-  # Looks at the chain.
-  VerifyRole:
-    Type: AWS::IAM::Role
+  RejoinDocument:
+    Type: AWS::SSM::Document
     Condition: Home
     Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # The last vote of the imported sign state, and nothing of the sealed key.
-              - Sid: ReadImportedVote
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [vault#*] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, watermark] }
-                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt VerifyLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+      Name: !Sub ${AWS::StackName}-rejoin
+      DocumentType: Command
+      DocumentFormat: YAML
+      TargetType: /
+      UpdateMethod: NewVersion
+      Content: { Fn::Transform: { Name: AWS::Include, Parameters: { Location: infra/documents/rejoin.yaml } } }
 
-  # Can say that a release has arrived.
-  SettleRole:
-    Type: AWS::IAM::Role
+  RejoinFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ failover/rejoin.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-rejoin
+      Description: Makes the old node a standby again, without a key.
+      Handler: rejoin.handler
+      Role: !GetAtt RejoinRole.Arn
+      Timeout: 100
+      MemorySize: 256
+      LoggingConfig: { LogGroup: !Ref RejoinLogs }
+
+  RejoinLogs:
+    Type: AWS::Logs::LogGroup
     Condition: Home
     Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              # Only the phase.
-              - Sid: WriteLease
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*] }
-                  ForAllValues:StringEquals:
-                    dynamodb:Attributes: [pk, validator, attempt, version, term, phase, claim]
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [history#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: StoreHistory
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [history#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt SettleLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-rejoin
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
 
-  # Makes the old node a standby.
   RejoinRole:
     Type: AWS::IAM::Role
     Condition: Home
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -2514,16 +1524,13 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, config#*, quarantine#*] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, config#*, quarantine#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: Quarantine
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [quarantine#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # SendCommand is asked twice: for the document, and for the machine.
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ quarantine#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - Sid: SendThisDocument
                 Effect: Allow
                 Action: ssm:SendCommand
@@ -2534,608 +1541,82 @@ Resources:
                 Resource:
                   - !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
                   - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:managed-instance/*
-                Condition:
-                  StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName }
-              # SSM knows no resources for these two reads.
+                Condition: { StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName } }
               - Sid: FollowCommands
                 Effect: Allow
-                Action: [ssm:ListCommands, ssm:GetCommandInvocation]
+                Action: [ ssm:ListCommands, ssm:GetCommandInvocation ]
                 Resource: '*'
-              # EC2 knows no resources for this read.
-              - Sid: SeePower
-                Effect: Allow
-                Action: ec2:DescribeInstances
-                Resource: '*'
-              # Nodes in other accounts and Regions: infra/templates/reach.yaml makes this role there.
+              - { Sid: SeePower, Effect: Allow, Action: ec2:DescribeInstances, Resource: '*' }
               - Sid: Reach
                 Effect: Allow
                 Action: sts:AssumeRole
                 Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-rejoin
               - Sid: OwnLog
                 Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt RejoinLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
-  # Gives a new term to the recorded active itself.
-  ReinstateRole:
-    Type: AWS::IAM::Role
+  InspectDocument:
+    Type: AWS::SSM::Document
     Condition: Home
     Properties:
-      RoleName: !Sub ${AWS::StackName}-reinstate
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, node#*, config#*, signed#*, vault#*, breaker#*, approval#*, table] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Its write to the lease drops the proof, so it logs the proof's vote first.
-              - Sid: LogVotes
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [signed#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # All that a release writes, and the term.
-              - Sid: WriteLease
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*] }
-                  ForAllValues:StringEquals:
-                    dynamodb:Attributes:
-                      [pk, validator, attempt, version, term, phase, claim, holder, candidate, releasedTerm, evidence, sealed, watermark]
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # Only what lies in the vault: nothing that was sealed for a node before.
-              - Sid: OpenVault
-                Effect: Allow
-                Action: kms:ReEncryptFrom
-                Resource: !GetAtt CustodyKey.Arn
-                Condition:
-                  ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
-                  'Null': { kms:EncryptionContext:validator: 'false' }
-              - Sid: SealForNode
-                Effect: Allow
-                Action: kms:ReEncryptTo
-                Resource: !GetAtt CustodyKey.Arn
-                Condition:
-                  ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator, node, term] }
-                  'Null': { kms:EncryptionContext:validator: 'false', kms:EncryptionContext:node: 'false', kms:EncryptionContext:term: 'false' }
-                  Bool: { kms:ReEncryptOnSameKey: 'true' }
-              # Only Decrypt, only of what is sealed for one validator, node and term, only to a node of this account.
-              - Sid: GrantToNode
-                Effect: Allow
-                Action: kms:CreateGrant
-                Resource: !GetAtt CustodyKey.Arn
-                Condition:
-                  StringEquals: { kms:GrantConstraintType: EncryptionContextEquals }
-                  StringLike:
-                    kms:GranteePrincipal:
-                      - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
-                      - !Sub arn:${AWS::Partition}:sts::${AWS::AccountId}:assumed-role/${NodeRolePrefix}*/*
-                  ForAllValues:StringEquals:
-                    kms:GrantOperations: [Decrypt]
-                    kms:EncryptionContextKeys: [validator, node, term]
-                  'Null':
-                    kms:GrantOperations: 'false'
-                    kms:EncryptionContext:validator: 'false'
-                    kms:EncryptionContext:node: 'false'
-                    kms:EncryptionContext:term: 'false'
-              # A table that was restored is another one: nobody is released before every node rests on it.
-              - Sid: SeeTable
-                Effect: Allow
-                Action: dynamodb:DescribeTable
-                Resource: !GetAtt LeaseTable.Arn
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt ReinstateLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+      Name: !Sub ${AWS::StackName}-inspect
+      DocumentType: Command
+      DocumentFormat: YAML
+      TargetType: /
+      UpdateMethod: NewVersion
+      Content: { Fn::Transform: { Name: AWS::Include, Parameters: { Location: infra/documents/inspect.yaml } } }
 
-  ConcludeRole:
-    Type: AWS::IAM::Role
+  FenceTestFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ drills/fence-test.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-fence-test
+      Description: Tries every fence that acts on a machine, without stopping anything.
+      Handler: fence-test.handler
+      Role: !GetAtt FenceTestRole.Arn
+      VpcConfig: !If
+        - HasPowerNetwork
+        - { SubnetIds: !Ref PowerSubnetIds, SecurityGroupIds: !Ref PowerSecurityGroupIds }
+        - !Ref AWS::NoValue
+      Timeout: 600
+      MemorySize: 256
+      EventInvokeConfig:
+        MaximumEventAgeInSeconds: 3600
+        MaximumRetryAttempts: 2
+        DestinationConfig: { OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn } }
+      LoggingConfig: { LogGroup: !Ref FenceTestLogs }
+
+  FenceTestLogs:
+    Type: AWS::Logs::LogGroup
     Condition: Home
     Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike:
-                    dynamodb:LeadingKeys:
-                      [lease#*, node#*, config#*, pause#*, breaker#*, quarantine#*, approvals#*, history#*, watch#*, watcher#*, survey#*, table]
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # All but the task token.
-              - Sid: ReadApprovals
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approval#*'] }
-                  ForAllValues:StringEquals:
-                    dynamodb:Attributes:
-                      [
-                        pk,
-                        id,
-                        purpose,
-                        validator,
-                        execution,
-                        planHash,
-                        term,
-                        node,
-                        requester,
-                        approvers,
-                        quorum,
-                        state,
-                        decisions,
-                        createdAtMs,
-                        expiresAtMs,
-                        sentence,
-                        version,
-                      ]
-                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # Whether another execution runs.
-              - Sid: SeeExecutions
-                Effect: Allow
-                Action: states:DescribeExecution
-                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-              # Whether the table is a restored copy.
-              - Sid: SeeTable
-                Effect: Allow
-                Action: dynamodb:DescribeTable
-                Resource: !GetAtt LeaseTable.Arn
-              # The attempts, for people; not the failovers that the circuit breaker counts.
-              - Sid: NoteAttempt
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ['history#*#attempts']
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Closes the page of a question that nobody answered.
-              - Sid: TellPeople
-                Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt ConcludeLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-fence-test
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
 
-  # The only one that may wake a waiting execution.
-  AnswerRole:
-    Type: AWS::IAM::Role
-    Condition: Home
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [approval#*, approvals#*, config#*, looks#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: CountAnswer
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [approval#*, looks#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Step Functions knows no resources for it: the task token, which only the record holds, names the execution.
-              - Sid: WakeExecution
-                Effect: Allow
-                Action: states:SendTaskSuccess
-                Resource: '*'
-              # That somebody has answered.
-              - Sid: TellPeople
-                Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt AnswerLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-
-  TakeRequestRole:
-    Type: AWS::IAM::Role
-    Condition: Home
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [breaker#suspicions, breaker#clearance] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # A new test, and nothing of what was acknowledged.
-              - Sid: BeginTest
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, id, code, sentAtMs, by, unansweredSinceMs, relays] }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              - Sid: StartFailover
-                Effect: Allow
-                Action: states:StartExecution
-                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
-              # An alert test, or that a person has stopped all failovers.
-              - Sid: TellPeople
-                Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt TakeRequestLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-
-  # As AnswerRole, for answers that Slack signs.
-  SlackRole:
-    Type: AWS::IAM::Role
-    Condition: HasSlack
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [approval#*, approvals#*, config#*, looks#*, slack#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: CountAnswer
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [approval#*, looks#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Step Functions knows no resources for it: the task token, which only the record holds, names the execution.
-              - Sid: WakeExecution
-                Effect: Allow
-                Action: states:SendTaskSuccess
-                Resource: '*'
-              # That somebody has answered.
-              - Sid: TellPeople
-                Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
-              - Sid: ReadSlack
-                Effect: Allow
-                Action: ssm:GetParameter
-                Resource:
-                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
-                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack.moving
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt SlackLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-
-  # Looks at everything and writes nothing.
-  SurveyRole:
-    Type: AWS::IAM::Role
-    Condition: Home
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike:
-                    dynamodb:LeadingKeys:
-                      [
-                        lease#*,
-                        node#*,
-                        config#*,
-                        fleet,
-                        pause#*,
-                        breaker#*,
-                        quarantine#*,
-                        approvals#*,
-                        history#*,
-                        watch#*,
-                        watcher#*,
-                        survey#*,
-                        alert-test,
-                        fence-test#*,
-                        table,
-                      ]
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # It freezes the fleet; what ends that is another item.
-              - Sid: Freeze
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [breaker#suspicions] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # All but the task token.
-              - Sid: ReadApprovals
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approval#*'] }
-                  ForAllValues:StringEquals:
-                    dynamodb:Attributes:
-                      [
-                        pk,
-                        id,
-                        purpose,
-                        validator,
-                        execution,
-                        planHash,
-                        term,
-                        node,
-                        requester,
-                        approvers,
-                        quorum,
-                        state,
-                        decisions,
-                        createdAtMs,
-                        expiresAtMs,
-                        sentence,
-                        version,
-                      ]
-                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # Whether the execution that claims a lease still runs.
-              - Sid: SeeClaim
-                Effect: Allow
-                Action: states:DescribeExecution
-                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-              # Whether its replicas are strongly consistent, and whether it was restored.
-              - Sid: SeeTable
-                Effect: Allow
-                Action: dynamodb:DescribeTable
-                Resource: !GetAtt LeaseTable.Arn
-              # Which reports it saw, and what it has paged about.
-              - Sid: KeepNotes
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: [survey#*]
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Each problem of each validator.
-              - Sid: TellPeople
-                Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt SurveyLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-
-  # Reads the secrets of the destinations and sends; of the table it has two items, and no lease.
-  RelayRole:
-    Type: AWS::IAM::Role
-    Condition: HasRelay
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              # Who has taken which message.
-              - Sid: ReadItems
-                Effect: Allow
-                Action: dynamodb:GetItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [relay] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: NoteTaken
-                Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [relay] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # What became of a test, and nothing of its code or its acknowledgement.
-              - Sid: NoteTest
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, id, relays] }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              - Sid: ReadRelay
-                Effect: Allow
-                Action: ssm:GetParameter
-                Resource:
-                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay
-                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay.moving
-              # What it could not do.
-              - Sid: KeepFailedEvents
-                Effect: Allow
-                Action: sqs:SendMessage
-                Resource: !GetAtt DeadLetterQueue.Arn
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt RelayLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-
-  # Sends a test to the topic.
-  AlertTestRole:
-    Type: AWS::IAM::Role
-    Condition: HasAlertTest
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: work
-          PolicyDocument:
-            Version: '2012-10-17'
-            Statement:
-              # A new test, and nothing of what was acknowledged.
-              - Sid: BeginTest
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, id, code, sentAtMs, by, unansweredSinceMs, relays] }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              - Sid: SendTest
-                Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
-              # What it could not do.
-              - Sid: KeepFailedEvents
-                Effect: Allow
-                Action: sqs:SendMessage
-                Resource: !GetAtt DeadLetterQueue.Arn
-              - Sid: OwnLog
-                Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt AlertTestLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-
-  # Tries fences. A dry run asks for the right itself, so it may stop what Fence may; it can neither run the fence document nor write a lease.
   FenceTestRole:
     Type: AWS::IAM::Role
     Condition: Home
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -3146,16 +1627,13 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, config#*, fleet, fence-test#*] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, config#*, fleet, fence-test#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: NoteFenceTest
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [fence-test#*] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # SendCommand is asked twice: for the document, which changes nothing, and for the machine.
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ fence-test#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
               - Sid: SendThisDocument
                 Effect: Allow
                 Action: ssm:SendCommand
@@ -3166,57 +1644,42 @@ Resources:
                 Resource:
                   - !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
                   - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:managed-instance/*
-                Condition:
-                  StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName }
-              # SSM knows no resources for these two reads.
+                Condition: { StringEquals: { ssm:resourceTag/baton: !Ref AWS::StackName } }
               - Sid: FollowCommands
                 Effect: Allow
-                Action: [ssm:ListCommands, ssm:GetCommandInvocation]
+                Action: [ ssm:ListCommands, ssm:GetCommandInvocation ]
                 Resource: '*'
-              # For the dry run, which IAM cannot tell from the order; the same machines as those of Fence.
               - Sid: AskToCutPower
                 Effect: Allow
                 Action: ec2:StopInstances
                 Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
-                Condition:
-                  StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName }
-              # Whether it has stop protection, which a dry run passes over. IAM cannot tell one attribute from another.
+                Condition: { StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName } }
               - Sid: SeeStopProtection
                 Effect: Allow
                 Action: ec2:DescribeInstanceAttribute
                 Resource: !Sub arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*
-                Condition:
-                  StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName }
-              # EC2 knows no resources for these two reads.
+                Condition: { StringEquals: { ec2:ResourceTag/baton: !Ref AWS::StackName } }
               - Sid: SeePower
                 Effect: Allow
-                Action: [ec2:DescribeInstances, ec2:DescribeSpotInstanceRequests]
+                Action: [ ec2:DescribeInstances, ec2:DescribeSpotInstanceRequests ]
                 Resource: '*'
-              # What opens controllers and webhooks.
               - Sid: ReadPowerSecrets
                 Effect: Allow
                 Action: ssm:GetParameter
                 Resource: !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
-              # What it could not do.
               - Sid: KeepFailedEvents
                 Effect: Allow
                 Action: sqs:SendMessage
                 Resource: !GetAtt DeadLetterQueue.Arn
-              # Nodes in other accounts and Regions: infra/templates/reach.yaml makes this role there.
               - Sid: Reach
                 Effect: Allow
                 Action: sts:AssumeRole
                 Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-fence-test
               - Sid: OwnLog
                 Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt FenceTestLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
-        # The service makes the function's network interfaces with it, in subnets that EC2 checks by no resource; the code itself gets none of it.
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
         - !If
           - HasPowerNetwork
           - PolicyName: network
@@ -3248,18 +1711,922 @@ Resources:
                       lambda:SourceFunctionArn: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-fence-test
           - !Ref AWS::NoValue
 
-  # Shows people how things stand, and writes nothing.
-  ConsoleRole:
+  FenceTestSchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Tests the fences as often as FenceTestEvery says.
+      ScheduleExpression: !Ref FenceTestEvery
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt FenceTestFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: '{}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 3600, MaximumRetryAttempts: 4 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  FenceTestFailed:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-FenceTestFailed
+      AlarmDescription: 'baton fence-test - A fence that a failover would use failed its last test, or has not passed one for 26 hours. Risk of two signers: no. A failover may find no proof, and then no node signs. Runbook: docs/runbooks/FenceTestFailed.md'
+      Metrics:
+        - Id: m1
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: Baton
+              MetricName: FencesFailed
+              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+            Period: 60
+            Stat: Maximum
+        - Id: m2
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: Baton
+              MetricName: FenceTestAgeHours
+              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+            Period: 60
+            Stat: Maximum
+        - { Id: 'e1', Expression: '(FILL(m1, 1) >= 1) || (FILL(m2, 9999) >= 26)', Label: failed, ReturnData: true }
+      EvaluationPeriods: 5
+      DatapointsToAlarm: 5
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: breaching
+
+  CustodyKey:
+    Type: AWS::KMS::Key
+    Condition: Home
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      Description: !Sub Baton ${AWS::StackName}, keys of validators
+      EnableKeyRotation: true
+      PendingWindowInDays: 30
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KeyPolicy:
+        Version: '2012-10-17'
+        Statement:
+          - Sid: Administer
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action:
+              - kms:CancelKeyDeletion
+              - kms:CreateAlias
+              - kms:DeleteAlias
+              - kms:DescribeKey
+              - kms:DisableKey
+              - kms:DisableKeyRotation
+              - kms:EnableKey
+              - kms:EnableKeyRotation
+              - kms:GetKeyPolicy
+              - kms:GetKeyRotationStatus
+              - kms:ListGrants
+              - kms:ListKeyPolicies
+              - kms:ListKeyRotations
+              - kms:ListResourceTags
+              - kms:PutKeyPolicy
+              - kms:RetireGrant
+              - kms:RevokeGrant
+              - kms:ScheduleKeyDeletion
+              - kms:TagResource
+              - kms:UntagResource
+              - kms:UpdateAlias
+              - kms:UpdateKeyDescription
+            Resource: '*'
+          - Sid: Seal
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: kms:GenerateDataKey
+            Resource: '*'
+            Condition:
+              ArnLike:
+                aws:PrincipalArn:
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
+              'Null': { kms:EncryptionContext:validator: 'false' }
+          - Sid: OpenVault
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: kms:ReEncryptFrom
+            Resource: '*'
+            Condition:
+              ArnLike:
+                aws:PrincipalArn:
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
+              'Null': { kms:EncryptionContext:validator: 'false' }
+              Bool: { kms:ReEncryptOnSameKey: 'true' }
+          - !If
+            - CarriesTo
+            - Sid: CarryOut
+              Effect: Allow
+              Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+              Action: kms:ReEncryptFrom
+              Resource: '*'
+              Condition:
+                ArnLike:
+                  aws:PrincipalArn:
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
+                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+                ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
+                'Null': { kms:EncryptionContext:validator: 'false' }
+            - !Ref AWS::NoValue
+          - !If
+            - CarriesFrom
+            - Sid: CarryIn
+              Effect: Allow
+              Principal: { AWS: !Ref CarryFromRoleArn }
+              Action: kms:ReEncryptTo
+              Resource: '*'
+              Condition:
+                ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
+                'Null': { kms:EncryptionContext:validator: 'false' }
+            - !Ref AWS::NoValue
+          - Sid: SealForNode
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: kms:ReEncryptTo
+            Resource: '*'
+            Condition:
+              ArnLike:
+                aws:PrincipalArn:
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator, node, term ] }
+              'Null':
+                kms:EncryptionContext:validator: 'false'
+                kms:EncryptionContext:node: 'false'
+                kms:EncryptionContext:term: 'false'
+              Bool: { kms:ReEncryptOnSameKey: 'true' }
+          - Sid: GrantToNode
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: kms:CreateGrant
+            Resource: '*'
+            Condition:
+              ArnLike:
+                aws:PrincipalArn:
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
+              StringEquals: { kms:GrantConstraintType: EncryptionContextEquals }
+              StringLike:
+                kms:GranteePrincipal:
+                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
+                  - !Sub arn:${AWS::Partition}:sts::${AWS::AccountId}:assumed-role/${NodeRolePrefix}*/*
+              ForAllValues:StringEquals: { kms:GrantOperations: [ Decrypt ], kms:EncryptionContextKeys: [ validator, node, term ] }
+              'Null':
+                kms:GrantOperations: 'false'
+                kms:EncryptionContext:validator: 'false'
+                kms:EncryptionContext:node: 'false'
+                kms:EncryptionContext:term: 'false'
+
+  ReleaseKeyFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ failover/release-key.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-release-key
+      Description: Seals the key for the new holder and publishes it with the lease, only from FENCED.
+      Handler: release-key.handler
+      Role: !GetAtt ReleaseKeyRole.Arn
+      Timeout: 30
+      MemorySize: 256
+      LoggingConfig: { LogGroup: !Ref ReleaseKeyLogs }
+
+  ReleaseKeyLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-release-key
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  ReleaseKeyRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      RoleName: !Sub ${AWS::StackName}-release-key
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#*, vault#*, breaker#*, quarantine#*, table ]
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: Quarantine
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ quarantine#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: WriteLease
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
+                  ForAllValues:StringEquals:
+                    dynamodb:Attributes: [ pk, validator, attempt, version, term, phase, claim, holder, releasedTerm, sealed, watermark ]
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: OpenVault
+                Effect: Allow
+                Action: kms:ReEncryptFrom
+                Resource: !GetAtt CustodyKey.Arn
+                Condition:
+                  ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
+                  'Null': { kms:EncryptionContext:validator: 'false' }
+              - Sid: SealForNode
+                Effect: Allow
+                Action: kms:ReEncryptTo
+                Resource: !GetAtt CustodyKey.Arn
+                Condition:
+                  ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator, node, term ] }
+                  'Null':
+                    kms:EncryptionContext:validator: 'false'
+                    kms:EncryptionContext:node: 'false'
+                    kms:EncryptionContext:term: 'false'
+                  Bool: { kms:ReEncryptOnSameKey: 'true' }
+              - Sid: GrantToNode
+                Effect: Allow
+                Action: kms:CreateGrant
+                Resource: !GetAtt CustodyKey.Arn
+                Condition:
+                  StringEquals: { kms:GrantConstraintType: EncryptionContextEquals }
+                  StringLike:
+                    kms:GranteePrincipal:
+                      - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
+                      - !Sub arn:${AWS::Partition}:sts::${AWS::AccountId}:assumed-role/${NodeRolePrefix}*/*
+                  ForAllValues:StringEquals: { kms:GrantOperations: [ Decrypt ], kms:EncryptionContextKeys: [ validator, node, term ] }
+                  'Null':
+                    kms:GrantOperations: 'false'
+                    kms:EncryptionContext:validator: 'false'
+                    kms:EncryptionContext:node: 'false'
+                    kms:EncryptionContext:term: 'false'
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt ReleaseKeyLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  WarmReleaseKey:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Keeps ReleaseKey warm.
+      ScheduleExpression: rate(5 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${ReleaseKeyFunction.Arn}:stable', !GetAtt ReleaseKeyFunction.Arn ]
+        RoleArn: !GetAtt WarmRole.Arn
+        Input: '{"warm":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
+
+  ReinstateFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ failover/reinstate.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-reinstate
+      Description: Gives a new term to the recorded active itself.
+      Handler: reinstate.handler
+      Role: !GetAtt ReinstateRole.Arn
+      Timeout: 30
+      MemorySize: 256
+      LoggingConfig: { LogGroup: !Ref ReinstateLogs }
+
+  ReinstateLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-reinstate
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  ReinstateRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      RoleName: !Sub ${AWS::StackName}-reinstate
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, node#*, config#*, signed#*, vault#*, breaker#*, approval#*, table ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: LogVotes
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ signed#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: WriteLease
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
+                  ForAllValues:StringEquals:
+                    dynamodb:Attributes:
+                      - pk
+                      - validator
+                      - attempt
+                      - version
+                      - term
+                      - phase
+                      - claim
+                      - holder
+                      - candidate
+                      - releasedTerm
+                      - evidence
+                      - sealed
+                      - watermark
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: OpenVault
+                Effect: Allow
+                Action: kms:ReEncryptFrom
+                Resource: !GetAtt CustodyKey.Arn
+                Condition:
+                  ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
+                  'Null': { kms:EncryptionContext:validator: 'false' }
+              - Sid: SealForNode
+                Effect: Allow
+                Action: kms:ReEncryptTo
+                Resource: !GetAtt CustodyKey.Arn
+                Condition:
+                  ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator, node, term ] }
+                  'Null':
+                    kms:EncryptionContext:validator: 'false'
+                    kms:EncryptionContext:node: 'false'
+                    kms:EncryptionContext:term: 'false'
+                  Bool: { kms:ReEncryptOnSameKey: 'true' }
+              - Sid: GrantToNode
+                Effect: Allow
+                Action: kms:CreateGrant
+                Resource: !GetAtt CustodyKey.Arn
+                Condition:
+                  StringEquals: { kms:GrantConstraintType: EncryptionContextEquals }
+                  StringLike:
+                    kms:GranteePrincipal:
+                      - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
+                      - !Sub arn:${AWS::Partition}:sts::${AWS::AccountId}:assumed-role/${NodeRolePrefix}*/*
+                  ForAllValues:StringEquals: { kms:GrantOperations: [ Decrypt ], kms:EncryptionContextKeys: [ validator, node, term ] }
+                  'Null':
+                    kms:GrantOperations: 'false'
+                    kms:EncryptionContext:validator: 'false'
+                    kms:EncryptionContext:node: 'false'
+                    kms:EncryptionContext:term: 'false'
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt ReinstateLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  WatchFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ watch/watch.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-watch
+      Description: Probes every validator every few seconds and starts a failover on a verdict.
+      Handler: watch.handler
+      Role: !GetAtt WatchRole.Arn
+      Timeout: 120
+      MemorySize: !Ref WatchMemoryMb
+      EventInvokeConfig: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
+      LoggingConfig: { LogGroup: !Ref WatchLogs }
+
+  WatchLogs:
+    Type: AWS::Logs::LogGroup
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-watch
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  WatchRole:
+    Type: AWS::IAM::Role
+    Metadata: { cfn-lint: { config: { ignore_checks: [ W1031 ] } } }
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:BatchGetItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys:
+                      - lease#*
+                      - node#*
+                      - config#*
+                      - fleet
+                      - pause#*
+                      - breaker#*
+                      - history#*
+                      - !Sub watch#*#${VantageName}
+                      - watch#*#home
+                      - !Sub watcher#${VantageName}#*
+                      - !Sub watcher#${VantageName}
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: HearBell
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition: { ForAllValues:StringEquals: { dynamodb:LeadingKeys: [ bell ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: Remember
+                Effect: Allow
+                Action: [ dynamodb:PutItem, dynamodb:DeleteItem ]
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ !Sub 'watch#*#${VantageName}' ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: CallGuards
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, call ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: Freeze
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#suspicions ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: CountStarts
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#starts#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: HandOver
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !If [ Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}' ]
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ !Sub 'watcher#${VantageName}', !Sub 'watcher#${VantageName}#*' ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: StartFailover
+                Effect: Allow
+                Action: states:StartExecution
+                Resource: !If
+                  - Home
+                  - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+                  - !Sub ${HomeStateMachineArn}
+              - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt WatchLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  WatchSchedule:
+    Type: AWS::Scheduler::Schedule
+    Properties:
+      Description: Starts the watch each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":0,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  WatchSchedule1:
+    Type: AWS::Scheduler::Schedule
+    Condition: Shards2
+    Properties:
+      Description: Starts watcher 1 each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":1,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  WatchSchedule2:
+    Type: AWS::Scheduler::Schedule
+    Condition: Shards5
+    Properties:
+      Description: Starts watcher 2 each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":2,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  WatchSchedule3:
+    Type: AWS::Scheduler::Schedule
+    Condition: Shards5
+    Properties:
+      Description: Starts watcher 3 each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":3,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  WatchSchedule4:
+    Type: AWS::Scheduler::Schedule
+    Condition: Shards5
+    Properties:
+      Description: Starts watcher 4 each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":4,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  WatchSchedule5:
+    Type: AWS::Scheduler::Schedule
+    Condition: Shards10
+    Properties:
+      Description: Starts watcher 5 each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":5,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  WatchSchedule6:
+    Type: AWS::Scheduler::Schedule
+    Condition: Shards10
+    Properties:
+      Description: Starts watcher 6 each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":6,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  WatchSchedule7:
+    Type: AWS::Scheduler::Schedule
+    Condition: Shards10
+    Properties:
+      Description: Starts watcher 7 each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":7,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  WatchSchedule8:
+    Type: AWS::Scheduler::Schedule
+    Condition: Shards10
+    Properties:
+      Description: Starts watcher 8 each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":8,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  WatchSchedule9:
+    Type: AWS::Scheduler::Schedule
+    Condition: Shards10
+    Properties:
+      Description: Starts watcher 9 each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !If [ HasCanaries, !Sub '${WatchFunction.Arn}:stable', !GetAtt WatchFunction.Arn ]
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","shard":9,"shards":${WatchShards}}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  CanarySchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: HasCanaries
+    Properties:
+      Description: Lets the newest Watch look at the canaries, beside the stable one.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt WatchFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: !Sub '{"vantage":"${VantageName}","canaries":"${CanaryValidators}"}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  StableWatchEvents:
+    Type: AWS::Lambda::EventInvokeConfig
+    Condition: HasCanaries
+    Properties:
+      FunctionName: !Ref WatchFunction
+      Qualifier: stable
+      MaximumEventAgeInSeconds: 60
+      MaximumRetryAttempts: 0
+
+  WatcherSilent:
+    Type: AWS::CloudWatch::Alarm
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-WatcherSilent
+      AlarmDescription: 'baton status - A watcher has completed no round for 3 minutes. If it is the only one, this stack detects no failure and starts no failover. With several watchers (WatchShards), the others cover its validators. Risk of two signers: no. Guards keep running without the watch. Runbook: docs/runbooks/WatcherSilent.md'
+      Metrics:
+        - Id: m1
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: Baton
+              MetricName: WatchRounds
+              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+            Period: 60
+            Stat: Sum
+        - { Id: 'e1', Expression: 'FILL(m1, 0)', Label: rounds, ReturnData: true }
+      EvaluationPeriods: 3
+      DatapointsToAlarm: 3
+      Threshold: 1
+      ComparisonOperator: LessThanThreshold
+      TreatMissingData: breaching
+      AlarmActions: [ !Ref Topic ]
+      OKActions: [ !Ref Topic ]
+
+  ValidatorFailing:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-ValidatorFailing
+      AlarmDescription: 'baton status - A validator has been failing for most of 2 minutes, longer than a failover takes. Its policy is watch, an approval is pending, or a failover did not succeed. Risk of two signers: no. Runbook: docs/runbooks/ValidatorFailing.md'
+      Namespace: Baton
+      MetricName: FleetFailing
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Average
+      Period: 60
+      EvaluationPeriods: 2
+      DatapointsToAlarm: 2
+      Threshold: !FindInMap [ WatchShards, !Ref WatchShards, HalfOfOne ]
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  ChainUnobservable:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-ChainUnobservable
+      AlarmDescription: 'baton status - For most of 3 minutes, too few vantages could tell whether a validator signs. Baton treats it as alive and starts no failover for it. Risk of two signers: no. Runbook: docs/runbooks/ChainUnobservable.md'
+      Namespace: Baton
+      MetricName: FleetUnobservable
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Average
+      Period: 60
+      EvaluationPeriods: 3
+      DatapointsToAlarm: 3
+      Threshold: !FindInMap [ WatchShards, !Ref WatchShards, HalfOfOne ]
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  StartOnAlarmFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ watch/start-on-alarm.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-start-on-alarm
+      Description: Starts a failover because an alarm asks for it; Assess decides.
+      Handler: start-on-alarm.handler
+      Role: !GetAtt StartOnAlarmRole.Arn
+      Timeout: 15
+      MemorySize: 256
+      EventInvokeConfig:
+        MaximumEventAgeInSeconds: 300
+        MaximumRetryAttempts: 2
+        DestinationConfig: { OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn } }
+      LoggingConfig: { LogGroup: !Ref StartOnAlarmLogs }
+
+  StartOnAlarmLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-start-on-alarm
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  StartOnAlarmRole:
     Type: AWS::IAM::Role
     Condition: Home
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#*, config#*, breaker#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: StartFailover
+                Effect: Allow
+                Action: states:StartExecution
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+              - Sid: CountStarts
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#starts#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: KeepFailedEvents
+                Effect: Allow
+                Action: sqs:SendMessage
+                Resource: !GetAtt DeadLetterQueue.Arn
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt StartOnAlarmLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  AlarmRule:
+    Type: AWS::Events::Rule
+    Condition: Home
+    Properties:
+      Description: An alarm named for a validator starts its failover, through Assess like all others.
+      EventPattern:
+        source: [ aws.cloudwatch ]
+        detail-type: [ CloudWatch Alarm State Change ]
+        detail: { alarmName: [ { prefix: !Sub '${AWS::StackName}-failover-' } ], state: { value: [ ALARM ] } }
+      Targets:
+        - Id: start-on-alarm
+          Arn: !GetAtt StartOnAlarmFunction.Arn
+          RetryPolicy: { MaximumEventAgeInSeconds: 300, MaximumRetryAttempts: 4 }
+          DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  AlarmRulePermission:
+    Type: AWS::Lambda::Permission
+    Condition: Home
+    Properties:
+      Action: lambda:InvokeFunction
+      FunctionName: !GetAtt StartOnAlarmFunction.Arn
+      Principal: events.amazonaws.com
+      SourceArn: !GetAtt AlarmRule.Arn
+
+  SurveyFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ watch/survey.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-survey
+      Description: Looks once a minute at leases, guards and what waits. Pages about each problem once.
+      Handler: survey.handler
+      Role: !GetAtt SurveyRole.Arn
+      Timeout: 50
+      MemorySize: 512
+      EventInvokeConfig: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
+      LoggingConfig: { LogGroup: !Ref SurveyLogs }
+
+  SurveyLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-survey
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  SurveyRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -3272,84 +2639,286 @@ Resources:
                 Condition:
                   ForAllValues:StringLike:
                     dynamodb:LeadingKeys:
-                      [
-                        lease#*,
-                        node#*,
-                        config#*,
-                        fleet,
-                        pause#*,
-                        breaker#*,
-                        quarantine#*,
-                        approvals#*,
-                        history#*,
-                        watch#*,
-                        watcher#*,
-                        survey#*,
-                        table,
-                      ]
+                      - lease#*
+                      - node#*
+                      - config#*
+                      - fleet
+                      - pause#*
+                      - breaker#*
+                      - quarantine#*
+                      - approvals#*
+                      - history#*
+                      - watch#*
+                      - watcher#*
+                      - survey#*
+                      - alert-test
+                      - fence-test#*
+                      - table
                   'Null': { dynamodb:LeadingKeys: 'false' }
-              # All but the task token.
+              - Sid: Freeze
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#suspicions ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
               - Sid: ReadApprovals
                 Effect: Allow
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approval#*'] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
                   ForAllValues:StringEquals:
                     dynamodb:Attributes:
-                      [
-                        pk,
-                        id,
-                        purpose,
-                        validator,
-                        execution,
-                        planHash,
-                        term,
-                        node,
-                        requester,
-                        approvers,
-                        quorum,
-                        state,
-                        decisions,
-                        createdAtMs,
-                        expiresAtMs,
-                        sentence,
-                        version,
-                      ]
-                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                      - pk
+                      - id
+                      - purpose
+                      - validator
+                      - execution
+                      - planHash
+                      - term
+                      - node
+                      - requester
+                      - approvers
+                      - quorum
+                      - state
+                      - decisions
+                      - createdAtMs
+                      - expiresAtMs
+                      - sentence
+                      - version
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # What an execution did. Its history holds task tokens too, which this role has no right to use.
-              - Sid: SeeExecutions
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+              - Sid: SeeClaim
                 Effect: Allow
-                Action: [states:DescribeExecution, states:GetExecutionHistory]
+                Action: states:DescribeExecution
                 Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-              # Whether the table is a restored copy.
               - Sid: SeeTable
                 Effect: Allow
                 Action: dynamodb:DescribeTable
                 Resource: !GetAtt LeaseTable.Arn
+              - Sid: KeepNotes
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ survey#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
               - Sid: OwnLog
                 Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt ConsoleLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt SurveyLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
-  # Looks as the survey does, and starts drills; Assess decides.
+  SurveySchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: Home
+    Properties:
+      Description: Starts the survey each minute.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt SurveyFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: '{}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  SurveySilent:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-SurveySilent
+      AlarmDescription: 'baton status - The survey has not completed for 3 minutes. Baton would not notice two signers, silent guards or pending approvals. Risk of two signers: no new risk, but Baton would not detect it. Check the gates that baton status shows. Runbook: docs/runbooks/SurveySilent.md'
+      Metrics:
+        - Id: m1
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: Baton
+              MetricName: SurveyDone
+              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+            Period: 60
+            Stat: Sum
+        - { Id: 'e1', Expression: 'FILL(m1, 0)', Label: surveys, ReturnData: true }
+      EvaluationPeriods: 3
+      DatapointsToAlarm: 3
+      Threshold: 1
+      ComparisonOperator: LessThanThreshold
+      TreatMissingData: breaching
+      AlarmActions: [ !Ref Topic ]
+      OKActions: [ !Ref Topic ]
+
+  TwoSignersSuspected:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-TwoSignersSuspected
+      AlarmDescription: 'baton status - Two nodes of one validator reported an open gate in four checks, 12 s apart. A normal handover never does that. Stop the node that is not the holder immediately. Risk of two signers: YES. This alarm fires on the first data point, even for paused validators. Runbook: docs/runbooks/TwoSignersSuspected.md'
+      Namespace: Baton
+      MetricName: TwoSigners
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 1
+      DatapointsToAlarm: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+      AlarmActions: [ !Ref Topic ]
+
+  NeedsPerson:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-NeedsPerson
+      AlarmDescription: "baton status - For 2 minutes, a validator has been in a state that Baton cannot resolve by itself. It is in phase FENCING or FENCED with no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the status names a cloned node or a suspected double signature. Runbook: docs/runbooks/NeedsPerson.md"
+      Namespace: Baton
+      MetricName: NeedsPerson
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 2
+      DatapointsToAlarm: 2
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  GuardSilent:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-GuardSilent
+      AlarmDescription: 'baton status - The guard of a node has not reported for 3 minutes. The node may be down. A standby without a guard cannot take over. A holder without a guard cannot prove by itself that it has stopped. Risk of two signers: no. Runbook: docs/runbooks/GuardSilent.md'
+      Namespace: Baton
+      MetricName: GuardsSilent
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 3
+      DatapointsToAlarm: 3
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  GuardUnarmed:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-GuardUnarmed
+      AlarmDescription: 'baton status - A guard that should stop signing when it cannot read the lease is not armed in this term. Baton therefore cannot use lapsed as evidence. Risk of two signers: no. A failover may be slower, but it is no less safe. Runbook: docs/runbooks/GuardUnarmed.md'
+      Namespace: Baton
+      MetricName: GuardsUnarmed
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 15
+      DatapointsToAlarm: 15
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  StandbyNotReady:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-StandbyNotReady
+      AlarmDescription: 'baton status - A standby has been unable to take over for 15 minutes. It is not synced, lags behind, runs an incompatible build, or reports distress. Risk of two signers: no. Runbook: docs/runbooks/StandbyNotReady.md'
+      Namespace: Baton
+      MetricName: StandbysNotReady
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 15
+      DatapointsToAlarm: 15
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  ApprovalWaiting:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-ApprovalWaiting
+      AlarmDescription: 'baton status - A plan or an attestation is waiting for an answer. Nothing moves until someone answers, and nothing moves if the question expires. Risk of two signers: no. Runbook: docs/runbooks/ApprovalWaiting.md'
+      Namespace: Baton
+      MetricName: ApprovalWaitingSeconds
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 1
+      DatapointsToAlarm: 1
+      Threshold: !Ref ApprovalWaitingSeconds
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  FleetPaused:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-FleetPaused
+      AlarmDescription: 'baton status - Every validator is paused, so no failover will start and ValidatorNeedsHuman is suppressed. This alarm notifies nobody. Risk of two signers: no. TwoSignersSuspected still fires. Runbook: docs/runbooks/FleetPaused.md'
+      Metrics:
+        - Id: m1
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: Baton
+              MetricName: FleetPaused
+              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+            Period: 60
+            Stat: Minimum
+        - { Id: 'e1', Expression: 'FILL(m1, 0)', Label: paused, ReturnData: true }
+      EvaluationPeriods: 3
+      DatapointsToAlarm: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
+
+  DrillFunction:
+    Type: AWS::Serverless::Function
+    Condition: HasDrills
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ drills/drill.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-drill
+      Description: Starts a drill when one is due and nothing else happens; Assess decides.
+      Handler: drill.handler
+      Role: !GetAtt DrillRole.Arn
+      Timeout: 60
+      MemorySize: 512
+      EventInvokeConfig:
+        MaximumEventAgeInSeconds: 300
+        MaximumRetryAttempts: 2
+        DestinationConfig: { OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn } }
+      LoggingConfig: { LogGroup: !Ref DrillLogs }
+
+  DrillLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: HasDrills
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-drill
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
   DrillRole:
     Type: AWS::IAM::Role
     Condition: HasDrills
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -3361,75 +2930,158 @@ Resources:
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: [lease#*, node#*, config#*, fleet, pause#*, breaker#*, quarantine#*, approvals#*, history#*, watch#*]
+                    dynamodb:LeadingKeys:
+                      - lease#*
+                      - node#*
+                      - config#*
+                      - fleet
+                      - pause#*
+                      - breaker#*
+                      - quarantine#*
+                      - approvals#*
+                      - history#*
+                      - watch#*
                   'Null': { dynamodb:LeadingKeys: 'false' }
-              # All but the task token.
               - Sid: ReadApprovals
                 Effect: Allow
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approval#*'] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
                   ForAllValues:StringEquals:
                     dynamodb:Attributes:
-                      [
-                        pk,
-                        id,
-                        purpose,
-                        validator,
-                        execution,
-                        planHash,
-                        term,
-                        node,
-                        requester,
-                        approvers,
-                        quorum,
-                        state,
-                        decisions,
-                        createdAtMs,
-                        expiresAtMs,
-                        sentence,
-                        version,
-                      ]
-                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                      - pk
+                      - id
+                      - purpose
+                      - validator
+                      - execution
+                      - planHash
+                      - term
+                      - node
+                      - requester
+                      - approvers
+                      - quorum
+                      - state
+                      - decisions
+                      - createdAtMs
+                      - expiresAtMs
+                      - sentence
+                      - version
                   'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # Whether the execution that claims a lease still runs.
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
               - Sid: SeeClaim
                 Effect: Allow
                 Action: states:DescribeExecution
                 Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-              # Whether anything runs, and the start of a drill.
               - Sid: StartDrill
                 Effect: Allow
-                Action: [states:ListExecutions, states:StartExecution]
+                Action: [ states:ListExecutions, states:StartExecution ]
                 Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
-              # What it could not handle.
               - Sid: KeepFailedEvents
                 Effect: Allow
                 Action: sqs:SendMessage
                 Resource: !GetAtt DeadLetterQueue.Arn
               - Sid: OwnLog
                 Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
                 Resource: !GetAtt DrillLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
-  # Asks for a failover; Assess decides.
-  StartOnAlarmRole:
+  DrillSchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: HasDrills
+    Properties:
+      Description: Asks every ten minutes whether a drill is due.
+      ScheduleExpression: rate(10 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt DrillFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: '{}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 300, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  DrillOverdue:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-DrillOverdue
+      AlarmDescription: 'baton switchover VALIDATOR - A validator has not changed its holder for DrillOverdueDays days, so its failover is untested. Plan a switchover during working hours. Risk of two signers: no. Runbook: docs/runbooks/DrillOverdue.md'
+      Namespace: Baton
+      MetricName: DrillAgeDays
+      Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 5
+      DatapointsToAlarm: 5
+      Threshold: !Ref DrillOverdueDays
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  ApprovalsApi:
+    Type: AWS::Serverless::HttpApi
+    Condition: Home
+    Properties:
+      Name: !Sub ${AWS::StackName}-approvals
+      StageName: $default
+      Auth: { EnableIamAuthorizer: true, DefaultAuthorizer: AWS_IAM }
+      DefaultRouteSettings: { ThrottlingRateLimit: !Ref ApprovalsPerSecond, ThrottlingBurstLimit: 10 }
+      AccessLogSettings:
+        DestinationArn: !GetAtt ApprovalsLogs.Arn
+        Format: '{"requestId":"$context.requestId","at":"$context.requestTime","route":"$context.routeKey","status":"$context.status", "caller":"$context.identity.userArn","latencyMs":"$context.responseLatency"}'
+      Tags: { baton: !Ref AWS::StackName }
+
+  ApprovalsLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/vendedlogs/apigateway/${AWS::StackName}-approvals
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  AnswerFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ operators/answer.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-answer
+      Description: Counts the answer of a person whom API Gateway has identified.
+      Handler: answer.handler
+      Role: !GetAtt AnswerRole.Arn
+      Timeout: 15
+      MemorySize: 256
+      Events: { Post: { Type: HttpApi, Properties: { ApiId: !Ref ApprovalsApi, Method: POST, Path: /answers } } }
+      LoggingConfig: { LogGroup: !Ref AnswerLogs }
+
+  AnswerLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-answer
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  AnswerRole:
     Type: AWS::IAM::Role
     Condition: Home
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -3440,54 +3092,468 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*, config#*, breaker#*] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: StartFailover
-                Effect: Allow
-                Action: states:StartExecution
-                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
-              # How many failovers of a chain have started by themselves.
-              - Sid: CountStarts
+              - Sid: CountAnswer
                 Effect: Allow
                 Action: dynamodb:PutItem
                 Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['breaker#starts#*'] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, looks#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
-              # That failovers are held back.
-              - Sid: TellPeople
+              - { Sid: WakeExecution, Effect: Allow, Action: states:SendTaskSuccess, Resource: '*' }
+              - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: OwnLog
                 Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
-              # What it could not handle.
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt AnswerLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  TakeRequestFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ operators/take-request.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-take-request
+      Description: Starts a move or sends a notice for a person whom API Gateway has identified.
+      Handler: take-request.handler
+      Role: !GetAtt TakeRequestRole.Arn
+      Timeout: 15
+      MemorySize: 256
+      Events: { Post: { Type: HttpApi, Properties: { ApiId: !Ref ApprovalsApi, Method: POST, Path: /requests } } }
+      LoggingConfig: { LogGroup: !Ref TakeRequestLogs }
+
+  TakeRequestLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-take-request
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  TakeRequestRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ breaker#suspicions, breaker#clearance ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: BeginTest
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ alert-test ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, id, code, sentAtMs, by, unansweredSinceMs, relays ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: StartFailover
+                Effect: Allow
+                Action: states:StartExecution
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+              - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt TakeRequestLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  Topic:
+    Type: AWS::SNS::Topic
+    Properties:
+      DisplayName: Baton
+      KmsMasterKeyId: !GetAtt TableKey.Arn
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+
+  TopicPolicy:
+    Type: AWS::SNS::TopicPolicy
+    Properties:
+      Topics: [ !Ref Topic ]
+      PolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Sid: AlarmsOfThisAccount
+            Effect: Allow
+            Principal: { Service: cloudwatch.amazonaws.com }
+            Action: sns:Publish
+            Resource: !Ref Topic
+            Condition: { StringEquals: { aws:SourceAccount: !Ref AWS::AccountId } }
+          - !If
+            - HasLegacyRights
+            - !Ref AWS::NoValue
+            - Sid: OnlyBaton
+              Effect: Deny
+              Principal: '*'
+              Action: sns:Publish
+              Resource: !Ref Topic
+              Condition:
+                Bool: { aws:PrincipalIsAWSService: 'false' }
+                ArnNotEquals:
+                  aws:PrincipalArn:
+                    - !GetAtt WatchRole.Arn
+                    - !If [ Home, !GetAtt SurveyRole.Arn, !Ref AWS::NoValue ]
+                    - !If [ Home, !GetAtt StartOnAlarmRole.Arn, !Ref AWS::NoValue ]
+                    - !If [ Home, !GetAtt FailoverRole.Arn, !Ref AWS::NoValue ]
+                    - !If [ Home, !GetAtt RequestApprovalRole.Arn, !Ref AWS::NoValue ]
+                    - !If [ Home, !GetAtt ConcludeRole.Arn, !Ref AWS::NoValue ]
+                    - !If [ Home, !GetAtt TakeRequestRole.Arn, !Ref AWS::NoValue ]
+                    - !If [ Home, !GetAtt AnswerRole.Arn, !Ref AWS::NoValue ]
+                    - !If [ HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue ]
+                    - !If [ HasAlertTest, !GetAtt AlertTestRole.Arn, !Ref AWS::NoValue ]
+          - Sid: OnlyEncrypted
+            Effect: Deny
+            Principal: '*'
+            Action: sns:Publish
+            Resource: !Ref Topic
+            Condition: { Bool: { aws:SecureTransport: 'false' } }
+
+  EmailSubscription:
+    Type: AWS::SNS::Subscription
+    Condition: HasEmail
+    Properties: { TopicArn: !Ref Topic, Protocol: email, Endpoint: !Ref AlertEmail }
+
+  RelayFunction:
+    Type: AWS::Serverless::Function
+    Condition: HasRelay
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ operators/relay.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-relay
+      Description: Passes on what the topic tells people to PagerDuty, Opsgenie, Telegram and webhooks.
+      Handler: relay.handler
+      Role: !GetAtt RelayRole.Arn
+      Timeout: 30
+      MemorySize: 256
+      EventInvokeConfig:
+        MaximumEventAgeInSeconds: 3600
+        MaximumRetryAttempts: 2
+        DestinationConfig: { OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn } }
+      LoggingConfig: { LogGroup: !Ref RelayLogs }
+
+  RelayLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: HasRelay
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-relay
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  RelayRole:
+    Type: AWS::IAM::Role
+    Condition: HasRelay
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ relay ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: NoteTaken
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ relay ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: NoteTest
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ alert-test ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, id, relays ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - Sid: ReadRelay
+                Effect: Allow
+                Action: ssm:GetParameter
+                Resource:
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay.moving
               - Sid: KeepFailedEvents
                 Effect: Allow
                 Action: sqs:SendMessage
                 Resource: !GetAtt DeadLetterQueue.Arn
               - Sid: OwnLog
                 Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt StartOnAlarmLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt RelayLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
-  # The only function of a vantage: it reads and starts at home, and writes only what it remembers itself.
-  WatchRole:
-    Type: AWS::IAM::Role
+  RelaySubscription:
+    Type: AWS::SNS::Subscription
+    Condition: HasRelay
+    Properties: { TopicArn: !Ref Topic, Protocol: lambda, Endpoint: !GetAtt RelayFunction.Arn }
+
+  RelayPermission:
+    Type: AWS::Lambda::Permission
+    Condition: HasRelay
+    Properties:
+      Action: lambda:InvokeFunction
+      FunctionName: !GetAtt RelayFunction.Arn
+      Principal: sns.amazonaws.com
+      SourceArn: !Ref Topic
+
+  AlertTestFunction:
+    Type: AWS::Serverless::Function
+    Condition: HasAlertTest
     Metadata:
-      # The ARNs of a vantage are empty at home, where nothing refers to them.
-      cfn-lint: { config: { ignore_checks: [W1031] } }
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ drills/alert-test.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-alert-test
+      Description: Sends a test the way that alerts take; somebody acknowledges it.
+      Handler: alert-test.handler
+      Role: !GetAtt AlertTestRole.Arn
+      Timeout: 15
+      MemorySize: 256
+      EventInvokeConfig:
+        MaximumEventAgeInSeconds: 3600
+        MaximumRetryAttempts: 2
+        DestinationConfig: { OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn } }
+      LoggingConfig: { LogGroup: !Ref AlertTestLogs }
+
+  AlertTestLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: HasAlertTest
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-alert-test
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  AlertTestRole:
+    Type: AWS::IAM::Role
+    Condition: HasAlertTest
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: BeginTest
+                Effect: Allow
+                Action: dynamodb:UpdateItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ alert-test ] }
+                  ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, id, code, sentAtMs, by, unansweredSinceMs, relays ] }
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              - { Sid: SendTest, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: KeepFailedEvents
+                Effect: Allow
+                Action: sqs:SendMessage
+                Resource: !GetAtt DeadLetterQueue.Arn
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt AlertTestLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
+
+  AlertTestSchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: HasAlertTest
+    Properties:
+      Description: Sends an alert test as often as AlertTestEvery says.
+      ScheduleExpression: !Ref AlertTestEvery
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt AlertTestFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: '{}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 3600, MaximumRetryAttempts: 4 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  AlertDeliveryUntested:
+    Type: AWS::CloudWatch::Alarm
+    Condition: Home
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-AlertDeliveryUntested
+      AlarmDescription: 'baton alert-test --status - No alert test was acknowledged for AlertTestOverdueDays days, or a test has gone unanswered for AlertTestAnswerHours hours. A real page might not arrive. Risk of two signers: no. Runbook: docs/runbooks/AlertDeliveryUntested.md'
+      Metrics:
+        - Id: m1
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: Baton
+              MetricName: AlertTestAgeDays
+              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+            Period: 60
+            Stat: Maximum
+        - Id: m2
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: Baton
+              MetricName: AlertTestUnansweredHours
+              Dimensions: [ { Name: service, Value: !Ref AWS::StackName } ]
+            Period: 60
+            Stat: Maximum
+        - Id: 'e1'
+          Expression: !Sub (m1 >= ${AlertTestOverdueDays}) || (m2 >= ${AlertTestAnswerHours})
+          Label: untested
+          ReturnData: true
+      EvaluationPeriods: 5
+      DatapointsToAlarm: 5
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: ignore
+
+  DeadLetterQueue:
+    Type: AWS::SQS::Queue
+    Properties:
+      KmsMasterKeyId: !GetAtt TableKey.Arn
+      MessageRetentionPeriod: 1209600
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+
+  DeadLetterQueuePolicy:
+    Type: AWS::SQS::QueuePolicy
+    Properties:
+      Queues: [ !Ref DeadLetterQueue ]
+      PolicyDocument:
+        Version: '2012-10-17'
         Statement:
-          - Effect: Allow
-            Principal: { Service: lambda.amazonaws.com }
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+          - Sid: OnlyEncrypted
+            Effect: Deny
+            Principal: '*'
+            Action: sqs:*
+            Resource: !GetAtt DeadLetterQueue.Arn
+            Condition: { Bool: { aws:SecureTransport: 'false' } }
+          - !If
+            - Home
+            - Sid: AlarmRule
+              Effect: Allow
+              Principal: { Service: events.amazonaws.com }
+              Action: sqs:SendMessage
+              Resource: !GetAtt DeadLetterQueue.Arn
+              Condition: { ArnEquals: { aws:SourceArn: !GetAtt AlarmRule.Arn } }
+            - !Ref AWS::NoValue
+          - !If
+            - HasSlack
+            - Sid: EndRule
+              Effect: Allow
+              Principal: { Service: events.amazonaws.com }
+              Action: sqs:SendMessage
+              Resource: !GetAtt DeadLetterQueue.Arn
+              Condition: { ArnEquals: { aws:SourceArn: !GetAtt EndRule.Arn } }
+            - !Ref AWS::NoValue
+
+  DeadLetters:
+    Type: AWS::CloudWatch::Alarm
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-DeadLetters
+      AlarmDescription: 'baton status - An event for watch, survey, start-on-alarm, announce, relay or alert-test was not processed and is in the dead-letter queue. Risk of two signers: no. At worst, a failover did not start or an alert did not arrive. Runbook: docs/runbooks/DeadLetters.md'
+      Namespace: AWS/SQS
+      MetricName: ApproximateNumberOfMessagesVisible
+      Dimensions: [ { Name: QueueName, Value: !GetAtt DeadLetterQueue.QueueName } ]
+      Statistic: Maximum
+      Period: 60
+      EvaluationPeriods: 1
+      DatapointsToAlarm: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
+      AlarmActions: [ !Ref Topic ]
+      OKActions: [ !Ref Topic ]
+
+  SlackFunction:
+    Type: AWS::Serverless::Function
+    Condition: HasSlack
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ operators/slack.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-slack
+      Description: Counts the answer of a person who pressed a button in Slack or sent its dialog; Slack's signature identifies it.
+      Handler: slack.handler
+      Role: !GetAtt SlackRole.Arn
+      Timeout: 15
+      MemorySize: 512
+      Events:
+        Post:
+          Type: HttpApi
+          Properties: { ApiId: !Ref ApprovalsApi, Method: POST, Path: /slack, Auth: { Authorizer: NONE } }
+      LoggingConfig: { LogGroup: !Ref SlackLogs }
+
+  SlackLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: HasSlack
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-slack
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  SlackRole:
+    Type: AWS::IAM::Role
+    Condition: HasSlack
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -3495,169 +3561,334 @@ Resources:
             Statement:
               - Sid: ReadItems
                 Effect: Allow
-                Action: dynamodb:BatchGetItem
-                Resource: !If [Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}']
-                Condition:
-                  ForAllValues:StringLike:
-                    {
-                      dynamodb:LeadingKeys:
-                        [
-                          lease#*,
-                          node#*,
-                          config#*,
-                          fleet,
-                          pause#*,
-                          breaker#*,
-                          history#*,
-                          !Sub 'watch#*#${VantageName}',
-                          watch#*#home,
-                          !Sub 'watcher#${VantageName}#*',
-                          !Sub 'watcher#${VantageName}',
-                        ],
-                    }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: HearBell
-                Effect: Allow
                 Action: dynamodb:GetItem
-                Resource: !If [Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}']
+                Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringEquals: { dynamodb:LeadingKeys: [bell] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, approvals#*, config#*, looks#*, slack#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: Remember
-                Effect: Allow
-                Action: [dynamodb:PutItem, dynamodb:DeleteItem]
-                Resource: !If [Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}']
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [!Sub 'watch#*#${VantageName}'] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Wakes the guards; the field says nothing of who may sign.
-              - Sid: CallGuards
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !If [Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}']
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [lease#*] }
-                  ForAllValues:StringEquals: { dynamodb:Attributes: [pk, call] }
-                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-              # It freezes the fleet; what ends that is another item.
-              - Sid: Freeze
+              - Sid: CountAnswer
                 Effect: Allow
                 Action: dynamodb:PutItem
-                Resource: !If [Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}']
+                Resource: !GetAtt LeaseTable.Arn
                 Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [breaker#suspicions] }
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#*, looks#* ] }
                   'Null': { dynamodb:LeadingKeys: 'false' }
-              # How many failovers of a chain have started by themselves.
-              - Sid: CountStarts
+              - { Sid: WakeExecution, Effect: Allow, Action: states:SendTaskSuccess, Resource: '*' }
+              - { Sid: TellPeople, Effect: Allow, Action: sns:Publish, Resource: !Ref Topic }
+              - Sid: ReadSlack
                 Effect: Allow
-                Action: dynamodb:PutItem
-                Resource: !If [Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}']
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: ['breaker#starts#*'] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              # Each watcher's own; the next one takes over.
-              - Sid: HandOver
-                Effect: Allow
-                Action: dynamodb:UpdateItem
-                Resource: !If [Home, !GetAtt LeaseTable.Arn, !Sub '${HomeTableArn}']
-                Condition:
-                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [!Sub 'watcher#${VantageName}', !Sub 'watcher#${VantageName}#*'] }
-                  'Null': { dynamodb:LeadingKeys: 'false' }
-              - Sid: StartFailover
-                Effect: Allow
-                Action: states:StartExecution
-                Resource: !If
-                  - Home
-                  - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
-                  - !Sub ${HomeStateMachineArn}
-              # A verdict, or that nothing can be seen.
-              - Sid: TellPeople
-                Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
+                Action: ssm:GetParameter
+                Resource:
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack.moving
               - Sid: OwnLog
                 Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt WatchLogs.Arn
-              # X-Ray knows no resources.
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-                Resource: '*'
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt SlackLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
-  # Invokes the functions of the workflow and no others; calls a person.
-  FailoverRole:
+  WarmSlack:
+    Type: AWS::Scheduler::Schedule
+    Condition: HasSlack
+    Properties:
+      Description: Keeps Slack warm.
+      ScheduleExpression: rate(5 minutes)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt SlackFunction.Arn
+        RoleArn: !GetAtt WarmRole.Arn
+        Input: '{"warm":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 }
+
+  AnnounceFunction:
+    Type: AWS::Serverless::Function
+    Condition: HasSlack
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ operators/announce.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-announce
+      Description: Tells in Slack what happens, and keeps the messages there true.
+      Handler: announce.handler
+      Role: !GetAtt AnnounceRole.Arn
+      Timeout: 45
+      MemorySize: 256
+      EventInvokeConfig:
+        MaximumEventAgeInSeconds: 300
+        MaximumRetryAttempts: 2
+        DestinationConfig: { OnFailure: { Type: SQS, Destination: !GetAtt DeadLetterQueue.Arn } }
+      LoggingConfig: { LogGroup: !Ref AnnounceLogs }
+
+  AnnounceLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: HasSlack
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-announce
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  AnnounceRole:
     Type: AWS::IAM::Role
-    Condition: Home
+    Condition: HasSlack
     Properties:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
-        Statement:
-          - Effect: Allow
-            Principal: { Service: states.amazonaws.com }
-            Action: sts:AssumeRole
-            Condition:
-              StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
-              ArnLike:
-                aws:SourceArn: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
-              - Sid: InvokeSteps
+              - Sid: ReadItems
                 Effect: Allow
-                Action: lambda:InvokeFunction
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approvals#*, slack#*, config#*, lease#*, watch#* ] }
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadApprovals
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
+                  ForAllValues:StringEquals:
+                    dynamodb:Attributes:
+                      - pk
+                      - id
+                      - purpose
+                      - validator
+                      - execution
+                      - planHash
+                      - term
+                      - node
+                      - requester
+                      - approvers
+                      - quorum
+                      - state
+                      - decisions
+                      - createdAtMs
+                      - expiresAtMs
+                      - sentence
+                      - accepts
+                      - version
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+              - Sid: KeepSaid
+                Effect: Allow
+                Action: dynamodb:PutItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ slack#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
+              - Sid: SeeRunning
+                Effect: Allow
+                Action: states:ListExecutions
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+              - Sid: SeeEnd
+                Effect: Allow
+                Action: [ states:DescribeExecution, states:GetExecutionHistory ]
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+              - Sid: ReadSlack
+                Effect: Allow
+                Action: ssm:GetParameter
                 Resource:
-                  - !GetAtt AssessFunction.Arn
-                  - !GetAtt RequestApprovalFunction.Arn
-                  - !GetAtt TakeTermFunction.Arn
-                  - !GetAtt FenceFunction.Arn
-                  - !GetAtt ReleaseKeyFunction.Arn
-                  - !GetAtt VerifyFunction.Arn
-                  - !GetAtt SettleFunction.Arn
-                  - !GetAtt RejoinFunction.Arn
-                  - !GetAtt ReinstateFunction.Arn
-                  - !GetAtt ConcludeFunction.Arn
-              # Also without canaries: an execution that began under the alias ends under it.
-              - Sid: InvokeStableSteps
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack
+                  - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack.moving
+              - Sid: KeepFailedEvents
                 Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource:
-                  - !Sub ${AssessFunction.Arn}:stable
-                  - !Sub ${RequestApprovalFunction.Arn}:stable
-                  - !Sub ${TakeTermFunction.Arn}:stable
-                  - !Sub ${FenceFunction.Arn}:stable
-                  - !Sub ${ReleaseKeyFunction.Arn}:stable
-                  - !Sub ${VerifyFunction.Arn}:stable
-                  - !Sub ${SettleFunction.Arn}:stable
-                  - !Sub ${RejoinFunction.Arn}:stable
-                  - !Sub ${ReinstateFunction.Arn}:stable
-                  - !Sub ${ConcludeFunction.Arn}:stable
-              - Sid: CallPerson
+                Action: sqs:SendMessage
+                Resource: !GetAtt DeadLetterQueue.Arn
+              - Sid: OwnLog
                 Effect: Allow
-                Action: sns:Publish
-                Resource: !Ref Topic
-              # Log delivery and X-Ray know no resources; Step Functions asks for exactly these.
-              - Sid: DeliverLog
-                Effect: Allow
-                Action:
-                  - logs:CreateLogDelivery
-                  - logs:GetLogDelivery
-                  - logs:UpdateLogDelivery
-                  - logs:DeleteLogDelivery
-                  - logs:ListLogDeliveries
-                  - logs:PutResourcePolicy
-                  - logs:DescribeResourcePolicies
-                  - logs:DescribeLogGroups
-                Resource: '*'
-              - Sid: Trace
-                Effect: Allow
-                Action: [xray:PutTraceSegments, xray:PutTelemetryRecords, xray:GetSamplingRules, xray:GetSamplingTargets]
-                Resource: '*'
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt AnnounceLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
-  # Starts the functions that run by the minute.
+  AnnounceSubscription:
+    Type: AWS::SNS::Subscription
+    Condition: HasSlack
+    Properties: { TopicArn: !Ref Topic, Protocol: lambda, Endpoint: !GetAtt AnnounceFunction.Arn }
+
+  AnnounceTopicPermission:
+    Type: AWS::Lambda::Permission
+    Condition: HasSlack
+    Properties:
+      Action: lambda:InvokeFunction
+      FunctionName: !GetAtt AnnounceFunction.Arn
+      Principal: sns.amazonaws.com
+      SourceArn: !Ref Topic
+
+  EndRule:
+    Type: AWS::Events::Rule
+    Condition: HasSlack
+    Properties:
+      Description: How a failover ended is shown in Slack.
+      EventPattern:
+        source: [ aws.states ]
+        detail-type: [ Step Functions Execution Status Change ]
+        detail:
+          stateMachineArn:
+            - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
+          status: [ SUCCEEDED, FAILED, TIMED_OUT, ABORTED ]
+      Targets:
+        - Id: announce
+          Arn: !GetAtt AnnounceFunction.Arn
+          RetryPolicy: { MaximumEventAgeInSeconds: 300, MaximumRetryAttempts: 4 }
+          DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  EndRulePermission:
+    Type: AWS::Lambda::Permission
+    Condition: HasSlack
+    Properties:
+      Action: lambda:InvokeFunction
+      FunctionName: !GetAtt AnnounceFunction.Arn
+      Principal: events.amazonaws.com
+      SourceArn: !GetAtt EndRule.Arn
+
+  AnnounceSchedule:
+    Type: AWS::Scheduler::Schedule
+    Condition: HasSlack
+    Properties:
+      Description: Shows each minute how much time is left.
+      ScheduleExpression: rate(1 minute)
+      FlexibleTimeWindow: { Mode: 'OFF' }
+      Target:
+        Arn: !GetAtt AnnounceFunction.Arn
+        RoleArn: !GetAtt ScheduleRole.Arn
+        Input: '{"refresh":true}'
+        RetryPolicy: { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 1 }
+        DeadLetterConfig: { Arn: !GetAtt DeadLetterQueue.Arn }
+
+  SlackFailing:
+    Type: AWS::CloudWatch::Alarm
+    Condition: HasSlack
+    Properties:
+      AlarmName: !Sub ${AWS::StackName}-SlackFailing
+      AlarmDescription: 'baton status - The Slack functions failed or were throttled in 3 of 5 minutes. Buttons may not work, and messages may be out of date. Answer with baton approve instead. Risk of two signers: no. Runbook: docs/runbooks/SlackFailing.md'
+      Metrics:
+        - Id: m1
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Errors
+              Dimensions: [ { Name: FunctionName, Value: !Ref SlackFunction } ]
+            Period: 60
+            Stat: Sum
+        - Id: m2
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Errors
+              Dimensions: [ { Name: FunctionName, Value: !Ref AnnounceFunction } ]
+            Period: 60
+            Stat: Sum
+        - Id: m3
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref SlackFunction } ]
+            Period: 60
+            Stat: Sum
+        - Id: m4
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref AnnounceFunction } ]
+            Period: 60
+            Stat: Sum
+        - { Id: 'e1', Expression: SUM(METRICS()), Label: troubles, ReturnData: true }
+      EvaluationPeriods: 5
+      DatapointsToAlarm: 3
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
+      AlarmActions: [ !Ref Topic ]
+
+  SecretsKey:
+    Type: AWS::KMS::Key
+    Condition: Home
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      Description: !Sub Baton ${AWS::StackName}, secrets of Slack, relay and power
+      EnableKeyRotation: true
+      PendingWindowInDays: 30
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KeyPolicy:
+        Version: '2012-10-17'
+        Statement:
+          - Sid: Administer
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action:
+              - kms:CancelKeyDeletion
+              - kms:CreateAlias
+              - kms:DeleteAlias
+              - kms:DescribeKey
+              - kms:DisableKey
+              - kms:DisableKeyRotation
+              - kms:EnableKey
+              - kms:EnableKeyRotation
+              - kms:GetKeyPolicy
+              - kms:GetKeyRotationStatus
+              - kms:ListGrants
+              - kms:ListKeyPolicies
+              - kms:ListKeyRotations
+              - kms:ListResourceTags
+              - kms:PutKeyPolicy
+              - kms:RetireGrant
+              - kms:RevokeGrant
+              - kms:ScheduleKeyDeletion
+              - kms:TagResource
+              - kms:UntagResource
+              - kms:UpdateAlias
+              - kms:UpdateKeyDescription
+            Resource: '*'
+          - Sid: Store
+            Effect: Allow
+            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
+            Action: [ kms:Encrypt, kms:GenerateDataKey ]
+            Resource: '*'
+            Condition: { StringEquals: { kms:ViaService: !Sub 'ssm.${AWS::Region}.${AWS::URLSuffix}' } }
+          - Sid: FunctionsRead
+            Effect: Allow
+            Principal: { AWS: '*' }
+            Action: kms:Decrypt
+            Resource: '*'
+            Condition:
+              StringEquals:
+                kms:CallerAccount: !Ref AWS::AccountId
+                kms:ViaService: !Sub ssm.${AWS::Region}.${AWS::URLSuffix}
+              ArnEquals:
+                aws:PrincipalArn:
+                  - !GetAtt FenceRole.Arn
+                  - !GetAtt FenceTestRole.Arn
+                  - !GetAtt RequestApprovalRole.Arn
+                  - !If [ HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue ]
+                  - !If [ HasSlack, !GetAtt AnnounceRole.Arn, !Ref AWS::NoValue ]
+                  - !If [ HasRelay, !GetAtt RelayRole.Arn, !Ref AWS::NoValue ]
+
+  SecretsKeyAlias:
+    Type: AWS::KMS::Alias
+    Condition: Home
+    Properties: { AliasName: !Sub 'alias/${AWS::StackName}-secrets', TargetKeyId: !Ref SecretsKey }
+
   ScheduleRole:
     Type: AWS::IAM::Role
     Properties:
@@ -3669,9 +3900,9 @@ Resources:
             Action: sts:AssumeRole
             Condition:
               StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
-              # Scheduler names the group, never the single schedule.
-              ArnLike: { aws:SourceArn: !Sub 'arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule-group/default' }
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+              ArnLike:
+                aws:SourceArn: !Sub arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule-group/default
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -3683,18 +3914,16 @@ Resources:
                 Resource:
                   - !GetAtt WatchFunction.Arn
                   - !Sub ${WatchFunction.Arn}:stable
-                  - !If [Home, !GetAtt SurveyFunction.Arn, !Ref AWS::NoValue]
-                  - !If [HasAlertTest, !GetAtt AlertTestFunction.Arn, !Ref AWS::NoValue]
-                  - !If [Home, !GetAtt FenceTestFunction.Arn, !Ref AWS::NoValue]
-                  - !If [HasSlack, !GetAtt AnnounceFunction.Arn, !Ref AWS::NoValue]
-                  - !If [HasDrills, !GetAtt DrillFunction.Arn, !Ref AWS::NoValue]
+                  - !If [ Home, !GetAtt SurveyFunction.Arn, !Ref AWS::NoValue ]
+                  - !If [ HasAlertTest, !GetAtt AlertTestFunction.Arn, !Ref AWS::NoValue ]
+                  - !If [ Home, !GetAtt FenceTestFunction.Arn, !Ref AWS::NoValue ]
+                  - !If [ HasSlack, !GetAtt AnnounceFunction.Arn, !Ref AWS::NoValue ]
+                  - !If [ HasDrills, !GetAtt DrillFunction.Arn, !Ref AWS::NoValue ]
               - Sid: KeepWhatFailed
                 Effect: Allow
                 Action: sqs:SendMessage
                 Resource: !GetAtt DeadLetterQueue.Arn
 
-  # Keeps the functions of a failover warm. Answer is not among them: it takes the person's name from its event, so nothing but the endpoint may
-  # invoke it.
   WarmRole:
     Type: AWS::IAM::Role
     Condition: Home
@@ -3707,9 +3936,9 @@ Resources:
             Action: sts:AssumeRole
             Condition:
               StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
-              # Scheduler names the group, never the single schedule.
-              ArnLike: { aws:SourceArn: !Sub 'arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule-group/default' }
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
+              ArnLike:
+                aws:SourceArn: !Sub arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule-group/default
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
       Policies:
         - PolicyName: work
           PolicyDocument:
@@ -3719,18 +3948,18 @@ Resources:
                 Effect: Allow
                 Action: lambda:InvokeFunction
                 Resource:
-                  - !If [HasCanaries, !Sub '${AssessFunction.Arn}:stable', !GetAtt AssessFunction.Arn]
-                  - !If [HasCanaries, !Sub '${RequestApprovalFunction.Arn}:stable', !GetAtt RequestApprovalFunction.Arn]
-                  - !If [HasCanaries, !Sub '${TakeTermFunction.Arn}:stable', !GetAtt TakeTermFunction.Arn]
-                  - !If [HasCanaries, !Sub '${FenceFunction.Arn}:stable', !GetAtt FenceFunction.Arn]
-                  - !If [HasCanaries, !Sub '${ReleaseKeyFunction.Arn}:stable', !GetAtt ReleaseKeyFunction.Arn]
-                  - !If [HasCanaries, !Sub '${VerifyFunction.Arn}:stable', !GetAtt VerifyFunction.Arn]
-                  - !If [HasCanaries, !Sub '${SettleFunction.Arn}:stable', !GetAtt SettleFunction.Arn]
-                  - !If [HasSlack, !GetAtt SlackFunction.Arn, !Ref AWS::NoValue]
+                  - !If [ HasCanaries, !Sub '${AssessFunction.Arn}:stable', !GetAtt AssessFunction.Arn ]
+                  - !If
+                    - HasCanaries
+                    - !Sub ${RequestApprovalFunction.Arn}:stable
+                    - !GetAtt RequestApprovalFunction.Arn
+                  - !If [ HasCanaries, !Sub '${TakeTermFunction.Arn}:stable', !GetAtt TakeTermFunction.Arn ]
+                  - !If [ HasCanaries, !Sub '${FenceFunction.Arn}:stable', !GetAtt FenceFunction.Arn ]
+                  - !If [ HasCanaries, !Sub '${ReleaseKeyFunction.Arn}:stable', !GetAtt ReleaseKeyFunction.Arn ]
+                  - !If [ HasCanaries, !Sub '${VerifyFunction.Arn}:stable', !GetAtt VerifyFunction.Arn ]
+                  - !If [ HasCanaries, !Sub '${SettleFunction.Arn}:stable', !GetAtt SettleFunction.Arn ]
+                  - !If [ HasSlack, !GetAtt SlackFunction.Arn, !Ref AWS::NoValue ]
 
-  # For each node's own role, which carries the tags baton-node (its i-… or mi-…) and baton-validator. It reads the lease and writes its own
-  # report, nothing else: a node that lies can lie only about itself. It has no word for KMS: Decrypt comes from the grant of its term alone.
-  # One statement per validator, for a tag that is not there takes its whole statement away.
   NodePolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -3740,7 +3969,6 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # AmazonSSMManagedInstanceCore lets a machine read every parameter of the account.
           - Sid: NeverSecrets
             Effect: Deny
             Action: ssm:*Parameter*
@@ -3748,18 +3976,14 @@ Resources:
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/slack*
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/relay*
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/power*
-              # A recursive read of a parent path returns them too.
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/
-          # CloudWatchAgentServerPolicy lets a machine write any metric, and so quiet an alarm.
           - Sid: NeverMeasure
             Effect: Deny
             Action: cloudwatch:PutMetricData
             Resource: '*'
-            Condition:
-              StringEquals: { cloudwatch:namespace: Baton }
-          # One list for all four Report statements: four would not fit into the policy.
+            Condition: { StringEquals: { cloudwatch:namespace: Baton } }
           - Sid: OnlyGuardFields
             Effect: Deny
             Action: dynamodb:PutItem
@@ -3767,33 +3991,30 @@ Resources:
             Condition:
               ForAnyValue:StringNotEquals:
                 dynamodb:Attributes:
-                  [
-                    pk,
-                    validator,
-                    node,
-                    sequence,
-                    writer,
-                    after,
-                    rival,
-                    asks,
-                    promised,
-                    ceiling,
-                    armedTerm,
-                    armed,
-                    leaseMs,
-                    signing,
-                    floor,
-                    synced,
-                    height,
-                    build,
-                    distress,
-                    diskFreeBytes,
-                    relinquished,
-                    table,
-                    term,
-                    client,
-                  ]
-          # Which table it is: one that was restored is another one.
+                  - pk
+                  - validator
+                  - node
+                  - sequence
+                  - writer
+                  - after
+                  - rival
+                  - asks
+                  - promised
+                  - ceiling
+                  - armedTerm
+                  - armed
+                  - leaseMs
+                  - signing
+                  - floor
+                  - synced
+                  - height
+                  - build
+                  - distress
+                  - diskFreeBytes
+                  - relinquished
+                  - table
+                  - term
+                  - client
           - Sid: SeeTable
             Effect: Allow
             Action: dynamodb:DescribeTable
@@ -3807,7 +4028,10 @@ Resources:
                 dynamodb:LeadingKeys:
                   - lease#${aws:PrincipalTag/baton-validator}
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
-              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator: 'false', aws:PrincipalTag/baton-node: 'false' }
+              'Null':
+                dynamodb:LeadingKeys: 'false'
+                aws:PrincipalTag/baton-validator: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Report
             Effect: Allow
             Action: dynamodb:PutItem
@@ -3818,7 +4042,6 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#table
                   - node#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#client
-                  # All nodes share it. A ring only makes the watch look sooner.
                   - bell
               'Null':
                 dynamodb:LeadingKeys: 'false'
@@ -3834,8 +4057,10 @@ Resources:
                 dynamodb:LeadingKeys:
                   - lease#${aws:PrincipalTag/baton-validator-2}
                   - node#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}
-              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-2: 'false', aws:PrincipalTag/baton-node: 'false' }
-          # Every key names both tags, so a role that lacks one matches none. More Null checks would not fit into the policy.
+              'Null':
+                dynamodb:LeadingKeys: 'false'
+                aws:PrincipalTag/baton-validator-2: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Report2
             Effect: Allow
             Action: dynamodb:PutItem
@@ -3856,7 +4081,10 @@ Resources:
                 dynamodb:LeadingKeys:
                   - lease#${aws:PrincipalTag/baton-validator-3}
                   - node#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}
-              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-3: 'false', aws:PrincipalTag/baton-node: 'false' }
+              'Null':
+                dynamodb:LeadingKeys: 'false'
+                aws:PrincipalTag/baton-validator-3: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Report3
             Effect: Allow
             Action: dynamodb:PutItem
@@ -3877,7 +4105,10 @@ Resources:
                 dynamodb:LeadingKeys:
                   - lease#${aws:PrincipalTag/baton-validator-4}
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}
-              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-4: 'false', aws:PrincipalTag/baton-node: 'false' }
+              'Null':
+                dynamodb:LeadingKeys: 'false'
+                aws:PrincipalTag/baton-validator-4: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Report4
             Effect: Allow
             Action: dynamodb:PutItem
@@ -3890,7 +4121,6 @@ Resources:
                   - node#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#client
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
 
-  # For nodes of custody gate, beside NodePolicy.
   GateNodePolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -3911,23 +4141,23 @@ Resources:
                   - member#${aws:PrincipalTag/baton-validator}#${aws:PrincipalTag/baton-node}#table
                   - arbiter#${aws:PrincipalTag/baton-validator}
                   - arbiter#${aws:PrincipalTag/baton-validator}#*
-              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator: 'false', aws:PrincipalTag/baton-node: 'false' }
+              'Null':
+                dynamodb:LeadingKeys: 'false'
+                aws:PrincipalTag/baton-validator: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Claim
             Effect: Allow
             Action: dynamodb:UpdateItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike:
-                dynamodb:LeadingKeys: ['arbiter#${aws:PrincipalTag/baton-validator}', 'arbiter#${aws:PrincipalTag/baton-validator}#*']
-              ForAllValues:StringEquals:
-                dynamodb:Attributes: [pk, phase, watermark, claimed, attempt, version]
+                dynamodb:LeadingKeys: [ 'arbiter#${aws:PrincipalTag/baton-validator}', 'arbiter#${aws:PrincipalTag/baton-validator}#*' ]
+              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, phase, watermark, claimed, attempt, version ] }
               'Null':
-                {
-                  dynamodb:LeadingKeys: 'false',
-                  dynamodb:Attributes: 'false',
-                  aws:PrincipalTag/baton-validator: 'false',
-                  aws:PrincipalTag/baton-node: 'false',
-                }
+                dynamodb:LeadingKeys: 'false'
+                dynamodb:Attributes: 'false'
+                aws:PrincipalTag/baton-validator: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Member2
             Effect: Allow
             Action: dynamodb:GetItem
@@ -3939,23 +4169,23 @@ Resources:
                   - member#${aws:PrincipalTag/baton-validator-2}#${aws:PrincipalTag/baton-node}#table
                   - arbiter#${aws:PrincipalTag/baton-validator-2}
                   - arbiter#${aws:PrincipalTag/baton-validator-2}#*
-              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-2: 'false', aws:PrincipalTag/baton-node: 'false' }
+              'Null':
+                dynamodb:LeadingKeys: 'false'
+                aws:PrincipalTag/baton-validator-2: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Claim2
             Effect: Allow
             Action: dynamodb:UpdateItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike:
-                dynamodb:LeadingKeys: ['arbiter#${aws:PrincipalTag/baton-validator-2}', 'arbiter#${aws:PrincipalTag/baton-validator-2}#*']
-              ForAllValues:StringEquals:
-                dynamodb:Attributes: [pk, phase, watermark, claimed, attempt, version]
+                dynamodb:LeadingKeys: [ 'arbiter#${aws:PrincipalTag/baton-validator-2}', 'arbiter#${aws:PrincipalTag/baton-validator-2}#*' ]
+              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, phase, watermark, claimed, attempt, version ] }
               'Null':
-                {
-                  dynamodb:LeadingKeys: 'false',
-                  dynamodb:Attributes: 'false',
-                  aws:PrincipalTag/baton-validator-2: 'false',
-                  aws:PrincipalTag/baton-node: 'false',
-                }
+                dynamodb:LeadingKeys: 'false'
+                dynamodb:Attributes: 'false'
+                aws:PrincipalTag/baton-validator-2: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Member3
             Effect: Allow
             Action: dynamodb:GetItem
@@ -3967,23 +4197,23 @@ Resources:
                   - member#${aws:PrincipalTag/baton-validator-3}#${aws:PrincipalTag/baton-node}#table
                   - arbiter#${aws:PrincipalTag/baton-validator-3}
                   - arbiter#${aws:PrincipalTag/baton-validator-3}#*
-              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-3: 'false', aws:PrincipalTag/baton-node: 'false' }
+              'Null':
+                dynamodb:LeadingKeys: 'false'
+                aws:PrincipalTag/baton-validator-3: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Claim3
             Effect: Allow
             Action: dynamodb:UpdateItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike:
-                dynamodb:LeadingKeys: ['arbiter#${aws:PrincipalTag/baton-validator-3}', 'arbiter#${aws:PrincipalTag/baton-validator-3}#*']
-              ForAllValues:StringEquals:
-                dynamodb:Attributes: [pk, phase, watermark, claimed, attempt, version]
+                dynamodb:LeadingKeys: [ 'arbiter#${aws:PrincipalTag/baton-validator-3}', 'arbiter#${aws:PrincipalTag/baton-validator-3}#*' ]
+              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, phase, watermark, claimed, attempt, version ] }
               'Null':
-                {
-                  dynamodb:LeadingKeys: 'false',
-                  dynamodb:Attributes: 'false',
-                  aws:PrincipalTag/baton-validator-3: 'false',
-                  aws:PrincipalTag/baton-node: 'false',
-                }
+                dynamodb:LeadingKeys: 'false'
+                dynamodb:Attributes: 'false'
+                aws:PrincipalTag/baton-validator-3: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Member4
             Effect: Allow
             Action: dynamodb:GetItem
@@ -3995,25 +4225,24 @@ Resources:
                   - member#${aws:PrincipalTag/baton-validator-4}#${aws:PrincipalTag/baton-node}#table
                   - arbiter#${aws:PrincipalTag/baton-validator-4}
                   - arbiter#${aws:PrincipalTag/baton-validator-4}#*
-              'Null': { dynamodb:LeadingKeys: 'false', aws:PrincipalTag/baton-validator-4: 'false', aws:PrincipalTag/baton-node: 'false' }
+              'Null':
+                dynamodb:LeadingKeys: 'false'
+                aws:PrincipalTag/baton-validator-4: 'false'
+                aws:PrincipalTag/baton-node: 'false'
           - Sid: Claim4
             Effect: Allow
             Action: dynamodb:UpdateItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike:
-                dynamodb:LeadingKeys: ['arbiter#${aws:PrincipalTag/baton-validator-4}', 'arbiter#${aws:PrincipalTag/baton-validator-4}#*']
-              ForAllValues:StringEquals:
-                dynamodb:Attributes: [pk, phase, watermark, claimed, attempt, version]
+                dynamodb:LeadingKeys: [ 'arbiter#${aws:PrincipalTag/baton-validator-4}', 'arbiter#${aws:PrincipalTag/baton-validator-4}#*' ]
+              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, phase, watermark, claimed, attempt, version ] }
               'Null':
-                {
-                  dynamodb:LeadingKeys: 'false',
-                  dynamodb:Attributes: 'false',
-                  aws:PrincipalTag/baton-validator-4: 'false',
-                  aws:PrincipalTag/baton-node: 'false',
-                }
+                dynamodb:LeadingKeys: 'false'
+                dynamodb:Attributes: 'false'
+                aws:PrincipalTag/baton-validator-4: 'false'
+                aws:PrincipalTag/baton-node: 'false'
 
-  # For those whose validator's key lies in KMS, beside both: each key signs for the validator whose name is its tag, and only as messages are signed.
   SigningNodePolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: HasSigningKeys
@@ -4026,49 +4255,57 @@ Resources:
           - Sid: SeeSigningKeys
             Effect: Allow
             Action: kms:GetPublicKey
-            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
+            Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
           - Sid: Sign
             Effect: Allow
             Action: kms:Sign
-            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
+            Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
             Condition:
               StringEquals:
-                aws:ResourceTag/baton-validator: '${aws:PrincipalTag/baton-validator}'
+                aws:ResourceTag/baton-validator: ${aws:PrincipalTag/baton-validator}
                 kms:SigningAlgorithm: ED25519_SHA_512
                 kms:MessageType: RAW
               'Null': { aws:PrincipalTag/baton-validator: 'false', aws:PrincipalTag/baton-node: 'false' }
           - Sid: Sign2
             Effect: Allow
             Action: kms:Sign
-            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
+            Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
             Condition:
               StringEquals:
-                aws:ResourceTag/baton-validator: '${aws:PrincipalTag/baton-validator-2}'
+                aws:ResourceTag/baton-validator: ${aws:PrincipalTag/baton-validator-2}
                 kms:SigningAlgorithm: ED25519_SHA_512
                 kms:MessageType: RAW
               'Null': { aws:PrincipalTag/baton-validator-2: 'false', aws:PrincipalTag/baton-node: 'false' }
           - Sid: Sign3
             Effect: Allow
             Action: kms:Sign
-            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
+            Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
             Condition:
               StringEquals:
-                aws:ResourceTag/baton-validator: '${aws:PrincipalTag/baton-validator-3}'
+                aws:ResourceTag/baton-validator: ${aws:PrincipalTag/baton-validator-3}
                 kms:SigningAlgorithm: ED25519_SHA_512
                 kms:MessageType: RAW
               'Null': { aws:PrincipalTag/baton-validator-3: 'false', aws:PrincipalTag/baton-node: 'false' }
           - Sid: Sign4
             Effect: Allow
             Action: kms:Sign
-            Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
+            Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
             Condition:
               StringEquals:
-                aws:ResourceTag/baton-validator: '${aws:PrincipalTag/baton-validator-4}'
+                aws:ResourceTag/baton-validator: ${aws:PrincipalTag/baton-validator-4}
                 kms:SigningAlgorithm: ED25519_SHA_512
                 kms:MessageType: RAW
               'Null': { aws:PrincipalTag/baton-validator-4: 'false', aws:PrincipalTag/baton-node: 'false' }
 
-  # Asks for failovers, pauses and resumes, acknowledges alert tests. Can never answer.
+  InstallBucket:
+    Type: AWS::S3::Bucket
+    Condition: Home
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      PublicAccessBlockConfiguration: { BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true }
+      LifecycleConfiguration: { Rules: [ { Status: Enabled, ExpirationInDays: 7 } ] }
+
   RequesterPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -4078,16 +4315,14 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # The endpoint takes the name from the signature. An execution's input could hold any name.
           - Sid: Request
             Effect: Allow
             Action: execute-api:Invoke
             Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/$default/POST/requests
           - Sid: FollowExecutions
             Effect: Allow
-            Action: [states:DescribeExecution, states:GetExecutionHistory]
+            Action: [ states:DescribeExecution, states:GetExecutionHistory ]
             Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-          # Which run now, and how those of a time ended.
           - Sid: ListExecutions
             Effect: Allow
             Action: states:ListExecutions
@@ -4099,33 +4334,29 @@ Resources:
             Condition:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
-                  [
-                    lease#*,
-                    arbiter#*,
-                    member#*,
-                    node#*,
-                    config#*,
-                    fleet,
-                    pause#*,
-                    breaker#*,
-                    quarantine#*,
-                    planned#*,
-                    approvals#*,
-                    history#*,
-                    watch#*,
-                    watcher#*,
-                    survey#*,
-                    alert-test,
-                    fence-test#*,
-                    table,
-                  ]
+                  - lease#*
+                  - arbiter#*
+                  - member#*
+                  - node#*
+                  - config#*
+                  - fleet
+                  - pause#*
+                  - breaker#*
+                  - quarantine#*
+                  - planned#*
+                  - approvals#*
+                  - history#*
+                  - watch#*
+                  - watcher#*
+                  - survey#*
+                  - alert-test
+                  - fence-test#*
+                  - table
               'Null': { dynamodb:LeadingKeys: 'false' }
-          # The doctor looks whether the table is a lock.
           - Sid: SeeTable
             Effect: Allow
             Action: dynamodb:DescribeTable
             Resource: !GetAtt LeaseTable.Arn
-          # baton status reads a large fleet in batches.
           - Sid: ReadFleet
             Effect: Allow
             Action: dynamodb:BatchGetItem
@@ -4133,86 +4364,77 @@ Resources:
             Condition:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
-                  [
-                    lease#*,
-                    node#*,
-                    config#*,
-                    pause#*,
-                    breaker#*,
-                    quarantine#*,
-                    planned#*,
-                    approvals#*,
-                    history#*,
-                    watch#*,
-                    watcher#*,
-                    survey#*,
-                    fence-test#*,
-                  ]
+                  - lease#*
+                  - node#*
+                  - config#*
+                  - pause#*
+                  - breaker#*
+                  - quarantine#*
+                  - planned#*
+                  - approvals#*
+                  - history#*
+                  - watch#*
+                  - watcher#*
+                  - survey#*
+                  - fence-test#*
               'Null': { dynamodb:LeadingKeys: 'false' }
-          # All but the task token.
           - Sid: ReadApprovals
             Effect: Allow
             Action: dynamodb:GetItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approval#*'] }
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
               ForAllValues:StringEquals:
                 dynamodb:Attributes:
-                  [
-                    pk,
-                    id,
-                    purpose,
-                    validator,
-                    execution,
-                    planHash,
-                    term,
-                    node,
-                    requester,
-                    approvers,
-                    quorum,
-                    state,
-                    decisions,
-                    createdAtMs,
-                    expiresAtMs,
-                    sentence,
-                    version,
-                  ]
-              StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                  - pk
+                  - id
+                  - purpose
+                  - validator
+                  - execution
+                  - planHash
+                  - term
+                  - node
+                  - requester
+                  - approvers
+                  - quorum
+                  - state
+                  - decisions
+                  - createdAtMs
+                  - expiresAtMs
+                  - sentence
+                  - version
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+              StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
           - Sid: PauseAndResume
             Effect: Allow
-            Action: [dynamodb:PutItem, dynamodb:DeleteItem]
+            Action: [ dynamodb:PutItem, dynamodb:DeleteItem ]
             Resource: !GetAtt LeaseTable.Arn
-            Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: [pause#*] }
-              'Null': { dynamodb:LeadingKeys: 'false' }
-          # Readmits a node; trips, clears and lifts the breaker; plans and cancels a move. Nothing here stops an execution.
+            Condition: { ForAllValues:StringLike: { dynamodb:LeadingKeys: [ pause#* ] }, 'Null': { dynamodb:LeadingKeys: 'false' } }
           - Sid: Operate
             Effect: Allow
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike:
-                dynamodb:LeadingKeys: [quarantine#*, breaker#suspicions, breaker#clearance, 'breaker#lifted#*', planned#*]
+                dynamodb:LeadingKeys: [ quarantine#*, breaker#suspicions, breaker#clearance, breaker#lifted#*, planned#* ]
               'Null': { dynamodb:LeadingKeys: 'false' }
           - Sid: AcknowledgeAlertTest
             Effect: Allow
             Action: dynamodb:UpdateItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ alert-test ] }
               ForAllValues:StringEquals:
                 dynamodb:Attributes: !If
                   - HasLegacyRights
-                  - [pk, code, acknowledged, unansweredSinceMs, id, sentAtMs, by, relays]
-                  - [pk, code, acknowledged, unansweredSinceMs]
+                  - [ pk, code, acknowledged, unansweredSinceMs, id, sentAtMs, by, relays ]
+                  - [ pk, code, acknowledged, unansweredSinceMs ]
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          # The first release's command line starts executions and publishes alert tests itself.
           - !If
             - HasLegacyRights
             - Sid: Legacy
               Effect: Allow
-              Action: [states:StartExecution, sns:Publish]
+              Action: [ states:StartExecution, sns:Publish ]
               Resource:
                 - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover
                 - !Ref Topic
@@ -4221,32 +4443,23 @@ Resources:
             Effect: Allow
             Action: lambda:InvokeFunction
             Resource: !GetAtt FenceTestFunction.Arn
-          # Holds even when somebody is given both policies: then neither works.
           - Sid: NeverApprove
             Effect: Deny
             Action: execute-api:Invoke
             Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*/answers*
           - Sid: NeverStart
             Effect: Deny
-            Action: !If [HasLegacyRights, [states:RedriveExecution], [states:StartExecution, states:RedriveExecution]]
+            Action: !If [ HasLegacyRights, [ states:RedriveExecution ], [ states:StartExecution, states:RedriveExecution ] ]
             Resource: '*'
-          # What a denial names it names whole: answers go through the approvals endpoint alone, and nobody decrypts.
           - Sid: NeverWake
             Effect: Deny
-            Action: [states:SendTaskSuccess, states:SendTaskFailure, states:SendTaskHeartbeat]
+            Action: [ states:SendTaskSuccess, states:SendTaskFailure, states:SendTaskHeartbeat ]
             Resource: '*'
-          - Sid: NeverDecrypt
-            Effect: Deny
-            Action: kms:Decrypt
-            Resource: !GetAtt CustodyKey.Arn
-          # Both functions believe the name in their event, which only API Gateway may write.
+          - { Sid: NeverDecrypt, Effect: Deny, Action: kms:Decrypt, Resource: !GetAtt CustodyKey.Arn }
           - Sid: NeverPastEndpoint
             Effect: Deny
-            Action: [lambda:InvokeFunction, lambda:InvokeAsync]
-            Resource:
-              - !Sub ${AnswerFunction.Arn}*
-              - !Sub ${TakeRequestFunction.Arn}*
-          # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
+            Action: [ lambda:InvokeFunction, lambda:InvokeAsync ]
+            Resource: [ !Sub '${AnswerFunction.Arn}*', !Sub '${TakeRequestFunction.Arn}*' ]
           - Sid: NeverSecrets
             Effect: Deny
             Action: ssm:*Parameter*
@@ -4254,11 +4467,7 @@ Resources:
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
-          # IAM judges a read by path by the path alone.
-          - Sid: NeverReadByPath
-            Effect: Deny
-            Action: ssm:GetParametersByPath
-            Resource: '*'
+          - { Sid: NeverReadByPath, Effect: Deny, Action: ssm:GetParametersByPath, Resource: '*' }
 
   RequesterRole:
     Type: AWS::IAM::Role
@@ -4268,76 +4477,13 @@ Resources:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # Who may assume it is said by the policies of the users. The session carries the user's own name, so that one person is one person.
           - Effect: Allow
             Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
             Action: sts:AssumeRole
-            Condition:
-              Bool: { aws:MultiFactorAuthPresent: 'true' }
-              StringEquals: { sts:RoleSessionName: '${aws:username}' }
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      ManagedPolicyArns: [!Ref RequesterPolicy, !Ref DoctorPolicy]
+            Condition: { Bool: { aws:MultiFactorAuthPresent: 'true' }, StringEquals: { sts:RoleSessionName: '${aws:username}' } }
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      ManagedPolicyArns: [ !Ref RequesterPolicy, !Ref DoctorPolicy ]
 
-  # What baton doctor asks of the stack and the machines: reads, and no item of the table. Everybody who asks, answers or seals may.
-  DoctorPolicy:
-    Type: AWS::IAM::ManagedPolicy
-    Condition: Home
-    Properties:
-      ManagedPolicyName: !Sub ${AWS::StackName}-doctor
-      Description: Looks whether a failover of Baton could go well; changes nothing.
-      PolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          - Sid: SeeMachinesAndAlarms
-            Effect: Allow
-            Action: [ssm:DescribeInstanceInformation, ec2:DescribeInstances, cloudwatch:DescribeAlarms]
-            Resource: '*'
-          - Sid: FindStack
-            Effect: Allow
-            Action: cloudformation:DescribeStacks
-            Resource: !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*
-          - Sid: SeeSchedules
-            Effect: Allow
-            Action: scheduler:ListSchedules
-            Resource: '*'
-          - Sid: ReadDocuments
-            Effect: Allow
-            Action: ssm:GetDocument
-            Resource:
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${FenceDocument}
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${RejoinDocument}
-              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${InspectDocument}
-          - Sid: SeeKey
-            Effect: Allow
-            Action: kms:DescribeKey
-            Resource: [!GetAtt CustodyKey.Arn, !GetAtt SecretsKey.Arn]
-          # Names and keys of parameters, never their values.
-          - Sid: SeeParameters
-            Effect: Allow
-            Action: ssm:DescribeParameters
-            Resource: '*'
-          - !If
-            - HasSigningKeys
-            - Sid: SeeSigningKeys
-              Effect: Allow
-              Action: [kms:GetPublicKey, kms:GetKeyPolicy]
-              Resource: !If [ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns]
-            - !Ref AWS::NoValue
-          # Nodes in other accounts and Regions: infra/templates/reach.yaml makes this role there.
-          - Sid: Reach
-            Effect: Allow
-            Action: sts:AssumeRole
-            Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-doctor
-          - Sid: SeeSubscribers
-            Effect: Allow
-            Action: sns:ListSubscriptionsByTopic
-            Resource: !Ref Topic
-          - Sid: SeeConcurrency
-            Effect: Allow
-            Action: lambda:GetAccountSettings
-            Resource: '*'
-
-  # Answers what waits, and reads what it is about. Can never start.
   ApproverPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -4353,9 +4499,8 @@ Resources:
             Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/$default/POST/answers
           - Sid: FollowExecutions
             Effect: Allow
-            Action: [states:DescribeExecution, states:GetExecutionHistory]
+            Action: [ states:DescribeExecution, states:GetExecutionHistory ]
             Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-          # Which run now, and how those of a time ended.
           - Sid: ListExecutions
             Effect: Allow
             Action: states:ListExecutions
@@ -4367,31 +4512,27 @@ Resources:
             Condition:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
-                  [
-                    lease#*,
-                    node#*,
-                    config#*,
-                    fleet,
-                    pause#*,
-                    breaker#*,
-                    quarantine#*,
-                    planned#*,
-                    approvals#*,
-                    history#*,
-                    watch#*,
-                    watcher#*,
-                    survey#*,
-                    alert-test,
-                    fence-test#*,
-                    table,
-                  ]
+                  - lease#*
+                  - node#*
+                  - config#*
+                  - fleet
+                  - pause#*
+                  - breaker#*
+                  - quarantine#*
+                  - planned#*
+                  - approvals#*
+                  - history#*
+                  - watch#*
+                  - watcher#*
+                  - survey#*
+                  - alert-test
+                  - fence-test#*
+                  - table
               'Null': { dynamodb:LeadingKeys: 'false' }
-          # The doctor looks whether the table is a lock.
           - Sid: SeeTable
             Effect: Allow
             Action: dynamodb:DescribeTable
             Resource: !GetAtt LeaseTable.Arn
-          # baton status reads a large fleet in batches.
           - Sid: ReadFleet
             Effect: Allow
             Action: dynamodb:BatchGetItem
@@ -4399,86 +4540,72 @@ Resources:
             Condition:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
-                  [
-                    lease#*,
-                    node#*,
-                    config#*,
-                    pause#*,
-                    breaker#*,
-                    quarantine#*,
-                    planned#*,
-                    approvals#*,
-                    history#*,
-                    watch#*,
-                    watcher#*,
-                    survey#*,
-                    fence-test#*,
-                  ]
+                  - lease#*
+                  - node#*
+                  - config#*
+                  - pause#*
+                  - breaker#*
+                  - quarantine#*
+                  - planned#*
+                  - approvals#*
+                  - history#*
+                  - watch#*
+                  - watcher#*
+                  - survey#*
+                  - fence-test#*
               'Null': { dynamodb:LeadingKeys: 'false' }
-          # All but the task token.
           - Sid: ReadApprovals
             Effect: Allow
             Action: dynamodb:GetItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approval#*'] }
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
               ForAllValues:StringEquals:
                 dynamodb:Attributes:
-                  [
-                    pk,
-                    id,
-                    purpose,
-                    validator,
-                    execution,
-                    planHash,
-                    term,
-                    node,
-                    requester,
-                    approvers,
-                    quorum,
-                    state,
-                    decisions,
-                    createdAtMs,
-                    expiresAtMs,
-                    sentence,
-                    version,
-                  ]
-              StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                  - pk
+                  - id
+                  - purpose
+                  - validator
+                  - execution
+                  - planHash
+                  - term
+                  - node
+                  - requester
+                  - approvers
+                  - quorum
+                  - state
+                  - decisions
+                  - createdAtMs
+                  - expiresAtMs
+                  - sentence
+                  - version
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          # Who is called in the night is often an approver.
+              StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
           - Sid: AcknowledgeAlertTest
             Effect: Allow
             Action: dynamodb:UpdateItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: [alert-test] }
-              ForAllValues:StringEquals: { dynamodb:Attributes: [pk, code, acknowledged, unansweredSinceMs] }
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ alert-test ] }
+              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, code, acknowledged, unansweredSinceMs ] }
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
           - Sid: NeverStart
             Effect: Deny
-            Action: [states:StartExecution, states:RedriveExecution]
+            Action: [ states:StartExecution, states:RedriveExecution ]
             Resource: '*'
           - Sid: NeverRequest
             Effect: Deny
             Action: execute-api:Invoke
             Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${ApprovalsApi}/*/requests*
-          # What a denial names it names whole: answers go through the approvals endpoint alone, and nobody decrypts.
           - Sid: NeverWake
             Effect: Deny
-            Action: [states:SendTaskSuccess, states:SendTaskFailure, states:SendTaskHeartbeat]
+            Action: [ states:SendTaskSuccess, states:SendTaskFailure, states:SendTaskHeartbeat ]
             Resource: '*'
-          - Sid: NeverDecrypt
-            Effect: Deny
-            Action: kms:Decrypt
-            Resource: !GetAtt CustodyKey.Arn
-          # Both functions believe the name in their event, which only API Gateway may write.
+          - { Sid: NeverDecrypt, Effect: Deny, Action: kms:Decrypt, Resource: !GetAtt CustodyKey.Arn }
           - Sid: NeverPastEndpoint
             Effect: Deny
-            Action: [lambda:InvokeFunction, lambda:InvokeAsync]
-            Resource:
-              - !Sub ${AnswerFunction.Arn}*
-              - !Sub ${TakeRequestFunction.Arn}*
-          # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
+            Action: [ lambda:InvokeFunction, lambda:InvokeAsync ]
+            Resource: [ !Sub '${AnswerFunction.Arn}*', !Sub '${TakeRequestFunction.Arn}*' ]
           - Sid: NeverSecrets
             Effect: Deny
             Action: ssm:*Parameter*
@@ -4486,11 +4613,7 @@ Resources:
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/slack*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/relay*
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:parameter/${AWS::StackName}/power/*
-          # IAM judges a read by path by the path alone.
-          - Sid: NeverReadByPath
-            Effect: Deny
-            Action: ssm:GetParametersByPath
-            Resource: '*'
+          - { Sid: NeverReadByPath, Effect: Deny, Action: ssm:GetParametersByPath, Resource: '*' }
 
   ApproverRole:
     Type: AWS::IAM::Role
@@ -4500,17 +4623,57 @@ Resources:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # Who may assume it is said by the policies of the users. The session carries the user's own name, so that one person is one person.
           - Effect: Allow
             Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
             Action: sts:AssumeRole
-            Condition:
-              Bool: { aws:MultiFactorAuthPresent: 'true' }
-              StringEquals: { sts:RoleSessionName: '${aws:username}' }
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      ManagedPolicyArns: [!Ref ApproverPolicy, !Ref DoctorPolicy]
+            Condition: { Bool: { aws:MultiFactorAuthPresent: 'true' }, StringEquals: { sts:RoleSessionName: '${aws:username}' } }
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      ManagedPolicyArns: [ !Ref ApproverPolicy, !Ref DoctorPolicy ]
 
-  # Seals keys, configures and enrols. Has the key in hand once, and can never open what is sealed.
+  DoctorPolicy:
+    Type: AWS::IAM::ManagedPolicy
+    Condition: Home
+    Properties:
+      ManagedPolicyName: !Sub ${AWS::StackName}-doctor
+      Description: Looks whether a failover of Baton could go well; changes nothing.
+      PolicyDocument:
+        Version: '2012-10-17'
+        Statement:
+          - Sid: SeeMachinesAndAlarms
+            Effect: Allow
+            Action: [ ssm:DescribeInstanceInformation, ec2:DescribeInstances, cloudwatch:DescribeAlarms ]
+            Resource: '*'
+          - Sid: FindStack
+            Effect: Allow
+            Action: cloudformation:DescribeStacks
+            Resource: !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*
+          - { Sid: SeeSchedules, Effect: Allow, Action: scheduler:ListSchedules, Resource: '*' }
+          - Sid: ReadDocuments
+            Effect: Allow
+            Action: ssm:GetDocument
+            Resource:
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${FenceDocument}
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${RejoinDocument}
+              - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${InspectDocument}
+          - Sid: SeeKey
+            Effect: Allow
+            Action: kms:DescribeKey
+            Resource: [ !GetAtt CustodyKey.Arn, !GetAtt SecretsKey.Arn ]
+          - { Sid: SeeParameters, Effect: Allow, Action: ssm:DescribeParameters, Resource: '*' }
+          - !If
+            - HasSigningKeys
+            - Sid: SeeSigningKeys
+              Effect: Allow
+              Action: [ kms:GetPublicKey, kms:GetKeyPolicy ]
+              Resource: !If [ ManySigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref SigningKeyArns ]
+            - !Ref AWS::NoValue
+          - Sid: Reach
+            Effect: Allow
+            Action: sts:AssumeRole
+            Resource: !Sub arn:${AWS::Partition}:iam::*:role/${AWS::StackName}-reach-*-doctor
+          - { Sid: SeeSubscribers, Effect: Allow, Action: sns:ListSubscriptionsByTopic, Resource: !Ref Topic }
+          - { Sid: SeeConcurrency, Effect: Allow, Action: lambda:GetAccountSettings, Resource: '*' }
+
   CustodianPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -4520,13 +4683,12 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # Seals a key. Enrolment then gives it to its first holder, in term 1 and in no other.
           - Sid: Vault
             Effect: Allow
-            Action: [kms:GenerateDataKey, kms:ReEncryptFrom]
+            Action: [ kms:GenerateDataKey, kms:ReEncryptFrom ]
             Resource: !GetAtt CustodyKey.Arn
             Condition:
-              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
+              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
               'Null': { kms:EncryptionContext:validator: 'false' }
           - Sid: SealForNode
             Effect: Allow
@@ -4534,8 +4696,11 @@ Resources:
             Resource: !GetAtt CustodyKey.Arn
             Condition:
               StringEquals: { kms:EncryptionContext:term: '1' }
-              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator, node, term] }
-              'Null': { kms:EncryptionContext:validator: 'false', kms:EncryptionContext:node: 'false', kms:EncryptionContext:term: 'false' }
+              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator, node, term ] }
+              'Null':
+                kms:EncryptionContext:validator: 'false'
+                kms:EncryptionContext:node: 'false'
+                kms:EncryptionContext:term: 'false'
               Bool: { kms:ReEncryptOnSameKey: 'true' }
           - Sid: GrantToNode
             Effect: Allow
@@ -4547,9 +4712,7 @@ Resources:
                 kms:GranteePrincipal:
                   - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
                   - !Sub arn:${AWS::Partition}:sts::${AWS::AccountId}:assumed-role/${NodeRolePrefix}*/*
-              ForAllValues:StringEquals:
-                kms:GrantOperations: [Decrypt]
-                kms:EncryptionContextKeys: [validator, node, term]
+              ForAllValues:StringEquals: { kms:GrantOperations: [ Decrypt ], kms:EncryptionContextKeys: [ validator, node, term ] }
               'Null':
                 kms:GrantOperations: 'false'
                 kms:EncryptionContext:validator: 'false'
@@ -4557,71 +4720,65 @@ Resources:
                 kms:EncryptionContext:term: 'false'
           - Sid: ReadItems
             Effect: Allow
-            Action: [dynamodb:GetItem, dynamodb:BatchGetItem]
+            Action: [ dynamodb:GetItem, dynamodb:BatchGetItem ]
             Resource: !GetAtt LeaseTable.Arn
             Condition:
               ForAllValues:StringLike:
                 dynamodb:LeadingKeys:
-                  [
-                    lease#*,
-                    arbiter#*,
-                    member#*,
-                    node#*,
-                    config#*,
-                    fleet,
-                    pause#*,
-                    breaker#*,
-                    quarantine#*,
-                    planned#*,
-                    approvals#*,
-                    history#*,
-                    watch#*,
-                    watcher#*,
-                    survey#*,
-                    alert-test,
-                    fence-test#*,
-                    table,
-                    vault#*,
-                    signed#*,
-                  ]
+                  - lease#*
+                  - arbiter#*
+                  - member#*
+                  - node#*
+                  - config#*
+                  - fleet
+                  - pause#*
+                  - breaker#*
+                  - quarantine#*
+                  - planned#*
+                  - approvals#*
+                  - history#*
+                  - watch#*
+                  - watcher#*
+                  - survey#*
+                  - alert-test
+                  - fence-test#*
+                  - table
+                  - vault#*
+                  - signed#*
               'Null': { dynamodb:LeadingKeys: 'false' }
-          # All but the task token.
           - Sid: ReadApprovals
             Effect: Allow
             Action: dynamodb:GetItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: ['approval#*'] }
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
               ForAllValues:StringEquals:
                 dynamodb:Attributes:
-                  [
-                    pk,
-                    id,
-                    purpose,
-                    validator,
-                    execution,
-                    planHash,
-                    term,
-                    node,
-                    requester,
-                    approvers,
-                    quorum,
-                    state,
-                    decisions,
-                    createdAtMs,
-                    expiresAtMs,
-                    sentence,
-                    version,
-                  ]
-              StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+                  - pk
+                  - id
+                  - purpose
+                  - validator
+                  - execution
+                  - planHash
+                  - term
+                  - node
+                  - requester
+                  - approvers
+                  - quorum
+                  - state
+                  - decisions
+                  - createdAtMs
+                  - expiresAtMs
+                  - sentence
+                  - version
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          # Finds retired validators too, which the item fleet omits. Item names only.
+              StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
           - Sid: ListIds
             Effect: Allow
             Action: dynamodb:Scan
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringEquals: { dynamodb:Attributes: [pk] }
+              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk ] }
               StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
               'Null': { dynamodb:Attributes: 'false' }
           - Sid: StoreKeyAndConfig
@@ -4629,38 +4786,48 @@ Resources:
             Action: dynamodb:PutItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: [vault#*, config#*, signed#*, fleet, member#*, table] }
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ vault#*, config#*, signed#*, fleet, member#*, table ] }
               'Null': { dynamodb:LeadingKeys: 'false' }
           - Sid: Enrol
             Effect: Allow
             Action: dynamodb:UpdateItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: ['lease#*'] }
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ lease#* ] }
               ForAllValues:StringEquals:
                 dynamodb:Attributes:
-                  [pk, validator, term, holder, phase, claim, candidate, releasedTerm, evidence, sealed, watermark, version, attempt]
+                  - pk
+                  - validator
+                  - term
+                  - holder
+                  - phase
+                  - claim
+                  - candidate
+                  - releasedTerm
+                  - evidence
+                  - sealed
+                  - watermark
+                  - version
+                  - attempt
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          # Custody gate: opens the arbiter, and closes it.
           - Sid: OpenAndClose
             Effect: Allow
             Action: dynamodb:UpdateItem
             Resource: !GetAtt LeaseTable.Arn
             Condition:
-              ForAllValues:StringLike: { dynamodb:LeadingKeys: ['arbiter#*'] }
-              ForAllValues:StringEquals:
-                dynamodb:Attributes: [pk, validator, lane, phase, watermark, claimed, attempt, version]
+              ForAllValues:StringLike: { dynamodb:LeadingKeys: [ arbiter#* ] }
+              ForAllValues:StringEquals: { dynamodb:Attributes: [ pk, validator, lane, phase, watermark, claimed, attempt, version ] }
               'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
-          # Enrolment checks the table and the public half of a key in KMS; baton status checks for a running failover.
           - Sid: Describe
             Effect: Allow
-            Action: [dynamodb:DescribeTable, states:DescribeExecution, !If [HasSigningKeys, kms:GetPublicKey, !Ref AWS::NoValue]]
+            Action:
+              - dynamodb:DescribeTable
+              - states:DescribeExecution
+              - !If [ HasSigningKeys, kms:GetPublicKey, !Ref AWS::NoValue ]
             Resource:
               - !GetAtt LeaseTable.Arn
               - !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
-              # A list of keys would not fit.
-              - !If [HasSigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref AWS::NoValue]
-          # The denials of RequesterPolicy and ApproverPolicy, merged to fit into the policy.
+              - !If [ HasSigningKeys, !Sub 'arn:${AWS::Partition}:kms:*:*:key/*', !Ref AWS::NoValue ]
           - Sid: NeverAct
             Effect: Deny
             Action:
@@ -4673,13 +4840,12 @@ Resources:
             Resource: '*'
           - Sid: NeverAnswerOrDecrypt
             Effect: Deny
-            Action: [execute-api:Invoke, kms:Decrypt, lambda:InvokeFunction, lambda:InvokeAsync]
+            Action: [ execute-api:Invoke, kms:Decrypt, lambda:InvokeFunction, lambda:InvokeAsync ]
             Resource:
               - !Sub arn:${AWS::Partition}:execute-api:*:*:${ApprovalsApi}/*
               - !GetAtt CustodyKey.Arn
               - !Sub ${AnswerFunction.Arn}*
               - !Sub ${TakeRequestFunction.Arn}*
-          # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
           - Sid: NeverSecrets
             Effect: Deny
             Action: ssm:*Parameter*
@@ -4687,6 +4853,7 @@ Resources:
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/slack*
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/relay*
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/power/*
+
   CarryPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: CarriesTo
@@ -4701,12 +4868,12 @@ Resources:
             Action: kms:ReEncryptTo
             Resource: !Ref CarryToKeyArn
             Condition:
-              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
+              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [ validator ] }
               'Null': { kms:EncryptionContext:validator: 'false' }
           - Sid: NowhereElse
             Effect: Deny
             Action: kms:ReEncryptTo
-            NotResource: [!GetAtt CustodyKey.Arn, !Ref CarryToKeyArn]
+            NotResource: [ !GetAtt CustodyKey.Arn, !Ref CarryToKeyArn ]
 
   CustodianRole:
     Type: AWS::IAM::Role
@@ -4716,18 +4883,16 @@ Resources:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # Who may assume it is said by the policies of the users. The session carries the user's own name, so that one person is one person.
           - Effect: Allow
             Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
             Action: sts:AssumeRole
-            Condition:
-              Bool: { aws:MultiFactorAuthPresent: 'true' }
-              StringEquals: { sts:RoleSessionName: '${aws:username}' }
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      ManagedPolicyArns: [!Ref CustodianPolicy, !Ref DoctorPolicy, !If [CarriesTo, !Ref CarryPolicy, !Ref AWS::NoValue]]
+            Condition: { Bool: { aws:MultiFactorAuthPresent: 'true' }, StringEquals: { sts:RoleSessionName: '${aws:username}' } }
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      ManagedPolicyArns:
+        - !Ref CustodianPolicy
+        - !Ref DoctorPolicy
+        - !If [ CarriesTo, !Ref CarryPolicy, !Ref AWS::NoValue ]
 
-  # Updates the stack: exactly its kinds of resources, under its names. The first deployment is an administrator's: it makes this policy.
-  # What a deployer could do all the same is in docs/permissions.md.
   DeployerPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -4737,7 +4902,6 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # The transforms are AWS::Serverless and AWS::Include.
           - Sid: Stack
             Effect: Allow
             Action:
@@ -4755,7 +4919,6 @@ Resources:
             Resource:
               - !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/${AWS::StackName}/*
               - !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:aws:transform/*
-          # The tag tells the functions of this stack from those of a stack whose name begins alike.
           - Sid: Functions
             Effect: Allow
             Action:
@@ -4777,18 +4940,14 @@ Resources:
               - lambda:UpdateFunctionConfiguration
               - lambda:UpdateFunctionEventInvokeConfig
             Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-*
-            Condition:
-              StringEquals: { aws:ResourceTag/baton: !Ref AWS::StackName }
+            Condition: { StringEquals: { aws:ResourceTag/baton: !Ref AWS::StackName } }
           - Sid: Keys
             Effect: Allow
-            Action: [kms:DescribeKey, kms:GetKeyPolicy, kms:GetKeyRotationStatus, kms:ListResourceTags]
-            Resource:
-              - !GetAtt TableKey.Arn
-              - !GetAtt CustodyKey.Arn
-              - !GetAtt SecretsKey.Arn
+            Action: [ kms:DescribeKey, kms:GetKeyPolicy, kms:GetKeyRotationStatus, kms:ListResourceTags ]
+            Resource: [ !GetAtt TableKey.Arn, !GetAtt CustodyKey.Arn, !GetAtt SecretsKey.Arn ]
           - Sid: TableKey
             Effect: Allow
-            Action: [kms:EnableKeyRotation, kms:PutKeyPolicy, kms:TagResource, kms:UntagResource, kms:UpdateKeyDescription]
+            Action: [ kms:EnableKeyRotation, kms:PutKeyPolicy, kms:TagResource, kms:UntagResource, kms:UpdateKeyDescription ]
             Resource: !GetAtt TableKey.Arn
           - Sid: SeeIam
             Effect: Allow
@@ -4805,33 +4964,29 @@ Resources:
             Resource:
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:policy/${AWS::StackName}-*
-          # Only within a boundary: without one, who writes a role's policy is an administrator. Who makes a role chooses its trust, so none is made here.
           - !If
             - HasBoundary
             - Sid: RolePolicies
               Effect: Allow
-              Action: [iam:DeleteRolePolicy, iam:PutRolePolicy]
+              Action: [ iam:DeleteRolePolicy, iam:PutRolePolicy ]
               Resource:
                 - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*Role-*
                 - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
                 - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
-              Condition:
-                StringEquals: { iam:PermissionsBoundary: !Ref PermissionsBoundaryArn }
+              Condition: { StringEquals: { iam:PermissionsBoundary: !Ref PermissionsBoundaryArn } }
             - !Ref AWS::NoValue
           - Sid: PassRoles
             Effect: Allow
-            Action: [iam:PassRole]
+            Action: [ iam:PassRole ]
             Resource:
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*Role-*
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
             Condition:
-              StringEquals:
-                iam:PassedToService: [lambda.amazonaws.com, scheduler.amazonaws.com, states.amazonaws.com]
-          # Roles of people and nodes, their policies, and the key of the keys are changed by an administrator.
+              StringEquals: { iam:PassedToService: [ lambda.amazonaws.com, scheduler.amazonaws.com, states.amazonaws.com ] }
           - Sid: NeverPeopleOrNodes
             Effect: Deny
-            NotAction: [iam:Get*, iam:List*]
+            NotAction: [ iam:Get*, iam:List* ]
             Resource:
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-requester
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-approver
@@ -4839,15 +4994,14 @@ Resources:
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-deployer
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
               - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:policy/${AWS::StackName}-*
-          # CloudFormation names a role STACK-LogicalId-RANDOM. One more hyphen means another stack, such as STACK-prod.
           - Sid: NeverNeighbours
             Effect: Deny
-            Action: [iam:DeleteRolePolicy, iam:PassRole, iam:PutRolePolicy]
+            Action: [ iam:DeleteRolePolicy, iam:PassRole, iam:PutRolePolicy ]
             Resource: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-*-*-*
           - Sid: NeverCustody
             Effect: Deny
-            NotAction: [kms:DescribeKey, kms:GetKeyPolicy, kms:GetKeyRotationStatus, kms:ListResourceTags]
-            Resource: [!GetAtt CustodyKey.Arn, !GetAtt SecretsKey.Arn]
+            NotAction: [ kms:DescribeKey, kms:GetKeyPolicy, kms:GetKeyRotationStatus, kms:ListResourceTags ]
+            Resource: [ !GetAtt CustodyKey.Arn, !GetAtt SecretsKey.Arn ]
           - Sid: NeverItems
             Effect: Deny
             Action:
@@ -4880,7 +5034,6 @@ Resources:
               - states:SendTaskSuccess
               - states:StartExecution
             Resource: '*'
-          # Whoever reads or writes these can press in everybody's name, close pages, or say that a machine is off.
           - Sid: NeverSecrets
             Effect: Deny
             Action: ssm:*Parameter*
@@ -4889,34 +5042,6 @@ Resources:
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/relay*
               - !Sub arn:${AWS::Partition}:ssm:*:*:parameter/${AWS::StackName}/power/*
 
-  DeployerRole:
-    Type: AWS::IAM::Role
-    Condition: HasDeployer
-    Properties:
-      RoleName: !Sub ${AWS::StackName}-deployer
-      AssumeRolePolicyDocument:
-        Version: '2012-10-17'
-        Statement:
-          # Who may assume it is said by the policies of the users. The session carries the user's own name, so that one person is one person.
-          - !If
-            - HumanRoles
-            - Effect: Allow
-              Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-              Action: sts:AssumeRole
-              Condition:
-                Bool: { aws:MultiFactorAuthPresent: 'true' }
-                StringEquals: { sts:RoleSessionName: '${aws:username}' }
-            - !Ref AWS::NoValue
-          - !If
-            - HasPipeline
-            - Effect: Allow
-              Principal: { AWS: !Ref PipelineRoleArn }
-              Action: sts:AssumeRole
-            - !Ref AWS::NoValue
-      PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
-      ManagedPolicyArns: [!Ref DeployerPolicy, !Ref DeployerServicesPolicy]
-
-  # What does not fit into one policy.
   DeployerServicesPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: Home
@@ -4930,13 +5055,9 @@ Resources:
             Effect: Allow
             Action: cloudformation:DescribeStacks
             Resource: !Sub arn:${AWS::Partition}:cloudformation:${AWS::Region}:${AWS::AccountId}:stack/aws-sam-cli-managed-default/*
-          # All SAM applications of a Region share this bucket. samconfig.toml sets s3_prefix to the stack's name.
           - Sid: Artefacts
             Effect: Allow
-            Action:
-              - s3:GetObject
-              - s3:GetObjectVersion
-              - s3:PutObject
+            Action: [ s3:GetObject, s3:GetObjectVersion, s3:PutObject ]
             Resource: !Sub arn:${AWS::Partition}:s3:::aws-sam-cli-managed-default-*/${AWS::StackName}/*
           - Sid: Workflow
             Effect: Allow
@@ -4965,7 +5086,6 @@ Resources:
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-fence
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-rejoin
               - !Sub arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${AWS::StackName}-inspect
-          # Without DeleteTable, and without any item.
           - Sid: Table
             Effect: Allow
             Action:
@@ -5009,7 +5129,7 @@ Resources:
             Resource: !GetAtt DeadLetterQueue.Arn
           - Sid: Schedules
             Effect: Allow
-            Action: [scheduler:CreateSchedule, scheduler:DeleteSchedule, scheduler:GetSchedule, scheduler:UpdateSchedule]
+            Action: [ scheduler:CreateSchedule, scheduler:DeleteSchedule, scheduler:GetSchedule, scheduler:UpdateSchedule ]
             Resource: !Sub arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule/default/${AWS::StackName}-*
           - Sid: Rule
             Effect: Allow
@@ -5036,9 +5156,7 @@ Resources:
             Resource:
               - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/lambda/${AWS::StackName}-*
               - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/vendedlogs/*/${AWS::StackName}-*
-            Condition:
-              StringEquals: { aws:ResourceTag/baton: !Ref AWS::StackName }
-          # These know no resources.
+            Condition: { StringEquals: { aws:ResourceTag/baton: !Ref AWS::StackName } }
           - Sid: WithoutResources
             Effect: Allow
             Action:
@@ -5074,18 +5192,16 @@ Resources:
             Resource:
               - !Sub arn:${AWS::Partition}:cloudwatch:${AWS::Region}:${AWS::AccountId}:alarm:${AWS::StackName}-*
               - !Sub arn:${AWS::Partition}:cloudwatch::${AWS::AccountId}:dashboard/${AWS::StackName}
-          # CloudWatch takes these two for composite alarms on * and on nothing narrower.
           - Sid: CompositeAlarms
             Effect: Allow
-            Action: [cloudwatch:DescribeAlarms, cloudwatch:PutCompositeAlarm]
+            Action: [ cloudwatch:DescribeAlarms, cloudwatch:PutCompositeAlarm ]
             Resource: '*'
           - Sid: Api
             Effect: Allow
-            Action: [apigateway:DELETE, apigateway:GET, apigateway:PATCH, apigateway:POST, apigateway:PUT]
+            Action: [ apigateway:DELETE, apigateway:GET, apigateway:PATCH, apigateway:POST, apigateway:PUT ]
             Resource:
               - !Sub arn:${AWS::Partition}:apigateway:${AWS::Region}::/apis/${ApprovalsApi}*
               - !Sub arn:${AWS::Partition}:apigateway:${AWS::Region}::/tags/*${ApprovalsApi}*
-          # One more hyphen than this stack's own names have means another stack, or an alarm that starts a failover.
           - Sid: NeverNeighbours
             Effect: Deny
             NotAction: cloudwatch:DescribeAlarms
@@ -5094,1028 +5210,385 @@ Resources:
               - !Sub arn:${AWS::Partition}:events:${AWS::Region}:${AWS::AccountId}:rule/${AWS::StackName}-*-*-*
               - !Sub arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule/default/${AWS::StackName}-*-*-*
 
-  # The table, the topic, the queue and the logs. Usable through these services alone, so that no node and no function needs a word for it.
-  TableKey:
-    Type: AWS::KMS::Key
-    # Stays whenever the table does.
-    DeletionPolicy: Retain
-    UpdateReplacePolicy: Retain
+  DeployerRole:
+    Type: AWS::IAM::Role
+    Condition: HasDeployer
     Properties:
-      Description: !Sub Baton ${AWS::StackName}, table, topic, queue and logs
-      EnableKeyRotation: true
-      PendingWindowInDays: 30
-      Tags:
-        - { Key: baton, Value: !Ref AWS::StackName }
-      KeyPolicy:
+      RoleName: !Sub ${AWS::StackName}-deployer
+      AssumeRolePolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # In a key policy, Resource * is this key.
-          - Sid: Administer
-            Effect: Allow
-            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-            Action:
-              - kms:CancelKeyDeletion
-              - kms:CreateAlias
-              - kms:DeleteAlias
-              - kms:DescribeKey
-              - kms:DisableKey
-              - kms:DisableKeyRotation
-              - kms:EnableKey
-              - kms:EnableKeyRotation
-              - kms:GetKeyPolicy
-              - kms:GetKeyRotationStatus
-              - kms:ListGrants
-              - kms:ListKeyPolicies
-              - kms:ListKeyRotations
-              - kms:ListResourceTags
-              - kms:PutKeyPolicy
-              - kms:RetireGrant
-              - kms:RevokeGrant
-              - kms:ScheduleKeyDeletion
-              - kms:TagResource
-              - kms:UntagResource
-              - kms:UpdateAlias
-              - kms:UpdateKeyDescription
-            Resource: '*'
-          # Everybody of this account whom the service itself lets in; nobody directly.
-          - Sid: ThroughServices
-            Effect: Allow
-            Principal: { AWS: '*' }
-            Action:
-              - kms:Decrypt
-              - kms:DescribeKey
-              - kms:Encrypt
-              - kms:GenerateDataKey
-              - kms:GenerateDataKeyWithoutPlaintext
-              - kms:ReEncryptFrom
-              - kms:ReEncryptTo
-            Resource: '*'
-            Condition:
-              StringEquals: { kms:CallerAccount: !Ref AWS::AccountId }
-              StringLike:
-                kms:ViaService:
-                  # A replica in another Region uses this key too.
-                  - !Sub dynamodb.*.${AWS::URLSuffix}
-                  - !Sub sns.${AWS::Region}.${AWS::URLSuffix}
-                  - !Sub sqs.${AWS::Region}.${AWS::URLSuffix}
-                  # CloudWatch Logs requires the caller to have access too, besides its own principal below.
-                  - !Sub logs.${AWS::Region}.${AWS::URLSuffix}
-          # DynamoDB keeps the table open by grants to itself.
-          - Sid: TableGrants
-            Effect: Allow
-            Principal: { AWS: '*' }
-            Action: kms:CreateGrant
-            Resource: '*'
-            Condition:
-              StringEquals: { kms:CallerAccount: !Ref AWS::AccountId }
-              StringLike: { kms:ViaService: !Sub 'dynamodb.*.${AWS::URLSuffix}' }
-              Bool: { kms:GrantIsForAWSResource: 'true' }
-          # Alarms publish to the topic.
-          - Sid: Alarms
-            Effect: Allow
-            Principal: { Service: cloudwatch.amazonaws.com }
-            Action: [kms:Decrypt, kms:GenerateDataKey]
-            Resource: '*'
-            Condition:
-              StringEquals: { aws:SourceAccount: !Ref AWS::AccountId }
-          # Events that could not be delivered go to the queue. EventBridge names no source to KMS; the queue's policy names the rules.
-          - Sid: DeadLetters
-            Effect: Allow
-            Principal: { Service: events.amazonaws.com }
-            Action: [kms:Decrypt, kms:GenerateDataKey]
-            Resource: '*'
-          # Log groups of this stack.
-          - Sid: Logs
-            Effect: Allow
-            Principal: { Service: !Sub 'logs.${AWS::Region}.${AWS::URLSuffix}' }
-            Action:
-              - kms:Decrypt
-              - kms:DescribeKey
-              - kms:Encrypt
-              - kms:GenerateDataKey
-              - kms:GenerateDataKeyWithoutPlaintext
-              - kms:ReEncryptFrom
-              - kms:ReEncryptTo
-            Resource: '*'
-            Condition:
-              ArnLike:
-                kms:EncryptionContext:aws:logs:arn:
-                  - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/lambda/${AWS::StackName}-*
-                  - !Sub arn:${AWS::Partition}:logs:${AWS::Region}:${AWS::AccountId}:log-group:/aws/vendedlogs/*/${AWS::StackName}-*
-
-  # Seals the validators' keys. Nobody may Decrypt: no role, no person, not the administrator; only a node, by the grant of its own term.
-  # Who may seal and release is told by name and not by reference, so that a role that is made anew still counts.
-  CustodyKey:
-    Type: AWS::KMS::Key
-    Condition: Home
-    DeletionPolicy: RetainExceptOnCreate
-    UpdateReplacePolicy: Retain
-    Properties:
-      Description: !Sub Baton ${AWS::StackName}, keys of validators
-      EnableKeyRotation: true
-      PendingWindowInDays: 30
-      Tags:
-        - { Key: baton, Value: !Ref AWS::StackName }
-      KeyPolicy:
-        Version: '2012-10-17'
-        Statement:
-          # No crypto and no CreateGrant. In a key policy, Resource * is this key.
-          - Sid: Administer
-            Effect: Allow
-            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-            Action:
-              - kms:CancelKeyDeletion
-              - kms:CreateAlias
-              - kms:DeleteAlias
-              - kms:DescribeKey
-              - kms:DisableKey
-              - kms:DisableKeyRotation
-              - kms:EnableKey
-              - kms:EnableKeyRotation
-              - kms:GetKeyPolicy
-              - kms:GetKeyRotationStatus
-              - kms:ListGrants
-              - kms:ListKeyPolicies
-              - kms:ListKeyRotations
-              - kms:ListResourceTags
-              - kms:PutKeyPolicy
-              - kms:RetireGrant
-              - kms:RevokeGrant
-              - kms:ScheduleKeyDeletion
-              - kms:TagResource
-              - kms:UntagResource
-              - kms:UpdateAlias
-              - kms:UpdateKeyDescription
-            Resource: '*'
-          - Sid: Seal
-            Effect: Allow
-            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-            Action: kms:GenerateDataKey
-            Resource: '*'
-            Condition:
-              ArnLike:
-                aws:PrincipalArn:
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
-              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
-              'Null': { kms:EncryptionContext:validator: 'false' }
-          # Only what lies in the vault, under {validator}; what is sealed for a node stays with it.
-          - Sid: OpenVault
-            Effect: Allow
-            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-            Action: kms:ReEncryptFrom
-            Resource: '*'
-            Condition:
-              ArnLike:
-                aws:PrincipalArn:
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
-              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
-              'Null': { kms:EncryptionContext:validator: 'false' }
-              Bool: { kms:ReEncryptOnSameKey: 'true' }
-          # A sealed key leaves for another KMS key only while an administrator allows it.
           - !If
-            - CarriesTo
-            - Sid: CarryOut
-              Effect: Allow
+            - HumanRoles
+            - Effect: Allow
               Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-              Action: kms:ReEncryptFrom
-              Resource: '*'
-              Condition:
-                ArnLike:
-                  aws:PrincipalArn:
-                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
-                    - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
-                ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
-                'Null': { kms:EncryptionContext:validator: 'false' }
+              Action: sts:AssumeRole
+              Condition: { Bool: { aws:MultiFactorAuthPresent: 'true' }, StringEquals: { sts:RoleSessionName: '${aws:username}' } }
             - !Ref AWS::NoValue
           - !If
-            - CarriesFrom
-            - Sid: CarryIn
-              Effect: Allow
-              Principal: { AWS: !Ref CarryFromRoleArn }
-              Action: kms:ReEncryptTo
-              Resource: '*'
-              Condition:
-                ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator] }
-                'Null': { kms:EncryptionContext:validator: 'false' }
+            - HasPipeline
+            - { Effect: Allow, Principal: { AWS: !Ref PipelineRoleArn }, Action: sts:AssumeRole }
             - !Ref AWS::NoValue
-          - Sid: SealForNode
-            Effect: Allow
-            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-            Action: kms:ReEncryptTo
-            Resource: '*'
-            Condition:
-              ArnLike:
-                aws:PrincipalArn:
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
-              ForAllValues:StringEquals: { kms:EncryptionContextKeys: [validator, node, term] }
-              'Null': { kms:EncryptionContext:validator: 'false', kms:EncryptionContext:node: 'false', kms:EncryptionContext:term: 'false' }
-              Bool: { kms:ReEncryptOnSameKey: 'true' }
-          # The way to Decrypt, and the only one.
-          - Sid: GrantToNode
-            Effect: Allow
-            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-            Action: kms:CreateGrant
-            Resource: '*'
-            Condition:
-              ArnLike:
-                aws:PrincipalArn:
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-release-key
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-reinstate
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${AWS::StackName}-custodian
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${AWS::StackName}-custodian_*
-              StringEquals: { kms:GrantConstraintType: EncryptionContextEquals }
-              StringLike:
-                kms:GranteePrincipal:
-                  - !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:role/${NodeRolePrefix}*
-                  - !Sub arn:${AWS::Partition}:sts::${AWS::AccountId}:assumed-role/${NodeRolePrefix}*/*
-              ForAllValues:StringEquals:
-                kms:GrantOperations: [Decrypt]
-                kms:EncryptionContextKeys: [validator, node, term]
-              'Null':
-                kms:GrantOperations: 'false'
-                kms:EncryptionContext:validator: 'false'
-                kms:EncryptionContext:node: 'false'
-                kms:EncryptionContext:term: 'false'
-
-  # Encrypts the parameters of Slack, relay and power. The key that AWS manages for SSM opens them for every machine of the account.
-  SecretsKey:
-    Type: AWS::KMS::Key
-    Condition: Home
-    DeletionPolicy: RetainExceptOnCreate
-    UpdateReplacePolicy: Retain
-    Properties:
-      Description: !Sub Baton ${AWS::StackName}, secrets of Slack, relay and power
-      EnableKeyRotation: true
-      PendingWindowInDays: 30
-      Tags:
-        - { Key: baton, Value: !Ref AWS::StackName }
-      KeyPolicy:
-        Version: '2012-10-17'
-        Statement:
-          # No crypto and no CreateGrant. In a key policy, Resource * is this key.
-          - Sid: Administer
-            Effect: Allow
-            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-            Action:
-              - kms:CancelKeyDeletion
-              - kms:CreateAlias
-              - kms:DeleteAlias
-              - kms:DescribeKey
-              - kms:DisableKey
-              - kms:DisableKeyRotation
-              - kms:EnableKey
-              - kms:EnableKeyRotation
-              - kms:GetKeyPolicy
-              - kms:GetKeyRotationStatus
-              - kms:ListGrants
-              - kms:ListKeyPolicies
-              - kms:ListKeyRotations
-              - kms:ListResourceTags
-              - kms:PutKeyPolicy
-              - kms:RetireGrant
-              - kms:RevokeGrant
-              - kms:ScheduleKeyDeletion
-              - kms:TagResource
-              - kms:UntagResource
-              - kms:UpdateAlias
-              - kms:UpdateKeyDescription
-            Resource: '*'
-          - Sid: Store
-            Effect: Allow
-            Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${AWS::AccountId}:root' }
-            Action: [kms:Encrypt, kms:GenerateDataKey]
-            Resource: '*'
-            Condition:
-              StringEquals: { kms:ViaService: !Sub 'ssm.${AWS::Region}.${AWS::URLSuffix}' }
-          # Each role's own policy names the parameters that it reads.
-          - Sid: FunctionsRead
-            Effect: Allow
-            Principal: { AWS: '*' }
-            Action: kms:Decrypt
-            Resource: '*'
-            Condition:
-              StringEquals: { kms:CallerAccount: !Ref AWS::AccountId, kms:ViaService: !Sub 'ssm.${AWS::Region}.${AWS::URLSuffix}' }
-              ArnEquals:
-                aws:PrincipalArn:
-                  - !GetAtt FenceRole.Arn
-                  - !GetAtt FenceTestRole.Arn
-                  - !GetAtt RequestApprovalRole.Arn
-                  - !If [HasSlack, !GetAtt SlackRole.Arn, !Ref AWS::NoValue]
-                  - !If [HasSlack, !GetAtt AnnounceRole.Arn, !Ref AWS::NoValue]
-                  - !If [HasRelay, !GetAtt RelayRole.Arn, !Ref AWS::NoValue]
-  SecretsKeyAlias:
-    Type: AWS::KMS::Alias
-    Condition: Home
-    Properties:
-      AliasName: !Sub alias/${AWS::StackName}-secrets
-      TargetKeyId: !Ref SecretsKey
-
-  # == Alarms
-  # Children tell nobody; two composites and TwoSignersSuspected do. Figures of the survey keep their state when it is silent: silence turns nothing green.
-  # FILL, because how far CloudWatch looks back for missing data is not documented: with it, three empty minutes ring.
-  WatcherSilent:
-    Type: AWS::CloudWatch::Alarm
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-WatcherSilent
-      AlarmDescription: >-
-        baton status - A watcher has completed no round for 3 minutes. If it is the only one, this stack detects no failure and starts no
-        failover. With several watchers (WatchShards), the others cover its validators. Risk of two signers: no. Guards keep running without the
-        watch. Runbook: docs/runbooks/WatcherSilent.md
-      Metrics:
-        - Id: m1
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: Baton, MetricName: WatchRounds, Dimensions: [{ Name: service, Value: !Ref AWS::StackName }] }
-            Period: 60
-            Stat: Sum
-        - { Id: e1, Expression: 'FILL(m1, 0)', Label: rounds, ReturnData: true }
-      EvaluationPeriods: 3
-      DatapointsToAlarm: 3
-      Threshold: 1
-      ComparisonOperator: LessThanThreshold
-      AlarmActions: [!Ref Topic]
-      OKActions: [!Ref Topic]
-      TreatMissingData: breaching
-
-  SurveySilent:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-SurveySilent
-      AlarmDescription: >-
-        baton status - The survey has not completed for 3 minutes. Baton would not notice two signers, silent guards or pending approvals. Risk
-        of two signers: no new risk, but Baton would not detect it. Check the gates that baton status shows. Runbook:
-        docs/runbooks/SurveySilent.md
-      Metrics:
-        - Id: m1
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: Baton, MetricName: SurveyDone, Dimensions: [{ Name: service, Value: !Ref AWS::StackName }] }
-            Period: 60
-            Stat: Sum
-        - { Id: e1, Expression: 'FILL(m1, 0)', Label: surveys, ReturnData: true }
-      EvaluationPeriods: 3
-      DatapointsToAlarm: 3
-      Threshold: 1
-      ComparisonOperator: LessThanThreshold
-      AlarmActions: [!Ref Topic]
-      OKActions: [!Ref Topic]
-      TreatMissingData: breaching
-
-  FailoverFailed:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-FailoverFailed
-      AlarmDescription: >-
-        baton status - A failover ended in a state other than Done. Its message says what happened, who may sign, and what to run next. baton
-        explain EXECUTION shows every step. Risk of two signers: no. Baton releases a key only after proof, even when a failover fails. Runbook:
-        docs/runbooks/FailoverFailed.md
-      Namespace: AWS/States
-      MetricName: ExecutionsFailed
-      Dimensions: [{ Name: StateMachineArn, Value: !Ref FailoverStateMachine }]
-      Statistic: Sum
-      Period: 60
-      EvaluationPeriods: 1
-      DatapointsToAlarm: 1
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-
-  FailoverTimedOut:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-FailoverTimedOut
-      AlarmDescription: >-
-        baton status - A failover ran longer than two days and timed out. A validator may be in phase FENCING or FENCED, with no node signing.
-        Risk of two signers: no. Runbook: docs/runbooks/FailoverTimedOut.md
-      Namespace: AWS/States
-      MetricName: ExecutionsTimedOut
-      Dimensions: [{ Name: StateMachineArn, Value: !Ref FailoverStateMachine }]
-      Statistic: Sum
-      Period: 60
-      EvaluationPeriods: 1
-      DatapointsToAlarm: 1
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-
-  FailoverAborted:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-FailoverAborted
-      AlarmDescription: >-
-        baton status - Someone stopped a failover by hand, so it sent no message. A validator may be in phase FENCING or FENCED, with no node
-        signing. Risk of two signers: no. Runbook: docs/runbooks/FailoverAborted.md
-      Namespace: AWS/States
-      MetricName: ExecutionsAborted
-      Dimensions: [{ Name: StateMachineArn, Value: !Ref FailoverStateMachine }]
-      Statistic: Sum
-      Period: 60
-      EvaluationPeriods: 1
-      DatapointsToAlarm: 1
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-
-  NeedsPerson:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-NeedsPerson
-      AlarmDescription: >-
-        baton status - For 2 minutes, a validator has been in a state that Baton cannot resolve by itself. It is in phase FENCING or FENCED with
-        no failover running, an item is unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the status names
-        a cloned node or a suspected double signature. Runbook: docs/runbooks/NeedsPerson.md
-      Namespace: Baton
-      MetricName: NeedsPerson
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Maximum
-      Period: 60
-      EvaluationPeriods: 2
-      DatapointsToAlarm: 2
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-
-  # Tells people by itself, at the first data point, and nothing suppresses it. No OK action: that it is no longer seen does not undo a signature.
-  TwoSignersSuspected:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-TwoSignersSuspected
-      AlarmDescription: >-
-        baton status - Two nodes of one validator reported an open gate in four checks, 12 s apart. A normal handover never does that. Stop the
-        node that is not the holder immediately. Risk of two signers: YES. This alarm fires on the first data point, even for paused validators.
-        Runbook: docs/runbooks/TwoSignersSuspected.md
-      Namespace: Baton
-      MetricName: TwoSigners
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Maximum
-      Period: 60
-      EvaluationPeriods: 1
-      DatapointsToAlarm: 1
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-      AlarmActions: [!Ref Topic]
-
-  GuardSilent:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-GuardSilent
-      AlarmDescription: >-
-        baton status - The guard of a node has not reported for 3 minutes. The node may be down. A standby without a guard cannot take over. A
-        holder without a guard cannot prove by itself that it has stopped. Risk of two signers: no. Runbook: docs/runbooks/GuardSilent.md
-      Namespace: Baton
-      MetricName: GuardsSilent
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Maximum
-      Period: 60
-      EvaluationPeriods: 3
-      DatapointsToAlarm: 3
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-
-  GuardUnarmed:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-GuardUnarmed
-      AlarmDescription: >-
-        baton status - A guard that should stop signing when it cannot read the lease is not armed in this term. Baton therefore cannot use
-        lapsed as evidence. Risk of two signers: no. A failover may be slower, but it is no less safe. Runbook: docs/runbooks/GuardUnarmed.md
-      Namespace: Baton
-      MetricName: GuardsUnarmed
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Maximum
-      Period: 60
-      EvaluationPeriods: 15
-      DatapointsToAlarm: 15
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-
-  StandbyNotReady:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-StandbyNotReady
-      AlarmDescription: >-
-        baton status - A standby has been unable to take over for 15 minutes. It is not synced, lags behind, runs an incompatible build, or
-        reports distress. Risk of two signers: no. Runbook: docs/runbooks/StandbyNotReady.md
-      Namespace: Baton
-      MetricName: StandbysNotReady
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Maximum
-      Period: 60
-      EvaluationPeriods: 15
-      DatapointsToAlarm: 15
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-
-  ApprovalWaiting:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-ApprovalWaiting
-      AlarmDescription: >-
-        baton status - A plan or an attestation is waiting for an answer. Nothing moves until someone answers, and nothing moves if the question
-        expires. Risk of two signers: no. Runbook: docs/runbooks/ApprovalWaiting.md
-      Namespace: Baton
-      MetricName: ApprovalWaitingSeconds
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Maximum
-      Period: 60
-      EvaluationPeriods: 1
-      DatapointsToAlarm: 1
-      Threshold: !Ref ApprovalWaitingSeconds
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-
-  DrillOverdue:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-DrillOverdue
-      AlarmDescription: >-
-        baton switchover VALIDATOR - A validator has not changed its holder for DrillOverdueDays days, so its failover is untested. Plan a
-        switchover during working hours. Risk of two signers: no. Runbook: docs/runbooks/DrillOverdue.md
-      Namespace: Baton
-      MetricName: DrillAgeDays
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Maximum
-      Period: 60
-      EvaluationPeriods: 5
-      DatapointsToAlarm: 5
-      Threshold: !Ref DrillOverdueDays
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-
-  AlertDeliveryUntested:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-AlertDeliveryUntested
-      AlarmDescription: >-
-        baton alert-test --status - No alert test was acknowledged for AlertTestOverdueDays days, or a test has gone unanswered for
-        AlertTestAnswerHours hours. A real page might not arrive. Risk of two signers: no. Runbook: docs/runbooks/AlertDeliveryUntested.md
-      Metrics:
-        - Id: m1
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: Baton, MetricName: AlertTestAgeDays, Dimensions: [{ Name: service, Value: !Ref AWS::StackName }] }
-            Period: 60
-            Stat: Maximum
-        - Id: m2
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: Baton, MetricName: AlertTestUnansweredHours, Dimensions: [{ Name: service, Value: !Ref AWS::StackName }] }
-            Period: 60
-            Stat: Maximum
-        - Id: e1
-          Expression: !Sub '(m1 >= ${AlertTestOverdueDays}) || (m2 >= ${AlertTestAnswerHours})'
-          Label: untested
-          ReturnData: true
-      EvaluationPeriods: 5
-      DatapointsToAlarm: 5
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-
-  # Missing data rings: a fence of which nobody knows that it works is one that does not.
-  FenceTestFailed:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-FenceTestFailed
-      AlarmDescription: >-
-        baton fence-test - A fence that a failover would use failed its last test, or has not passed one for 26 hours. Risk of two signers: no.
-        A failover may find no proof, and then no node signs. Runbook: docs/runbooks/FenceTestFailed.md
-      Metrics:
-        - Id: m1
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: Baton, MetricName: FencesFailed, Dimensions: [{ Name: service, Value: !Ref AWS::StackName }] }
-            Period: 60
-            Stat: Maximum
-        - Id: m2
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: Baton, MetricName: FenceTestAgeHours, Dimensions: [{ Name: service, Value: !Ref AWS::StackName }] }
-            Period: 60
-            Stat: Maximum
-        - Id: e1
-          # Without FILL, a figure from before the silence would hold it off for some minutes more.
-          Expression: (FILL(m1, 1) >= 1) || (FILL(m2, 9999) >= 26)
-          Label: failed
-          ReturnData: true
-      EvaluationPeriods: 5
-      DatapointsToAlarm: 5
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: breaching
-
-  DeadLetters:
-    Type: AWS::CloudWatch::Alarm
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-DeadLetters
-      AlarmDescription: >-
-        baton status - An event for watch, survey, start-on-alarm, announce, relay or alert-test was not processed and is in the dead-letter
-        queue. Risk of two signers: no. At worst, a failover did not start or an alert did not arrive. Runbook: docs/runbooks/DeadLetters.md
-      Namespace: AWS/SQS
-      MetricName: ApproximateNumberOfMessagesVisible
-      Dimensions: [{ Name: QueueName, Value: !GetAtt DeadLetterQueue.QueueName }]
-      Statistic: Maximum
-      Period: 60
-      EvaluationPeriods: 1
-      DatapointsToAlarm: 1
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      AlarmActions: [!Ref Topic]
-      OKActions: [!Ref Topic]
-      TreatMissingData: notBreaching
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      ManagedPolicyArns: [ !Ref DeployerPolicy, !Ref DeployerServicesPolicy ]
 
   FunctionThrottled:
     Type: AWS::CloudWatch::Alarm
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FunctionThrottled
-      AlarmDescription: >-
-        baton status - Functions that a failover needs were throttled in 2 of 3 minutes, because the account's concurrency is used up. The
-        workflow retries, so failovers take longer. Risk of two signers: no. Runbook: docs/runbooks/FunctionThrottled.md
+      AlarmDescription: "baton status - Functions that a failover needs were throttled in 2 of 3 minutes, because the account's concurrency is used up. The workflow retries, so failovers take longer. Risk of two signers: no. Runbook: docs/runbooks/FunctionThrottled.md"
       Metrics:
         - Id: m1
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref AssessFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref AssessFunction } ]
             Period: 60
             Stat: Sum
         - Id: m2
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref RequestApprovalFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref RequestApprovalFunction } ]
             Period: 60
             Stat: Sum
         - Id: m3
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref TakeTermFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref TakeTermFunction } ]
             Period: 60
             Stat: Sum
         - Id: m4
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref FenceFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref FenceFunction } ]
             Period: 60
             Stat: Sum
         - Id: m5
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref ReleaseKeyFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref ReleaseKeyFunction } ]
             Period: 60
             Stat: Sum
         - Id: m6
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref VerifyFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref VerifyFunction } ]
             Period: 60
             Stat: Sum
         - Id: m7
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref SettleFunction } ]
             Period: 60
             Stat: Sum
         - Id: m8
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref ReinstateFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref ReinstateFunction } ]
             Period: 60
             Stat: Sum
         - Id: m9
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref WatchFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref WatchFunction } ]
             Period: 60
             Stat: Sum
         - Id: m10
           ReturnData: false
           MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref AnswerFunction }] }
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Throttles
+              Dimensions: [ { Name: FunctionName, Value: !Ref AnswerFunction } ]
             Period: 60
             Stat: Sum
-        - { Id: e1, Expression: 'SUM(METRICS())', Label: throttles, ReturnData: true }
+        - { Id: 'e1', Expression: SUM(METRICS()), Label: throttles, ReturnData: true }
       EvaluationPeriods: 3
       DatapointsToAlarm: 2
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
-      AlarmActions: [!Ref Topic]
-      OKActions: [!Ref Topic]
       TreatMissingData: notBreaching
-
-  # FILL, because alarms on this namespace may keep their state when data is missing, whatever they say.
-  TableThrottled:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-TableThrottled
-      AlarmDescription: >-
-        baton status - Reads or writes of the lease table were throttled in 2 of 3 minutes. Armed guards that cannot read the lease in time stop
-        signing. Risk of two signers: no. Runbook: docs/runbooks/TableThrottled.md
-      Metrics:
-        - Id: m1
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: AWS/DynamoDB, MetricName: ReadThrottleEvents, Dimensions: [{ Name: TableName, Value: !Ref LeaseTable }] }
-            Period: 60
-            Stat: Sum
-        - Id: m2
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: AWS/DynamoDB, MetricName: WriteThrottleEvents, Dimensions: [{ Name: TableName, Value: !Ref LeaseTable }] }
-            Period: 60
-            Stat: Sum
-        - { Id: e1, Expression: 'FILL(m1, 0) + FILL(m2, 0)', Label: throttles, ReturnData: true }
-      EvaluationPeriods: 3
-      DatapointsToAlarm: 2
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      AlarmActions: [!Ref Topic]
-      OKActions: [!Ref Topic]
-      TreatMissingData: notBreaching
+      AlarmActions: [ !Ref Topic ]
+      OKActions: [ !Ref Topic ]
 
   FunctionFailing:
     Type: AWS::CloudWatch::Alarm
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FunctionFailing
-      AlarmDescription: >-
-        baton status - Functions ended with an error in 3 of 5 minutes. One failed failover causes fewer errors, so suspect a missing
-        permission, a defect or an AWS outage. Risk of two signers: no. Baton never releases a key after an error. Runbook:
-        docs/runbooks/FunctionFailing.md
+      AlarmDescription: 'baton status - Functions ended with an error in 3 of 5 minutes. One failed failover causes fewer errors, so suspect a missing permission, a defect or an AWS outage. Risk of two signers: no. Baton never releases a key after an error. Runbook: docs/runbooks/FunctionFailing.md'
       Metrics: !If
         - Home
         - - Id: m1
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref AssessFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref AssessFunction } ]
               Period: 60
               Stat: Sum
           - Id: m2
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref RequestApprovalFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref RequestApprovalFunction } ]
               Period: 60
               Stat: Sum
           - Id: m3
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref TakeTermFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref TakeTermFunction } ]
               Period: 60
               Stat: Sum
           - Id: m4
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref FenceFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref FenceFunction } ]
               Period: 60
               Stat: Sum
           - Id: m5
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref ReleaseKeyFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref ReleaseKeyFunction } ]
               Period: 60
               Stat: Sum
           - Id: m6
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref VerifyFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref VerifyFunction } ]
               Period: 60
               Stat: Sum
           - Id: m7
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref SettleFunction } ]
               Period: 60
               Stat: Sum
           - Id: m8
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref ReinstateFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref ReinstateFunction } ]
               Period: 60
               Stat: Sum
           - Id: m9
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref WatchFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref WatchFunction } ]
               Period: 60
               Stat: Sum
           - Id: m10
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref AnswerFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref AnswerFunction } ]
               Period: 60
               Stat: Sum
-          - { Id: e1, Expression: 'SUM(METRICS())', Label: errors, ReturnData: true }
+          - { Id: 'e1', Expression: SUM(METRICS()), Label: errors, ReturnData: true }
         - - Id: m1
             ReturnData: false
             MetricStat:
-              Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref WatchFunction }] }
+              Metric:
+                Namespace: AWS/Lambda
+                MetricName: Errors
+                Dimensions: [ { Name: FunctionName, Value: !Ref WatchFunction } ]
               Period: 60
               Stat: Sum
-          - { Id: e1, Expression: 'SUM(METRICS())', Label: errors, ReturnData: true }
-      EvaluationPeriods: 5
-      DatapointsToAlarm: 3
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      AlarmActions: [!Ref Topic]
-      OKActions: [!Ref Topic]
-      TreatMissingData: notBreaching
-
-  # FunctionFailing and FunctionThrottled hold ten metrics each, and an alarm holds no more.
-  SlackFailing:
-    Type: AWS::CloudWatch::Alarm
-    Condition: HasSlack
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-SlackFailing
-      AlarmDescription: >-
-        baton status - The Slack functions failed or were throttled in 3 of 5 minutes. Buttons may not work, and messages may be out of date.
-        Answer with baton approve instead. Risk of two signers: no. Runbook: docs/runbooks/SlackFailing.md
-      Metrics:
-        - Id: m1
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref SlackFunction }] }
-            Period: 60
-            Stat: Sum
-        - Id: m2
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Errors, Dimensions: [{ Name: FunctionName, Value: !Ref AnnounceFunction }] }
-            Period: 60
-            Stat: Sum
-        - Id: m3
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref SlackFunction }] }
-            Period: 60
-            Stat: Sum
-        - Id: m4
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: AWS/Lambda, MetricName: Throttles, Dimensions: [{ Name: FunctionName, Value: !Ref AnnounceFunction }] }
-            Period: 60
-            Stat: Sum
-        - { Id: e1, Expression: 'SUM(METRICS())', Label: troubles, ReturnData: true }
+          - { Id: 'e1', Expression: SUM(METRICS()), Label: errors, ReturnData: true }
       EvaluationPeriods: 5
       DatapointsToAlarm: 3
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
       TreatMissingData: notBreaching
-      AlarmActions: [!Ref Topic]
+      AlarmActions: [ !Ref Topic ]
+      OKActions: [ !Ref Topic ]
 
-  ValidatorFailing:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-ValidatorFailing
-      AlarmDescription: >-
-        baton status - A validator has been failing for most of 2 minutes, longer than a failover takes. Its policy is watch, an approval is
-        pending, or a failover did not succeed. Risk of two signers: no. Runbook: docs/runbooks/ValidatorFailing.md
-      Namespace: Baton
-      MetricName: FleetFailing
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Average
-      Period: 60
-      EvaluationPeriods: 2
-      DatapointsToAlarm: 2
-      Threshold: !FindInMap [WatchShards, !Ref WatchShards, HalfOfOne]
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-
-  ChainUnobservable:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-ChainUnobservable
-      AlarmDescription: >-
-        baton status - For most of 3 minutes, too few vantages could tell whether a validator signs. Baton treats it as alive and starts no
-        failover for it. Risk of two signers: no. Runbook: docs/runbooks/ChainUnobservable.md
-      Namespace: Baton
-      MetricName: FleetUnobservable
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Average
-      Period: 60
-      EvaluationPeriods: 3
-      DatapointsToAlarm: 3
-      Threshold: !FindInMap [WatchShards, !Ref WatchShards, HalfOfOne]
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-
-  TableUnsafe:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-TableUnsafe
-      AlarmDescription: >-
-        baton status - The lease table is unsafe for one of two reasons. If it has replicas without strong consistency, its conditional writes
-        do not lock: pause every validator first. If it was restored and nobody has adopted it, Baton releases no key. Risk of two signers: YES,
-        when two Regions write. Do not start a failover. Runbook: docs/runbooks/TableUnsafe.md
-      Namespace: Baton
-      MetricName: TableUnsafe
-      Dimensions: [{ Name: service, Value: !Ref AWS::StackName }]
-      Statistic: Maximum
-      Period: 60
-      EvaluationPeriods: 1
-      DatapointsToAlarm: 1
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      AlarmActions: [!Ref Topic]
-      OKActions: [!Ref Topic]
-      TreatMissingData: ignore
-
-  # The suppressor. Silence ends it within three minutes: a pause must never be believed because nobody looks.
-  FleetPaused:
-    Type: AWS::CloudWatch::Alarm
-    Condition: Home
-    Properties:
-      AlarmName: !Sub ${AWS::StackName}-FleetPaused
-      AlarmDescription: >-
-        baton status - Every validator is paused, so no failover will start and ValidatorNeedsHuman is suppressed. This alarm notifies nobody.
-        Risk of two signers: no. TwoSignersSuspected still fires. Runbook: docs/runbooks/FleetPaused.md
-      Metrics:
-        - Id: m1
-          ReturnData: false
-          MetricStat:
-            Metric: { Namespace: Baton, MetricName: FleetPaused, Dimensions: [{ Name: service, Value: !Ref AWS::StackName }] }
-            Period: 60
-            Stat: Minimum
-        - { Id: e1, Expression: 'FILL(m1, 0)', Label: paused, ReturnData: true }
-      EvaluationPeriods: 3
-      DatapointsToAlarm: 1
-      Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-
-  # The page. Its children tell nobody by themselves.
   ValidatorNeedsHuman:
     Type: AWS::CloudWatch::CompositeAlarm
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-ValidatorNeedsHuman
-      AlarmDescription: >-
-        baton status - A validator needs attention now. Baton also sends a page that names each one. This alarm fires even if those pages cannot
-        be sent. Risk of two signers: no. TwoSignersSuspected fires separately. Runbook: docs/runbooks/ValidatorNeedsHuman.md
-      AlarmRule: !Sub >-
-        ALARM("${FailoverFailed}") OR
-        ALARM("${FailoverTimedOut}") OR
-        ALARM("${FailoverAborted}") OR
-        ALARM("${NeedsPerson}") OR
-        ALARM("${GuardSilent}") OR
-        ALARM("${ApprovalWaiting}") OR
-        ALARM("${ValidatorFailing}") OR
-        ALARM("${ChainUnobservable}")
-      # A pause is seen by the survey within a minute. After a resume FleetPaused itself stays for two, in which the alarms can turn green.
+      AlarmDescription: 'baton status - A validator needs attention now. Baton also sends a page that names each one. This alarm fires even if those pages cannot be sent. Risk of two signers: no. TwoSignersSuspected fires separately. Runbook: docs/runbooks/ValidatorNeedsHuman.md'
+      AlarmRule: !Sub ALARM("${FailoverFailed}") OR ALARM("${FailoverTimedOut}") OR ALARM("${FailoverAborted}") OR ALARM("${NeedsPerson}") OR ALARM("${GuardSilent}") OR ALARM("${ApprovalWaiting}") OR ALARM("${ValidatorFailing}") OR ALARM("${ChainUnobservable}")
       ActionsSuppressor: !Ref FleetPaused
       ActionsSuppressorWaitPeriod: 60
       ActionsSuppressorExtensionPeriod: 60
-      AlarmActions: [!Ref Topic]
-      OKActions: [!Ref Topic]
+      AlarmActions: [ !Ref Topic ]
+      OKActions: [ !Ref Topic ]
 
-  # What can wait until morning. Apart from the page, so that weeks without a drill do not keep that one red and mute.
   FleetNeedsCare:
     Type: AWS::CloudWatch::CompositeAlarm
     Condition: Home
     Properties:
       AlarmName: !Sub ${AWS::StackName}-FleetNeedsCare
-      AlarmDescription: >-
-        baton status - A standby, a guard, a fence, a drill or an alert test needs attention. Nothing is down yet, so this can wait for working
-        hours. Risk of two signers: no. Runbook: docs/runbooks/FleetNeedsCare.md
-      AlarmRule: !Sub >-
-        ALARM("${GuardUnarmed}") OR
-        ALARM("${StandbyNotReady}") OR
-        ALARM("${DrillOverdue}") OR
-        ALARM("${FenceTestFailed}") OR
-        ALARM("${AlertDeliveryUntested}")
-      AlarmActions: [!Ref Topic]
+      AlarmDescription: 'baton status - A standby, a guard, a fence, a drill or an alert test needs attention. Nothing is down yet, so this can wait for working hours. Risk of two signers: no. Runbook: docs/runbooks/FleetNeedsCare.md'
+      AlarmRule: !Sub ALARM("${GuardUnarmed}") OR ALARM("${StandbyNotReady}") OR ALARM("${DrillOverdue}") OR ALARM("${FenceTestFailed}") OR ALARM("${AlertDeliveryUntested}")
+      AlarmActions: [ !Ref Topic ]
+
+  ConsoleFunction:
+    Type: AWS::Serverless::Function
+    Condition: Home
+    Metadata:
+      BuildMethod: esbuild
+      BuildProperties:
+        EntryPoints: [ operators/console.ts ]
+        Format: esm
+        OutExtension: [ .js=.mjs ]
+        Target: node24
+        MainFields: module,main
+        Minify: true
+        Sourcemap: true
+        External: [ ./driver*, ./member-driver*, ./client-check* ]
+        Banner: [ "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" ]
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-console
+      Description: A page for the dashboard, who signs and what waits. Changes nothing.
+      Handler: console.handler
+      Role: !GetAtt ConsoleRole.Arn
+      Timeout: 25
+      MemorySize: 512
+      LoggingConfig: { LogGroup: !Ref ConsoleLogs }
+
+  ConsoleLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: Home
+    Properties:
+      LogGroupName: !Sub /aws/lambda/${AWS::StackName}-console
+      RetentionInDays: !Ref LogRetentionDays
+      Tags: [ { Key: baton, Value: !Ref AWS::StackName } ]
+      KmsKeyId: !GetAtt TableKey.Arn
+
+  ConsoleRole:
+    Type: AWS::IAM::Role
+    Condition: Home
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: '2012-10-17'
+        Statement: [ { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole } ]
+      PermissionsBoundary: !If [ HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue ]
+      Policies:
+        - PolicyName: work
+          PolicyDocument:
+            Version: '2012-10-17'
+            Statement:
+              - Sid: ReadItems
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike:
+                    dynamodb:LeadingKeys:
+                      - lease#*
+                      - node#*
+                      - config#*
+                      - fleet
+                      - pause#*
+                      - breaker#*
+                      - quarantine#*
+                      - approvals#*
+                      - history#*
+                      - watch#*
+                      - watcher#*
+                      - survey#*
+                      - table
+                  'Null': { dynamodb:LeadingKeys: 'false' }
+              - Sid: ReadApprovals
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt LeaseTable.Arn
+                Condition:
+                  ForAllValues:StringLike: { dynamodb:LeadingKeys: [ approval#* ] }
+                  ForAllValues:StringEquals:
+                    dynamodb:Attributes:
+                      - pk
+                      - id
+                      - purpose
+                      - validator
+                      - execution
+                      - planHash
+                      - term
+                      - node
+                      - requester
+                      - approvers
+                      - quorum
+                      - state
+                      - decisions
+                      - createdAtMs
+                      - expiresAtMs
+                      - sentence
+                      - version
+                  'Null': { dynamodb:LeadingKeys: 'false', dynamodb:Attributes: 'false' }
+                  StringEquals: { dynamodb:Select: SPECIFIC_ATTRIBUTES }
+              - Sid: SeeExecutions
+                Effect: Allow
+                Action: [ states:DescribeExecution, states:GetExecutionHistory ]
+                Resource: !Sub arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:execution:${AWS::StackName}-failover:*
+              - Sid: SeeTable
+                Effect: Allow
+                Action: dynamodb:DescribeTable
+                Resource: !GetAtt LeaseTable.Arn
+              - Sid: OwnLog
+                Effect: Allow
+                Action: [ logs:CreateLogStream, logs:PutLogEvents ]
+                Resource: !GetAtt ConsoleLogs.Arn
+              - { Sid: Trace, Effect: Allow, Action: [ xray:PutTraceSegments, xray:PutTelemetryRecords ], Resource: '*' }
 
   Dashboard:
     Type: AWS::CloudWatch::Dashboard
     Condition: Home
     Properties:
       DashboardName: !Ref AWS::StackName
-      # By validator at most fifty lines: the survey writes those figures of no more.
       DashboardBody: !Sub |
         {
           "start": "-PT3H",
@@ -6327,7 +5800,7 @@ Outputs:
       - ''
       - - !Sub 'export BATON_TABLE=${LeaseTable} BATON_KMS_KEY=${CustodyKey.Arn} '
         - !Sub 'BATON_STATE_MACHINE=arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover '
-        - !Sub 'BATON_TOPIC=${Topic} BATON_APPROVALS_URL=https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}; npm run baton -- status'
+        - !Sub BATON_TOPIC=${Topic} BATON_APPROVALS_URL=https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}; npm run baton -- status
   ApprovalsUrl:
     Condition: Home
     Description: The endpoint to which the command line sends requests and answers, signed with IAM credentials.
@@ -6341,9 +5814,7 @@ Outputs:
     Description: The lease table. Use it as HomeTableArn in a vantage stack. It is kept when the stack is deleted.
     Value: !GetAtt LeaseTable.Arn
   TableKeyArn:
-    Description: >-
-      KMS key of the table, the topic, the queue and the logs. Use it as HomeTableKeyArn in a vantage stack. It is kept when the stack is
-      deleted.
+    Description: KMS key of the table, the topic, the queue and the logs. Use it as HomeTableKeyArn in a vantage stack. It is kept when the stack is deleted.
     Value: !GetAtt TableKey.Arn
   CustodyKeyArn:
     Condition: Home
@@ -6380,10 +5851,7 @@ Outputs:
     Condition: Home
     Description: A parameter of templates/reach.yaml.
     Value: !GetAtt FenceTestRole.Arn
-  InstallBucketName:
-    Condition: Home
-    Description: Nodes fetch their guard from this bucket.
-    Value: !Ref InstallBucket
+  InstallBucketName: { Condition: Home, Description: Nodes fetch their guard from this bucket., Value: !Ref InstallBucket }
   ExecutionsLink:
     Condition: Home
     Description: Failovers in the console.

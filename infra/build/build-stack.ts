@@ -34,6 +34,8 @@ export const buildStack = async (folder: string): Promise<void> => {
   }
   const text = template
     .toString({ lineWidth: 0 })
+    // The ejected folder has no infra/stack, so its template is the one to edit.
+    .replace(/^# Generated from .*\n+/, '')
     .replaceAll('infra/documents/', 'documents/')
     .replace('; npm run baton -- status', '; baton status');
   if (text.includes('BuildMethod')) {

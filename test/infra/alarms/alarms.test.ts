@@ -211,8 +211,8 @@ describe('whom it tells', () => {
   test('everything goes to the topic, and no other alarm has an action', () => {
     const topic = home.resolved.ref('Topic');
     const alarms = [...alarmsOf(home)].map(([id, alarm]) => [id, alarm.alarm, alarm.ok] as const);
-    expect(alarms.filter(([id]) => ofTheStack.includes(id))).toEqual(
-      ofTheStack.map((id) => [id, [topic], [topic]]),
+    expect(new Set(alarms.filter(([id]) => ofTheStack.includes(id)))).toEqual(
+      new Set(ofTheStack.map((id) => [id, [topic], [topic]])),
     );
     expect(
       alarms.filter(([id, alarm, ok]) => !ofTheStack.includes(id) && alarm.length + ok.length > 0),

@@ -147,7 +147,7 @@ describe('descriptions of the alarms', () => {
     const bold = books
       .filter(({ text }) => /Risk of two signers\n\n\*\*Yes/.test(text))
       .map(({ id }) => id);
-    expect(yes).toEqual(['TwoSignersSuspected', 'TableUnsafe']);
+    expect(yes.toSorted()).toEqual(['TableUnsafe', 'TwoSignersSuspected']);
     expect([...bold].sort()).toEqual([...yes].sort());
   });
 });

@@ -435,7 +435,9 @@ describe('each way to deploy', () => {
   });
   test('Slack is made only where it is switched on, and never in a vantage', () => {
     const slackIn = (one: ReturnType<typeof resolve>): unknown[] => [
-      Object.keys(one.resources).filter((id) => id.includes('Slack')),
+      Object.keys(one.resources)
+        .filter((id) => id.includes('Slack'))
+        .sort(),
       JSON.stringify(one.resources['RequestApprovalRole'] ?? '').includes('ssm:GetParameter'),
       treeAt(one.resources, 'WatchFunction', 'Properties', 'Environment', 'Variables')[
         'BATON_SLACK_PARAMETER'
@@ -444,7 +446,7 @@ describe('each way to deploy', () => {
     const on = { SlackEnabled: 'true' };
     expect(slackIn(resolve(home))).toEqual([[], false, '']);
     expect(slackIn(resolve(home, on))).toEqual([
-      ['WarmSlack', 'SlackFunction', 'SlackLogs', 'SlackRole', 'SlackFailing'],
+      ['SlackFailing', 'SlackFunction', 'SlackLogs', 'SlackRole', 'WarmSlack'],
       true,
       '/baton/slack',
     ]);
@@ -492,13 +494,15 @@ describe('each way to deploy', () => {
   });
   test('drills are made only where they are switched on, and never in a vantage', () => {
     const drillsIn = (one: ReturnType<typeof resolve>): unknown[] => [
-      Object.keys(one.resources).filter((id) => /^Drill(?!Overdue)/.test(id)),
+      Object.keys(one.resources)
+        .filter((id) => /^Drill(?!Overdue)/.test(id))
+        .sort(),
       JSON.stringify(one.resources['ScheduleRole']).includes('-drill'),
     ];
     const on = { DrillsEnabled: 'true' };
     expect(drillsIn(resolve(home))).toEqual([[], false]);
     expect(drillsIn(resolve(home, on))).toEqual([
-      ['DrillSchedule', 'DrillFunction', 'DrillLogs', 'DrillRole'],
+      ['DrillFunction', 'DrillLogs', 'DrillRole', 'DrillSchedule'],
       true,
     ]);
     expect(drillsIn(resolve(vantage, on))).toEqual([[], false]);

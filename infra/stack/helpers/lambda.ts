@@ -1,0 +1,141 @@
+import { basename } from 'node:path';
+import type { ConditionName } from '../conditions.ts';
+import {
+  arn,
+  getArn,
+  logGroup,
+  prefixed,
+  ref,
+  stack,
+  when,
+  type Resource,
+} from './cloudformation.ts';
+import { allow, deny, inlinePolicy, role, trust, type Statements } from './iam.ts';
+import type { FunctionId } from './logical-ids.ts';
+import type { Intrinsic, Properties } from './values.ts';
+
+interface LambdaOptions {
+  /** Without a condition, the function also exists in vantage stacks. */
+  readonly condition?: ConditionName;
+  /** The handler's file, relative to functions/. Its base name is also the function's name. */
+  readonly entry: `${string}.ts`;
+  readonly description: string;
+  readonly timeoutSeconds: number;
+  readonly memoryMb: number | Intrinsic;
+  /** The calls that the function makes, and no others. Logging and tracing are added. */
+  readonly statements: Statements;
+  /** Serves POST requests to this path of ApprovalsApi. */
+  readonly route?: { readonly Path: string; readonly Auth?: Properties };
+  /** What Lambda does when an asynchronous invocation fails. */
+  readonly onFailure?: Properties;
+  /** Runs in PowerSubnetIds, if that parameter is set. */
+  readonly inPowerNetwork?: true;
+  /** Names the role after the function, so that a key policy can refer to it by name. */
+  readonly namedRole?: true;
+  readonly roleMetadata?: Properties;
+}
+
+/** Keeps an event that failed every attempt, which fires DeadLetters. Needs `sendDeadLetters`. */
+export const retryThenDeadLetter = (maxAgeSeconds: number): Properties => ({
+  MaximumEventAgeInSeconds: maxAgeSeconds,
+  MaximumRetryAttempts: 2,
+  DestinationConfig: { OnFailure: { Type: 'SQS', Destination: getArn('DeadLetterQueue') } },
+});
+
+/** For a function that runs again in a minute anyway. Queued events would arrive in a burst. */
+export const dropEvent = { MaximumEventAgeInSeconds: 60, MaximumRetryAttempts: 0 };
+
+const esbuild = (entry: string): Properties => ({
+  BuildMethod: 'esbuild',
+  BuildProperties: {
+    EntryPoints: [entry],
+    Format: 'esm',
+    OutExtension: ['.js=.mjs'],
+    Target: 'node24',
+    MainFields: 'module,main',
+    Minify: true,
+    Sourcemap: true,
+    External: ['./driver*', './member-driver*', './client-check*'],
+    Banner: [
+      "js=import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
+    ],
+  },
+});
+
+const powerNetwork = when('HasPowerNetwork', {
+  SubnetIds: ref('PowerSubnetIds'),
+  SecurityGroupIds: ref('PowerSecurityGroupIds'),
+});
+
+/**
+ * The Lambda service uses the function's role to create its network interfaces, and these actions
+ * cannot be limited to resources. They are therefore denied to the function's own code.
+ */
+const networkPolicy = (name: string): Intrinsic => {
+  const actions = [
+    'ec2:AssignPrivateIpAddresses',
+    'ec2:CreateNetworkInterface',
+    'ec2:DeleteNetworkInterface',
+    'ec2:DescribeNetworkInterfaces',
+    'ec2:DescribeSubnets',
+    'ec2:UnassignPrivateIpAddresses',
+  ] as const;
+  const fromCode = {
+    ArnEquals: { 'lambda:SourceFunctionArn': arn('lambda', `function:${stack}-${name}`) },
+  };
+  const statements = [allow('Attach', actions, '*'), deny('NotByItsCode', actions, '*', fromCode)];
+  return when('HasPowerNetwork', inlinePolicy('network', statements));
+};
+
+type LambdaResources<Id extends FunctionId> = Record<
+  `${Id}${'Function' | 'Logs' | 'Role'}`,
+  Resource
+>;
+
+/** A function with its own log group and its own role. */
+export const lambda = <Id extends FunctionId>(
+  id: Id,
+  options: LambdaOptions,
+): LambdaResources<Id> => {
+  const { condition, entry, route, inPowerNetwork } = options;
+  const name = basename(entry, '.ts');
+  const handler: Resource = {
+    Type: 'AWS::Serverless::Function',
+    Condition: condition,
+    Metadata: esbuild(entry),
+    Properties: {
+      FunctionName: prefixed(name),
+      Description: options.description,
+      Handler: `${name}.handler`,
+      Role: getArn(`${id}Role`),
+      VpcConfig: inPowerNetwork && powerNetwork,
+      Timeout: options.timeoutSeconds,
+      MemorySize: options.memoryMb,
+      Events: route && {
+        Post: {
+          Type: 'HttpApi',
+          Properties: { ApiId: ref('ApprovalsApi'), Method: 'POST', ...route },
+        },
+      },
+      EventInvokeConfig: options.onFailure,
+      LoggingConfig: { LogGroup: ref(`${id}Logs`) },
+    },
+  };
+  const policy = inlinePolicy('work', [
+    ...options.statements,
+    allow('OwnLog', ['logs:CreateLogStream', 'logs:PutLogEvents'], getArn(`${id}Logs`)),
+    // X-Ray has no resource-level permissions.
+    allow('Trace', ['xray:PutTraceSegments', 'xray:PutTelemetryRecords'], '*'),
+  ]);
+  return {
+    [`${id}Function`]: handler,
+    [`${id}Logs`]: logGroup(`/aws/lambda/${stack}-${name}`, condition),
+    [`${id}Role`]: role({
+      condition,
+      name: options.namedRole && name,
+      metadata: options.roleMetadata,
+      trust: [trust({ Service: 'lambda.amazonaws.com' })],
+      policies: inPowerNetwork ? [policy, networkPolicy(name)] : [policy],
+    }),
+  } as LambdaResources<Id>;
+};

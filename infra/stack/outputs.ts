@@ -1,0 +1,146 @@
+import type { ConditionName } from './conditions.ts';
+import { getArn, ref, sub } from './helpers/cloudformation.ts';
+import type { Intrinsic } from './helpers/values.ts';
+
+type Output = {
+  readonly Condition?: ConditionName;
+  readonly Description: string;
+  readonly Value: Intrinsic;
+};
+
+const approvalsUrl = 'https://${ApprovalsApi}.execute-api.${AWS::Region}.${AWS::URLSuffix}';
+
+const consoleLink = (service: string, fragment: string): Intrinsic =>
+  sub(
+    'https://${AWS::Region}.console.aws.amazon.com/' +
+      service +
+      '/home?region=${AWS::Region}#' +
+      fragment,
+  );
+
+export const outputs: Readonly<Record<string, Output>> = {
+  NextCommand: {
+    Condition: 'Home',
+    Description: 'The command to run next. It configures the command line and shows the status.',
+    Value: {
+      'Fn::Join': [
+        '',
+        [
+          sub('export BATON_TABLE=${LeaseTable} BATON_KMS_KEY=${CustodyKey.Arn} '),
+          sub(
+            'BATON_STATE_MACHINE=arn:${AWS::Partition}:states:${AWS::Region}:${AWS::AccountId}:stateMachine:${AWS::StackName}-failover ',
+          ),
+          sub(
+            'BATON_TOPIC=${Topic} BATON_APPROVALS_URL=' +
+              approvalsUrl +
+              '; npm run baton -- status',
+          ),
+        ],
+      ],
+    },
+  },
+  ApprovalsUrl: {
+    Condition: 'Home',
+    Description:
+      'The endpoint to which the command line sends requests and answers, signed with IAM ' +
+      'credentials.',
+    Value: sub(approvalsUrl),
+  },
+  SlackUrl: {
+    Condition: 'HasSlack',
+    Description: 'Interactivity URL for the Slack app. See docs/slack.md.',
+    Value: sub(`${approvalsUrl}/slack`),
+  },
+  LeaseTableArn: {
+    Condition: 'Home',
+    Description:
+      'The lease table. Use it as HomeTableArn in a vantage stack. It is kept when the stack ' +
+      'is deleted.',
+    Value: getArn('LeaseTable'),
+  },
+  TableKeyArn: {
+    Description:
+      'KMS key of the table, the topic, the queue and the logs. Use it as HomeTableKeyArn in a ' +
+      'vantage stack. It is kept when the stack is deleted.',
+    Value: getArn('TableKey'),
+  },
+  CustodyKeyArn: {
+    Condition: 'Home',
+    Description:
+      "KMS key that seals the validators' keys. It is kept when the stack is deleted. Without " +
+      'it, no sealed key can be opened.',
+    Value: getArn('CustodyKey'),
+  },
+  StateMachineArn: {
+    Condition: 'Home',
+    Description: 'The failover workflow. Use it as HomeStateMachineArn in a vantage stack.',
+    Value: ref('FailoverStateMachine'),
+  },
+  TopicArn: {
+    Description: 'The SNS topic that receives all alerts. Add your on-call tool as a subscriber.',
+    Value: ref('Topic'),
+  },
+  NodePolicyArn: {
+    Condition: 'Home',
+    Description:
+      'Attach it to the role of each node, and tag that role with baton-node and ' +
+      'baton-validator.',
+    Value: ref('NodePolicy'),
+  },
+  GateNodePolicyArn: {
+    Condition: 'Home',
+    Description:
+      'Attach it, in addition to NodePolicy, to the role of each node of a validator with ' +
+      'custody gate.',
+    Value: ref('GateNodePolicy'),
+  },
+  SigningNodePolicyArn: {
+    Condition: 'HasSigningKeys',
+    Description:
+      'Attach it, in addition to NodePolicy and GateNodePolicy, to the role of each node that ' +
+      'signs with a key in KMS.',
+    Value: ref('SigningNodePolicy'),
+  },
+  FenceRoleArn: {
+    Condition: 'Home',
+    Description: 'A parameter of templates/reach.yaml.',
+    Value: getArn('FenceRole'),
+  },
+  RejoinRoleArn: {
+    Condition: 'Home',
+    Description: 'A parameter of templates/reach.yaml.',
+    Value: getArn('RejoinRole'),
+  },
+  FenceTestRoleArn: {
+    Condition: 'Home',
+    Description: 'A parameter of templates/reach.yaml.',
+    Value: getArn('FenceTestRole'),
+  },
+  InstallBucketName: {
+    Condition: 'Home',
+    Description: 'Nodes fetch their guard from this bucket.',
+    Value: ref('InstallBucket'),
+  },
+  ExecutionsLink: {
+    Condition: 'Home',
+    Description: 'Failovers in the console.',
+    Value: consoleLink('states', '/statemachines/view/${FailoverStateMachine}'),
+  },
+  DashboardLink: {
+    Condition: 'Home',
+    Description: 'The dashboard in the console.',
+    Value: consoleLink('cloudwatch', 'dashboards:name=${AWS::StackName}'),
+  },
+  AlarmsLink: {
+    Description: 'The alarms of this stack in the console.',
+    Value: consoleLink('cloudwatch', 'alarmsV2:?search=${AWS::StackName}-'),
+  },
+  AfterDelete: {
+    Condition: 'Home',
+    Description: 'The resources that sam delete keeps on purpose.',
+    Value: sub(
+      'Kept: table ${LeaseTable} (deletion protection is on), keys ${TableKey}, ${CustodyKey} ' +
+        'and ${SecretsKey}, bucket ${InstallBucket}. See docs/retire.md.',
+    ),
+  },
+};

@@ -1,0 +1,165 @@
+/** The workflow's steps that touch neither a machine (fencing.ts) nor a key (key-release.ts). */
+import { executionArns, when, type Resources } from '../helpers/cloudformation.ts';
+import { allow, allowItems, allowProjection } from '../helpers/iam.ts';
+import { lambda } from '../helpers/lambda.ts';
+import {
+  countStarts,
+  describeClaimant,
+  describeTable,
+  logVotes,
+  publishAlerts,
+  putItems,
+  readApprovals,
+  readItems,
+  readSecret,
+  wakeGuards,
+  writeLease,
+} from '../helpers/statements.ts';
+import { keepWarm } from '../helpers/triggers.ts';
+
+/** Reads the last vote of the imported sign state, but not the sealed key in the same item. */
+const readImportedVote = allowProjection('ReadImportedVote', ['vault#*'], ['pk', 'watermark']);
+
+/**
+ * Writes the list of attempts for operators, but not the history that the circuit breaker counts.
+ */
+const recordAttempt = putItems('NoteAttempt', ['history#*#attempts']);
+
+export const failoverSteps = {
+  // Only decides. None of its writes affects who may sign.
+  ...lambda('Assess', {
+    condition: 'Home',
+    entry: 'failover/assess.ts',
+    description:
+      'Probes afresh, reads the lease and the nodes, and makes the plan that people approve.',
+    timeoutSeconds: 50,
+    memoryMb: 512,
+    statements: [
+      readItems([
+        'lease#*',
+        'node#*',
+        'config#*',
+        'signed#*',
+        'pause#*',
+        'breaker#*',
+        'quarantine#*',
+        'planned#*',
+        'history#*',
+        'watch#*',
+        'table',
+      ]),
+      readImportedVote,
+      wakeGuards,
+      countStarts,
+      describeClaimant,
+      describeTable,
+      recordAttempt,
+    ],
+  }),
+  WarmAssess: keepWarm('Assess'),
+
+  ...lambda('RequestApproval', {
+    condition: 'Home',
+    entry: 'failover/request-approval.ts',
+    description: 'Stores what waits for people and tells them.',
+    timeoutSeconds: 30,
+    memoryMb: 256,
+    statements: [
+      readItems(['config#*', 'lease#*', 'watch#*', 'history#*', 'approval#*', 'approvals#*']),
+      putItems('StoreApproval', ['approval#*', 'approvals#*', 'looks#*']),
+      publishAlerts,
+      // Remembers which Slack message shows the request.
+      when(
+        'HasSlack',
+        allowItems('KeepSlackMessage', ['dynamodb:GetItem', 'dynamodb:PutItem'], ['slack#*']),
+      ),
+      when('HasSlack', readSecret('ReadSlack', 'slack')),
+      // Checks whether the execution behind the open request is still running.
+      allow('SeeAsker', 'states:DescribeExecution', executionArns),
+      // Ends the execution of a replaced request. The action has no resource-level permissions.
+      allow('EndReplaced', 'states:SendTaskFailure', '*'),
+    ],
+  }),
+  WarmRequestApproval: keepWarm('RequestApproval'),
+
+  ...lambda('TakeTerm', {
+    condition: 'Home',
+    entry: 'failover/take-term.ts',
+    description: 'Takes exactly the assessed term, after it judged plan and approval again.',
+    timeoutSeconds: 30,
+    memoryMb: 256,
+    statements: [
+      readItems([
+        'lease#*',
+        'node#*',
+        'config#*',
+        'signed#*',
+        'pause#*',
+        'breaker#*',
+        'approval#*',
+        'table',
+      ]),
+      logVotes,
+      // Can raise the term and remove the previous term's sealed key, but cannot change `holder`.
+      writeLease(['candidate', 'evidence', 'sealed', 'call']),
+      describeTable,
+    ],
+  }),
+  WarmTakeTerm: keepWarm('TakeTerm'),
+
+  ...lambda('Verify', {
+    condition: 'Home',
+    entry: 'failover/verify.ts',
+    description: "Looks for the holder's signatures on the chain, from outside.",
+    timeoutSeconds: 30,
+    memoryMb: 256,
+    statements: [readItems(['lease#*', 'node#*', 'config#*', 'signed#*']), readImportedVote],
+  }),
+  WarmVerify: keepWarm('Verify'),
+
+  ...lambda('Settle', {
+    condition: 'Home',
+    entry: 'failover/settle.ts',
+    description: 'RELEASED to HELD, after the holder was seen signing.',
+    timeoutSeconds: 30,
+    memoryMb: 256,
+    statements: [
+      // Changes only the phase.
+      writeLease([]),
+      readItems(['history#*']),
+      putItems('StoreHistory', ['history#*']),
+    ],
+  }),
+  WarmSettle: keepWarm('Settle'),
+
+  ...lambda('Conclude', {
+    condition: 'Home',
+    entry: 'failover/conclude.ts',
+    description: 'Notes how an execution ended, and reads the lease for its last message.',
+    timeoutSeconds: 15,
+    memoryMb: 256,
+    statements: [
+      readItems([
+        'lease#*',
+        'node#*',
+        'config#*',
+        'pause#*',
+        'breaker#*',
+        'quarantine#*',
+        'approvals#*',
+        'history#*',
+        'watch#*',
+        'watcher#*',
+        'survey#*',
+        'table',
+      ]),
+      readApprovals(),
+      // Checks whether another execution is running.
+      allow('SeeExecutions', 'states:DescribeExecution', executionArns),
+      describeTable,
+      recordAttempt,
+      // Closes the page for an approval request that got no response.
+      publishAlerts,
+    ],
+  }),
+} satisfies Resources;

@@ -1,0 +1,155 @@
+/** The functions that act on machines, and the SSM documents that they run there. */
+import { alarm, batonMetric, metricMath } from '../helpers/alarms.ts';
+import {
+  arn,
+  getArn,
+  prefixed,
+  ref,
+  stackName,
+  type Resource,
+  type Resources,
+} from '../helpers/cloudformation.ts';
+import { allow, type Statement } from '../helpers/iam.ts';
+import { lambda, retryThenDeadLetter } from '../helpers/lambda.ts';
+import {
+  assumeReachRole,
+  describeTable,
+  parameterArn,
+  putItems,
+  readItems,
+  sendDeadLetters,
+  writeLease,
+} from '../helpers/statements.ts';
+import { keepWarm, retryPolicy, schedule } from '../helpers/triggers.ts';
+
+const ssmDocument = (name: string): Resource => ({
+  Type: 'AWS::SSM::Document',
+  Condition: 'Home',
+  Properties: {
+    Name: prefixed(name),
+    DocumentType: 'Command',
+    DocumentFormat: 'YAML',
+    TargetType: '/',
+    UpdateMethod: 'NewVersion',
+    Content: {
+      'Fn::Transform': {
+        Name: 'AWS::Include',
+        Parameters: { Location: `infra/documents/${name}.yaml` },
+      },
+    },
+  },
+});
+
+const instances = arn('ec2', 'instance/*');
+const taggedForStack = { StringEquals: { 'ec2:ResourceTag/baton': stackName } };
+
+/** IAM authorizes SendCommand twice: once for the document and once for the machine. */
+const runDocument = (id: `${'Fence' | 'Rejoin' | 'Inspect'}Document`): Statement[] => [
+  allow('SendThisDocument', 'ssm:SendCommand', arn('ssm', 'document/${' + id + '}')),
+  allow('ToMachinesOfThisStack', 'ssm:SendCommand', [instances, arn('ssm', 'managed-instance/*')], {
+    StringEquals: { 'ssm:resourceTag/baton': stackName },
+  }),
+  // These two reads have no resource-level permissions.
+  allow('FollowCommands', ['ssm:ListCommands', 'ssm:GetCommandInvocation'], '*'),
+];
+
+/** The action has no resource-level permissions. */
+const describeInstances = allow('SeePower', 'ec2:DescribeInstances', '*');
+
+/** The credentials for management controllers and webhooks. */
+const readPowerSecrets = allow('ReadPowerSecrets', 'ssm:GetParameter', parameterArn('power/*'));
+
+export const fencing = {
+  FenceDocument: ssmDocument('fence'),
+  // Can prove a fence, but cannot release a key.
+  ...lambda('Fence', {
+    condition: 'Home',
+    entry: 'failover/fence.ts',
+    description: 'One pass over every accepted kind of evidence.',
+    timeoutSeconds: 30,
+    memoryMb: 512,
+    inPowerNetwork: true,
+    statements: [
+      readItems(['lease#*', 'node#*', 'config#*', 'approval#*', 'fence#*', 'watch#*#silent#home']),
+      // Records each command before sending it.
+      putItems('StoreIntent', ['fence#*']),
+      // Neither `holder` nor `sealed`: evidence alone does not move the right to sign.
+      writeLease(['evidence']),
+      ...runDocument('FenceDocument'),
+      // Stops machines, but never terminates them.
+      allow('CutPower', 'ec2:StopInstances', instances, taggedForStack),
+      describeInstances,
+      readPowerSecrets,
+      // After a restore, elapsed time proves nothing about a guard that still reads the old table.
+      describeTable,
+      assumeReachRole('fence'),
+    ],
+  }),
+  WarmFence: keepWarm('Fence'),
+
+  RejoinDocument: ssmDocument('rejoin'),
+  ...lambda('Rejoin', {
+    condition: 'Home',
+    entry: 'failover/rejoin.ts',
+    description: 'Makes the old node a standby again, without a key.',
+    timeoutSeconds: 100,
+    memoryMb: 256,
+    statements: [
+      readItems(['lease#*', 'config#*', 'quarantine#*']),
+      putItems('Quarantine', ['quarantine#*']),
+      ...runDocument('RejoinDocument'),
+      describeInstances,
+      assumeReachRole('rejoin'),
+    ],
+  }),
+
+  InspectDocument: ssmDocument('inspect'),
+  // Can neither run the fence document nor write a lease. The inspect document changes nothing.
+  ...lambda('FenceTest', {
+    condition: 'Home',
+    entry: 'drills/fence-test.ts',
+    description: 'Tries every fence that acts on a machine, without stopping anything.',
+    timeoutSeconds: 600,
+    memoryMb: 256,
+    inPowerNetwork: true,
+    onFailure: retryThenDeadLetter(3600),
+    statements: [
+      readItems(['lease#*', 'config#*', 'fleet', 'fence-test#*']),
+      putItems('NoteFenceTest', ['fence-test#*']),
+      ...runDocument('InspectDocument'),
+      // For the dry run. IAM cannot distinguish it from a real call, so this role may stop the same
+      // machines as Fence.
+      allow('AskToCutPower', 'ec2:StopInstances', instances, taggedForStack),
+      // Checks for stop protection, which a dry run ignores. IAM cannot limit this to one
+      // attribute.
+      allow('SeeStopProtection', 'ec2:DescribeInstanceAttribute', instances, taggedForStack),
+      // These two reads have no resource-level permissions.
+      allow('SeePower', ['ec2:DescribeInstances', 'ec2:DescribeSpotInstanceRequests'], '*'),
+      readPowerSecrets,
+      sendDeadLetters,
+      assumeReachRole('fence-test'),
+    ],
+  }),
+  FenceTestSchedule: schedule({
+    condition: 'Home',
+    description: 'Tests the fences as often as FenceTestEvery says.',
+    rate: ref('FenceTestEvery'),
+    retry: retryPolicy(3600, 4),
+    target: getArn('FenceTestFunction'),
+  }),
+  ...alarm('FenceTestFailed', {
+    condition: 'Home',
+    description:
+      'baton fence-test - A fence that a failover would use failed its last test, or has not ' +
+      'passed one for 26 hours. Risk of two signers: no. A failover may find no proof, and ' +
+      'then no node signs. Runbook: docs/runbooks/FenceTestFailed.md',
+    // Without FILL, the last data point before a gap would delay the alarm by several minutes.
+    math: metricMath('failed', '(FILL(m1, 1) >= 1) || (FILL(m2, 9999) >= 26)', [
+      batonMetric('FencesFailed'),
+      batonMetric('FenceTestAgeHours'),
+    ]),
+    minutes: 5,
+    // A fence that is not known to work counts as broken.
+    missingData: 'breaching',
+  }),
+} satisfies Resources;

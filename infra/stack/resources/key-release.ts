@@ -1,0 +1,129 @@
+/**
+ * The KMS key that seals the validators' keys, and the two functions that release them. Neither
+ * function ever sees a key: KMS re-encrypts it internally, and only the node may decrypt it. Apart
+ * from enrolment, only these two can write the lease's `holder`.
+ */
+import { getArn, iamArn, ref, stack, when, type Resources } from '../helpers/cloudformation.ts';
+import { accountRoot, allow, allowOnKey } from '../helpers/iam.ts';
+import {
+  grantToNode,
+  keyProperties,
+  onSameKey,
+  sealForNode,
+  vaultContext,
+} from '../helpers/kms.ts';
+import { lambda } from '../helpers/lambda.ts';
+import { describeTable, logVotes, putItems, readItems, writeLease } from '../helpers/statements.ts';
+import { keepWarm } from '../helpers/triggers.ts';
+
+// The key policy matches roles by name instead of by reference, so that a recreated role still
+// works.
+const custodianArns = [
+  iamArn(`role/${stack}-custodian`),
+  iamArn(`role/aws-reserved/sso.amazonaws.com/*AWSReservedSSO_${stack}-custodian_*`),
+];
+const releaserArns = [iamArn(`role/${stack}-release-key`), iamArn(`role/${stack}-reinstate`)];
+const byCustodian = { ArnLike: { 'aws:PrincipalArn': custodianArns } };
+const byReleaserOrCustodian = {
+  ArnLike: { 'aws:PrincipalArn': [...releaserArns, ...custodianArns] },
+};
+
+const releaseToNode = [
+  allow('OpenVault', 'kms:ReEncryptFrom', getArn('CustodyKey'), vaultContext),
+  allow('SealForNode', 'kms:ReEncryptTo', getArn('CustodyKey'), sealForNode),
+  allow('GrantToNode', 'kms:CreateGrant', getArn('CustodyKey'), grantToNode),
+];
+
+export const keyRelease = {
+  // The policy allows Decrypt to no role, operator or administrator. Only a node can decrypt,
+  // through the grant for its own term.
+  CustodyKey: {
+    Type: 'AWS::KMS::Key',
+    Condition: 'Home',
+    DeletionPolicy: 'RetainExceptOnCreate',
+    UpdateReplacePolicy: 'Retain',
+    Properties: keyProperties('keys of validators', [
+      allowOnKey('Seal', accountRoot, 'kms:GenerateDataKey', { ...byCustodian, ...vaultContext }),
+      // A key that was sealed for a node cannot be re-encrypted for another.
+      allowOnKey('OpenVault', accountRoot, 'kms:ReEncryptFrom', {
+        ...byReleaserOrCustodian,
+        ...vaultContext,
+        ...onSameKey,
+      }),
+      // A sealed key can move to or from another KMS key only while an administrator allows it.
+      when(
+        'CarriesTo',
+        allowOnKey('CarryOut', accountRoot, 'kms:ReEncryptFrom', {
+          ...byCustodian,
+          ...vaultContext,
+        }),
+      ),
+      when(
+        'CarriesFrom',
+        allowOnKey('CarryIn', { AWS: ref('CarryFromRoleArn') }, 'kms:ReEncryptTo', vaultContext),
+      ),
+      allowOnKey('SealForNode', accountRoot, 'kms:ReEncryptTo', {
+        ...byReleaserOrCustodian,
+        ...sealForNode,
+      }),
+      // The only way to obtain Decrypt.
+      allowOnKey('GrantToNode', accountRoot, 'kms:CreateGrant', {
+        ...byReleaserOrCustodian,
+        ...grantToNode,
+      }),
+    ]),
+  },
+
+  ...lambda('ReleaseKey', {
+    condition: 'Home',
+    entry: 'failover/release-key.ts',
+    description:
+      'Seals the key for the new holder and publishes it with the lease, only from FENCED.',
+    timeoutSeconds: 30,
+    memoryMb: 256,
+    namedRole: true,
+    statements: [
+      readItems([
+        'lease#*',
+        'node#*',
+        'config#*',
+        'signed#*',
+        'vault#*',
+        'breaker#*',
+        'quarantine#*',
+        'table',
+      ]),
+      putItems('Quarantine', ['quarantine#*']),
+      writeLease(['holder', 'releasedTerm', 'sealed', 'watermark']),
+      ...releaseToNode,
+      describeTable,
+    ],
+  }),
+  WarmReleaseKey: keepWarm('ReleaseKey'),
+
+  ...lambda('Reinstate', {
+    condition: 'Home',
+    entry: 'failover/reinstate.ts',
+    description: 'Gives a new term to the recorded active itself.',
+    timeoutSeconds: 30,
+    memoryMb: 256,
+    namedRole: true,
+    statements: [
+      readItems([
+        'lease#*',
+        'node#*',
+        'config#*',
+        'signed#*',
+        'vault#*',
+        'breaker#*',
+        'approval#*',
+        'table',
+      ]),
+      logVotes,
+      // Takes a new term and releases the key in a single write.
+      writeLease(['holder', 'candidate', 'releasedTerm', 'evidence', 'sealed', 'watermark']),
+      ...releaseToNode,
+      describeTable,
+    ],
+  }),
+} satisfies Resources;

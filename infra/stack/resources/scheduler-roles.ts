@@ -1,0 +1,55 @@
+/** The roles under which EventBridge Scheduler invokes functions. */
+import { arn, getArn, when, type Resources } from '../helpers/cloudformation.ts';
+import { allow, inlinePolicy, role, trustService } from '../helpers/iam.ts';
+import type { FunctionId } from '../helpers/logical-ids.ts';
+import { stableAlias, stableOrLatest } from '../helpers/triggers.ts';
+
+/** Scheduler passes the schedule group as the source, never the individual schedule. */
+const trustScheduler = trustService(
+  'scheduler.amazonaws.com',
+  arn('scheduler', 'schedule-group/default'),
+);
+
+const warmSteps: readonly FunctionId[] = [
+  'Assess',
+  'RequestApproval',
+  'TakeTerm',
+  'Fence',
+  'ReleaseKey',
+  'Verify',
+  'Settle',
+];
+
+export const schedulerRoles = {
+  ScheduleRole: role({
+    trust: [trustScheduler],
+    policies: [
+      inlinePolicy('work', [
+        allow('StartWhatIsDue', 'lambda:InvokeFunction', [
+          getArn('WatchFunction'),
+          stableAlias('Watch'),
+          when('Home', getArn('SurveyFunction')),
+          when('HasAlertTest', getArn('AlertTestFunction')),
+          when('Home', getArn('FenceTestFunction')),
+          when('HasSlack', getArn('AnnounceFunction')),
+          when('HasDrills', getArn('DrillFunction')),
+        ]),
+        allow('KeepWhatFailed', 'sqs:SendMessage', getArn('DeadLetterQueue')),
+      ]),
+    ],
+  }),
+  // Answer is not kept warm. It trusts the approver's name in its event, so only the API may invoke
+  // it.
+  WarmRole: role({
+    condition: 'Home',
+    trust: [trustScheduler],
+    policies: [
+      inlinePolicy('work', [
+        allow('Warm', 'lambda:InvokeFunction', [
+          ...warmSteps.map(stableOrLatest),
+          when('HasSlack', getArn('SlackFunction')),
+        ]),
+      ]),
+    ],
+  }),
+} satisfies Resources;

@@ -1,0 +1,139 @@
+/**
+ * The function that checks leases, guards and approvals every minute, and the alarms on its
+ * metrics.
+ */
+import { alarm, batonMetric, metricMath, missingHeartbeat } from '../helpers/alarms.ts';
+import { getArn, ref, type Resources } from '../helpers/cloudformation.ts';
+import { dropEvent, lambda } from '../helpers/lambda.ts';
+import {
+  describeClaimant,
+  describeTable,
+  publishAlerts,
+  putItems,
+  readApprovals,
+  readItems,
+  tripBreaker,
+} from '../helpers/statements.ts';
+import { everyMinute, schedule } from '../helpers/triggers.ts';
+
+/** The alarm keeps its state while the survey is silent, so that silence never clears it. */
+const gauge = (metricName: string, minutes: number) =>
+  ({ condition: 'Home', metric: batonMetric(metricName), minutes, missingData: 'ignore' }) as const;
+
+export const survey = {
+  ...lambda('Survey', {
+    condition: 'Home',
+    entry: 'watch/survey.ts',
+    description:
+      'Looks once a minute at leases, guards and what waits. Pages about each problem once.',
+    timeoutSeconds: 50,
+    memoryMb: 512,
+    onFailure: dropEvent,
+    statements: [
+      readItems([
+        'lease#*',
+        'node#*',
+        'config#*',
+        'fleet',
+        'pause#*',
+        'breaker#*',
+        'quarantine#*',
+        'approvals#*',
+        'history#*',
+        'watch#*',
+        'watcher#*',
+        'survey#*',
+        'alert-test',
+        'fence-test#*',
+        'table',
+      ]),
+      tripBreaker,
+      readApprovals(),
+      describeClaimant,
+      describeTable,
+      // Remembers which reports it has seen and which problems it has paged about.
+      putItems('KeepNotes', ['survey#*']),
+      publishAlerts,
+    ],
+  }),
+  SurveySchedule: schedule({
+    condition: 'Home',
+    description: 'Starts the survey each minute.',
+    ...everyMinute,
+    target: getArn('SurveyFunction'),
+  }),
+
+  ...alarm('SurveySilent', {
+    condition: 'Home',
+    description:
+      'baton status - The survey has not completed for 3 minutes. Baton would not notice two ' +
+      'signers, silent guards or pending approvals. Risk of two signers: no new risk, but ' +
+      'Baton would not detect it. Check the gates that baton status shows. Runbook: ' +
+      'docs/runbooks/SurveySilent.md',
+    ...missingHeartbeat('SurveyDone', 'surveys'),
+  }),
+  // Notifies directly, on the first data point, and nothing suppresses it. It has no OK action,
+  // because a double signature is not undone when the condition clears.
+  ...alarm('TwoSignersSuspected', {
+    description:
+      'baton status - Two nodes of one validator reported an open gate in four checks, 12 s ' +
+      'apart. A normal handover never does that. Stop the node that is not the holder ' +
+      'immediately. Risk of two signers: YES. This alarm fires on the first data point, even ' +
+      'for paused validators. Runbook: docs/runbooks/TwoSignersSuspected.md',
+    ...gauge('TwoSigners', 1),
+    notify: 'onAlarm',
+  }),
+  ...alarm('NeedsPerson', {
+    description:
+      'baton status - For 2 minutes, a validator has been in a state that Baton cannot resolve ' +
+      'by itself. It is in phase FENCING or FENCED with no failover running, an item is ' +
+      "unreadable, or the holder's guard reports distress. Risk of two signers: no, unless the " +
+      'status names a cloned node or a suspected double signature. Runbook: ' +
+      'docs/runbooks/NeedsPerson.md',
+    ...gauge('NeedsPerson', 2),
+  }),
+  ...alarm('GuardSilent', {
+    description:
+      'baton status - The guard of a node has not reported for 3 minutes. The node may be ' +
+      'down. A standby without a guard cannot take over. A holder without a guard cannot prove ' +
+      'by itself that it has stopped. Risk of two signers: no. Runbook: ' +
+      'docs/runbooks/GuardSilent.md',
+    ...gauge('GuardsSilent', 3),
+  }),
+  ...alarm('GuardUnarmed', {
+    description:
+      'baton status - A guard that should stop signing when it cannot read the lease is not ' +
+      'armed in this term. Baton therefore cannot use lapsed as evidence. Risk of two signers: ' +
+      'no. A failover may be slower, but it is no less safe. Runbook: ' +
+      'docs/runbooks/GuardUnarmed.md',
+    ...gauge('GuardsUnarmed', 15),
+  }),
+  ...alarm('StandbyNotReady', {
+    description:
+      'baton status - A standby has been unable to take over for 15 minutes. It is not synced, ' +
+      'lags behind, runs an incompatible build, or reports distress. Risk of two signers: no. ' +
+      'Runbook: docs/runbooks/StandbyNotReady.md',
+    ...gauge('StandbysNotReady', 15),
+  }),
+  ...alarm('ApprovalWaiting', {
+    description:
+      'baton status - A plan or an attestation is waiting for an answer. Nothing moves until ' +
+      'someone answers, and nothing moves if the question expires. Risk of two signers: no. ' +
+      'Runbook: docs/runbooks/ApprovalWaiting.md',
+    ...gauge('ApprovalWaitingSeconds', 1),
+    threshold: ref('ApprovalWaitingSeconds'),
+  }),
+  // Suppresses ValidatorNeedsHuman. It clears within three minutes of the survey going silent, so
+  // that a stale pause cannot hide a page.
+  ...alarm('FleetPaused', {
+    condition: 'Home',
+    description:
+      'baton status - Every validator is paused, so no failover will start and ' +
+      'ValidatorNeedsHuman is suppressed. This alarm notifies nobody. Risk of two signers: no. ' +
+      'TwoSignersSuspected still fires. Runbook: docs/runbooks/FleetPaused.md',
+    math: metricMath('paused', 'FILL(m1, 0)', [batonMetric('FleetPaused', 'Minimum')]),
+    minutes: 3,
+    breachingMinutes: 1,
+    missingData: 'notBreaching',
+  }),
+} satisfies Resources;

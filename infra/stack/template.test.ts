@@ -1,0 +1,35 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { readYaml } from '../../local/template/read.ts';
+import { getArn, ref, sub, when } from './helpers/cloudformation.ts';
+import { toYaml } from './helpers/to-yaml.ts';
+import { mergeResources, renderTemplate } from './template.ts';
+
+test('template.yaml is current: if this fails, run `npm run template`', () => {
+  expect(readFileSync(new URL('../../template.yaml', import.meta.url), 'utf8')).toBe(
+    renderTemplate(),
+  );
+});
+
+test('a logical id that is defined twice is rejected', () => {
+  const group = { Topic: { Type: 'AWS::SNS::Topic', Properties: {} } } as const;
+  expect(() => mergeResources(group, group)).toThrow('Topic is defined twice');
+});
+
+describe('toYaml', () => {
+  test('writes intrinsic functions in short form and omits undefined properties', () => {
+    const text = toYaml({ Key: when('Home', getArn('TableKey')), Absent: undefined });
+    expect(text).toBe('{ Key: !If [ Home, !GetAtt TableKey.Arn, !Ref AWS::NoValue ] }\n');
+  });
+
+  test('round-trips through the strict reader, which rejects aliases and YAML 1.1 ambiguities', () => {
+    const shared = { Mode: 'OFF', Null: 'false', Account: '012345670123' };
+    const template = {
+      First: shared,
+      Second: shared,
+      Body: sub('{\n  "a": 1\n}\n'),
+      Nested: { 'Fn::Not': ref('DryRun') },
+    };
+    expect(readYaml(toYaml(template), { tags: true })).toEqual(template);
+  });
+});
