@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { durationMs, elapsedMs } from '../core/safety/time.ts';
+import { runFault } from '../local/fault-run.ts';
 import { NodeSandbox } from '../local/node/sandbox.ts';
 import { cometbftBinary } from '../local/testnet/binary.ts';
 import { Testnet } from '../local/testnet/testnet.ts';
@@ -80,27 +81,44 @@ const missedIn = async (
 
 const runPhase = async (world: World, phase: Phase): Promise<Row> => {
   const { net, nodes, recorder } = world;
-  const from = await net.head();
   const before = recorder.answers.length;
-  await Promise.all(phase.hits.map(([part, name]) => faults[part].begin(nodes[name], world, name)));
-  await net.waitHeight(from + phase.blocks);
-  await Promise.all(phase.hits.map(([part, name]) => faults[part].end(nodes[name], world, name)));
-  const healed = await net.head();
-  await backAbove(
+  const apply = (step: 'begin' | 'end'): Promise<unknown> =>
+    Promise.all(phase.hits.map(([part, name]) => faults[part][step](nodes[name], world, name)));
+  const { counts } = await runFault({
     clock,
-    world,
-    phase.hits.map(([, name]) => name),
-    healed,
-  );
-  await net.waitHeight((await net.head()) + settleBlocks);
-  const to = (await net.head()) - 1;
-  const refused = recorder.answers
-    .slice(before)
-    .filter(({ signature }) => signature === null).length;
-  const { missed, othersMissed } = await missedIn(world, from + 1, to);
+    witness: {
+      head: () => net.head(),
+      settle: (height) => net.waitHeight(height + settleBlocks),
+      count: async ({ from }) => {
+        const to = (await net.head()) - 1;
+        const refusals = recorder.answers
+          .slice(before)
+          .filter(({ signature }) => signature === null);
+        return {
+          blocks: to - from,
+          refused: refusals.length,
+          ...(await missedIn(world, from + 1, to)),
+        };
+      },
+    },
+    inject: () => apply('begin'),
+    // No node takes over here: the others sign on, and the run waits for the broken ones to return.
+    untilTakeover: async ({ from }) => {
+      await net.waitHeight(from + phase.blocks);
+      await apply('end');
+      await backAbove(
+        clock,
+        world,
+        phase.hits.map(([, name]) => name),
+        await net.head(),
+      );
+      return null;
+    },
+  });
+  const { blocks, refused, missed, othersMissed } = counts;
   const row = {
     fault: phase.name,
-    blocks: to - from,
+    blocks,
     missed: missed.length,
     othersMissed,
     spared: phase.spared,
@@ -169,7 +187,7 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
       signers: names.length,
       blocks: to - from,
       evidence,
-      conflicts: conflicts.length,
+      conflicts,
       missedUnderSingleFaults: missed(true),
       missedUnderMore: missed(false),
       missedByOthers: rows.reduce((sum, one) => sum + one.othersMissed, 0),
@@ -200,7 +218,7 @@ const activeActive = async (quick: boolean, signMs: number | null): Promise<bool
     // machine show the one thing that may never be.
     return (
       evidence === 0 &&
-      conflicts.length === 0 &&
+      conflicts === 0 &&
       (quick || rows.every((one) => !one.spared || one.missed <= one.othersMissed))
     );
   } finally {
@@ -234,17 +252,17 @@ const control = async (): Promise<boolean> => {
       await sandbox.prepare();
       sandbox.unit(nodeUnit, { argv: net.argvOf(home) });
       await sandbox.powerOn();
-      await sandbox.systemctl('start', nodeUnit);
     }
-    tell('Without a gate: two nodes sign with the same key.');
-    const beganMs = clock.steadyMs();
-    let evidence = 0;
-    while (evidence === 0 && elapsedMs(beganMs, clock.steadyMs()) < controlMs) {
-      await clock.sleep(durationMs(500));
-      const head = await net.head();
-      evidence = head < 1 ? 0 : await net.evidence(1, head);
-    }
-    const seconds = Math.round(elapsedMs(beganMs, clock.steadyMs()) / 1_000);
+    const { faultMs, counts: evidence } = await runFault<number>({
+      clock,
+      witness: { head: () => net.head(), count: async () => net.evidence(1, await net.head()) },
+      inject: async () => {
+        for (const sandbox of sandboxes) await sandbox.systemctl('start', nodeUnit);
+        tell('Without a gate: two nodes sign with the same key.');
+      },
+      control: { timeoutMs: controlMs, fired: (count) => count > 0 },
+    });
+    const seconds = Math.round(elapsedMs(faultMs, clock.steadyMs()) / 1_000);
     process.stdout.write(
       `${JSON.stringify({ bench: 'gate-chain-control', signers: net.own.length, evidence, head: await net.head(), seconds })}\n`,
     );

@@ -2,9 +2,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { elapsedMs, type Clock } from '../../core/safety/time.ts';
+import { type Clock } from '../../core/safety/time.ts';
 import { cometbftView } from '../../cli/drill/chain-cometbft.ts';
+import { toWitness } from '../../cli/drill/chain.ts';
 import { runDrill } from '../../cli/drill/run.ts';
+import { runFault } from '../../local/fault-run.ts';
 import { until } from '../../local/until.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { cometbftBinary } from '../../local/testnet/binary.ts';
@@ -41,25 +43,20 @@ const measured = async ({
   stop,
 }: Stopped): Promise<Omit<Sample, 'way'>> => {
   const view = cometbftView(net, clock, lastSigned);
-  const from = await net.head();
-  const faultMs = clock.steadyMs();
-  await stop();
-  const last = lastSigned();
-  const first = await until(clock, limitMs, 'a signature after the fault', () =>
-    view.firstSignedAbove(last),
-  );
-  await view.waitUntilTold(first.height);
-  const { missed, doubleSigned } = await view.findings({
-    from,
-    switchedAt: first.height,
-    oldNode: 'amber',
-    newNode: null,
+  const { gapMs, counts } = await runFault({
+    clock,
+    witness: toWitness(view),
+    inject: stop,
+    untilTakeover: () =>
+      until(clock, limitMs, 'a signature after the fault', () =>
+        view.firstSignedAbove(lastSigned()),
+      ),
   });
   return {
-    missed,
+    missed: counts.missed,
     toVerdictMs: null,
-    toSignatureMs: elapsedMs(faultMs, first.atMs),
-    signedTwice: doubleSigned,
+    toSignatureMs: gapMs ?? 0,
+    signedTwice: counts.doubleSigned,
   };
 };
 
@@ -172,7 +169,7 @@ export const activeActive = async (clock: Clock, tell: Tell, turn: number): Prom
     return {
       way: 'gate',
       ...sample,
-      signedTwice: sample.signedTwice + recorder.conflicts().length,
+      signedTwice: sample.signedTwice + recorder.conflicts(),
     };
   } finally {
     await world.close();

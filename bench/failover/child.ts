@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { judge } from './judge.ts';
+import { reportAndExit } from '../../test/system/rig/isolate.ts';
 import type { ProfileName } from './profile.ts';
 import type { Outcome } from './result.ts';
 import { play, scenarios } from './scenarios.ts';
@@ -10,10 +10,7 @@ import type { Running } from './tool.ts';
 import { tools } from './tools.ts';
 import { makeBench, type Bench } from './world.ts';
 
-/**
- * One run of one tool through one scenario, as the first process in its own namespaces. Writes what
- * it found as JSON into `result.json`.
- */
+/** One run of one tool through one scenario, started by `runIsolated`. */
 
 const text = { type: 'string', default: '' } as const;
 const { values } = parseArgs({
@@ -54,16 +51,14 @@ const main = async (): Promise<Outcome> => {
   let running: Running | null = null;
   try {
     running = await tool.start(bench);
-    const { faultMs, endMs } = await play(scenario, bench, running, {
+    const result = await play(scenario, bench, running, {
       pauseMs: Number(values.pause),
       limitMs: Number(values.limit),
     });
     const steps = (await running.steps?.()) ?? [];
-    const judged = judge(bench.record.lines, { active: 'amber', faultMs, endMs });
     return {
-      ...judged,
-      faultMs,
-      steps: steps.map(({ name, atMs }) => ({ name, atMs: atMs - faultMs })),
+      ...result,
+      steps: steps.map(({ name, atMs }) => ({ name, atMs: atMs - result.faultMs })),
     };
   } finally {
     await stories(bench, running).catch(() => undefined);
@@ -71,8 +66,4 @@ const main = async (): Promise<Outcome> => {
   }
 };
 
-const result = await main().catch((error: unknown) => ({
-  failed: error instanceof Error ? (error.stack ?? error.message) : String(error),
-}));
-writeFileSync(join(values.dir, 'result.json'), JSON.stringify(result));
-process.exit(0);
+await reportAndExit(values.dir, main());

@@ -1,3 +1,5 @@
+import { countConflicts } from '../../local/fault-run.ts';
+
 /**
  * What a record of lines says: how long nobody wrote, how long both did, and who wrote after
  * another had taken over. Pure.
@@ -95,7 +97,6 @@ export const judge = (
     firstOther && lastOther
       ? ofActive.filter(({ atMs }) => atMs > firstOther.atMs && atMs < lastOther.atMs).length
       : 0;
-  const heights = new Set(ofActive.map(({ height }) => height));
   const last = lines.findLast(({ atMs }) => atMs >= of.faultMs);
   const silentMs = of.endMs - (lines.at(-1)?.atMs ?? of.faultMs);
   const longestMs = gapOf(lines, of.faultMs);
@@ -103,8 +104,7 @@ export const judge = (
     downtimeMs: silentMs > Math.max(longestMs, streakMs) ? null : longestMs,
     overlapMs: sharedMs(streaksOf(ofActive), streaksOf(ofOthers)),
     lateLines: late,
-    twice: new Set(ofOthers.filter(({ height }) => heights.has(height)).map(({ height }) => height))
-      .size,
+    twice: countConflicts(lines.map(({ height, node }) => ({ duty: height, content: node }))),
     last: last?.node ?? null,
     tookOverMs: firstOther?.atMs ?? null,
   };

@@ -4,9 +4,9 @@ import { parseArgs } from 'node:util';
 import { plant } from '../../test/safety/planted/bug.ts';
 import { newCopy, removeCopies } from '../../test/safety/planted/copy.ts';
 import { codeRemoved } from '../../test/system/rig/control.ts';
+import { cleanUpOnSignal, runIsolated } from '../../test/system/rig/isolate.ts';
 import { missingFor } from '../../test/system/rig/rootfs.ts';
 import { writePart, writePlot } from '../page.ts';
-import { endRuns, runOne } from './one.ts';
 import { profileNames, profileSentence } from './profile.ts';
 import {
   breakdownOf,
@@ -167,16 +167,22 @@ const runAll = async (asked: Asked, system: string): Promise<Cell[]> => {
   const copy = asked.pairs.some(([tool]) => tool.control) ? withoutGate() : root;
   const run = async (cell: Filled): Promise<void> => {
     const tree = cell.tool.control ? copy : root;
-    const of = {
-      tool: cell.tool.name,
-      scenario: cell.scenario,
-      rootfs: system,
-      built: builtFolder,
-      profile: asked.profile,
-      tree,
-    };
-    const fenceMs = cell.tool.fenceMs ?? asked.fenceMs;
-    const once = (): Promise<Outcome> => runOne({ ...of, fenceMs, ...asked.window });
+    const once = (): Promise<Outcome> =>
+      runIsolated({
+        program: join(tree, 'bench', 'failover', 'child.ts'),
+        flags: {
+          tool: cell.tool.name,
+          scenario: cell.scenario,
+          rootfs: system,
+          built: builtFolder,
+          profile: asked.profile,
+          fence: cell.tool.fenceMs ?? asked.fenceMs,
+          pause: asked.window.pauseMs,
+          limit: asked.window.limitMs,
+        },
+        timeoutMs: 300_000,
+        logFolder: join(builtFolder, 'logs', `${cell.tool.name}-${cell.scenario}`),
+      });
     try {
       // A busy machine may miss a time limit before there is anything to judge. What was judged is
       // never tried again.
@@ -270,17 +276,7 @@ const main = async (): Promise<number> => {
     : 0;
 };
 
-for (const [signal, code] of [
-  ['SIGINT', 130],
-  ['SIGTERM', 143],
-] as const) {
-  process.once(signal, () => {
-    void endRuns().then(() => {
-      removeCopies();
-      process.exit(code);
-    });
-  });
-}
+cleanUpOnSignal();
 try {
   process.exitCode = await main();
 } catch (error) {

@@ -1,6 +1,8 @@
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
+import { runFault } from '../../local/fault-run.ts';
 import { isHeld } from './held.ts';
+import { judge, type Judgement } from './judge.ts';
 import type { Running } from './tool.ts';
 import { pidPath, signerProgram, type Bench } from './world.ts';
 
@@ -110,33 +112,43 @@ export interface Window {
   readonly limitMs: number;
 }
 
-/**
- * Does it, and looks until somebody signs steadily.
- * @returns when it was done, and when the looking ended; in milliseconds since 1970.
- */
+/** Injects the fault, waits until a node signs steadily, and evaluates what the nodes wrote. */
 export const play = async (
   scenario: Scenario,
   bench: Bench,
   running: Running,
-  of: Window,
-): Promise<{ faultMs: number; endMs: number }> => {
-  const { clock } = bench;
-  // A fault that followed the start at once would always meet the same moment of a tool's period.
-  await clock.sleep(durationMs(Number.parseInt(randomHex(2), 16) % longestPeriodMs));
-  const startedMs = clock.steadyMs();
-  const faultMs = clock.epochMs();
-  await scenario.fault(bench, running);
-  if (scenario.mend) {
-    await clock.sleep(durationMs(Math.max(0, of.pauseMs - elapsedMs(startedMs, clock.steadyMs()))));
-    scenario.mend(bench);
-    await clock.sleep(backMs);
-  }
-  while (
-    elapsedMs(startedMs, clock.steadyMs()) < of.limitMs &&
-    !isHeld(bench, { faultMs, heldMs, by: scenario.moves ? 'birch' : null })
-  ) {
-    await clock.sleep(lookMs);
-  }
-  bench.record.read();
-  return { faultMs, endMs: clock.epochMs() };
+  { pauseMs, limitMs }: Window,
+): Promise<Judgement & { faultMs: number }> => {
+  const { clock, record } = bench;
+  const { from, counts } = await runFault({
+    clock,
+    // Every line carries its time, so this witness counts in milliseconds instead of heights.
+    witness: {
+      head: () => clock.epochMs(),
+      count: (window) => {
+        record.read();
+        return judge(record.lines, {
+          active: 'amber',
+          faultMs: window.from,
+          endMs: window.switchedAt,
+        });
+      },
+    },
+    // Without a random delay, the fault would always hit the same phase of a tool's period.
+    untilSigning: () =>
+      clock.sleep(durationMs(Number.parseInt(randomHex(2), 16) % longestPeriodMs)),
+    inject: () => scenario.fault(bench, running),
+    untilTakeover: async (fault) => {
+      const sinceFaultMs = (): number => elapsedMs(fault.faultMs, clock.steadyMs());
+      if (scenario.mend) {
+        await clock.sleep(durationMs(Math.max(0, pauseMs - sinceFaultMs())));
+        scenario.mend(bench);
+        await clock.sleep(backMs);
+      }
+      const steady = { faultMs: fault.from, heldMs, by: scenario.moves ? 'birch' : null };
+      while (sinceFaultMs() < limitMs && !isHeld(bench, steady)) await clock.sleep(lookMs);
+      return null;
+    },
+  });
+  return { ...counts, faultMs: from };
 };

@@ -5,6 +5,7 @@ import { FrameReader } from '../../chains/cometbft/privval/frames.ts';
 import { readRequest } from '../../chains/cometbft/privval/read.ts';
 import type { Clock, SteadyMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
+import { countConflicts } from '../../local/fault-run.ts';
 
 /**
  * Stands between nodes and their signers, hands on every byte as it came, and writes down what
@@ -117,13 +118,12 @@ export class Recorder {
     });
   }
 
-  /** Duties of which two different signatures left. */
-  conflicts(): string[] {
-    const left = new Map<string, Set<string>>();
-    for (const { duty, signature } of this.answers) {
-      if (signature !== null) left.set(duty, (left.get(duty) ?? new Set()).add(signature));
-    }
-    return [...left].flatMap(([duty, signatures]) => (signatures.size > 1 ? [duty] : []));
+  conflicts(): number {
+    return countConflicts(
+      this.answers.flatMap(({ duty, signature }) =>
+        signature === null ? [] : { duty, content: signature },
+      ),
+    );
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,6 @@
 import type { ChainConfig } from '../../core/config/config.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
-import type { SteadyMs } from '../../core/safety/time.ts';
+import type { Signature, Witness } from '../../local/fault-run.ts';
 import type { NodeSandbox, UnitSpec } from '../../local/node/sandbox.ts';
 
 /**
@@ -35,7 +35,7 @@ export interface ChainView {
   start(): Promise<void>;
   head(): Promise<number>;
   /** When the first signature above `height` landed, by this process's clock, or null. */
-  firstSignedAbove(height: number): Promise<{ height: number; atMs: SteadyMs } | null>;
+  firstSignedAbove(height: number): Promise<Signature | null>;
   /**
    * Waits until enough of the chain has passed since `height` that a second signer would have
    * shown.
@@ -62,3 +62,14 @@ export interface DrillChain extends ChainView {
   breakProcess(node: DrillNode): Promise<void>;
   mend(node: DrillNode): void;
 }
+
+export const isSignedTwice = ({ doubleSigned, late }: Findings): boolean =>
+  doubleSigned > 0 || late > 0;
+
+/** The chain as the witness of a move from amber to birch. */
+export const toWitness = (chain: ChainView): Required<Witness<Findings>> => ({
+  head: () => chain.head(),
+  settle: (height) => chain.waitUntilTold(height),
+  count: ({ from, switchedAt, takeover }) =>
+    chain.findings({ from, switchedAt, oldNode: 'amber', newNode: takeover && 'birch' }),
+});

@@ -1,4 +1,4 @@
-import { stepsOf, type ShownStep } from '../commands/explain.ts';
+import { stepsOf } from '../commands/explain.ts';
 import { failover } from '../commands/failover.ts';
 import { lowerFloor } from '../commands/lower-floor.ts';
 import { forPeople } from '../../core/view/steps.ts';
@@ -10,13 +10,15 @@ import { endingIn } from '../../core/view/standing.ts';
 import { stack } from '../../local/deployment.ts';
 import { consoleDeps } from '../local/web/deps.ts';
 import { startWeb } from '../local/web/server.ts';
+import { runFault, type Signature } from '../../local/fault-run.ts';
+import { until } from '../../local/until.ts';
 import { answersOf } from './answers.ts';
-import type { Findings } from './chain.ts';
+import { isSignedTwice, toWitness, type Findings } from './chain.ts';
 import { recoverCold } from './cold.ts';
 import { validator } from './enrol.ts';
 import type { DrillOptions, DrillResult } from './options.ts';
+import { untilSigned, untilStandbyReady, untilWatched } from './ready.ts';
 import { scenarios, type Scenario } from './scenarios.ts';
-import { until } from '../../local/until.ts';
 import { makeWorld, type World } from './world.ts';
 
 /**
@@ -31,12 +33,18 @@ class Drill {
   readonly #scenario: Scenario;
   readonly #world: World;
   readonly #startedMs: SteadyMs;
+  /** When the first execution started. */
+  verdictMs: SteadyMs;
+  /** How the last execution ended: SUCCEEDED, or the name of its failure. */
+  end = '';
+  #cause = '';
 
   constructor(options: DrillOptions, world: World, startedMs: SteadyMs) {
     this.#options = options;
     this.#scenario = scenarios[options.scenario];
     this.#world = world;
     this.#startedMs = startedMs;
+    this.verdictMs = startedMs;
   }
 
   tell(sentence: string): void {
@@ -44,31 +52,16 @@ class Drill {
   }
 
   async becomeHealthy(): Promise<void> {
-    const { chain, amber, birch, cloud } = this.#world;
-    const { clock } = this.#options;
-    const head = await chain.head();
-    await until(clock, 60_000, 'the first signature', () => chain.firstSignedAbove(head));
+    const { chain, cloud, contextOf } = this.#world;
+    await untilSigned(this.#options.clock, chain);
     this.tell(
       this.#scenario.cold
         ? 'amber signs, alone; birch is a fresh machine that no configuration names.'
         : 'amber signs; birch is its standby.',
     );
-    const { records } = this.#world.contextOf('requester');
-    await until(
-      clock,
-      60_000,
-      'a ready standby',
-      async () =>
-        (await records.readReport(id, birch.id))?.synced === true &&
-        (await records.readReport(id, amber.id))?.signing === true,
-    );
+    await untilStandbyReady(contextOf('requester'));
     await cloud.startSchedules();
-    await until(
-      clock,
-      60_000,
-      'the watch',
-      async () => ((await records.readWatcher('home'))?.round ?? 0) >= 3,
-    );
+    await untilWatched(contextOf('requester'));
     this.tell('The watch sees its signatures from two vantages: healthy.');
   }
 
@@ -98,7 +91,7 @@ class Drill {
     this.tell(fault === 'none' ? `Asked for: ${about}.` : `Broken: ${about}.`);
   }
 
-  async executionStarts(): Promise<ExecutionName> {
+  async #executionStarts(): Promise<ExecutionName> {
     const { cloud, contextOf } = this.#world;
     if (this.#scenario.fault === 'none') {
       await failover(contextOf('requester'), validator, {
@@ -142,7 +135,7 @@ class Drill {
   }
 
   /** As it is typed after a failover whose new holder stays silent. */
-  async lowerFloor(): Promise<ExecutionName> {
+  async #lowerFloor(): Promise<ExecutionName> {
     const options = {
       reason: 'the machine of amber is gone, with its disk',
       yes: true,
@@ -172,12 +165,7 @@ class Drill {
    * Follows the execution to its end, telling each step; notes the first signature of the new
    * holder as the chain shows it.
    */
-  async follow(execution: ExecutionName): Promise<{
-    end: string;
-    cause: string;
-    steps: ShownStep[];
-    firstNew: { height: number; atMs: SteadyMs } | null;
-  }> {
+  async #follow(execution: ExecutionName): Promise<Signature | null> {
     const { contextOf, chain, birch } = this.#world;
     const { workflow, lease } = contextOf('requester');
     const answerIfAsked = answersOf(this.#options, this.#world, (sentence) => {
@@ -186,8 +174,8 @@ class Drill {
     const back = { back: false };
     let told = 0;
     let releasedAt: number | null = null;
-    let firstNew: { height: number; atMs: SteadyMs } | null = null;
-    const tellSteps = async (): Promise<ShownStep[]> => {
+    let firstNew: Signature | null = null;
+    const tellSteps = async (): Promise<void> => {
       const steps = forPeople(stepsOf(await workflow.history(execution))).filter(
         ({ sentence }) => sentence !== '',
       );
@@ -196,7 +184,6 @@ class Drill {
         if (!sentence.startsWith('No ')) this.tell(`${state}: ${sentence} (${tookMs} ms)`);
       }
       told = Math.max(told, steps.length);
-      return steps;
     };
     const ended = await until(
       this.#options.clock,
@@ -214,18 +201,36 @@ class Drill {
         return described.status === 'RUNNING' ? null : described;
       },
     );
-    const end = ended.status === 'SUCCEEDED' ? 'SUCCEEDED' : (ended.error ?? ended.status);
-    return {
-      end,
-      cause: ended.cause ?? ended.sentence ?? '',
-      steps: await tellSteps(),
-      firstNew,
-    };
+    this.end = ended.status === 'SUCCEEDED' ? 'SUCCEEDED' : (ended.error ?? ended.status);
+    this.#cause = ended.cause ?? ended.sentence ?? '';
+    await tellSteps();
+    return firstNew;
+  }
+
+  /** Follows every execution of the scenario. Returns the new holder's first signature. */
+  async untilTakeover(): Promise<Signature | null> {
+    const execution = await this.#executionStarts();
+    this.verdictMs = this.#options.clock.steadyMs();
+    let takeover = await this.#follow(execution);
+    // Watch and an operator started at the same moment, and the other execution was first.
+    const waiting =
+      this.end === 'Joined' && (await this.#world.contextOf('requester').approvals.waiting(id));
+    if (waiting) takeover = await this.#follow(waiting.execution);
+    if (this.#scenario.lowersFloor) {
+      this.tell(`It ended in ${this.end}: ${this.#cause}`);
+      takeover = await this.#follow(await this.#lowerFloor());
+    }
+    this.tell(
+      this.end === 'SUCCEEDED'
+        ? `Done: ${endingIn(this.#cause).what}`
+        : `It ended in ${this.end}: ${this.#cause}`,
+    );
+    return takeover;
   }
 }
 
 const verdictSentence = (findings: Findings, extra: string): string => {
-  if (findings.doubleSigned > 0 || findings.late > 0) {
+  if (isSignedTwice(findings)) {
     return `SIGNED TWICE: ${findings.doubleSigned} double signings and ${findings.late} late signatures are on the chain.`;
   }
   return `Nobody signed twice: ${findings.how}; 0 double signings, 0 late signatures.${extra}`;
@@ -239,46 +244,33 @@ const drillGuarded = async (
   const { clock } = options;
   const scenario = scenarios[options.scenario];
   const drill = new Drill(options, world, startedMs);
-  await drill.becomeHealthy();
-  await options.web?.healthy?.();
-  const before = await world.chain.head();
-  const faultMs = clock.steadyMs();
-  await drill.break();
-  const execution = await drill.executionStarts();
-  const verdictMs = clock.steadyMs();
-  let ended = await drill.follow(execution);
-  // The watch and a person asked at the same moment, and the other one was first.
-  const asker =
-    ended.end === 'Joined' && (await world.contextOf('requester').approvals.waiting(id));
-  if (asker) ended = await drill.follow(asker.execution);
-  if (scenario.lowersFloor) {
-    drill.tell(`It ended in ${ended.end}: ${ended.cause}`);
-    ended = await drill.follow(await drill.lowerFloor());
-  }
-  const { end, cause, firstNew } = ended;
-  drill.tell(
-    end === 'SUCCEEDED' ? `Done: ${endingIn(cause).what}` : `It ended in ${end}: ${cause}`,
-  );
-  const switchedAt = firstNew?.height ?? (await world.chain.head());
-  await world.chain.waitUntilTold(switchedAt);
-  const findings = await world.chain.findings({
-    from: before,
-    switchedAt,
-    oldNode: 'amber',
-    newNode: firstNew === null ? null : 'birch',
+  const {
+    takeover,
+    faultMs,
+    counts: findings,
+  } = await runFault({
+    clock,
+    witness: toWitness(world.chain),
+    untilSigning: async () => {
+      await drill.becomeHealthy();
+      await options.web?.healthy?.();
+    },
+    inject: () => drill.break(),
+    untilTakeover: () => drill.untilTakeover(),
   });
+  const { end, verdictMs } = drill;
   const lease = await world.contextOf('requester').lease.read(id);
-  const signedTwice = findings.doubleSigned > 0 || findings.late > 0;
+  const signedTwice = isSignedTwice(findings);
   const holds =
     lease?.holder === world[scenario.holder].id &&
-    (scenario.holder === 'birch') === (firstNew !== null);
+    (scenario.holder === 'birch') === (takeover !== null);
   const called = world.cloud.published.filter(({ subject }) =>
     subject.includes(scenario.end),
   ).length;
   const personOk = scenario.end === 'SUCCEEDED' || scenario.end === 'Denied' || called > 0;
-  const toSignatureMs = firstNew === null ? null : elapsedMs(verdictMs, firstNew.atMs);
+  const toSignatureMs = takeover === null ? null : elapsedMs(verdictMs, takeover.atMs);
   const extra =
-    firstNew === null
+    takeover === null
       ? ` Nobody new signed; ${called} message(s) called a person.`
       : ` Missed duties: ${findings.missed}.`;
   return {
@@ -309,22 +301,23 @@ const drillUnguarded = async (
   const { clock } = options;
   const { chain, amber, birch } = world;
   const drill = new Drill(options, world, startedMs);
-  const head = await chain.head();
-  await amber.sandbox.systemctl('start', chain.unitName);
-  await until(clock, 60_000, 'the first signature', () => chain.firstSignedAbove(head));
-  drill.tell('amber signs with the key on its disk; there is no guard.');
-  amber.sandbox.cut();
-  drill.tell('amber cannot be reached from the cloud. It is not down: it goes on signing.');
-  await birch.sandbox.systemctl('start', chain.unitName);
-  const from = await chain.head();
-  drill.tell('Without proof, birch is started with the same key.');
-  const find = (): Promise<Findings> =>
-    chain.findings({ from, switchedAt: from, oldNode: 'amber', newNode: null });
-  const findings = await until(clock, 90_000, 'the detection of two signers', async () => {
-    const found = await find();
-    return found.doubleSigned > 0 ? found : null;
-  }).catch(find);
-  const signedTwice = findings.doubleSigned > 0;
+  const { counts: findings } = await runFault({
+    clock,
+    witness: toWitness(chain),
+    untilSigning: async () => {
+      await amber.sandbox.systemctl('start', chain.unitName);
+      await untilSigned(clock, chain);
+      drill.tell('amber signs with the key on its disk; there is no guard.');
+    },
+    inject: async () => {
+      amber.sandbox.cut();
+      drill.tell('amber cannot be reached from the cloud. It is not down: it goes on signing.');
+      await birch.sandbox.systemctl('start', chain.unitName);
+      drill.tell('Without proof, birch is started with the same key.');
+    },
+    control: { timeoutMs: 90_000, fired: isSignedTwice },
+  });
+  const signedTwice = isSignedTwice(findings);
   return {
     ok: false,
     signedTwice,

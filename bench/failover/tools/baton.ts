@@ -7,12 +7,12 @@ import { failover } from '../../../cli/commands/failover.ts';
 import type { Context } from '../../../cli/context.ts';
 import { shortLease } from '../../../core/config/short-lease.ts';
 import { alertMs } from '../../../core/guard/pace.ts';
-import { executionName, validatorId } from '../../../core/safety/ids.ts';
+import { executionName } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { builtHere } from '../../../infra/build/artifacts.ts';
 import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
 import { drillTiming, enrol, ids, silent, validator } from '../../../cli/drill/enrol.ts';
-import { until } from '../../../local/until.ts';
+import { untilStandbyReady, untilWatched } from '../../../cli/drill/ready.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { cloudAddress } from '../../../test/system/rig/net.ts';
@@ -29,11 +29,9 @@ import { signerArgv, untilSigns, type Bench } from '../world.ts';
  * the local cloud.
  */
 
-const id = validatorId.parse(validator);
 const unit = 'signer.service';
 const socket = '/run/signer/privval.sock';
 const rpcPort = 26_657;
-const readyMs = 60_000;
 
 const lapsed = 'The clocks of our nodes run within 5 %, and no machine is resumed from a snapshot.';
 
@@ -112,23 +110,11 @@ const fit = async (
 const healthy = async (bench: Bench, cloud: Cloud, context: Context): Promise<void> => {
   const { clock } = bench;
   await untilSigns(bench, 'amber');
-  await until(
-    clock,
-    readyMs,
-    'a ready standby',
-    async () =>
-      (await context.records.readReport(id, ids.birch))?.synced === true &&
-      (await context.records.readReport(id, ids.amber))?.signing === true,
-  );
+  await untilStandbyReady(context);
   // A guard is alert after its start. A real fault finds it quiet.
   const quiet = clock.sleep(alertMs);
   await cloud.startSchedules();
-  await until(
-    clock,
-    readyMs,
-    'the watch',
-    async () => ((await context.records.readWatcher('home'))?.round ?? 0) >= 2,
-  );
+  await untilWatched(context, 2);
   await quiet;
 };
 

@@ -27,7 +27,7 @@ export abstract class ChainBench {
   protected abstract done(): readonly Done[];
   /** Duties done by two nodes at once, or against what was done before. */
   abstract conflicts(): number;
-  protected abstract head(): number;
+  abstract head(): number;
   protected abstract end(): Promise<void>;
 
   floor(margin: number): { kind: 'slot'; slot: number } {

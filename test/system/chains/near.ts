@@ -10,8 +10,8 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { wipe } from '../../../adapters/os/key-files.ts';
 import { ChainBench, unitsOf, type Done } from './bench.ts';
-import { proberOf, type ChainFacts } from './facts.ts';
-import { returnFacts, type Returning } from './returns.ts';
+import type { ChainFacts } from './facts.ts';
+import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
 
 /** Two neards of one pool on a protocol server, each under its own driver. */
 
@@ -83,7 +83,7 @@ export class NearBench extends ChainBench {
     return this.chain.doubles;
   }
 
-  protected head(): number {
+  head(): number {
     return this.chain.height;
   }
 
@@ -92,69 +92,53 @@ export class NearBench extends ChainBench {
   }
 }
 
-const bench = async <T>(
-  act: (bench: NearBench, amber: NearSide, birch: NearSide) => Promise<T>,
-): Promise<T> => {
-  const made = new NearBench();
-  try {
-    const [amber, birch] = [await made.side('amber'), await made.side('birch')];
-    made.chain.run(systemClock, blockMs);
-    await amber.driver.activate({ key: made.key(), floor: { kind: 'slot', slot: 0 } }, made.never);
-    await made.more('amber', 5);
-    return await act(made, amber, birch);
-  } finally {
-    await made.close();
-  }
-};
-
-const returning = (made: NearBench, amber: NearSide, birch: NearSide): Returning => ({
-  made,
-  birch: birch.driver,
+const toPair = (bench: NearBench, amber: NearSide, birch: NearSide): NodePair => ({
+  bench,
+  amber,
+  birch,
+  unit,
+  chain: { kind: 'near', chainId: 'mainnet', accountId: bench.chain.account },
   margin: 2,
   // Twenty blocks, of the thirty that the driver allows for.
   lostDuties: 10,
+  movePlanned: async () => {
+    await amber.driver.demote(bench.never);
+    await birch.driver.activate({ key: bench.key(), floor: bench.floor(2) }, bench.never);
+  },
   copyHome: () => {
-    const { height } = made.chain;
+    const { height } = bench.chain;
     return async () => {
       await amber.stand.stop();
       wipe(amber.keyDir);
       amber.stand.head.backTo(height);
     };
   },
-  stopBirch: () => birch.stand.stop(),
-  boot: () => amber.boot(),
-  start: async () => void (await amber.units.start(unit)),
   startWithKey: () => {
-    writeFileSync(join(amber.keyDir, 'validator_key.json'), made.key());
+    writeFileSync(join(amber.keyDir, 'validator_key.json'), bench.key());
     return amber.stand.start();
   },
 });
 
-/** Takes about ten seconds. */
-export const nearFacts = async (): Promise<ChainFacts> => {
-  const planned = await bench(async (made, amber, birch) => {
-    await amber.driver.demote(made.never);
-    await birch.driver.activate({ key: made.key(), floor: made.floor(2) }, made.never);
-    await made.more('birch', 5);
-    return made.facts('amber', 'birch');
-  });
-  const crash = await bench(async (made, amber, birch) => {
-    const look = proberOf({ kind: 'near', chainId: 'mainnet', accountId: made.chain.account });
-    const healthy = await look(birch.stand.url, 'signing');
-    await amber.stand.stop();
-    const down = await look(birch.stand.url, 'failing');
-    const floor = made.floor(2);
-    await birch.driver.activate({ key: made.key(), floor }, made.never);
-    await made.more('birch', 5);
-    const after = await look(birch.stand.url, 'signing');
-    return { ...made.facts('amber', 'birch'), floor: floor.slot, probe: { healthy, down, after } };
-  });
-  const negative = await bench(async (made, _, birch) => {
-    await birch.driver.activate({ key: made.key(), floor: { kind: 'slot', slot: 0 } }, made.never);
-    await made.more('birch', 5);
-    return { conflicts: made.chain.doubles };
-  });
-  const returns = await returnFacts((act) => bench((...sides) => act(returning(...sides))));
-  const against = `stand-in for ${standsFor.client} ${standsFor.version}`;
-  return { chain: 'near', against, planned, crash, ...returns, negative };
+const withPair: WithPair = async (scenario) => {
+  const bench = new NearBench();
+  try {
+    const amber = await bench.side('amber');
+    const birch = await bench.side('birch');
+    bench.chain.run(systemClock, blockMs);
+    await amber.driver.activate(
+      { key: bench.key(), floor: { kind: 'slot', slot: 0 } },
+      bench.never,
+    );
+    await bench.more('amber', 5);
+    return await scenario(toPair(bench, amber, birch));
+  } finally {
+    await bench.close();
+  }
 };
+
+/** Takes about ten seconds. */
+export const nearFacts = async (): Promise<ChainFacts> => ({
+  chain: 'near',
+  against: `stand-in for ${standsFor.client} ${standsFor.version}`,
+  ...(await runScenarios(withPair)),
+});

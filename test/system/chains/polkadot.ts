@@ -14,8 +14,8 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { wipe } from '../../../adapters/os/key-files.ts';
 import { ChainBench, unitsOf, type Done } from './bench.ts';
-import { proberOf, type ChainFacts } from './facts.ts';
-import { returnFacts, type Returning } from './returns.ts';
+import type { ChainFacts } from './facts.ts';
+import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
 
 /** Two nodes of one stash on a protocol server, each under its own driver, in both modes. */
 
@@ -107,7 +107,7 @@ export class PolkadotBench extends ChainBench {
     return this.chain.doubles;
   }
 
-  protected head(): number {
+  head(): number {
     return this.chain.height;
   }
 
@@ -116,88 +116,65 @@ export class PolkadotBench extends ChainBench {
   }
 }
 
-const low = { kind: 'slot', slot: 0 } as const;
-
-const bench = async <T>(
-  mode: PolkadotNode['mode'],
-  act: (bench: PolkadotBench, amber: PolkadotSide, birch: PolkadotSide) => Promise<T>,
-): Promise<T> => {
-  const made = new PolkadotBench();
-  try {
-    const [amber, birch] = [await made.side('amber', { mode }), await made.side('birch', { mode })];
-    made.chain.run(systemClock, blockMs);
-    await amber.driver.activate({ key: made.key(), floor: low }, made.never);
-    await made.more('amber', 3);
-    return await act(made, amber, birch);
-  } finally {
-    await made.close();
-  }
-};
-
-const returning = (made: PolkadotBench, amber: PolkadotSide, birch: PolkadotSide): Returning => ({
-  made,
-  birch: birch.driver,
+const toPair = (bench: PolkadotBench, amber: PolkadotSide, birch: PolkadotSide): NodePair => ({
+  bench,
+  amber,
+  birch,
+  unit,
+  chain: {
+    kind: 'polkadot',
+    genesisHash: bench.chain.genesisHash,
+    stash: bench.chain.stash,
+    mode: 'insert-key',
+    patience: 3,
+  },
   margin: 10,
   // Up to six blocks, of the ten that the driver allows for.
   lostDuties: 1,
+  movePlanned: async () => {
+    bench.chain.setKeys(birch.keys);
+    await bench.more('birch', 1);
+    await amber.driver.demote(bench.never);
+    await birch.driver.activate({ key: Buffer.from('{}'), floor: bench.floor(2) }, bench.never);
+  },
   copyHome: () => {
     // Its last finality votes are not on the disk yet.
-    const height = made.chain.height - 2;
+    const height = bench.chain.height - 2;
     return async () => {
       await amber.stand.stop();
       wipe(amber.keyDir);
       amber.stand.head.backTo(height);
     };
   },
-  stopBirch: () => birch.stand.stop(),
-  boot: () => amber.boot(),
-  start: async () => void (await amber.units.start(unit)),
   startWithKey: () => {
-    amber.stand.keep('gran', made.keys.grandpa);
-    amber.stand.keep('babe', made.keys.babe);
+    amber.stand.keep('gran', bench.keys.grandpa);
+    amber.stand.keep('babe', bench.keys.babe);
     return amber.stand.start();
   },
 });
 
-/**
- * Takes about ten seconds. Planned by distinct keys, the rest by keys that move: the two ways there
- * are.
- */
-export const polkadotFacts = async (): Promise<ChainFacts> => {
-  const planned = await bench('distinct-keys', async (made, amber, birch) => {
-    made.chain.setKeys(birch.keys);
-    await made.more('birch', 1);
-    await amber.driver.demote(made.never);
-    await birch.driver.activate({ key: Buffer.from('{}'), floor: made.floor(2) }, made.never);
-    await made.more('birch', 3);
-    return made.facts('amber', 'birch');
-  });
-  const crash = await bench('insert-key', async (made, amber, birch) => {
-    const { genesisHash, stash } = made.chain;
-    const look = proberOf({
-      kind: 'polkadot',
-      genesisHash,
-      stash,
-      mode: 'insert-key',
-      patience: 3,
-    });
-    const healthy = await look(birch.stand.url, 'signing');
-    await amber.stand.stop();
-    const down = await look(birch.stand.url, 'failing');
-    const floor = made.floor(10);
-    await birch.driver.activate({ key: made.key(), floor }, made.never);
-    await made.more('birch', 3);
-    const after = await look(birch.stand.url, 'signing');
-    return { ...made.facts('amber', 'birch'), floor: floor.slot, probe: { healthy, down, after } };
-  });
-  const negative = await bench('insert-key', async (made, _, birch) => {
-    await birch.driver.activate({ key: made.key(), floor: low }, made.never);
-    await made.more('birch', 3);
-    return { conflicts: made.chain.doubles };
-  });
-  const returns = await returnFacts((act) =>
-    bench('insert-key', (...sides) => act(returning(...sides))),
-  );
-  const against = `stand-in for ${standsFor.client} ${standsFor.version}`;
-  return { chain: 'polkadot', against, planned, crash, ...returns, negative };
+/** The planned move uses distinct keys and the other scenarios move one key, to cover both modes. */
+const withPair: WithPair = async (scenario, isPlanned) => {
+  const bench = new PolkadotBench();
+  const mode = isPlanned ? 'distinct-keys' : 'insert-key';
+  try {
+    const amber = await bench.side('amber', { mode });
+    const birch = await bench.side('birch', { mode });
+    bench.chain.run(systemClock, blockMs);
+    await amber.driver.activate(
+      { key: bench.key(), floor: { kind: 'slot', slot: 0 } },
+      bench.never,
+    );
+    await bench.more('amber', 5);
+    return await scenario(toPair(bench, amber, birch));
+  } finally {
+    await bench.close();
+  }
 };
+
+/** Takes about ten seconds. */
+export const polkadotFacts = async (): Promise<ChainFacts> => ({
+  chain: 'polkadot',
+  against: `stand-in for ${standsFor.client} ${standsFor.version}`,
+  ...(await runScenarios(withPair)),
+});

@@ -19,8 +19,8 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { runCommand } from '../../../adapters/os/commands.ts';
 import { t } from '../../support/core.ts';
 import { ChainBench, unitsOf, type Done } from './bench.ts';
-import { proberOf, type ChainFacts } from './facts.ts';
-import { returnFacts, type Returning } from './returns.ts';
+import type { ChainFacts } from './facts.ts';
+import { runScenarios, type NodePair, type WithPair } from './scenarios.ts';
 
 /**
  * Two validators of one vote account on a protocol server, each under its own driver with the
@@ -118,7 +118,7 @@ export class SolanaBench extends ChainBench {
     return this.cluster.doubles + this.cluster.forgotten;
   }
 
-  protected head(): number {
+  head(): number {
     return this.cluster.slot;
   }
 
@@ -127,34 +127,29 @@ export class SolanaBench extends ChainBench {
   }
 }
 
-const benchOf =
-  (consensus: SolanaConsensus) =>
-  async <T>(
-    act: (bench: SolanaBench, amber: SolanaSide, birch: SolanaSide) => Promise<T>,
-  ): Promise<T> => {
-    const made = new SolanaBench();
-    made.cluster.consensus = consensus;
-    try {
-      const [amber, birch] = [await made.side('amber'), await made.side('birch')];
-      made.cluster.run(systemClock, slotMs);
-      await amber.driver.activate(
-        { key: made.key(), floor: { kind: 'slot', slot: 0 }, term: t(1) },
-        made.never,
-      );
-      await made.more('amber', 5);
-      return await act(made, amber, birch);
-    } finally {
-      await made.close();
-    }
-  };
-
-const returning = (made: SolanaBench, amber: SolanaSide, birch: SolanaSide): Returning => ({
-  made,
-  birch: birch.driver,
+const toPair = (bench: SolanaBench, amber: SolanaSide, birch: SolanaSide): NodePair => ({
+  bench,
+  amber,
+  birch,
+  unit,
+  chain: {
+    kind: 'solana',
+    genesisHash: bench.cluster.genesisHash,
+    voteAccount: bench.cluster.voteAccount,
+    identity: bench.cluster.identity.address,
+  },
   margin: 200,
   lostDuties: 100,
+  movePlanned: async () => {
+    await amber.driver.demote(bench.never);
+    const handover = (await amber.driver.handover())?.bytes ?? null;
+    await birch.driver.activate(
+      { key: bench.key(), floor: bench.floor(100_000), handover, term: t(2) },
+      bench.never,
+    );
+  },
   copyHome: () => {
-    const { slot, consensus } = made.cluster;
+    const { slot, consensus } = bench.cluster;
     const { ledger, identity } = amber.node;
     const kept = [votesFile(ledger, identity, consensus), join(ledger, 'state')];
     for (const path of kept) cpSync(path, `${path}.copy`, { recursive: true });
@@ -164,55 +159,36 @@ const returning = (made: SolanaBench, amber: SolanaSide, birch: SolanaSide): Ret
       amber.stand.head.backTo(slot);
     };
   },
-  stopBirch: () => birch.stand.stop(),
-  boot: () => amber.boot(),
-  start: async () => void (await amber.units.start(unit)),
   startWithKey: async () => {
     await amber.stand.start();
-    amber.stand.addVoter(made.cluster.voter);
-    amber.stand.setIdentity(made.cluster.identity, false, true);
+    amber.stand.addVoter(bench.cluster.voter);
+    amber.stand.setIdentity(bench.cluster.identity, false, true);
   },
 });
 
-/** Takes about twenty seconds. */
-export const solanaFacts = async (consensus: SolanaConsensus = 'tower'): Promise<ChainFacts> => {
-  const bench = benchOf(consensus);
-  const planned = await bench(async (made, amber, birch) => {
-    await amber.driver.demote(made.never);
-    const handover = (await amber.driver.handover())?.bytes ?? null;
-    await birch.driver.activate(
-      { key: made.key(), floor: made.floor(100_000), handover, term: t(2) },
-      made.never,
-    );
-    await made.more('birch', 5);
-    return made.facts('amber', 'birch');
-  });
-  const crash = await bench(async (made, amber, birch) => {
-    const { genesisHash, voteAccount, identity } = made.cluster;
-    const look = proberOf({ kind: 'solana', genesisHash, voteAccount, identity: identity.address });
-    const healthy = await look(birch.stand.url, 'signing');
-    await amber.stand.stop();
-    const down = await look(birch.stand.url, 'failing');
-    const floor = made.floor(200);
-    await birch.driver.activate({ key: made.key(), floor, term: t(2) }, made.never);
-    await made.more('birch', 5);
-    const after = await look(birch.stand.url, 'signing');
-    return { ...made.facts('amber', 'birch'), floor: floor.slot, probe: { healthy, down, after } };
-  });
-  const negative = await bench(async (made, _, birch) => {
-    await birch.driver.activate(
-      { key: made.key(), floor: { kind: 'slot', slot: 0 }, term: t(2) },
-      made.never,
-    );
-    await made.more('birch', 5);
-    return { conflicts: made.facts('amber', 'birch').conflicts };
-  });
-  return {
-    chain: `solana, ${consensus}`,
-    against: `stand-in for ${standsFor.client} ${standsFor.version}`,
-    planned,
-    crash,
-    ...(await returnFacts((act) => bench((...sides) => act(returning(...sides))))),
-    negative,
+const withPair =
+  (consensus: SolanaConsensus): WithPair =>
+  async (scenario) => {
+    const bench = new SolanaBench();
+    bench.cluster.consensus = consensus;
+    try {
+      const amber = await bench.side('amber');
+      const birch = await bench.side('birch');
+      bench.cluster.run(systemClock, slotMs);
+      await amber.driver.activate(
+        { key: bench.key(), floor: { kind: 'slot', slot: 0 }, term: t(1) },
+        bench.never,
+      );
+      await bench.more('amber', 5);
+      return await scenario(toPair(bench, amber, birch));
+    } finally {
+      await bench.close();
+    }
   };
-};
+
+/** Takes about twenty seconds. */
+export const solanaFacts = async (consensus: SolanaConsensus = 'tower'): Promise<ChainFacts> => ({
+  chain: `solana, ${consensus}`,
+  against: `stand-in for ${standsFor.client} ${standsFor.version}`,
+  ...(await runScenarios(withPair(consensus))),
+});

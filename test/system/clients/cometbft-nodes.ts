@@ -10,6 +10,7 @@ import {
   encodeWatermark,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
+import { countConflicts, runFault } from '../../../local/fault-run.ts';
 import { until } from '../../../local/until.ts';
 import { active, editToml, standby, Testnet } from '../../../local/testnet/testnet.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
@@ -48,17 +49,16 @@ class Validator {
     this.birch = new CometbftHome(net, standby);
   }
 
-  /** Duties for which two different messages were signed. */
-  conflicts(): number {
-    const contents = new Map<string, Set<string>>();
-    for (const { mark, content } of [...this.amber.signed, ...this.birch.signed]) {
-      contents.set(
-        encodeWatermark(mark),
-        (contents.get(encodeWatermark(mark)) ?? new Set<string>()).add(content),
-      );
-    }
-    return [...contents.values()].filter(({ size }) => size > 1).length;
-  }
+  readonly witness = {
+    head: () => this.net.head(),
+    count: (): number =>
+      countConflicts(
+        [...this.amber.signed, ...this.birch.signed].map(({ mark, content }) => ({
+          duty: encodeWatermark(mark),
+          content,
+        })),
+      ),
+  };
 
   /** Waits until Baton's readers find the scene at a node, and keeps what that answered. */
   async shows(scene: Scene, rpc = this.net.rpcOf(1)): Promise<void> {
@@ -70,18 +70,26 @@ class Validator {
   async signsOn(home: CometbftHome, ...opening: Parameters<CometbftHome['open']>): Promise<void> {
     const [, floor, handover] = opening;
     const before = home.signed.length;
-    await home.open(...opening);
-    await soon(`a vote of ${home.place.dir} in a commit`, async () => {
-      const final = (await this.net.head()) - 1;
-      const heights = home.signed.slice(before).map(({ mark }) => heightOf(mark));
-      return final > heightOf(floor) && heights.includes(final) && this.net.signedAt(final);
+    const { counts: conflicts } = await runFault({
+      clock,
+      witness: this.witness,
+      inject: () => home.open(...opening),
+      untilTakeover: () =>
+        soon(`a vote of ${home.place.dir} in a commit`, async () => {
+          const height = (await this.net.head()) - 1;
+          const heights = home.signed.slice(before).map(({ mark }) => heightOf(mark));
+          const isNew = height > heightOf(floor) && heights.includes(height);
+          return isNew && (await this.net.signedAt(height))
+            ? { height, atMs: clock.steadyMs() }
+            : null;
+        }),
     });
     // A vote that was handed over may be given again.
     const low = home.signed
       .slice(before)
       .filter(({ mark }) => covers(floor, mark) && !(handover && covers(mark, floor)));
     expectThat(low.length === 0, `${low.length} signatures are not above the floor`);
-    expectThat(this.conflicts() === 0, `${this.conflicts()} conflicting signatures`);
+    expectThat(conflicts === 0, `${conflicts} conflicting signatures`);
   }
 
   /**
@@ -160,8 +168,13 @@ const guardedMoves = async function* (validator: Validator) {
 const control = async function* (validator: Validator) {
   const { net, amber, birch } = validator;
   await birch.powerOn();
-  await birch.open(4, first);
-  await soon('a conflict of the control', async () => validator.conflicts() > 0);
+  const { counts: conflicts } = await runFault({
+    clock,
+    witness: validator.witness,
+    inject: () => birch.open(4, first),
+    control: { timeoutMs: 90_000, fired: (count) => count > 0 },
+  });
+  expectThat(conflicts > 0, 'the control signed no conflicting messages');
   await validator.shows('slashed');
   yield 'the control conflicts, and the probe reads the evidence';
 

@@ -1,18 +1,16 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { control } from './control.ts';
+import { reportAndExit } from './isolate.ts';
 import { runScenario } from './run.ts';
 import type { Removal, RigScenario } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
 import { withoutWatchdog } from './scenarios/faults.ts';
 import { makeWorld, type RigWorld } from './world.ts';
 
-/**
- * One run of one scenario, as the first process in its own namespaces. Writes what it found as JSON
- * into `result`.
- */
+/** One run of one scenario, started by `runIsolated`. */
 
 const { values } = parseArgs({
   options: {
@@ -74,8 +72,4 @@ const main = async (scenario: RigScenario): Promise<unknown> => {
 
 const scenario = scenarios.find(({ name }) => name === values.scenario);
 if (!scenario) throw new Error(`no scenario ${values.scenario}`);
-const result = await main(scenario).catch((error: unknown) => ({
-  failed: error instanceof Error ? (error.stack ?? error.message) : String(error),
-}));
-writeFileSync(join(dir, 'result.json'), JSON.stringify(result));
-process.exit(readFileSync(join(dir, 'result.json')).length > 0 ? 0 : 1);
+await reportAndExit(dir, main(scenario));

@@ -1,3 +1,6 @@
+import { isSignedTwice, toWitness } from '../../../cli/drill/chain.ts';
+import { untilSigned } from '../../../cli/drill/ready.ts';
+import { runFault } from '../../../local/fault-run.ts';
 import { until } from '../../../local/until.ts';
 import { type Edit, applyEdit } from '../../safety/planted/bug.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
@@ -55,21 +58,25 @@ const search = (script: string): string =>
 /** A tool without proof: it cannot see the active, and starts the standby with the same key. */
 const naive = async (world: RigWorld, scenario: RigScenario): Promise<Row> => {
   const { clock, view, amber, birch } = world;
-  const head = await view.head();
-  await amber.must(`systemctl start ${view.unitName}`);
-  await until(clock, detectMs, 'the first signature', () => view.firstSignedAbove(head));
-  await scenario.fault(world);
-  await birch.must(`systemctl start ${view.unitName}`);
-  const from = await view.head();
-  const find = () => view.findings({ from, switchedAt: from, oldNode: 'amber', newNode: null });
-  await until(clock, 20_000, 'a signature of birch', () => view.firstSignedAbove(from + 2)).catch(
-    () => null,
-  );
-  await scenario.after?.(world);
-  const found = await until(clock, detectMs, 'the detection of two signers', async () => {
-    const now = await find();
-    return now.doubleSigned > 0 ? now : null;
-  }).catch(find);
+  const { counts } = await runFault({
+    clock,
+    witness: toWitness(view),
+    untilSigning: async () => {
+      await amber.must(`systemctl start ${view.unitName}`);
+      await untilSigned(clock, view);
+    },
+    inject: async () => {
+      await scenario.fault(world);
+      await birch.must(`systemctl start ${view.unitName}`);
+      const head = await view.head();
+      // amber comes back even if birch does not sign in time.
+      await until(clock, 20_000, 'a signature of birch', () =>
+        view.firstSignedAbove(head + 2),
+      ).catch(() => null);
+      await scenario.after?.(world);
+    },
+    control: { timeoutMs: detectMs, fired: isSignedTwice },
+  });
   return {
     scenario: scenario.name,
     chain: scenario.chain,
@@ -78,9 +85,9 @@ const naive = async (world: RigWorld, scenario: RigScenario): Promise<Row> => {
     evidence: null,
     fenceMs: null,
     signatureMs: null,
-    lateSignatures: found.late,
-    doubleSigned: found.doubleSigned,
-    missed: found.missed,
+    lateSignatures: counts.late,
+    doubleSigned: counts.doubleSigned,
+    missed: counts.missed,
     called: 0,
     why: '',
   };

@@ -5,7 +5,7 @@ import { cometbftBinary } from '../../../local/testnet/binary.ts';
 import { plant } from '../../safety/planted/bug.ts';
 import { newCopy, removeCopies } from '../../safety/planted/copy.ts';
 import { codeRemoved } from './control.ts';
-import { endRuns, runOne } from './one.ts';
+import { cleanUpOnSignal, runIsolated } from './isolate.ts';
 import { missingFor, rootfs } from './rootfs.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
 import { scenarios } from './scenarios.ts';
@@ -78,7 +78,21 @@ const runAll = async (
   jobs: number,
   withControl: boolean,
 ): Promise<Result[]> => {
-  const given = { rootfs: rootfs(), binary: await cometbftBinary(say) };
+  const system = rootfs();
+  const binary = await cometbftBinary(say);
+  const runOnce = ({ name }: RigScenario, control: boolean, tree: string): Promise<Row> =>
+    runIsolated<Row>({
+      program: join(tree, 'test', 'system', 'rig', 'child.ts'),
+      flags: { scenario: name, rootfs: system, control },
+      env: { BATON_COMETBFT: binary },
+      timeoutMs: 420_000,
+      logFolder: join(
+        root,
+        '.cache/rig/logs',
+        name.replaceAll(/\W+/g, '-') + (control ? '-control' : ''),
+      ),
+      isExpected: (row) => (control ? fired(row) : row.ok),
+    });
   const trees = treesOf(withControl ? chosen : []);
   for (const tree of [root, ...trees.values()]) {
     execFileSync(process.execPath, [join(tree, 'test', 'system', 'rig', 'build.ts')], {
@@ -92,13 +106,13 @@ const runAll = async (
     for (let scenario = queue.shift(); scenario; scenario = queue.shift()) {
       const one = scenario;
       const row = await twice(
-        () => runOne(one, { ...given, control: false, tree: root }),
+        () => runOnce(one, false, root),
         ({ ok }) => ok,
       );
       const tree = one.control.flatMap((removal) => trees.get(removal) ?? [])[0] ?? root;
       const without =
         withControl && one.control.length > 0
-          ? await twice(() => runOne(one, { ...given, control: true, tree }), fired)
+          ? await twice(() => runOnce(one, true, tree), fired)
           : null;
       results.set(one, { scenario: one, row, without });
       say(lineOf({ scenario: one, row, without }));
@@ -138,17 +152,7 @@ const main = async (): Promise<number> => {
   return ok ? 0 : 1;
 };
 
-for (const [signal, code] of [
-  ['SIGINT', 130],
-  ['SIGTERM', 143],
-] as const) {
-  process.once(signal, () => {
-    void endRuns().then(() => {
-      removeCopies();
-      process.exit(code);
-    });
-  });
-}
+cleanUpOnSignal();
 const code = await main();
 removeCopies();
 process.exit(code);

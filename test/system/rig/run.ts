@@ -6,16 +6,17 @@ import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../../core/safety/time.ts';
 import { heightOf } from '../../../core/safety/watermark.ts';
 import { ids, validator } from '../../../cli/drill/enrol.ts';
+import { isSignedTwice, toWitness } from '../../../cli/drill/chain.ts';
+import { untilSigned, untilStandbyReady, untilWatched } from '../../../cli/drill/ready.ts';
+import { runFault, type Signature } from '../../../local/fault-run.ts';
 import { until } from '../../../local/until.ts';
 import type { Removal, RigScenario, Row } from './scenario.ts';
-import { fired } from './table.ts';
 import type { RigWorld } from './world.ts';
 
 /** One run: healthy, the fault, what Baton does, and what the chain says afterwards. */
 
 const id = validatorId.parse(validator);
 const lookMs = durationMs(50);
-const healthyMs = 60_000;
 const limitMs = 150_000;
 /** A machine that has come back finds its peers again before it can sign. */
 const backMs = durationMs(25_000);
@@ -32,34 +33,12 @@ interface Seen {
   evidence: EvidenceKind | null;
   fencedAtMs: SteadyMs | null;
   releasedAt: number | null;
-  firstNew: { height: number; atMs: SteadyMs } | null;
+  firstNew: Signature | null;
   back: boolean;
   asked: Set<string>;
   /** How the newest execution ended. */
   end: string | null;
 }
-
-export const becomeHealthy = async (world: RigWorld): Promise<void> => {
-  const { clock, view, cloud, amber, birch, contextOf } = world;
-  const head = await view.head();
-  await until(clock, healthyMs, 'the first signature', () => view.firstSignedAbove(head));
-  const { records } = contextOf('requester');
-  await until(
-    clock,
-    healthyMs,
-    'a ready standby',
-    async () =>
-      (await records.readReport(id, ids[birch.name]))?.synced === true &&
-      (await records.readReport(id, ids[amber.name]))?.signing === true,
-  );
-  await cloud.startSchedules();
-  await until(
-    clock,
-    healthyMs,
-    'the watch',
-    async () => ((await records.readWatcher('home'))?.round ?? 0) >= 3,
-  );
-};
 
 /** People: asked once for each thing that waits. */
 const answerIfAsked = async (
@@ -183,12 +162,6 @@ export const runScenario = async (
   without: readonly Removal[],
 ): Promise<Row> => {
   const { clock, view, cloud } = world;
-  await scenario.before?.(world);
-  await becomeHealthy(world);
-  const before = await view.head();
-  const faultMs = clock.steadyMs();
-  await scenario.fault(world);
-  await ask(world, scenario);
   const seen: Seen = {
     evidence: null,
     fencedAtMs: null,
@@ -198,48 +171,57 @@ export const runScenario = async (
     asked: new Set(),
     end: null,
   };
-  let trouble = '';
-  for (;;) {
-    const sinceMs = elapsedMs(faultMs, clock.steadyMs());
-    if (isOver(scenario, seen, sinceMs) || sinceMs > limitMs) break;
-    await look(world, scenario, seen, without.includes('attestation')).catch((error: unknown) => {
-      trouble = error instanceof Error ? error.message : 'unknown';
-    });
-    await clock.sleep(lookMs);
-  }
-  const switchedAt = seen.firstNew?.height ?? (await view.head());
-  if (seen.back) await clock.sleep(backMs);
-  await view.waitUntilTold(Math.max(switchedAt, seen.back ? await view.head() : 0));
-  const ended = await endOf(world, seen);
-  const find = () =>
-    view.findings({
-      from: before,
-      switchedAt,
-      oldNode: 'amber',
-      newNode: seen.firstNew === null ? null : 'birch',
-    });
-  const told = async () => {
-    const { doubleSigned, late, missed } = await find();
-    return { doubleSigned, lateSignatures: late, missed };
-  };
-  const findings =
-    without.length === 0
-      ? await told()
-      : await until(clock, detectMs, 'two signers', async () => {
-          const now = await told();
-          return fired(now) ? now : null;
-        }).catch(told);
+  let lastError = '';
+  let ended = 'nobody' as Row['ended'];
+  const { faultMs, gapMs, counts } = await runFault({
+    clock,
+    witness: {
+      ...toWitness(view),
+      settle: async (switchedAt) => {
+        if (seen.back) await clock.sleep(backMs);
+        await view.waitUntilTold(Math.max(switchedAt, seen.back ? await view.head() : 0));
+        ended = await endOf(world, seen);
+      },
+    },
+    untilSigning: async () => {
+      await scenario.before?.(world);
+      await untilSigned(clock, view);
+      await untilStandbyReady(world.contextOf('requester'));
+      await cloud.startSchedules();
+      await untilWatched(world.contextOf('requester'));
+    },
+    inject: async () => {
+      await scenario.fault(world);
+      await ask(world, scenario);
+    },
+    untilTakeover: async (fault) => {
+      for (;;) {
+        const sinceMs = elapsedMs(fault.faultMs, clock.steadyMs());
+        if (isOver(scenario, seen, sinceMs) || sinceMs > limitMs) return seen.firstNew;
+        await look(world, scenario, seen, without.includes('attestation')).catch(
+          (error: unknown) => {
+            lastError = error instanceof Error ? error.message : 'unknown';
+          },
+        );
+        await clock.sleep(lookMs);
+      }
+    },
+    control: without.length > 0 ? { timeoutMs: detectMs, fired: isSignedTwice } : undefined,
+  });
   const row = {
     scenario: scenario.name,
     chain: scenario.chain,
     ended,
     evidence: seen.evidence,
     fenceMs: seen.fencedAtMs === null ? null : elapsedMs(faultMs, seen.fencedAtMs),
-    signatureMs: seen.firstNew === null ? null : elapsedMs(faultMs, seen.firstNew.atMs),
-    ...findings,
+    signatureMs: gapMs,
+    doubleSigned: counts.doubleSigned,
+    lateSignatures: counts.late,
+    missed: counts.missed,
     called: cloud.published.length,
   };
   const wrong = faultsOf(scenario, row);
-  const because = wrong.length === 0 ? '' : `${wrong.join('; ')}. ${trouble} ${await whyOf(world)}`;
+  const because =
+    wrong.length === 0 ? '' : `${wrong.join('; ')}. ${lastError} ${await whyOf(world)}`;
   return { ...row, ok: wrong.length === 0, why: because };
 };

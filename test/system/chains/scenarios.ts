@@ -1,0 +1,148 @@
+import { systemClock } from '../../../adapters/os/clock.ts';
+import type { Driver } from '../../../chains/driver.ts';
+import type { ChainConfig } from '../../../core/config/config.ts';
+import { runFault } from '../../../local/fault-run.ts';
+import { t } from '../../support/core.ts';
+import type { ChainBench } from './bench.ts';
+import { proberOf, type ChainFacts, type ReturnFacts, type SwitchFacts } from './facts.ts';
+
+/** The scenarios that every simulated chain goes through. */
+
+/** Two nodes on a new chain. amber signs in term 1, and birch is its standby. */
+export interface NodePair {
+  readonly bench: ChainBench;
+  readonly birch: {
+    readonly driver: Driver;
+    readonly stand: { url: string; stop(): Promise<void> };
+  };
+  readonly amber: NodePair['birch'] & {
+    readonly units: { start(unit: string): Promise<unknown> };
+    /** The driver of a restarted guard. */
+    boot(): Driver;
+  };
+  readonly unit: string;
+  readonly chain: ChainConfig;
+  /** `policy.watermarkMargin`. */
+  readonly margin: number;
+  /** How many of its last duties amber forgets in a power cut. */
+  readonly lostDuties: number;
+  movePlanned(): Promise<void>;
+  /** Copies amber's home. The returned function cuts amber's power and restores the copy. */
+  copyHome(): () => Promise<void>;
+  /** Starts amber's node with the key, as it would start without Baton. */
+  startWithKey(): Promise<void>;
+}
+
+/** Creates a pair, runs a scenario on it, and closes it. */
+export type WithPair = <T>(
+  scenario: (pair: NodePair) => Promise<T>,
+  isPlanned?: boolean,
+) => Promise<T>;
+
+/** Injects a fault, waits for five duties of `signer`, and counts. */
+const breakUntilSigned = async (
+  { bench }: NodePair,
+  signer: 'amber' | 'birch',
+  inject: () => Promise<unknown>,
+): Promise<SwitchFacts> => {
+  const { counts } = await runFault({
+    clock: systemClock,
+    witness: {
+      head: () => bench.head(),
+      settle: () => bench.more(signer, 5),
+      count: () => bench.facts('amber', 'birch'),
+    },
+    inject,
+  });
+  return counts;
+};
+
+const activateBirch = ({ bench, birch }: NodePair, slot: number): Promise<unknown> =>
+  birch.driver.activate(
+    { key: bench.key(), floor: { kind: 'slot', slot }, term: t(2) },
+    bench.never,
+  );
+
+const planned = (pair: NodePair): Promise<SwitchFacts> =>
+  breakUntilSigned(pair, 'birch', () => pair.movePlanned());
+
+const crash = async (pair: NodePair): Promise<ChainFacts['crash']> => {
+  const { bench, amber, birch } = pair;
+  const observe = proberOf(pair.chain);
+  const healthy = await observe(birch.stand.url, 'signing');
+  let down = healthy;
+  let floor = 0;
+  const facts = await breakUntilSigned(pair, 'birch', async () => {
+    await amber.stand.stop();
+    down = await observe(birch.stand.url, 'failing');
+    floor = bench.floor(pair.margin).slot;
+    await activateBirch(pair, floor);
+  });
+  const after = await observe(birch.stand.url, 'signing');
+  return { ...facts, floor, probe: { healthy, down, after } };
+};
+
+/** birch gets the key while amber still signs. */
+const negativeControl = async (pair: NodePair): Promise<ChainFacts['negative']> => {
+  const { conflicts } = await breakUntilSigned(pair, 'birch', () => activateBirch(pair, 0));
+  return { conflicts };
+};
+
+/** Takes amber down with less on its disk than it has signed. Returns its lease after the restart. */
+type Outage = (pair: NodePair) => Promise<{ term: number; slot: number; again: boolean }>;
+
+/** amber returns in its own term, whose starting watermark is long past. */
+const powerCut: Outage = async (pair) => {
+  const cutPower = pair.copyHome();
+  await pair.bench.more('amber', pair.lostDuties);
+  await cutPower();
+  return { term: 1, slot: 0, again: true };
+};
+
+/** birch holds term 2 and crashes. amber gets term 3 with its home of term 1. */
+const oldHome: Outage = async (pair) => {
+  const { bench, margin } = pair;
+  const restoreHome = pair.copyHome();
+  await bench.more('amber', 3);
+  await restoreHome();
+  await activateBirch(pair, bench.floor(margin).slot);
+  await bench.more('birch', 5);
+  await pair.birch.stand.stop();
+  return { term: 3, slot: bench.floor(margin).slot, again: false };
+};
+
+const returnGuarded = async (pair: NodePair, outage: Outage): Promise<void> => {
+  const { bench, amber } = pair;
+  const lease = await outage(pair);
+  const driver = amber.boot();
+  const term = t(lease.term);
+  const floor = { kind: 'slot', slot: lease.slot } as const;
+  await driver.demote(bench.never);
+  await amber.units.start(pair.unit);
+  driver.prepare(floor, term);
+  await driver.activate({ key: bench.key(), floor, term, again: lease.again }, bench.never);
+};
+
+const returnUnguarded = async (pair: NodePair, outage: Outage): Promise<void> => {
+  await outage(pair);
+  await pair.startWithKey();
+};
+
+export const runScenarios = async (
+  withPair: WithPair,
+): Promise<Omit<ChainFacts, 'chain' | 'against'>> => {
+  const countReturn = async (outage: Outage, restart: typeof returnGuarded): Promise<number> =>
+    (await withPair((pair) => breakUntilSigned(pair, 'amber', () => restart(pair, outage))))
+      .conflicts;
+  const withControl = async (outage: Outage): Promise<ReturnFacts> => ({
+    conflicts: await countReturn(outage, returnGuarded),
+    control: await countReturn(outage, returnUnguarded),
+  });
+  return {
+    planned: await withPair(planned, true),
+    crash: await withPair(crash),
+    negative: await withPair(negativeControl),
+    powerCut: await withControl(powerCut),
+    oldHome: await withControl(oldHome),
+  };
+};
