@@ -3,27 +3,16 @@ import {
   accountsOf,
   authorityIn,
   babeAuthorities,
+  babeKeyOwner,
   disabledValidators,
   nextKeysOf,
   queuedKeys,
   sessionValidators,
   severityIn,
-  xxh64,
 } from './storage.ts';
 
-/**
- * Vectors of xxHash's own sanity check, prefixes that every Substrate chain has, and a block of
- * Polkadot.
- */
+/** Checked against the storage prefixes of every Substrate chain, and a real Polkadot block. */
 
-test.each([
-  ['', 0n, 0xef46db3751d8e999n],
-  ['a', 0n, 0xd24ec4f1a98c6e5bn],
-  ['abc', 0n, 0x44bc2cf5ad770999n],
-  ['Nobody inspects the spammish repetition', 0n, 0xfbcea83c8a378bf1n],
-])('XXH64 of %j', (text, seed, expected) => {
-  expect(xxh64(Buffer.from(text), seed)).toBe(expected);
-});
 test('the storage keys of the session', () => {
   expect(sessionValidators).toBe(
     '0xcec5070d609dd3497f72bde07fc96ba088dcde934c658227ee1dfafcd6e16903',
@@ -39,7 +28,10 @@ test('the storage keys of the session', () => {
   expect(key.slice(0, 66)).toBe(
     '0xcec5070d609dd3497f72bde07fc96ba04c014e6bf8b8c2c011e7290b85696bb3',
   );
-  expect(key.slice(82)).toBe('11'.repeat(32));
+  expect(key.slice(66)).toBe(`c99bd9a68183033a${'11'.repeat(32)}`);
+  expect(babeKeyOwner(`0x${'22'.repeat(32)}`)).toBe(
+    `0xcec5070d609dd3497f72bde07fc96ba0726380404683fc89e8233450c8aa1950ccce77a0ca43e1dc6261626580${'22'.repeat(32)}`,
+  );
 });
 
 describe('what is stored', () => {

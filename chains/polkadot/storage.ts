@@ -1,64 +1,14 @@
+import { Bytes, compactNumber, Twox128, Twox64Concat } from '@polkadot-api/substrate-bindings';
+
 /**
  * Where Substrate keeps what, and how it is read: storage keys (twox128, twox64-concat), compact
  * numbers, BABE digests.
  */
 
-const mask = (1n << 64n) - 1n;
-const [p1, p2, p3, p4, p5] = [
-  0x9e3779b185ebca87n,
-  0xc2b2ae3d27d4eb4fn,
-  0x165667b19e3779f9n,
-  0x85ebca77c2b2ae63n,
-  0x27d4eb2f165667c5n,
-] as const;
-const rotate = (value: bigint, by: bigint): bigint =>
-  ((value << by) | (value >> (64n - by))) & mask;
-const round = (lane: bigint, input: bigint): bigint =>
-  (rotate((lane + input * p2) & mask, 31n) * p1) & mask;
-const merge = (hash: bigint, lane: bigint): bigint => ((hash ^ round(0n, lane)) * p1 + p4) & mask;
-
-const lanesOf = (bytes: Buffer, seed: bigint): bigint => {
-  const lanes = [seed + p1 + p2, seed + p2, seed, seed - p1].map((lane) => lane & mask);
-  for (let at = 0; at + 32 <= bytes.length; at += 32) {
-    for (const [index, lane] of lanes.entries()) {
-      lanes[index] = round(lane, bytes.readBigUInt64LE(at + index * 8));
-    }
-  }
-  const mixed =
-    lanes.reduce((sum, lane, index) => sum + rotate(lane, [1n, 7n, 12n, 18n][index] ?? 0n), 0n) &
-    mask;
-  return lanes.reduce(merge, mixed);
-};
-
-/** XXH64, by its specification. */
-export const xxh64 = (bytes: Buffer, seed: bigint): bigint => {
-  let hash =
-    ((bytes.length >= 32 ? lanesOf(bytes, seed) : seed + p5) + BigInt(bytes.length)) & mask;
-  let at = bytes.length - (bytes.length % 32);
-  for (; at + 8 <= bytes.length; at += 8) {
-    hash = (rotate(hash ^ round(0n, bytes.readBigUInt64LE(at)), 27n) * p1 + p4) & mask;
-  }
-  for (; at + 4 <= bytes.length; at += 4) {
-    hash = (rotate(hash ^ ((BigInt(bytes.readUInt32LE(at)) * p1) & mask), 23n) * p2 + p3) & mask;
-  }
-  for (; at < bytes.length; at += 1) {
-    hash = (rotate(hash ^ ((BigInt(bytes.readUInt8(at)) * p5) & mask), 11n) * p1) & mask;
-  }
-  hash = ((hash ^ (hash >> 33n)) * p2) & mask;
-  hash = ((hash ^ (hash >> 29n)) * p3) & mask;
-  return hash ^ (hash >> 32n);
-};
-
-const twox = (bytes: Buffer, words: number): string => {
-  const out = Buffer.alloc(words * 8);
-  for (let word = 0; word < words; word += 1) {
-    out.writeBigUInt64LE(xxh64(bytes, BigInt(word)), word * 8);
-  }
-  return out.toString('hex');
-};
+const toHex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 const plain = (pallet: string, item: string): string =>
-  `0x${twox(Buffer.from(pallet), 2)}${twox(Buffer.from(item), 2)}`;
+  `0x${toHex(Twox128(Buffer.from(pallet)))}${toHex(Twox128(Buffer.from(item)))}`;
 
 export const sessionValidators = plain('Session', 'Validators');
 /** Who has offended in this era, with how severe it was. */
@@ -68,15 +18,15 @@ export const babeAuthorities = plain('Babe', 'Authorities');
 /** The keys that the stash has set, whether they count already or not. */
 export const nextKeysOf = (stash: string): string => {
   const account = Buffer.from(stash.slice(2), 'hex');
-  return `${plain('Session', 'NextKeys')}${twox(account, 1)}${account.toString('hex')}`;
+  return `${plain('Session', 'NextKeys')}${toHex(Twox64Concat(account))}`;
 };
 
 /** The stash that has set this BABE key and has not replaced it. */
 export const babeKeyOwner = (babeKey: string): string => {
   const key = Buffer.from(babeKey.slice(2), 'hex');
-  // `(KeyTypeId, Vec<u8>)`, whose length is a compact number of one byte.
-  const encoded = Buffer.concat([Buffer.from('babe'), Buffer.of(key.length << 2), key]);
-  return `${plain('Session', 'KeyOwner')}${twox(encoded, 1)}${encoded.toString('hex')}`;
+  // The map's key is `(KeyTypeId, Vec<u8>)`.
+  const encoded = Buffer.concat([Buffer.from('babe'), Bytes().enc(key)]);
+  return `${plain('Session', 'KeyOwner')}${toHex(Twox64Concat(encoded))}`;
 };
 
 const bytesOf = (hex: string): Buffer => {
@@ -84,13 +34,16 @@ const bytesOf = (hex: string): Buffer => {
   return Buffer.from(hex.slice(2), 'hex');
 };
 
-/** A compact number below 2^30, and where the rest begins. @throws Error. */
+/**
+ * Decodes the SCALE compact integer at the start of `bytes`. `at` is the offset after it.
+ * @throws Error if it is truncated, or has the big-integer form, which no valid length needs.
+ */
 const compact = (bytes: Buffer): { value: number; at: number } => {
   const mode = (bytes.at(0) ?? 3) & 3;
-  if (mode === 0) return { value: bytes.readUInt8(0) >> 2, at: 1 };
-  if (mode === 1 && bytes.length >= 2) return { value: bytes.readUInt16LE(0) >> 2, at: 2 };
-  if (mode === 2 && bytes.length >= 4) return { value: bytes.readUInt32LE(0) >>> 2, at: 4 };
-  throw new Error('no compact number');
+  const at = 2 ** mode;
+  if (mode === 3 || bytes.length < at) throw new Error('no compact number');
+  // A copy, because the decoder ignores a view's offset and reads the underlying buffer.
+  return { value: compactNumber.dec(Uint8Array.from(bytes.subarray(0, at))), at };
 };
 
 const maxValidators = 10_000;
