@@ -75,9 +75,7 @@ const createLiveView = (options: { json: boolean }, streams: Streams): Output['s
   };
 };
 
-const describeError = (
-  error: unknown,
-): { code: string; message: string; fix: string; field?: string; exitCode: number } => {
+const describeError = (error: unknown): JsonOutput<'error'>['error'] & { exitCode: number } => {
   if (error instanceof BatonError) return { ...error.toJSON(), exitCode: toExitCode(error.code) };
   const message = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   return {

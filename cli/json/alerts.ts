@@ -1,29 +1,23 @@
 import { z } from 'zod';
 import { clearance, suspicion } from '../../core/failover/breaker.ts';
+import { count, ms, text } from './fields.ts';
 
 /** What `--json` prints about alerts and the breaker. */
 
-const text = z.string();
-const ms = z.number();
-const count = z.number().int().min(0);
-
-/**
- * What each destination of the relay made of an alert test, by its name; null when the relay has
- * told nothing.
- */
+/** The result of an alert test at each relay destination, by name. Null until the relay reports. */
 const relays = z.record(text, z.object({ kind: text, taken: z.boolean(), how: text, atMs: ms }));
 
-export const jsonOfAlerts = {
+export const alertsJson = {
   breaker: z.union([
     z.object({
       frozen: z.boolean(),
       sentence: text.nullable(),
       open: z.array(suspicion),
-      /** Of people, who stopped all failovers. */
+      /** Manual stops of all failovers. */
       stops: z.array(z.object({ number: count, by: text, reason: text, atMs: ms })),
       last: count.nullable(),
       cleared: z.array(clearance.shape.history.element),
-      /** Failovers that started by themselves within an hour. */
+      /** Automatic failovers in the last hour, by chain. */
       chains: z.array(
         z.object({
           chain: text,
@@ -38,7 +32,7 @@ export const jsonOfAlerts = {
         }),
       ),
     }),
-    /** With --clear. `halfway`: nobody signs for these; null when that is not known. */
+    /** With --clear. `halfway` lists the validators left without a signer; null if unknown. */
     z.object({
       frozen: z.boolean(),
       cleared: count,
@@ -46,7 +40,7 @@ export const jsonOfAlerts = {
       reason: text,
       halfway: z.array(text).nullable(),
     }),
-    /** With --trip. `stopped` is false when a person had stopped them before. */
+    /** With --trip. `stopped` is false if an operator had already stopped failovers. */
     z.object({
       frozen: z.literal(true),
       stopped: z.boolean(),
@@ -61,7 +55,7 @@ export const jsonOfAlerts = {
     z.object({ lifted: text, by: text, reason: text, untilMs: ms }),
   ]),
   'alert-test': z.union([
-    /** `relays` with --wait alone. */
+    /** `relays` is present only with --wait. */
     z.object({ sent: z.literal(true), by: text, test: text, relays: relays.nullable().optional() }),
     z.object({ acknowledged: z.literal(true), by: text, atMs: ms }),
     z.object({

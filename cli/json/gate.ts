@@ -1,27 +1,25 @@
 import { z } from 'zod';
-import { nodeId, validatorId } from '../../core/safety/ids.ts';
+import { nodeId } from '../../core/safety/ids.ts';
 import { watermark } from '../../core/safety/watermark.ts';
+import { text, validator } from './fields.ts';
 
 /** What `gate --json` prints, by its verb. */
-
-const validator = validatorId;
-const text = z.string();
 
 const shown = z.object({
   validator,
   phase: z.enum(['open', 'closed']),
   /** The highest duty that may have been signed. */
   watermark,
-  /** Whose claim it was; null while only the floor stands there. */
+  /** The node that claimed that duty; null while it is still the starting watermark. */
   signer: nodeId.nullable(),
-  /** How often the arbiter was written with success. */
+  /** The number of successful writes to the arbiter. */
   writes: z.number().int(),
   nodes: z.array(
     z.object({
       id: nodeId,
       name: text,
       member: z.boolean(),
-      /** As its guard said last; null when it never did. */
+      /** From the guard's latest report; null if it has never reported. */
       signing: z.boolean().nullable(),
       synced: z.boolean().nullable(),
       distress: text.nullable(),

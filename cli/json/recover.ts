@@ -3,33 +3,31 @@ import { evidenceKinds } from '../../core/safety/evidence.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import { watermark } from '../../core/safety/watermark.ts';
 import { outlooks } from '../doctor/proof-outlook.ts';
+import { text } from './fields.ts';
 
 /** What `recover --json` prints. */
 
-const text = z.string();
-
 export const recoverJson = z.object({
   validator: validatorId,
-  /** Name of the fresh machine, as it was typed while it is no node. */
+  /** The new node's name, or the `--to` argument if the node has not been added yet. */
   to: text,
   /**
-   * Whose turn it is: `add` nobody said yes, `apply` a custodian's, `start` a requester's;
-   * `running` and `ended` are of the execution.
+   * The current step. `add` waits for confirmation, `apply` for a custodian, and `start` for a
+   * requester. `running` and `ended` describe the execution.
    */
   at: z.enum(['add', 'apply', 'start', 'running', 'ended', 'done']),
-  /** The file was written, and the configuration, by this very command. */
+  /** Whether this run wrote the file. `applied` says whether it stored the configuration. */
   wrote: z.boolean(),
   applied: z.boolean(),
   /**
-   * What could prove that the recorded active cannot sign; null when it was not looked at. Never a
-   * proof.
+   * The evidence that could prove the holder fenced: a forecast, never a proof. Null if it was not
+   * assessed.
    */
   evidence: z
     .array(z.object({ kind: z.enum(evidenceKinds), outlook: z.enum(outlooks), sentence: text }))
     .nullable(),
   /**
-   * The least that the fresh machine will not sign at or below; null when it cannot be told from
-   * here.
+   * A lower bound for the new node's starting watermark; null if the command cannot determine it.
    */
   floor: watermark.nullable(),
   execution: executionName.nullable(),

@@ -1,11 +1,10 @@
 import * as z from 'zod';
-import { nodeId, validatorId as validator } from '../../core/safety/ids.ts';
+import { nodeId } from '../../core/safety/ids.ts';
 import { watermark } from '../../core/safety/watermark.ts';
+import { text, validator } from './fields.ts';
 
-const text = z.string();
-
-export const jsonOfUpkeep = {
-  /** `register` is the command that a person runs on a machine that AWS does not know yet. */
+export const upkeepJson = {
+  /** `register` is the command to run on a machine that is not yet registered with AWS. */
   node: z.object({
     nodes: z.array(
       z.object({ validator, name: text, id: nodeId.nullable(), register: text.nullable() }),

@@ -1,0 +1,212 @@
+import { z } from 'zod';
+import { policy } from '../../core/config/config.ts';
+import { pauseRecord } from '../../core/failover/pause.ts';
+import { plannedMove } from '../../core/failover/planned-move.ts';
+import { precondition } from '../../core/failover/precondition.ts';
+import { fenceResult } from '../../core/fleet/fence-test.ts';
+import { approvalRecord } from '../../core/safety/approval.ts';
+import { evidenceKinds } from '../../core/safety/evidence.ts';
+import { executionName, nodeId, validatorId } from '../../core/safety/ids.ts';
+import { nodeReport } from '../../core/safety/report.ts';
+import { levels } from '../../core/view/remarks.ts';
+import { verdictStates } from '../../core/watch/verdict.ts';
+import { healthStates } from '../doctor/finding.ts';
+import { text, ms, count, validator, lease } from './fields.ts';
+
+/** The JSON output of the commands that inspect validators and executions. */
+
+export const statusJson = z.object({
+  /** Why the whole fleet is frozen; null if it is not. */
+  frozen: text.nullable(),
+  validators: z.array(
+    z.object({
+      validator,
+      lease: lease
+        .extend({ candidate: nodeId, evidence: z.enum(evidenceKinds).nullable() })
+        .nullable(),
+      /** The pause in effect. */
+      paused: pauseRecord.nullable(),
+      /** The next planned move. */
+      planned: plannedMove.nullable(),
+      mode: policy.shape.mode,
+      health: z.enum([...verdictStates, 'unknown']),
+      level: z.enum(levels),
+      /** A message for operators. Programs should read `lease`. */
+      signer: text,
+      /** The running execution, or else the latest. */
+      execution: text.nullable(),
+      downSinceMs: ms.nullable(),
+      /** Blocks or slots since the last signature. */
+      missed: z.number().nullable(),
+      remarks: z.array(
+        z.object({ level: z.enum(levels), text, command: text.nullable(), runbook: text }),
+      ),
+      /** The result of the latest fence test; null if it cannot be read. */
+      fences: z.object({ ok: z.boolean(), sentence: text }).nullable(),
+      nodes: z.array(
+        z.object({
+          name: text,
+          id: nodeId,
+          quarantined: z.boolean(),
+          /** `report` is current only while this is `alive`. */
+          guard: z.enum(['alive', 'silent', 'never reported', 'unknown']),
+          report: nodeReport.nullable(),
+        }),
+      ),
+      waiting: z
+        .object({
+          purpose: approvalRecord.shape.purpose,
+          plan: text,
+          sentence: text,
+          expiresAtMs: ms,
+        })
+        .nullable(),
+    }),
+  ),
+});
+
+const finding = z.object({
+  check: text,
+  validator: validator.nullable(),
+  node: text.nullable(),
+  state: z.enum(healthStates),
+  sentence: text,
+  next: text.nullable(),
+});
+export const doctorJson = z.object({
+  counts: z.record(z.enum(healthStates), count),
+  findings: z.array(finding),
+});
+
+export const explainExecutionJson = z.object({
+  execution: executionName,
+  status: text,
+  error: text.nullable(),
+  cause: text.nullable(),
+  steps: z.array(z.object({ state: text, startedMs: ms, tookMs: ms, sentence: text })),
+  /** The preconditions that Assess checked; null until it has returned. */
+  gates: z.array(precondition).nullable(),
+});
+export const explainGatesJson = z.object({
+  validator,
+  verdict: z.enum(verdictStates),
+  requests: z.array(
+    z.object({
+      when: text,
+      kind: text,
+      decision: z.enum(['proceed', 'refused']),
+      code: text.nullable(),
+    }),
+  ),
+  /** `verdicts` in the order of `requests`. */
+  gates: z.array(
+    precondition.omit({ verdict: true }).extend({ verdicts: z.array(precondition.shape.verdict) }),
+  ),
+});
+const outcome = z.object({
+  when: text,
+  decision: z.enum(['proceed', 'refused']),
+  code: text.nullable(),
+  sentence: text,
+  next: text.nullable(),
+  asksPeople: z.boolean(),
+});
+export const explainPolicyJson = z.object({
+  validator,
+  risk: z.object({
+    chain: text,
+    downtime: text,
+    equivocation: text,
+    sources: z.array(text),
+    guardSigns: z.boolean(),
+  }),
+  policy,
+  lease: lease.nullable(),
+  paused: pauseRecord.nullable(),
+  verdict: z.enum(verdictStates),
+  failoversWithinADay: count,
+  nodes: z.array(
+    z.object({ name: text, id: nodeId, holder: z.boolean(), notReady: text.nullable() }),
+  ),
+  outcomes: z.array(outcome),
+});
+
+export const historyJson = z.object({
+  validator,
+  /** Newest first, whatever the outcome. `end` is RUNNING until an attempt ends. */
+  attempts: z.array(
+    z.object({
+      execution: text,
+      startedMs: ms,
+      askedBy: text,
+      answeredBy: z.array(text),
+      end: text,
+      sentence: text.nullable(),
+      downMs: ms.nullable(),
+    }),
+  ),
+  moves: z.array(
+    z.object({
+      execution: text,
+      settledMs: ms,
+      status: text.nullable(),
+      end: text.nullable(),
+      sentence: text.nullable(),
+      tookMs: ms.nullable(),
+      evidence: z.enum(evidenceKinds).nullable(),
+    }),
+  ),
+});
+
+const figures = z.object({
+  runs: count,
+  drills: count,
+  ends: z.record(text, count),
+  recoveries: count,
+  medianMs: ms.nullable(),
+  longestMs: ms.nullable(),
+  within: count,
+  /** 0 to 1. */
+  share: z.number().nullable(),
+});
+const validatorReport = z.object({
+  /** Null for the whole fleet. */
+  validator: validator.nullable(),
+  now: figures,
+  before: figures,
+  trend: z.enum(['faster', 'slower', 'same']).nullable(),
+  movedDays: count.nullable(),
+  drillOverdue: z.boolean(),
+  forgotten: count,
+});
+export const reportJson = z.object({
+  days: count,
+  objectiveSeconds: z.number(),
+  knownSinceMs: ms,
+  unread: count,
+  validators: z.array(validatorReport),
+  fleet: validatorReport,
+  runs: z.array(
+    z.object({
+      execution: executionName,
+      kind: z.enum(['failover', 'by-hand', 'drill']),
+      startedMs: ms,
+      end: text,
+      tookTerm: z.boolean(),
+      toSignatureMs: ms.nullable(),
+      askedMs: ms,
+    }),
+  ),
+});
+
+export const fenceTestJson = z.object({
+  ok: z.boolean(),
+  validators: z.array(
+    z.object({
+      validator: validatorId,
+      ok: z.boolean(),
+      sentence: text,
+      results: z.array(fenceResult),
+    }),
+  ),
+});
