@@ -1,3 +1,4 @@
+import type { KnownBlock, ModalView } from '@slack/types';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
@@ -79,7 +80,9 @@ describe('a message', () => {
     expect([standIn.messages.size, standIn.calls.length]).toEqual([0, 1]);
   });
   test('of a form that Slack does not know does not leave', async () => {
-    expect(await slackWith().post({ text: 'x', blocks: [{ type: 'image' }] }, until())).toBeNull();
+    // @ts-expect-error An image block needs a source and an alternative text.
+    const invalid: KnownBlock = { type: 'image' };
+    expect(await slackWith().post({ text: 'x', blocks: [invalid] }, until())).toBeNull();
   });
   test.each<[string, () => Promise<SlackSettings | null>]>([
     ['is no Slack', async () => null],
@@ -234,7 +237,7 @@ describe('when Slack is in trouble', () => {
   });
 });
 
-const dialog = {
+const dialog: ModalView = {
   type: 'modal',
   title: { type: 'plain_text', text: 'Attest' },
   blocks: [{ type: 'section', text: { type: 'plain_text', text: 'x' } }],
@@ -246,6 +249,7 @@ describe('a dialog', () => {
     expect(await slack.open('1.2.abc', dialog, until())).toBe(true);
     expect([standIn.views, standIn.calls]).toEqual([[dialog], ['POST /api/views.open']]);
     expect(await slack.open('1.2.abc', dialog, until())).toBe(false);
+    // @ts-expect-error Only a modal view can be opened.
     expect(await slack.open('1.2.abd', { ...dialog, type: 'home' }, until())).toBe(false);
     expect(standIn.views.length).toBe(1);
   });

@@ -1,3 +1,4 @@
+import type { ModalView } from '@slack/types';
 import * as z from 'zod';
 import { slackMessageAt, type SlackMessageAt } from '../../core/config/slack-names.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
@@ -74,11 +75,7 @@ export class Slack {
    * Opens a dialog for whoever pressed. Once: what it is opened by is good for one dialog and for
    * three seconds.
    */
-  async open(
-    trigger: string,
-    view: Readonly<Record<string, unknown>>,
-    signal: AbortSignal,
-  ): Promise<boolean> {
+  async open(trigger: string, view: ModalView, signal: AbortSignal): Promise<boolean> {
     return replied.safeParse(
       await this.#call('views.open', () => ({ trigger_id: trigger, view }), signal, []),
     ).success;

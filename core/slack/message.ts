@@ -1,3 +1,12 @@
+import type {
+  ActionsBlock,
+  Button,
+  ConfirmationDialog,
+  KnownBlock,
+  MrkdwnElement,
+  PlainTextElement,
+  SectionBlock,
+} from '@slack/types';
 import { commandsFor, shownDigits, isPending } from '../approvals/answer.ts';
 import { utcMoments } from '../approvals/moments.ts';
 import { personOf, type Decision, type ShownRecord } from '../safety/approval.ts';
@@ -66,27 +75,21 @@ const risks = {
   attestation: `${atStake} Attest only what you did and checked yourself.`,
 };
 
-interface Text {
-  readonly type: 'mrkdwn' | 'plain_text';
-  readonly text: string;
-  readonly verbatim?: true;
-  readonly emoji?: false;
-}
 /** No bold, no pictures: a reason can look like nothing but a reason. */
-export const plain = (text: string, longest: number): Text => ({
+export const plain = (text: string, longest: number): PlainTextElement => ({
   type: 'plain_text',
   text: escaped(text, longest),
   emoji: false,
 });
 /** Verbatim: what looks like a link or a name in a text from outside becomes none. */
-const marked = (text: string): Text => ({ type: 'mrkdwn', text, verbatim: true });
+export const marked = (text: string): MrkdwnElement => ({ type: 'mrkdwn', text, verbatim: true });
 /** Text of ours with markup; what is from outside in it is escaped before. */
-export const section = (text: string) => ({ type: 'section', text: marked(text) });
+export const section = (text: string): SectionBlock => ({ type: 'section', text: marked(text) });
 
 export interface SlackMessage {
   /** For notifications, and for readers that show no blocks. */
   readonly text: string;
-  readonly blocks: readonly Readonly<Record<string, unknown>>[];
+  readonly blocks: readonly KnownBlock[];
 }
 
 const words = {
@@ -99,18 +102,20 @@ const decisionOf =
   ({ by, answer, atMs }: Decision): string =>
     `${answer === 'approve' ? words[purpose].yes : 'Denied'} by ${escaped(personOf(by), 100)}, ${momentOf(atMs)}`;
 
-const confirmOf = (record: ShownRecord, word: string) => ({
+const confirmOf = (record: ShownRecord, word: string): ConfirmationDialog => ({
   title: plain(`${word} ${record.validator}?`, 100),
   text: plain(`Plan ${record.planHash.slice(0, shownDigits)}. ${record.sentence}`, longestConfirm),
   confirm: plain(word, 30),
   deny: plain('Cancel', 30),
 });
 
+type ButtonFields = Omit<Button, 'type' | 'value'>;
+
 /** The dialog that Attest opens asks more than a confirmation could. */
-const buttonsOf = (record: ShownRecord) => {
+const buttonsOf = (record: ShownRecord): ActionsBlock => {
   const value = buttonValueOf(record);
-  const button = (own: Readonly<Record<string, unknown>>) => ({ type: 'button', ...own, value });
-  const yes =
+  const button = (own: ButtonFields): Button => ({ type: 'button', ...own, value });
+  const yes: ButtonFields =
     record.purpose === 'approval'
       ? {
           action_id: approveAction,
@@ -161,7 +166,7 @@ const minuteMs = 60_000;
 const leftOf = (leftMs: number): string =>
   leftMs < minuteMs ? 'in less than a minute' : `in about ${Math.floor(leftMs / minuteMs)} min`;
 
-const openBlocks = (record: ShownRecord, { nowMs }: MessageContext) => [
+const openBlocks = (record: ShownRecord, { nowMs }: MessageContext): KnownBlock[] => [
   section(`*What will happen* ${happens[record.purpose]}`),
   ...(record.purpose === 'approval' && record.accepts
     ? [section(`*Accepted evidence* ${evidenceOf(record.accepts)}`)]

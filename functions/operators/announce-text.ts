@@ -1,6 +1,6 @@
 import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import { evidenceOf, signingAfterMs } from '../../core/failover/history.ts';
-import { escaped, plain, section, type SlackMessage } from '../../core/slack/message.ts';
+import { escaped, marked, plain, section, type SlackMessage } from '../../core/slack/message.ts';
 import { endingIn, signerLabel } from '../../core/view/standing.ts';
 
 /** Builds the Slack thread replies: notices, alarm summaries, and the result of a failover. */
@@ -17,9 +17,9 @@ const buildMessage = (
   text: escaped(header, maxHeaderLength),
   blocks: [
     { type: 'header', text: plain(header, maxHeaderLength) },
-    ...(text.trim() === '' ? [] : [{ type: 'section', text: plain(text, maxTextLength) }]),
+    ...(text.trim() === '' ? [] : [{ type: 'section' as const, text: plain(text, maxTextLength) }]),
     ...(lines.length === 0 ? [] : [section(lines.join('\n'))]),
-    ...(footer === undefined ? [] : [{ type: 'context', elements: [section(footer).text] }]),
+    ...(footer === undefined ? [] : [{ type: 'context' as const, elements: [marked(footer)] }]),
   ],
 });
 

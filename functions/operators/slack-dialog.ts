@@ -1,3 +1,4 @@
+import type { InputBlock, ModalView, PlainTextInput } from '@slack/types';
 import type { BatonError } from '../../core/errors.ts';
 import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
 import { longestStatement, shortestStatement } from '../../core/approvals/statement.ts';
@@ -18,12 +19,14 @@ import { formatApprover, formatFailure } from './slack-approver.ts';
 /** Leaves room for the node name, which is prepended to the statement. */
 const maxTypedLength = longestStatement - 60;
 
-type SlackDialog = Readonly<Record<string, unknown>>;
-
 const buildInput = (
   name: string,
-  options: { readonly label: string; readonly hint: string; readonly element: SlackDialog },
-): SlackDialog => ({
+  options: {
+    readonly label: string;
+    readonly hint: string;
+    readonly element: Omit<PlainTextInput, 'type' | 'action_id'>;
+  },
+): InputBlock => ({
   type: 'input',
   block_id: name,
   label: plain(options.label, 2_000),
@@ -38,7 +41,7 @@ const buildInput = (
 export const buildAttestDialog = (
   record: ApprovalRecord,
   click: Pick<SlackClick, 'approvalId' | 'plan' | 'message'>,
-): SlackDialog => ({
+): ModalView => ({
   type: 'modal',
   callback_id: attestAction,
   private_metadata: metadataOf(click),
@@ -66,7 +69,7 @@ export const buildAttestDialog = (
 });
 
 /** Replaces the dialog. It has no fields and no submit button. */
-export const buildRefusalDialog = (failure: BatonError): SlackDialog => ({
+export const buildRefusalDialog = (failure: BatonError): ModalView => ({
   type: 'modal',
   title: plain('Not counted', 24),
   close: plain('Close', 24),

@@ -1,3 +1,4 @@
+import type { ModalView } from '@slack/types';
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
@@ -27,10 +28,10 @@ const retryableCodes: readonly ErrorCode[] = ['HolderSigns', 'ProbeFailed'];
 
 interface SubmitResult {
   readonly sentence: string;
-  readonly reply: {
-    readonly response_action: 'errors' | 'update' | 'clear';
-    readonly [field: string]: unknown;
-  };
+  readonly reply:
+    | { readonly response_action: 'errors'; readonly errors: Readonly<Record<string, string>> }
+    | { readonly response_action: 'update'; readonly view: ModalView }
+    | { readonly response_action: 'clear' };
 }
 
 const recordAttestation = async (

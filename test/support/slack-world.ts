@@ -1,3 +1,4 @@
+import type { ModalView } from '@slack/types';
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import type { Thread } from '../../adapters/aws/slack-threads.ts';
 import type { SlackMessageAt } from '../../core/config/slack-names.ts';
@@ -14,7 +15,7 @@ export class SlackWorld {
   /** Under which message each was posted. */
   under: (SlackMessageAt | undefined)[] = [];
   updated: { at: SlackMessageAt; message: SlackMessage }[] = [];
-  opened: { trigger: string; view: Readonly<Record<string, unknown>> }[] = [];
+  opened: { trigger: string; view: ModalView }[] = [];
   replies: { url: string; text: string }[] = [];
   /** What the table holds about it, by execution. */
   threads = new Map<string, Thread>();
