@@ -8,7 +8,7 @@ import { dynamo, ec2, kms, sfn, sns, ssm, sts } from '../adapters/aws/clients.ts
 import { FenceTester } from '../adapters/aws/fence-tester.ts';
 import { FenceTests } from '../adapters/aws/fence-tests.ts';
 import { StartsSeen } from '../adapters/aws/hourly-limit.ts';
-import { whoAmI } from '../adapters/aws/identity.ts';
+import { getCallerArn } from '../adapters/aws/identity.ts';
 import type { Table } from '../adapters/aws/items.ts';
 import { Keys } from '../adapters/aws/keys.ts';
 import { KmsKeys } from '../adapters/aws/kms-key.ts';
@@ -229,7 +229,7 @@ export const contextFromEnvironment = (output: Output): Context => {
     }),
     clock: systemClock,
     output,
-    whoAmI: () => whoAmI(identity),
+    whoAmI: () => getCallerArn(identity),
     confirm: confirmAtTerminal,
     ask: promptAtTerminal,
     interrupted: abortOnInterrupt,

@@ -180,7 +180,8 @@ const createSharedParts = (
       await Promise.all([guard.run(signal), watchClient({ ...watch, check }, signal)]);
     },
   });
-  const wakeWatch = (report: NodeReport): Promise<void> => records.journal.ring(report, timeout());
+  const wakeWatch = (report: NodeReport): Promise<void> =>
+    records.journal.sendWakeUp(report, timeout());
   return {
     caller,
     table,

@@ -46,7 +46,7 @@ describe('the stored test', () => {
       },
     ]);
   });
-  test('is nothing when none was sent', async () => {
+  test('is undefined when none was sent', async () => {
     expect(await testsWith({}).tests.read()).toBeUndefined();
   });
   test.each<[string, Record<string, unknown>, string]>([
@@ -93,17 +93,17 @@ describe('the stored test', () => {
       message: expect.stringContaining(field) as string,
     });
   });
-  test('names its sender in full', async () => {
-    const longest = {
+  test("stores its sender's full name", async () => {
+    const withMaxLengthName = {
       ['n'.repeat(40)]: { ...relays.chat, kind: 'k'.repeat(40), how: 'x'.repeat(200), atMs: 0 },
     };
-    const of = { ...sent, sentAtMs: 0, by: 'x'.repeat(2_048), relays: longest };
+    const of = { ...sent, sentAtMs: 0, by: 'x'.repeat(2_048), relays: withMaxLengthName };
     expect(await testsWith({ Item: stored(of) }).tests.read()).toEqual(of);
   });
 });
 
 describe('a new test', () => {
-  test('takes the place of the one before, and leaves what was acknowledged', async () => {
+  test('replaces the previous one and keeps its acknowledgement', async () => {
     const { requests, tests } = testsWith({});
     const signal = someSignal();
     await tests.begin(sent, signal);
@@ -134,7 +134,7 @@ describe('a new test', () => {
       },
     ]);
   });
-  test('that gets no answer is told', async () => {
+  test('throws if the table does not respond', async () => {
     await expect(testsWith(new Error('socket hang up')).tests.begin(sent)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'no answer from the table to: write alert-test',
@@ -143,8 +143,8 @@ describe('a new test', () => {
   });
 });
 
-describe('what the relay tells', () => {
-  test('is one write on the name of the test', async () => {
+describe("the relay's results", () => {
+  test("are one write, conditional on the test's id", async () => {
     const { requests, tests } = testsWith({});
     const signal = someSignal();
     expect(await tests.noteRelays(id, relays, signal)).toBe(true);
@@ -163,10 +163,10 @@ describe('what the relay tells', () => {
       },
     ]);
   });
-  test('of an older test says nothing', async () => {
+  test('for an older test are ignored', async () => {
     expect(await testsWith(refused()).tests.noteRelays(id, relays)).toBe(false);
   });
-  test('that gets no answer is told', async () => {
+  test('throw if the table does not respond', async () => {
     await expect(
       testsWith(new Error('socket hang up')).tests.noteRelays(id, relays),
     ).rejects.toMatchObject({
@@ -177,7 +177,7 @@ describe('what the relay tells', () => {
 });
 
 describe('an acknowledgement', () => {
-  test('is one write on the code, once', async () => {
+  test('is one write, conditional on the code', async () => {
     const { requests, tests } = testsWith({});
     const signal = someSignal();
     expect(await tests.acknowledge(acknowledged, signal)).toEqual(acknowledged);
@@ -202,7 +202,7 @@ describe('an acknowledgement', () => {
       },
     ]);
   });
-  test('given before tells what was noted then', async () => {
+  test('that is repeated returns the earlier one', async () => {
     expect(
       await testsWith(refused({ ...sent, acknowledged })).tests.acknowledge({
         ...acknowledged,
@@ -224,12 +224,12 @@ describe('an acknowledgement', () => {
       fix: 'Type the code of the newest message, or send another: baton alert-test',
     });
   });
-  test('that meets an item of a hand is not called wrong', async () => {
+  test('on a malformed item is not reported as a wrong code', async () => {
     await expect(
       testsWith(refused({ code: 'x' })).tests.acknowledge(acknowledged),
     ).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
-  test('that gets no answer is told', async () => {
+  test('throws if the table does not respond', async () => {
     await expect(
       testsWith(new Error('socket hang up')).tests.acknowledge(acknowledged),
     ).rejects.toMatchObject({

@@ -4,7 +4,7 @@ import type { DecisionResponse, DecisionRequest } from '../../core/approvals/ans
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { run, v } from '../../test/support/core.ts';
 import { authorizationOf } from '../../test/support/sigv4.ts';
-import { ApprovalsEndpoint, type AnswersOptions } from './approvals-endpoint.ts';
+import { ApprovalsEndpoint, type EndpointOptions } from './approvals-endpoint.ts';
 
 const url = 'https://abc123.execute-api.eu-central-1.amazonaws.com';
 const keys = {
@@ -31,13 +31,13 @@ const failure = {
   fix: 'Read the plan.',
   field: 'plan',
 };
-const again = 'Answer again: an answer is counted once per person.';
+const retryFix = 'Answer again: an answer is counted once per person.';
 
 interface Sent {
   readonly url: string;
   readonly init: RequestInit & { headers: Record<string, string>; body: string };
 }
-type Told = Response | Error;
+type FetchResult = Response | Error;
 let sent: Sent[] = [];
 let slept: number[] = [];
 let timeouts: { ms: number; signal: AbortSignal }[] = [];
@@ -59,16 +59,16 @@ const clock: Clock = {
 const json = (status: number, body: unknown): Response =>
   new Response(typeof body === 'string' ? body : JSON.stringify(body), { status });
 
-/** What the network answers, try by try; the last for all that follow. */
-const answering = (...told: (() => Told)[]): void => {
+/** The network's response to each attempt. The last one repeats. */
+const respondWith = (...results: (() => FetchResult)[]): void => {
   vi.stubGlobal('fetch', async (to: URL, init: Sent['init']) => {
     sent.push({ url: to.href, init });
-    const found = told[Math.min(sent.length, told.length) - 1]?.();
+    const found = results[Math.min(sent.length, results.length) - 1]?.();
     if (found instanceof Error) throw found;
     return found;
   });
 };
-const give = (of: Partial<AnswersOptions> = {}) =>
+const submit = (of: Partial<EndpointOptions> = {}) =>
   new ApprovalsEndpoint({
     url,
     region: undefined,
@@ -86,9 +86,9 @@ afterEach(() => {
 });
 
 describe('a request', () => {
-  test('is one signed POST of the answer, bounded in time, and follows nobody elsewhere', async () => {
-    answering(() => json(200, reply));
-    expect(await give()).toEqual(reply);
+  test('is one signed POST with a timeout, and follows no redirect', async () => {
+    respondWith(() => json(200, reply));
+    expect(await submit()).toEqual(reply);
     const body = JSON.stringify(request);
     const headers = {
       host: 'abc123.execute-api.eu-central-1.amazonaws.com',
@@ -115,23 +115,23 @@ describe('a request', () => {
     expect([slept, timeouts.map(({ ms }) => ms)]).toEqual([[], [20_000]]);
   });
   test('carries the session token of a role', async () => {
-    answering(() => json(200, reply));
-    await give({ credentials: async () => ({ ...keys, sessionToken: 'session' }) });
+    respondWith(() => json(200, reply));
+    await submit({ credentials: async () => ({ ...keys, sessionToken: 'session' }) });
     expect(sent[0]?.init.headers['x-amz-security-token']).toBe('session');
   });
-  test('is signed by whoever the environment says, when nobody is given', async () => {
+  test("is signed with the environment's credentials by default", async () => {
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'AKFROMENV');
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
-    answering(() => json(200, reply));
+    respondWith(() => json(200, reply));
     await new ApprovalsEndpoint({ url, region: undefined, clock }).submit(request);
     expect(sent[0]?.init.headers['authorization']).toContain(
       'Credential=AKFROMENV/20261125/eu-central-1/execute-api/aws4_request',
     );
   });
-  test('is not sent when nobody knows who answers', async () => {
-    answering(() => json(200, reply));
+  test('is not sent without credentials', async () => {
+    respondWith(() => json(200, reply));
     const cause = Object.assign(new Error('no credentials'), { name: 'CredentialsProviderError' });
-    await expect(give({ credentials: () => Promise.reject(cause) })).rejects.toMatchObject({
+    await expect(submit({ credentials: () => Promise.reject(cause) })).rejects.toMatchObject({
       code: 'InputInvalid',
       message: 'AWS does not know who you are: CredentialsProviderError',
       fix: 'Log in (for example: aws sso login) and run it again.',
@@ -186,12 +186,12 @@ describe('the endpoint', () => {
     ['http://[::1]:7001', 'us-east-1', 'http://[::1]:7001/answers', 'us-east-1'],
     ['http://localhost', 'us-east-1', 'http://localhost/answers', 'us-east-1'],
   ])('%s, elsewhere %s', async (text, region, to, signedFor) => {
-    answering(() => json(200, reply));
-    await give({ url: text, region });
+    respondWith(() => json(200, reply));
+    await submit({ url: text, region });
     expect([sent[0]?.url, sent[0]?.init.headers['host']]).toEqual([to, new URL(to).host]);
     expect(sent[0]?.init.headers['authorization']).toContain(`/20261125/${signedFor}/execute-api/`);
   });
-  test('that does not tell its Region needs it from the environment', () => {
+  test('that does not name its Region needs it from the environment', () => {
     expect(
       () =>
         new ApprovalsEndpoint({ url: 'https://approvals.example.com', region: undefined, clock }),
@@ -206,9 +206,9 @@ describe('the endpoint', () => {
   });
 });
 
-describe('another try', () => {
+describe('a retry', () => {
   const lost = new TypeError('fetch failed');
-  test.each<[string, () => Told]>([
+  test.each<[string, () => FetchResult]>([
     ['no answer', () => lost],
     ['429', () => json(429, { message: 'Too Many Requests' })],
     [
@@ -216,9 +216,9 @@ describe('another try', () => {
       () => json(503, { code: 'WorkflowFailed', message: 'no answer', fix: 'Answer again.' }),
     ],
     ['503 of the gateway', () => json(503, { message: 'Service Unavailable' })],
-  ])('is made after %s, twice, each signed anew', async (_, trouble) => {
-    answering(trouble, trouble, () => json(200, reply));
-    expect(await give()).toEqual(reply);
+  ])('happens twice after %s, and is signed again each time', async (_, failure) => {
+    respondWith(failure, failure, () => json(200, reply));
+    expect(await submit()).toEqual(reply);
     expect([slept, timeouts.map(({ ms }) => ms)]).toEqual([
       [500, 2_000],
       [20_000, 20_000, 20_000],
@@ -230,45 +230,45 @@ describe('another try', () => {
     ]);
     expect(new Set(sent.map(({ init }) => init.signal)).size).toBe(3);
   });
-  test('is not made a fourth time: whether it was counted is unknown', async () => {
-    answering(() => lost);
-    await expect(give()).rejects.toMatchObject({
+  test('is not followed by a fourth attempt, and the outcome is unknown', async () => {
+    respondWith(() => lost);
+    await expect(submit()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'the approvals endpoint gives no answer: TypeError: fetch failed',
-      fix: again,
+      fix: retryFix,
       cause: lost,
     });
     expect(sent.length).toBe(3);
   });
-  test('that is refused ends it', async () => {
-    answering(
+  test('that is refused is the last', async () => {
+    respondWith(
       () => lost,
       () => json(409, failure),
     );
-    await expect(give()).rejects.toMatchObject({ code: 'PlanChanged' });
+    await expect(submit()).rejects.toMatchObject({ code: 'PlanChanged' });
     expect(sent.length).toBe(2);
   });
   test.each([400, 401, 403, 404, 409, 410, 500, 502, 504])(
-    'is not made after %i',
+    'does not happen after %i',
     async (status) => {
-      answering(() => json(status, failure));
-      await expect(give()).rejects.toMatchObject({ code: 'PlanChanged' });
+      respondWith(() => json(status, failure));
+      await expect(submit()).rejects.toMatchObject({ code: 'PlanChanged' });
       expect([sent.length, slept]).toEqual([1, []]);
     },
   );
 });
 
 describe('a refusal', () => {
-  test('is told as the endpoint tells it', async () => {
-    answering(() => json(409, failure));
-    await expect(give()).rejects.toMatchObject(failure);
+  test('is reported as the endpoint returned it', async () => {
+    respondWith(() => json(409, failure));
+    await expect(submit()).rejects.toMatchObject(failure);
   });
   test.each([
     ['unknown', { ...failure, code: 'Unexpected' }],
     ['not there', { message: failure.message, fix: failure.fix }],
-  ])('whose code is %s keeps its words', async (_, body) => {
-    answering(() => json(500, body));
-    await expect(give()).rejects.toMatchObject({
+  ])('whose code is %s keeps its message', async (_, body) => {
+    respondWith(() => json(500, body));
+    await expect(submit()).rejects.toMatchObject({
       code: 'WorkflowFailed',
       message: 'not that one',
       fix: 'Read the plan.',
@@ -276,7 +276,7 @@ describe('a refusal', () => {
   });
   const allowed =
     'Answer in a role that may (aws sts get-caller-identity shows yours), and check the clock of this machine.';
-  const mend = 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)';
+  const urlFix = 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)';
   test.each<[number, unknown, string, string, string]>([
     [
       401,
@@ -298,70 +298,70 @@ describe('a refusal', () => {
       { message: 'Not Found' },
       'InputInvalid',
       'BATON_APPROVALS_URL is not the approvals endpoint: the approvals endpoint answers 404 "Not Found"',
-      mend,
+      urlFix,
     ],
     [
       500,
       { message: 'Internal Server Error' },
       'WorkflowFailed',
       'the approvals endpoint answers 500 "Internal Server Error"',
-      again,
+      retryFix,
     ],
-    [502, '<html>', 'WorkflowFailed', 'the approvals endpoint answers 502', again],
-    [302, '', 'WorkflowFailed', 'the approvals endpoint answers 302', again],
+    [502, '<html>', 'WorkflowFailed', 'the approvals endpoint answers 502', retryFix],
+    [302, '', 'WorkflowFailed', 'the approvals endpoint answers 302', retryFix],
     [
       500,
       { message: '\u001b[2J' },
       'WorkflowFailed',
       String.raw`the approvals endpoint answers 500 "\u001b[2J"`,
-      again,
+      retryFix,
     ],
     [
       500,
       { message: 'x'.repeat(301) },
       'WorkflowFailed',
       `the approvals endpoint answers 500 "${'x'.repeat(300)}"`,
-      again,
+      retryFix,
     ],
     [
       500,
       { ...failure, message: '' },
       'WorkflowFailed',
       'the approvals endpoint answers 500 ""',
-      again,
+      retryFix,
     ],
-    [201, reply, 'WorkflowFailed', 'the approvals endpoint answers 201', again],
-    [200, '', 'WorkflowFailed', 'the approvals endpoint answers 200', again],
+    [201, reply, 'WorkflowFailed', 'the approvals endpoint answers 201', retryFix],
+    [200, '', 'WorkflowFailed', 'the approvals endpoint answers 200', retryFix],
     [
       200,
       { ...reply, state: 'parked' },
       'WorkflowFailed',
       'the approvals endpoint answers 200',
-      again,
+      retryFix,
     ],
     [
       200,
       { ...reply, validator: 'hub-2' },
       'WorkflowFailed',
       'the approvals endpoint answers 200',
-      again,
+      retryFix,
     ],
-    [200, failure, 'WorkflowFailed', 'the approvals endpoint answers 200 "not that one"', again],
-  ])('%i %j of somebody else is told in few words', async (status, body, code, message, fix) => {
-    answering(() => json(status, body));
-    await expect(give()).rejects.toMatchObject({ code, message, fix });
+    [200, failure, 'WorkflowFailed', 'the approvals endpoint answers 200 "not that one"', retryFix],
+  ])('%i %j from another server is reported briefly', async (status, body, code, message, fix) => {
+    respondWith(() => json(status, body));
+    await expect(submit()).rejects.toMatchObject({ code, message, fix });
     expect(sent.length).toBe(1);
   });
-  test('without a body is still one', async () => {
-    answering(() => new Response(null, { status: 500 }));
-    await expect(give()).rejects.toMatchObject({
+  test('without a body is still a refusal', async () => {
+    respondWith(() => new Response(null, { status: 500 }));
+    await expect(submit()).rejects.toMatchObject({
       code: 'WorkflowFailed',
       message: 'the approvals endpoint answers 500',
     });
   });
 });
 
-describe('what comes back is bounded', () => {
+describe('the response size is limited', () => {
   const streamOf = (...chunks: number[]): Response => {
     const text = JSON.stringify(reply);
     let at = 0;
@@ -381,13 +381,13 @@ describe('what comes back is bounded', () => {
       }),
     );
   };
-  test('32 KB in pieces are read', async () => {
-    answering(() => streamOf(30_000, 2_768));
-    expect(await give()).toEqual(reply);
+  test('32 KB in chunks are read', async () => {
+    respondWith(() => streamOf(30_000, 2_768));
+    expect(await submit()).toEqual(reply);
   });
-  test('one byte more is no answer', async () => {
-    answering(() => streamOf(30_000, 2_769));
-    await expect(give()).rejects.toMatchObject({
+  test('one byte more counts as no response', async () => {
+    respondWith(() => streamOf(30_000, 2_769));
+    await expect(submit()).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message:
         'the approvals endpoint gives no answer: Error: the answer is larger than 32768 bytes',

@@ -20,58 +20,59 @@ import {
 } from '../../core/approvals/answer.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { jsonIn, textOf } from '../os/reply.ts';
-import { nobodyKnown } from './identity.ts';
+import { noCredentials } from './identity.ts';
 
 /**
- * The approvals endpoint, as the command line calls it: signed by the caller's own credentials,
- * which is how it knows who asks and who answers.
+ * The command line's client for the approvals endpoint. Requests are signed with the caller's own
+ * credentials, which is how the endpoint identifies requesters and approvers.
  */
 
 /**
- * More than the function behind it may take, so that a try is given up only when nothing will come.
+ * Longer than the function's own timeout, so that an attempt is abandoned only when no response can
+ * come.
  */
-const tryMs = durationMs(20_000);
-/** Before each further try. An answer counts once per person, and a name starts one execution. */
-const pauses: readonly DurationMs[] = [durationMs(500), durationMs(2_000)];
-/** A script that moves a whole fleet at once waits this much longer for its turn. */
-const whileThrottled: readonly DurationMs[] = Array.from({ length: 30 }, () => durationMs(2_000));
-/** Throttled, or a service behind it gave no answer. */
-const mayPass: readonly number[] = [429, 503];
+const attemptTimeoutMs = durationMs(20_000);
+/** Retries are safe: a decision counts once per approver, and a name starts only one execution. */
+const retryDelays: readonly DurationMs[] = [durationMs(500), durationMs(2_000)];
+/** Extra retries while throttled, for a script that moves a whole fleet at once. */
+const throttleDelays: readonly DurationMs[] = Array.from({ length: 30 }, () => durationMs(2_000));
+/** Throttled, or a service behind the endpoint was unreachable. */
+const retryableStatuses: readonly number[] = [429, 503];
 const maxReplyBytes = 32_768;
-const longestShown = 300;
+const maxMessageLength = 300;
 
 interface Route<Reply> {
   readonly path: string;
   readonly reply: z.ZodType<Reply>;
-  /** Codes for a caller whom IAM refuses, and for an endpoint that is silent. */
+  /** The error codes for a caller that IAM denies, and for an endpoint that does not respond. */
   readonly denied: ErrorCode;
-  readonly silent: ErrorCode;
-  readonly whoMay: string;
-  readonly again: string;
-  readonly whileThrottled: readonly DurationMs[];
+  readonly unreachable: ErrorCode;
+  readonly deniedFix: string;
+  readonly retryFix: string;
+  readonly throttleDelays: readonly DurationMs[];
 }
 
 const answersRoute = ({ validator }: DecisionRequest): Route<DecisionResponse> => ({
   path: '/answers',
   reply: decisionResponse.refine((reply) => reply.validator === validator),
   denied: 'ApproverNotAllowed',
-  silent: 'LeaseUnreachable',
-  whoMay: 'Answer in a role that may',
-  again: 'Answer again: an answer is counted once per person.',
-  whileThrottled: [],
+  unreachable: 'LeaseUnreachable',
+  deniedFix: 'Answer in a role that may',
+  retryFix: 'Answer again: an answer is counted once per person.',
+  throttleDelays: [],
 });
 
 const requestsRoute = ({ want }: OperatorRequest): Route<RequestResponse> => ({
   path: '/requests',
   reply: requestResponse,
   denied: want === 'move' ? 'WorkflowFailed' : 'AlertFailed',
-  silent: 'WorkflowFailed',
-  whoMay: 'Ask in a role with the requester’s policy',
-  again: 'See with baton status whether it was done; if not, run it again.',
-  whileThrottled,
+  unreachable: 'WorkflowFailed',
+  deniedFix: 'Ask in a role with the requester’s policy',
+  retryFix: 'See with baton status whether it was done; if not, run it again.',
+  throttleDelays,
 });
 
-/** The stack has no such route: it is older than this command line, or the address is wrong. */
+/** The stack has no such route: it is older than this command line, or the URL is wrong. */
 export class RouteMissing extends BatonError {}
 
 interface Credentials {
@@ -80,20 +81,20 @@ interface Credentials {
   readonly sessionToken?: string;
 }
 
-export interface AnswersOptions {
-  /** As the stack's outputs give it. */
+export interface EndpointOptions {
+  /** From the stack's outputs. */
   readonly url: string;
   /** For a URL that does not name its Region. */
   readonly region: string | undefined;
   readonly clock: Clock;
-  /** Who answers; the SDK's own chain by default. */
+  /** Defaults to the SDK's credential chain. */
   readonly credentials?: () => Promise<Credentials>;
 }
 
-type Heard<Reply> =
+type AttemptResult<Reply> =
   { readonly reply: Reply } | { readonly error: BatonError; readonly status: number | null };
 
-const notUsable = (reason: string, Kind = BatonError): BatonError =>
+const invalidUrl = (reason: string, Kind = BatonError): BatonError =>
   new Kind('InputInvalid', `BATON_APPROVALS_URL ${reason}`, {
     field: 'BATON_APPROVALS_URL',
     fix: 'export BATON_APPROVALS_URL=… (ApprovalsUrl in the outputs of the deployed stack)',
@@ -101,18 +102,18 @@ const notUsable = (reason: string, Kind = BatonError): BatonError =>
 
 const loopback = ['127.0.0.1', '[::1]', 'localhost'];
 
-const endpointOf = (text: string): URL => {
+const parseEndpoint = (text: string): URL => {
   const url = URL.parse(text);
-  if (url === null) throw notUsable('is not a URL');
+  if (url === null) throw invalidUrl('is not a URL');
   if (url.protocol !== 'https:' && !(url.protocol === 'http:' && loopback.includes(url.hostname))) {
-    throw notUsable('does not begin with https://');
+    throw invalidUrl('does not begin with https://');
   }
-  if (url.href !== `${url.origin}/`) throw notUsable('is more than https:// and a host');
+  if (url.href !== `${url.origin}/`) throw invalidUrl('is more than https:// and a host');
   return url;
 };
 
-const regionOf = (url: URL, otherwise: string | undefined): string => {
-  const region = /\.execute-api\.([a-z0-9-]+)\./.exec(url.hostname)?.[1] ?? otherwise;
+const getRegion = (url: URL, fallback: string | undefined): string => {
+  const region = /\.execute-api\.([a-z0-9-]+)\./.exec(url.hostname)?.[1] ?? fallback;
   if (region !== undefined) return region;
   throw new BatonError('InputInvalid', `${url.host} does not name its Region`, {
     field: 'AWS_REGION',
@@ -120,24 +121,28 @@ const regionOf = (url: URL, otherwise: string | undefined): string => {
   });
 };
 
-const gatewaysWord = z.object({ message: z.string() });
+const gatewayError = z.object({ message: z.string() });
 
-/** What API Gateway itself answers, or whoever else stands at that address. */
-const strange = (route: Route<unknown>, status: number, body: unknown): BatonError => {
-  const word = gatewaysWord.safeParse(body);
-  const said = `the approvals endpoint answers ${status}${word.success ? ` ${JSON.stringify(word.data.message.slice(0, longestShown))}` : ''}`;
+/** A response from API Gateway itself, or from some other server at that address. */
+const unexpectedResponse = (route: Route<unknown>, status: number, body: unknown): BatonError => {
+  const parsed = gatewayError.safeParse(body);
+  const description = `the approvals endpoint answers ${status}${parsed.success ? ` ${JSON.stringify(parsed.data.message.slice(0, maxMessageLength))}` : ''}`;
   if (status === 401 || status === 403) {
-    return new BatonError(route.denied, said, {
+    return new BatonError(route.denied, description, {
       reason: 'AccessDenied',
-      fix: `${route.whoMay} (aws sts get-caller-identity shows yours), and check the clock of this machine.`,
+      fix: `${route.deniedFix} (aws sts get-caller-identity shows yours), and check the clock of this machine.`,
     });
   }
-  if (status === 404) return notUsable(`is not the approvals endpoint: ${said}`, RouteMissing);
-  return new BatonError('WorkflowFailed', said, { fix: route.again });
+  if (status === 404)
+    return invalidUrl(`is not the approvals endpoint: ${description}`, RouteMissing);
+  return new BatonError('WorkflowFailed', description, { fix: route.retryFix });
 };
 
-/** The stack may be of a newer build than this command line. Null when it is no reply. */
-const replyIn = <Reply>(route: Route<Reply>, body: unknown): Reply | null => {
+/**
+ * Parses leniently, because the stack may be a newer build than this command line. Returns null for
+ * an invalid body.
+ */
+const parseReply = <Reply>(route: Route<Reply>, body: unknown): Reply | null => {
   try {
     return parseCompatible(route.reply, body, { what: 'reply', code: 'WorkflowFailed' });
   } catch {
@@ -145,14 +150,18 @@ const replyIn = <Reply>(route: Route<Reply>, body: unknown): Reply | null => {
   }
 };
 
-const heardOf = <Reply>(route: Route<Reply>, status: number, text: string): Heard<Reply> => {
+const parseResponse = <Reply>(
+  route: Route<Reply>,
+  status: number,
+  text: string,
+): AttemptResult<Reply> => {
   const body = jsonIn(text);
   if (status === 200) {
-    const reply = replyIn(route, body);
-    return reply === null ? { error: strange(route, status, body), status } : { reply };
+    const reply = parseReply(route, body);
+    return reply === null ? { error: unexpectedResponse(route, status, body), status } : { reply };
   }
   const failure = decisionFailure.safeParse(body);
-  if (!failure.success) return { error: strange(route, status, body), status };
+  if (!failure.success) return { error: unexpectedResponse(route, status, body), status };
   const { code, message, ...parts } = failure.data;
   return { error: new BatonError(code, message, parts), status };
 };
@@ -163,10 +172,10 @@ export class ApprovalsEndpoint implements DecisionClient, RequestClient {
   readonly #clock: Clock;
   readonly #credentials: () => Promise<Credentials>;
 
-  /** @throws BatonError InputInvalid when the URL is not that of an endpoint. */
-  constructor(options: AnswersOptions) {
-    this.#url = endpointOf(options.url);
-    this.#region = regionOf(this.#url, options.region);
+  /** @throws BatonError InputInvalid if the URL is not a valid endpoint. */
+  constructor(options: EndpointOptions) {
+    this.#url = parseEndpoint(options.url);
+    this.#region = getRegion(this.#url, options.region);
     this.#clock = options.clock;
     this.#credentials = options.credentials ?? defaultProvider();
   }
@@ -180,46 +189,47 @@ export class ApprovalsEndpoint implements DecisionClient, RequestClient {
   }
 
   async #post<Reply>(route: Route<Reply>, body: string): Promise<Reply> {
-    const left = [...pauses];
-    const turns = [...route.whileThrottled];
+    const delays = [...retryDelays];
+    const extraDelays = [...route.throttleDelays];
     for (;;) {
-      const heard = await this.#try(route, body);
-      if ('reply' in heard) return heard.reply;
-      const { error, status } = heard;
-      const pause = left.shift() ?? (status === 429 ? turns.shift() : undefined);
-      if (pause === undefined || (status !== null && !mayPass.includes(status))) throw error;
-      await this.#clock.sleep(pause);
+      const result = await this.#attempt(route, body);
+      if ('reply' in result) return result.reply;
+      const { error, status } = result;
+      const delay = delays.shift() ?? (status === 429 ? extraDelays.shift() : undefined);
+      if (delay === undefined || (status !== null && !retryableStatuses.includes(status)))
+        throw error;
+      await this.#clock.sleep(delay);
     }
   }
 
-  async #try<Reply>(route: Route<Reply>, body: string): Promise<Heard<Reply>> {
+  async #attempt<Reply>(route: Route<Reply>, body: string): Promise<AttemptResult<Reply>> {
     const url = new URL(route.path, this.#url);
-    const headers = await this.#signed(url, body);
+    const headers = await this.#signRequest(url, body);
     try {
-      // A redirect is an answer like any other: what was signed for one host is sent to no other.
+      // Redirects are not followed: a request signed for one host must not go to another.
       const response = await fetch(url, {
         method: 'POST',
         headers,
         body,
         redirect: 'manual',
-        signal: this.#clock.timeout(tryMs),
+        signal: this.#clock.timeout(attemptTimeoutMs),
       });
-      return heardOf(route, response.status, await textOf(response, maxReplyBytes));
+      return parseResponse(route, response.status, await textOf(response, maxReplyBytes));
     } catch (cause) {
       const { name, message } = cause as Error;
       return {
         error: new BatonError(
-          route.silent,
+          route.unreachable,
           `the approvals endpoint gives no answer: ${name}: ${message}`,
-          { reason: 'ServiceUnreachable', cause, fix: route.again },
+          { reason: 'ServiceUnreachable', cause, fix: route.retryFix },
         ),
         status: null,
       };
     }
   }
 
-  async #signed(url: URL, body: string): Promise<Record<string, string>> {
-    const credentials = await this.#whoAnswers();
+  async #signRequest(url: URL, body: string): Promise<Record<string, string>> {
+    const credentials = await this.#loadCredentials();
     const signer = new SignatureV4({
       service: 'execute-api',
       region: this.#region,
@@ -237,11 +247,11 @@ export class ApprovalsEndpoint implements DecisionClient, RequestClient {
     return signed.headers;
   }
 
-  async #whoAnswers(): Promise<Credentials> {
+  async #loadCredentials(): Promise<Credentials> {
     try {
       return await this.#credentials();
     } catch (cause) {
-      throw nobodyKnown(cause);
+      throw noCredentials(cause);
     }
   }
 }

@@ -19,18 +19,18 @@ const approvalsWith = (answer: (sent: Sent, index: number) => Answer) => {
     approvals: new Approvals({ client: new DynamoDBClient(options), table: 'baton' }),
   };
 };
-const keysOf = (sent: readonly Sent[]): string[] =>
+const getKeys = (sent: readonly Sent[]): string[] =>
   sent.map(({ action, input }) => {
     const { pk } = (input['Key'] ?? input['Item']) as { pk: { S: string } };
     return `${action} ${pk.S}`;
   });
 
 describe('a new record', () => {
-  test('is stored if there is none of its id, and then pointed at', async () => {
+  test('is stored if its id is new, and then the pointer is set', async () => {
     const { sent, approvals } = approvalsWith(() => ({}));
     const signal = someSignal();
     expect(await approvals.store(recordOf(), signal)).toBe(true);
-    expect(await approvals.point(recordOf(), undefined, signal)).toBe(true);
+    expect(await approvals.setLatest(recordOf(), undefined, signal)).toBe(true);
     expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
     expect(sent.map(({ input }) => input)).toEqual([
       {
@@ -46,32 +46,32 @@ describe('a new record', () => {
       }),
     ]);
   });
-  test('that waits already may be pointed at again: the first pointer may have been lost', async () => {
+  test('that is already pending may be pointed to again, because the first pointer write may have been lost', async () => {
     const { sent, approvals } = approvalsWith((_, index) =>
       index === 0 ? refusedBy(recordOf({ version: 2, decisions: [approve(sam)] })) : {},
     );
     expect(await approvals.store(recordOf())).toBe(true);
-    expect(keysOf(sent)).toEqual([`PutItem approval#${id}`]);
+    expect(getKeys(sent)).toEqual([`PutItem approval#${id}`]);
   });
   test.each<[string, ApprovalRecord | undefined]>([
     ['approved', recordOf({ state: 'approved' })],
     ['denied', recordOf({ state: 'denied' })],
     ['not shown', undefined],
-  ])('that is %s is left alone, and so is the pointer', async (_, found) => {
+  ])('that is %s is left unchanged, and so is the pointer', async (_, found) => {
     const { sent, approvals } = approvalsWith(() => refusedBy(found));
     expect(await approvals.store(recordOf())).toBe(false);
-    expect(keysOf(sent)).toEqual([`PutItem approval#${id}`]);
+    expect(getKeys(sent)).toEqual([`PutItem approval#${id}`]);
   });
 });
 
-describe('a record for a message', () => {
-  test('is all but the token, which does not leave the table', async () => {
+describe('a record read for a Slack message', () => {
+  test('has every field except the token, which is never read', async () => {
     const { token: _token, ...shown } = recordOf({ accepts: ['stopped'] });
     const { sent, approvals } = approvalsWith(() => ({
       Item: toItem({ ...shown, pk: `approval#${id}` }),
     }));
     const signal = someSignal();
-    expect(await approvals.shown(id, signal)).toEqual(shown);
+    expect(await approvals.readForDisplay(id, signal)).toEqual(shown);
     const names = Object.values(
       (sent[0]?.input as { ExpressionAttributeNames: Record<string, string> })
         .ExpressionAttributeNames,
@@ -81,15 +81,15 @@ describe('a record for a message', () => {
       false,
       signal,
     ]);
-    expect(keysOf(sent)).toEqual([`GetItem approval#${id}`]);
+    expect(getKeys(sent)).toEqual([`GetItem approval#${id}`]);
   });
-  test('is nothing where there is none, and no other record under its key', async () => {
-    expect(await approvalsWith(() => ({})).approvals.shown(id)).toBeUndefined();
+  test('is undefined if it is missing, and another record under its key is rejected', async () => {
+    expect(await approvalsWith(() => ({})).approvals.readForDisplay(id)).toBeUndefined();
     const { token: _token, ...shown } = recordOf({ id: 'b'.repeat(32) });
     const { approvals } = approvalsWith(() => ({
       Item: toItem({ ...shown, pk: `approval#${id}` }),
     }));
-    await expect(approvals.shown(id)).rejects.toMatchObject({ code: 'LeaseInvalid' });
+    await expect(approvals.readForDisplay(id)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
 });
 
@@ -104,16 +104,16 @@ describe('the newest record', () => {
     const { sent, approvals } = pointingAt(open);
     const signal = someSignal();
     expect(await approvals.findOpen(v, signal)).toEqual(recordOf({ id: open }));
-    expect(keysOf(sent)).toEqual(['GetItem approvals#hub-1', `GetItem approval#${open}`]);
+    expect(getKeys(sent)).toEqual(['GetItem approvals#hub-1', `GetItem approval#${open}`]);
     expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
   });
-  test('is nothing when nothing was ever asked', async () => {
+  test('is undefined if approval was never requested', async () => {
     const { sent, approvals } = approvalsWith(() => ({}));
     expect(await approvals.findOpen(v)).toBeUndefined();
-    expect(keysOf(sent)).toEqual(['GetItem approvals#hub-1']);
+    expect(getKeys(sent)).toEqual(['GetItem approvals#hub-1']);
   });
   test.each(['a'.repeat(31), 'a'.repeat(33), 'A'.repeat(32), 'g'.repeat(32)])(
-    'is not sought under the id %s',
+    'is not looked up under the id %s',
     async (open) => {
       await expect(pointingAt(open).approvals.findOpen(v)).rejects.toMatchObject({
         code: 'LeaseInvalid',
@@ -121,7 +121,7 @@ describe('the newest record', () => {
       });
     },
   );
-  test('kept under the id of another is not trusted', async () => {
+  test('stored under another id is not trusted', async () => {
     const { approvals } = approvalsWith(() => ({ Item: stored(recordOf({ id: 'b'.repeat(32) })) }));
     await expect(approvals.read(id)).rejects.toMatchObject({
       message: `approval#${id}: id is not ${id}, as its key says`,
@@ -129,7 +129,7 @@ describe('the newest record', () => {
   });
 });
 
-describe('what people see of the newest record', () => {
+describe("the operators' view of the newest record", () => {
   const open = 'b'.repeat(32);
   const { token: _token, ...shown } = recordOf({
     id: open,
@@ -146,11 +146,11 @@ describe('what people see of the newest record', () => {
           : {},
     );
 
-  test('is read by name, field by field: the token does not leave the table', async () => {
+  test('is read with a projection that omits the token', async () => {
     const { sent, approvals } = seeing(shown);
     const signal = someSignal();
     expect(await approvals.waiting(v, signal)).toEqual(shown);
-    expect(keysOf(sent)).toEqual(['GetItem approvals#hub-1', `GetItem approval#${open}`]);
+    expect(getKeys(sent)).toEqual(['GetItem approvals#hub-1', `GetItem approval#${open}`]);
     expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
     const names = Object.values(
       (sent[1]?.input ?? {})['ExpressionAttributeNames'] as Record<string, string>,
@@ -173,34 +173,35 @@ describe('what people see of the newest record', () => {
       names.map((name) => `#${name}`).join(', '),
     );
   });
-  test('is nothing when nothing was ever asked, or the record is gone', async () => {
+  test('is undefined if approval was never requested or the record is gone', async () => {
     expect(await approvalsWith(() => ({})).approvals.waiting(v)).toBeUndefined();
     expect(await seeing(undefined).approvals.waiting(v)).toBeUndefined();
   });
   test.each<[string, Record<string, unknown>, string]>([
     ['of another id', { ...shown, id }, `approval#${open}: id is not ${open}, as its key says`],
-  ])('%s is not taken', async (_, item, message) => {
+  ])('%s is rejected', async (_, item, message) => {
     await expect(seeing(item).approvals.waiting(v)).rejects.toMatchObject({
       code: 'LeaseInvalid',
       message: expect.stringContaining(message) as string,
     });
   });
-  test.each(['A'.repeat(32), 'b'.repeat(31)])('is not sought under the id %s', async (pointer) => {
-    const { approvals } = approvalsWith(() => ({
-      Item: toItem({ pk: 'approvals#hub-1', open: pointer }),
-    }));
-    await expect(approvals.waiting(v)).rejects.toMatchObject({
-      code: 'LeaseInvalid',
-      field: 'open',
-    });
-  });
+  test.each(['A'.repeat(32), 'b'.repeat(31)])(
+    'is not looked up under the id %s',
+    async (pointer) => {
+      const { approvals } = approvalsWith(() => ({
+        Item: toItem({ pk: 'approvals#hub-1', open: pointer }),
+      }));
+      await expect(approvals.waiting(v)).rejects.toMatchObject({
+        code: 'LeaseInvalid',
+        field: 'open',
+      });
+    },
+  );
 });
 
-describe('an answer', () => {
-  /**
-   * A table in which each write meets a newer record: `records` are what the reads find, in turn.
-   */
-  const overtaken = (...records: ApprovalRecord[]) => {
+describe('a decision', () => {
+  /** A table in which every write loses to a newer record. The reads return `records` in turn. */
+  const losingRaces = (...records: ApprovalRecord[]) => {
     let reads = 0;
     return approvalsWith(({ action }) => {
       const found = records[Math.min(action === 'GetItem' ? reads++ : reads, records.length - 1)];
@@ -209,7 +210,7 @@ describe('an answer', () => {
     });
   };
 
-  test('is counted by one write on the version and state that were read', async () => {
+  test('is recorded by one write, conditional on the version and state that were read', async () => {
     const { sent, approvals } = approvalsWith(({ action }) =>
       action === 'GetItem' ? { Item: stored(recordOf({ version: 4, quorum: 2 })) } : {},
     );
@@ -226,7 +227,7 @@ describe('an answer', () => {
       ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
     });
   });
-  test('to nothing is told', async () => {
+  test('on a missing record throws', async () => {
     await expect(
       approvalsWith(() => ({})).approvals.decide(id, approve(alex)),
     ).rejects.toMatchObject({
@@ -264,22 +265,22 @@ describe('an answer', () => {
       message,
       fix: 'baton status hub-1',
     });
-    expect(keysOf(sent)).toEqual([`GetItem approval#${id}`]);
+    expect(getKeys(sent)).toEqual([`GetItem approval#${id}`]);
   });
-  test('that is found after a lost race was written by a request whose reply was lost', async () => {
+  test('that is found after a lost race was written by a request whose response was lost', async () => {
     const both = recordOf({ quorum: 3, version: 3, decisions: [approve(sam), approve(alex)] });
-    const { sent, approvals } = overtaken(recordOf({ quorum: 3 }), both);
+    const { sent, approvals } = losingRaces(recordOf({ quorum: 3 }), both);
     expect(await approvals.decide(id, approve(alex))).toEqual(both);
     expect(sent.map(({ action }) => action)).toEqual(['GetItem', 'PutItem', 'GetItem']);
   });
-  test('of the same person at another time is not ours', async () => {
+  test('by the same approver at another time is not mistaken for this one', async () => {
     const theirs = recordOf({ quorum: 3, version: 2, decisions: [{ ...approve(alex), atMs: 2 }] });
     await expect(
-      overtaken(recordOf({ quorum: 3 }), theirs).approvals.decide(id, approve(alex)),
+      losingRaces(recordOf({ quorum: 3 }), theirs).approvals.decide(id, approve(alex)),
     ).rejects.toMatchObject({ code: 'ApprovalInvalid' });
   });
-  test('that is overtaken again and again ends after 11 tries', async () => {
-    const { sent, approvals } = overtaken(
+  test('that keeps losing races fails after 11 attempts', async () => {
+    const { sent, approvals } = losingRaces(
       recordOf({ quorum: 3, version: 2, decisions: [approve(birch)] }),
     );
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
@@ -290,7 +291,7 @@ describe('an answer', () => {
     expect(sent.filter(({ action }) => action === 'PutItem').length).toBe(11);
   });
   test.each(['GetItem', 'PutItem'])(
-    'whose %s is not answered is not counted as given',
+    'whose %s gets no response is not reported as recorded',
     async (silent) => {
       const { approvals } = approvalsWith(({ action }) =>
         action === silent ? new Error('socket hang up') : { Item: stored(recordOf()) },
@@ -303,27 +304,27 @@ describe('an answer', () => {
   );
 });
 
-describe('what the chain showed before', () => {
-  const looks = {
+describe('the baseline probes', () => {
+  const probes = {
     east: {
       memory: { head: 90, lastSigned: null, stillMs: 0, observation: 'failing' as const },
       atMs: 1_000,
     },
   };
 
-  test('lies beside the record, which earlier versions read strictly', async () => {
+  test('are stored beside the record, which earlier versions parse strictly', async () => {
     const { sent, approvals } = approvalsWith(() => ({}));
-    await approvals.keepLooks(id, looks);
+    await approvals.keepLooks(id, probes);
     expect(sent.map(({ input }) => input)).toMatchObject([
-      { Item: toItem({ pk: `looks#${id}`, looks }) },
+      { Item: toItem({ pk: `looks#${id}`, looks: probes }) },
     ]);
   });
-  test('is read back, and is nothing when it is not there or cannot be used', async () => {
+  test('are read back, and are undefined if missing or malformed', async () => {
     const found = (item?: Record<string, unknown>) =>
       approvalsWith(() =>
         item === undefined ? {} : { Item: toItem({ pk: `looks#${id}`, ...item }) },
       ).approvals.looks(id);
-    expect(await found({ looks })).toEqual(looks);
+    expect(await found({ looks: probes })).toEqual(probes);
     expect([await found(), await found({ looks: 7 }), await found({})]).toEqual([
       undefined,
       undefined,

@@ -27,21 +27,24 @@ import {
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const pointer = z.strictObject({ open: z.string().regex(/^[a-f0-9]{32}$/) });
-/** All but the token: people have no use for it, and IAM can hold them to exactly these fields. */
-const shownFields = Object.keys(waitingRecord.shape);
-const messageFields = Object.keys(displayRecord.shape);
-const looksOf = (id: string): string => `looks#${id}`;
 /**
- * Each lost race is an answer of somebody else that was counted, and a quorum is at most 10: one
- * more try always ends.
+ * Every field except the task token. Operators do not need it, and IAM can restrict them to exactly
+ * these fields.
+ */
+const operatorFields = Object.keys(waitingRecord.shape);
+const messageFields = Object.keys(displayRecord.shape);
+const baselinesKey = (id: string): string => `looks#${id}`;
+/**
+ * Each lost race means that another decision was recorded. A quorum is at most 10, so the eleventh
+ * try always finishes.
  */
 const maxTries = 11;
 
 /**
- * A record that cannot be read would stop the execution that waits for it: what no read would take
- * is not written.
+ * Validates a record before it is written, because an unreadable one would block the execution that
+ * waits for it.
  */
-const readable = (record: ApprovalRecord): ApprovalRecord => {
+const validateRecord = (record: ApprovalRecord): ApprovalRecord => {
   parseWith(approvalRecord, record, {
     what: `approval of ${record.validator}`,
     code: 'InputInvalid',
@@ -62,96 +65,97 @@ export class Approvals {
     return readParsed(this.#table, keyOf.approval(id), approvalRecord, signal, { id });
   }
 
-  /** Stores a record once. False when it is stored already and waits no more. */
+  /** Stores a record once. Returns false if it already exists and is no longer pending. */
   async store(record: ApprovalRecord, signal?: AbortSignal): Promise<boolean> {
-    const made = await putItem(
+    const result = await putItem(
       this.#table,
       keyOf.approval(record.id),
-      readable(record),
+      validateRecord(record),
       absent,
       signal,
     );
-    return made.outcome === 'done' || made.found?.state === 'pending';
+    return result.outcome === 'done' || result.found?.state === 'pending';
   }
 
   /**
-   * Makes a stored record the validator's question, in place of exactly the one that was seen.
-   * @returns false when another question came in between.
+   * Makes a stored record the validator's latest request, replacing exactly the expected one.
+   * @returns false if another request came first.
    */
-  point(
+  setLatest(
     { validator, id }: ApprovalRecord,
-    seen: string | undefined,
+    expectedId: string | undefined,
     signal?: AbortSignal,
   ): Promise<boolean> {
     const unchanged =
-      seen === undefined ? absent : { text: '#open = :seen', values: { ':seen': seen } };
+      expectedId === undefined
+        ? absent
+        : { text: '#open = :seen', values: { ':seen': expectedId } };
     return putIf(this.#table, keyOf.approvals(validator), { open: id }, unchanged, signal);
   }
 
-  /** The id of the validator's newest question. */
-  async newest(validator: ValidatorId, signal?: AbortSignal): Promise<string | undefined> {
+  /** The id of the validator's latest request. */
+  async readLatestId(validator: ValidatorId, signal?: AbortSignal): Promise<string | undefined> {
     return (await readParsed(this.#table, keyOf.approvals(validator), pointer, signal))?.open;
   }
 
-  /** Ends a question before its time. False when an answer came in between. */
+  /** Closes a request early. Returns false if a decision came first. */
   close(record: ApprovalRecord, signal?: AbortSignal): Promise<boolean> {
     const closed = { ...record, state: 'expired', version: record.version + 1 };
     return putIf(this.#table, keyOf.approval(record.id), closed, sameVersion(record), signal);
   }
 
-  /** A record without its task token, which does not leave the table. */
-  async shown(id: string, signal?: AbortSignal): Promise<ShownRecord | undefined> {
+  /** A record for a Slack message. The task token is not read. */
+  async readForDisplay(id: string, signal?: AbortSignal): Promise<ShownRecord | undefined> {
     const pk = keyOf.approval(id);
     const item = await readItem(this.#table, pk, signal, { only: messageFields });
     return item && fromItem(item, displayRecord, pk, { id });
   }
 
-  /** The newest record of this validator, whatever its state. */
+  /** The validator's latest record, whatever its state. */
   async findOpen(
     validator: ValidatorId,
     signal?: AbortSignal,
   ): Promise<ApprovalRecord | undefined> {
-    const id = await this.newest(validator, signal);
+    const id = await this.readLatestId(validator, signal);
     return id === undefined ? undefined : this.read(id, signal);
   }
 
-  /** The same for people: the task token does not leave the table. */
+  /** The latest record as operators may see it, without the task token. */
   async waiting(validator: ValidatorId, signal?: AbortSignal): Promise<WaitingRecord | undefined> {
-    const id = await this.newest(validator, signal);
-    return id === undefined ? undefined : this.forPeople(id, signal);
+    const id = await this.readLatestId(validator, signal);
+    return id === undefined ? undefined : this.readForOperators(id, signal);
   }
 
-  /** One record by its id, as people may see it. */
-  async forPeople(id: string, signal?: AbortSignal): Promise<WaitingRecord | undefined> {
+  /** A record by id, as operators may see it. */
+  async readForOperators(id: string, signal?: AbortSignal): Promise<WaitingRecord | undefined> {
     const pk = keyOf.approval(id);
-    const item = await readItem(this.#table, pk, signal, { only: shownFields });
+    const item = await readItem(this.#table, pk, signal, { only: operatorFields });
     return item && fromItem(item, waitingRecord, pk, { id });
   }
 
   /**
-   * What the chain showed before of the validator that an attestation is about. It lies beside the
-   * record: readers of earlier versions know no field for it. Undefined when there is nothing that
-   * could be used.
+   * The baseline probes for an attestation. They are in a separate item, because earlier versions
+   * reject unknown fields in the record. Undefined if they are missing or unreadable.
    */
   async looks(id: string, signal?: AbortSignal): Promise<Baselines | undefined> {
     const found = await readParsed(
       this.#table,
-      looksOf(id),
+      baselinesKey(id),
       z.object({ looks: baselines }),
       signal,
     ).catch(() => undefined);
     return found?.looks;
   }
 
-  async keepLooks(id: string, looks: Baselines, signal?: AbortSignal): Promise<void> {
-    await putItem(this.#table, looksOf(id), { looks }, null, signal);
+  async keepLooks(id: string, baselines: Baselines, signal?: AbortSignal): Promise<void> {
+    await putItem(this.#table, baselinesKey(id), { looks: baselines }, null, signal);
   }
 
   /**
-   * Counts one answer by one conditional write on the record's state and version; when another
-   * answer came in between, it is judged anew. An answer that is there already because its reply
-   * was lost is counted once.
-   * @throws BatonError ApprovalUnknown, or the refusal of core `decide`.
+   * Records one decision with a write that is conditional on the record's state and version. If
+   * another decision came first, it is evaluated again. A decision that is already stored, because
+   * its response was lost, counts once.
+   * @throws BatonError ApprovalUnknown, or the code of core's refusal.
    */
   async decide(id: string, given: Decision, signal?: AbortSignal): Promise<ApprovalRecord> {
     let result!: ApprovalRecord;
@@ -180,7 +184,7 @@ export class Approvals {
         text: '#version = :seen AND #state = :pending',
         values: { ':seen': record.version, ':pending': 'pending' },
       };
-      return { item: readable(result), condition };
+      return { item: validateRecord(result), condition };
     };
     await readModifyWrite(this.#table, keyOf.approval(id), prepare, {
       signal,

@@ -35,7 +35,7 @@ const storeWith = (answer: Answer) => {
 };
 
 describe('one write', () => {
-  test('a claim is one UpdateItem: open, counted alike, and below in the order of its parts', () => {
+  test('a claim is one UpdateItem that requires an open arbiter and a lower watermark of the same kind', () => {
     expect(compileClaim(claim, 'baton')).toEqual({
       TableName: 'baton',
       Key: { pk: { S: 'arbiter#hub-1' } },
@@ -85,7 +85,7 @@ describe('one write', () => {
       compileClaim({ ...claim, duty: { kind: 'slot', slot: 4 } }, 'baton').ConditionExpression,
     ).toBe('#phase = :open AND #watermark.#kind = :kind AND #watermark.#slot < :slot');
   });
-  test('opening holds only if nothing is there, closing only if it is open', () => {
+  test('opening requires a missing item, and closing an open one', () => {
     expect(compileOpening(opening, 'baton')).toMatchObject({
       UpdateExpression:
         'SET #validator = :validator, #phase = :phase, #watermark = :watermark, #claimed = :claimed, #attempt = :attempt ADD #version :one',
@@ -107,8 +107,8 @@ describe('one write', () => {
   });
 });
 
-describe('what became of a claim', () => {
-  test('won, when the table gives the very claim back; one request, which can be given up', async () => {
+describe('the outcome of a claim', () => {
+  test('won, when the table returns the same claim, in one abortable request', async () => {
     const { sent, store } = storeWith({ Attributes: stored() });
     const signal = someSignal();
     expect(await store.claim(claim, signal)).toEqual({
@@ -120,7 +120,7 @@ describe('what became of a claim', () => {
       ['UpdateItem', signal],
     ]);
   });
-  test('repeat, with what is stored', async () => {
+  test('repeat, with the stored claim', async () => {
     const claimed = { ...claim.claimed, signature: 'Qg==', time: null, signer: birch };
     expect(await storeWith(refusal({ claimed })).store.claim(claim)).toEqual({
       outcome: 'repeat',
@@ -169,7 +169,7 @@ describe('what became of a claim', () => {
     ['a conflict of Regions', new Refusal('ReplicatedWriteConflictException')],
     ['no right to write', new Refusal('AccessDeniedException')],
     ['silence', new Error('socket hang up')],
-  ])('%s is unknown: nothing leaves', async (_, answer) => {
+  ])('%s is unknown, so no signature is released', async (_, answer) => {
     const { sent, store } = storeWith(answer);
     const outcome = await store.claim(claim);
     expect(outcome.outcome).toBe('unknown');
@@ -186,7 +186,7 @@ describe('what became of a claim', () => {
       'a duty that is none',
       { ...claim, duty: { kind: 'consensus' as const, height: 11, round: -1, step: 2 } },
     ],
-  ])('%s is not sent: no read would take it', async (_, wrong) => {
+  ])('%s is not sent, because it could not be read back', async (_, wrong) => {
     const { sent, store } = storeWith({ Attributes: stored() });
     expect(await store.claim(wrong)).toMatchObject({
       outcome: 'unknown',
@@ -236,19 +236,19 @@ describe('opening, closing and reading', () => {
       expect((await storeWith(answer).store.close(closing)).outcome).toBe('unknown');
     }
   });
-  test('a table that says open after closing has not closed', async () => {
+  test('closing has not succeeded if the returned item is still open', async () => {
     expect((await storeWith({ Attributes: stored() }).store.close(closing)).outcome).toBe(
       'unknown',
     );
   });
-  test('a floor that no read would take is not sent', async () => {
+  test('a starting watermark that could not be read back is not sent', async () => {
     const { sent, store } = storeWith({ Attributes: stored() });
     expect((await store.open({ ...opening, floor: { kind: 'slot', slot: -1 } })).outcome).toBe(
       'unknown',
     );
     expect(sent).toEqual([]);
   });
-  test('a read is consistent and held to its key', async () => {
+  test('a read is consistent and checked against its key', async () => {
     const { sent, store } = storeWith({ Item: stored() });
     const signal = someSignal();
     expect(await store.read(v, signal)).toEqual(item);
@@ -266,7 +266,7 @@ describe('opening, closing and reading', () => {
   });
 });
 
-describe('a lane of its own', () => {
+describe('a separate lane', () => {
   const vote: Watermark = { kind: 'eip3076', slot: 0, source: 3, target: 4 };
   const lane = '0xabvote';
   const inLane = buildClaim({
@@ -285,7 +285,7 @@ describe('a lane of its own', () => {
     version: 2,
     attempt: inLane.attempt,
   };
-  const told = (of: Partial<Arbiter> = {}): Answer => ({
+  const response = (of: Partial<Arbiter> = {}): Answer => ({
     Attributes: toItem({ pk: `arbiter#hub-1#${lane}`, ...kept, ...of }),
   });
   test('a vote needs a higher target and no lower source, in one condition', () => {
@@ -318,7 +318,7 @@ describe('a lane of its own', () => {
       },
     });
   });
-  test('it is opened under its name, and what has none says nothing of one', () => {
+  test('is opened under its own key, and an arbiter without a lane stores none', () => {
     const named = compileOpening({ ...opening, lane }, 'baton');
     expect([named.Key, named.ExpressionAttributeValues?.[':lane']]).toStrictEqual([
       { pk: { S: 'arbiter#hub-1#0xabvote' } },
@@ -332,16 +332,16 @@ describe('a lane of its own', () => {
       pk: { S: 'arbiter#hub-1#0xabvote' },
     });
   });
-  test('an answer of another lane is none', async () => {
-    expect(await storeWith(told()).store.claim(inLane)).toEqual({
+  test('a response for another lane is not accepted', async () => {
+    expect(await storeWith(response()).store.claim(inLane)).toEqual({
       outcome: 'won',
       item: kept,
       claimed: inLane.claimed,
     });
-    expect((await storeWith(told({ lane: '0xcdvote' })).store.claim(inLane)).outcome).toBe(
+    expect((await storeWith(response({ lane: '0xcdvote' })).store.claim(inLane)).outcome).toBe(
       'unknown',
     );
-    expect((await storeWith(told({ lane: undefined })).store.claim(inLane)).outcome).toBe(
+    expect((await storeWith(response({ lane: undefined })).store.claim(inLane)).outcome).toBe(
       'unknown',
     );
     const { store } = storeWith({ Item: toItem({ pk: `arbiter#hub-1#${lane}`, ...kept }) });
@@ -352,11 +352,11 @@ describe('a lane of its own', () => {
   });
 });
 
-test('why it is unknown is told', async () => {
+test('the cause of an unknown outcome is reported', async () => {
   const why = async (
-    asked: Promise<{ outcome: string } | { outcome: 'unknown'; cause: unknown }>,
+    pending: Promise<{ outcome: string } | { outcome: 'unknown'; cause: unknown }>,
   ): Promise<unknown> => {
-    const outcome = await asked;
+    const outcome = await pending;
     return 'cause' in outcome ? (outcome.cause as Error).message : outcome.outcome;
   };
   expect(await why(storeWith({}).store.claim(claim))).toBe('the answer holds no item');

@@ -29,42 +29,49 @@ import { withSignal } from './signal.ts';
 /**
  * The arbiter in DynamoDB. Every change is one conditional UpdateItem of one item:
  *
- *     open    there is no item                     claim   open, and the watermark lies below the duty         close   open
- *     raise   open, and the version that was read
+ *     open    requires that there is no item
+ *     claim   requires an open arbiter whose watermark is below the duty
+ *     raise   requires an open arbiter at the version that was read
+ *     close   requires an open arbiter
  *
- *     accepted ──▶ done, won          refused ──▶ judged by core/safety/arbiter.ts from the item as it stands (ALL_OLD)
- *     no answer, or an item that cannot be trusted ──▶ unknown: nothing leaves, and the same write may be sent again
+ *     accepted ──▶ done, won
+ *     refused ──▶ resolved by core/safety/arbiter.ts from the stored item (ALL_OLD)
+ *     no response, or an untrusted item ──▶ unknown: release no signature; safe to retry
  */
 
-const own = (field: string): string => `#watermark.#${field}`;
+const watermarkField = (field: string): string => `#watermark.#${field}`;
 
 /**
- * Every way to lie below a duty: equal in the first parts of the mark and less in the next, as
- * `compare` of core/safety/watermark.ts has it; of a vote, as `isAbove` of core/safety/arbiter.ts
- * has it. Written without brackets, since AND binds before OR.
+ * The conditions under which the stored watermark is below a duty: equal in the leading parts and
+ * lower in the next. They mirror the comparisons in core/safety/watermark.ts and, for Ethereum
+ * votes, core/safety/arbiter.ts. No parentheses are needed, because AND binds tighter than OR.
  */
-const waysBelow = ({ kind, ...parts }: Watermark): readonly (readonly string[])[] => {
+const buildBelowClauses = ({ kind, ...parts }: Watermark): readonly (readonly string[])[] => {
   if (kind === 'eip3076') {
     return [
-      [`${own('slot')} <= :slot`, `${own('source')} <= :source`, `${own('target')} < :target`],
+      [
+        `${watermarkField('slot')} <= :slot`,
+        `${watermarkField('source')} <= :source`,
+        `${watermarkField('target')} < :target`,
+      ],
     ];
   }
   const names = Object.keys(parts);
   return names.map((part, index) => [
-    ...names.slice(0, index).map((before) => `${own(before)} = :${before}`),
-    `${own(part)} < :${part}`,
+    ...names.slice(0, index).map((before) => `${watermarkField(before)} = :${before}`),
+    `${watermarkField(part)} < :${part}`,
   ]);
 };
 
-const partsOf = (mark: Watermark): Readonly<Record<string, number>> => {
-  const { kind: _, ...parts } = mark;
+const getParts = (value: Watermark): Readonly<Record<string, number>> => {
+  const { kind: _, ...parts } = value;
   return parts;
 };
 
-const namesOf = (fields: readonly string[]): Record<string, string> =>
+const toAttributeNames = (fields: readonly string[]): Record<string, string> =>
   Object.fromEntries(fields.map((field) => [`#${field}`, field]));
-const valuesOf = (of: Readonly<Record<string, unknown>>): Item =>
-  toItem(Object.fromEntries(Object.entries(of).map(([name, value]) => [`:${name}`, value])));
+const toAttributeValues = (fields: Readonly<Record<string, unknown>>): Item =>
+  toItem(Object.fromEntries(Object.entries(fields).map(([name, value]) => [`:${name}`, value])));
 
 interface ArbiterKey {
   readonly validator: ValidatorId;
@@ -72,7 +79,7 @@ interface ArbiterKey {
 }
 
 interface ArbiterUpdate {
-  readonly place: ArbiterKey;
+  readonly key: ArbiterKey;
   readonly set: Readonly<Record<string, unknown>>;
   readonly condition: {
     readonly text: string;
@@ -82,7 +89,7 @@ interface ArbiterUpdate {
 }
 
 const compile = (
-  { place, set, condition }: ArbiterUpdate,
+  { key: place, set, condition }: ArbiterUpdate,
   table: string,
 ): UpdateItemCommandInput => ({
   TableName: table,
@@ -91,8 +98,8 @@ const compile = (
     .map((field) => `#${field} = :${field}`)
     .join(', ')} ADD #version :one`,
   ConditionExpression: condition.text,
-  ExpressionAttributeNames: namesOf([...Object.keys(set), 'version', ...condition.names]),
-  ExpressionAttributeValues: valuesOf({ ...set, one: 1, ...condition.values }),
+  ExpressionAttributeNames: toAttributeNames([...Object.keys(set), 'version', ...condition.names]),
+  ExpressionAttributeValues: toAttributeValues({ ...set, one: 1, ...condition.values }),
   ReturnValues: 'ALL_NEW',
   ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
 });
@@ -103,7 +110,7 @@ export const compileOpening = (
 ): UpdateItemCommandInput =>
   compile(
     {
-      place: { validator, lane },
+      key: { validator, lane },
       set: {
         validator,
         ...(lane === undefined ? {} : { lane }),
@@ -121,16 +128,16 @@ export const compileClaim = (
   { validator, lane, attempt, duty, claimed: mine }: DutyClaim,
   table: string,
 ): UpdateItemCommandInput => {
-  const parts = partsOf(duty);
+  const parts = getParts(duty);
   const isOpen = '#phase = :open';
-  const countsAlike = `${own('kind')} = :kind`;
+  const isSameKind = `${watermarkField('kind')} = :kind`;
   return compile(
     {
-      place: { validator, lane },
+      key: { validator, lane },
       set: { watermark: duty, claimed: mine, attempt },
       condition: {
-        text: waysBelow(duty)
-          .map((way) => [isOpen, countsAlike, ...way].join(' AND '))
+        text: buildBelowClauses(duty)
+          .map((clause) => [isOpen, isSameKind, ...clause].join(' AND '))
           .join(' OR '),
         names: ['phase', 'watermark', 'kind', ...Object.keys(parts)],
         values: { open: 'open', kind: duty.kind, ...parts },
@@ -146,7 +153,7 @@ export const compileRaising = (
 ): UpdateItemCommandInput =>
   compile(
     {
-      place: { validator, lane },
+      key: { validator, lane },
       set: { watermark: raised, claimed: null, attempt },
       condition: {
         text: '#phase = :open AND #version = :seen',
@@ -163,15 +170,15 @@ export const compileClosing = (
 ): UpdateItemCommandInput =>
   compile(
     {
-      place: { validator, lane },
+      key: { validator, lane },
       set: { phase: 'closed', attempt },
       condition: { text: '#phase = :open', names: ['phase'], values: { open: 'open' } },
     },
     table,
   );
 
-// An arbiter that cannot be read stops every signer: what no read would take is not written.
-const mine = (what: string) => ({
+// An unreadable arbiter stops every signer, so values are validated before they are written.
+const asDefect = (what: string) => ({
   what,
   code: 'LeaseInvalid' as const,
   reason: 'OutputInvalid' as const,
@@ -194,40 +201,41 @@ export class ArbiterStore {
   }
 
   /**
-   * Opens it with what may have been signed before, if there is none. Never throws: trouble is
+   * Creates the arbiter with its starting watermark, unless one exists. Never throws: an error is
    * `unknown`.
    */
   async open(opening: OpenRequest, signal?: AbortSignal): Promise<ArbiterOutcome | UnknownOutcome> {
     const write = () => {
-      parseWith(watermark, opening.floor, mine('Open'));
+      parseWith(watermark, opening.floor, asDefect('Open'));
       return compileOpening(opening, this.#table.table);
     };
-    const answer = await this.#send(opening, write, signal);
-    if (answer.outcome === 'unknown') return answer;
-    return answer.accepted
-      ? { outcome: 'done', item: answer.item, earlier: false }
-      : resolveRefusedOpen(answer.item, opening);
+    const response = await this.#send(opening, write, signal);
+    if (response.outcome === 'unknown') return response;
+    return response.accepted
+      ? { outcome: 'done', item: response.item, earlier: false }
+      : resolveRefusedOpen(response.item, opening);
   }
 
   /**
-   * Claims one duty. One request, never repeated by itself. Never throws: trouble is `unknown`, and
-   * then nothing may leave.
+   * Claims one duty with a single request and no retry. Never throws: an error is `unknown`, and
+   * then no signature may be released.
    */
   async claim(claim: DutyClaim, signal?: AbortSignal): Promise<ClaimOutcome | UnknownOutcome> {
     const write = () => {
-      parseWith(watermark, claim.duty, mine('Claim'));
-      parseWith(claimedSignature, claim.claimed, mine('Claim'));
+      parseWith(watermark, claim.duty, asDefect('Claim'));
+      parseWith(claimedSignature, claim.claimed, asDefect('Claim'));
       return compileClaim(claim, this.#table.table);
     };
-    const answer = await this.#send(claim, write, signal);
-    if (answer.outcome === 'unknown') return answer;
-    const judged = resolveRefusedClaim(answer.item, claim);
-    if (!answer.accepted) return judged;
-    // What is stored must be what was sent: it is all that the other signers will be told.
-    if (judged.outcome !== 'repeat' || judged.claimed.signature !== claim.claimed.signature) {
+    const response = await this.#send(claim, write, signal);
+    if (response.outcome === 'unknown') return response;
+    const resolved = resolveRefusedClaim(response.item, claim);
+    if (!response.accepted) return resolved;
+    // The stored claim must equal the one that was sent, because it is all that the other signers
+    // will see.
+    if (resolved.outcome !== 'repeat' || resolved.claimed.signature !== claim.claimed.signature) {
       return { outcome: 'unknown', cause: new Error('the answer holds another claim') };
     }
-    return { outcome: 'won', item: answer.item, claimed: judged.claimed };
+    return { outcome: 'won', item: response.item, claimed: resolved.claimed };
   }
 
   /** Raises the watermark of a restored arbiter. Never throws: an error is `unknown`. */
@@ -236,32 +244,34 @@ export class ArbiterStore {
     signal?: AbortSignal,
   ): Promise<ArbiterOutcome | UnknownOutcome> {
     const write = () => {
-      parseWith(watermark, raising.watermark, mine('Raise'));
+      parseWith(watermark, raising.watermark, asDefect('Raise'));
       return compileRaising(raising, this.#table.table);
     };
-    const answer = await this.#send(raising, write, signal);
-    if (answer.outcome === 'unknown') return answer;
-    return answer.accepted
-      ? { outcome: 'done', item: answer.item, earlier: false }
-      : { outcome: 'refused', found: answer.item };
+    const response = await this.#send(raising, write, signal);
+    if (response.outcome === 'unknown') return response;
+    return response.accepted
+      ? { outcome: 'done', item: response.item, earlier: false }
+      : { outcome: 'refused', found: response.item };
   }
 
-  /** Closes it for ever: a fence for all signers at once. Never throws: trouble is `unknown`. */
+  /**
+   * Closes the arbiter permanently, which fences all signers. Never throws: an error is `unknown`.
+   */
   async close(
     closing: CloseRequest,
     signal?: AbortSignal,
   ): Promise<ArbiterOutcome | UnknownOutcome> {
-    const answer = await this.#send(
+    const response = await this.#send(
       closing,
       () => compileClosing(closing, this.#table.table),
       signal,
     );
-    if (answer.outcome === 'unknown') return answer;
-    if (!answer.accepted) return resolveRefusedClose(answer.item);
-    if (answer.item.phase !== 'closed') {
+    if (response.outcome === 'unknown') return response;
+    if (!response.accepted) return resolveRefusedClose(response.item);
+    if (response.item.phase !== 'closed') {
       return { outcome: 'unknown', cause: new Error('the answer says that it is open') };
     }
-    return { outcome: 'done', item: answer.item, earlier: false };
+    return { outcome: 'done', item: response.item, earlier: false };
   }
 
   async #send(

@@ -6,7 +6,7 @@ import { ParseCache } from './parse-cache.ts';
 
 type Reply = (keys: string[]) => { found: string[]; left?: string[] };
 
-const itemOf = (pk: string): Item => ({ pk: { S: pk }, of: { S: pk } });
+const buildItem = (pk: string): Item => ({ pk: { S: pk }, of: { S: pk } });
 
 const tableWith = (reply: Reply): { table: Table; sent: BatchGetItemCommandInput[] } => {
   const sent: BatchGetItemCommandInput[] = [];
@@ -17,7 +17,7 @@ const tableWith = (reply: Reply): { table: Table; sent: BatchGetItemCommandInput
         (input.RequestItems?.['baton']?.Keys ?? []).map(({ pk }) => pk?.S ?? ''),
       );
       return {
-        Responses: { baton: found.map(itemOf) },
+        Responses: { baton: found.map(buildItem) },
         ...(left.length === 0
           ? {}
           : { UnprocessedKeys: { baton: { Keys: left.map((pk) => ({ pk: { S: pk } })) } } }),
@@ -33,15 +33,15 @@ const sizes = (sent: readonly BatchGetItemCommandInput[]): (number | undefined)[
   sent.map((one) => one.RequestItems?.['baton']?.Keys?.length);
 
 describe('reads of many items', () => {
-  test('of the same moment go together, consistently, and each gets its own or nothing', async () => {
+  test('in the same tick are sent as one consistent batch, and each gets its own item or undefined', async () => {
     const { table, sent } = tableWith((keys) => ({
       found: keys.filter((pk) => pk !== 'b').toReversed(),
     }));
     expect(await read(table, ['a', 'b', 'c', 'a'])).toEqual([
-      itemOf('a'),
+      buildItem('a'),
       undefined,
-      itemOf('c'),
-      itemOf('a'),
+      buildItem('c'),
+      buildItem('a'),
     ]);
     expect(sent).toEqual([
       {
@@ -54,36 +54,36 @@ describe('reads of many items', () => {
       },
     ]);
   });
-  test('a hundred at a time', async () => {
+  test('are sent a hundred at a time', async () => {
     const { table, sent } = tableWith((keys) => ({ found: keys }));
     const keys = Array.from({ length: 201 }, (_, index) => `k${index}`);
-    expect(await read(table, keys)).toEqual(keys.map(itemOf));
+    expect(await read(table, keys)).toEqual(keys.map(buildItem));
     expect(sizes(sent)).toEqual([100, 100, 1]);
   });
-  test('a later read is another one', async () => {
+  test('a later read starts a new batch', async () => {
     const { table, sent } = tableWith((keys) => ({ found: keys }));
     await read(table, ['a']);
     await read(table, ['a']);
     expect(sizes(sent)).toEqual([1, 1]);
   });
-  test('what the table leaves out is asked for again', async () => {
+  test('unprocessed keys are requested again', async () => {
     let first = true;
     const { table, sent } = tableWith((keys) => {
       if (!first) return { found: keys };
       first = false;
       return { found: ['a'], left: ['b'] };
     });
-    expect(await read(table, ['a', 'b'])).toEqual([itemOf('a'), itemOf('b')]);
+    expect(await read(table, ['a', 'b'])).toEqual([buildItem('a'), buildItem('b')]);
     expect(sizes(sent)).toEqual([2, 1]);
   });
-  test('left out for good is no answer, and never that there is no item', async () => {
+  test('a key that stays unprocessed is an error, never a missing item', async () => {
     const { table, sent } = tableWith(() => ({ found: ['a'], left: ['b'] }));
     const [a, b] = await Promise.allSettled([readItem(table, 'a'), readItem(table, 'b')]);
-    expect(a).toEqual({ status: 'fulfilled', value: itemOf('a') });
+    expect(a).toEqual({ status: 'fulfilled', value: buildItem('a') });
     expect(b).toMatchObject({ status: 'rejected', reason: { code: 'LeaseUnreachable' } });
     expect(sizes(sent)).toEqual([2, 1, 1, 1]);
   });
-  test('a table that gives no answer gives none to each', async () => {
+  test('an unreachable table fails every read', async () => {
     const { table } = tableWith(() => {
       throw new Error('down');
     });
@@ -99,22 +99,22 @@ describe('reads of many items', () => {
       },
     ]);
   });
-  test('signals are kept apart: one that ends its wait ends no other', async () => {
+  test('aborting one signal does not affect reads with another', async () => {
     const { table, sent } = tableWith((keys) => ({ found: keys }));
     const signals = [new AbortController().signal, new AbortController().signal];
     expect(await Promise.all(signals.map((signal) => readItem(table, 'a', signal)))).toEqual([
-      itemOf('a'),
-      itemOf('a'),
+      buildItem('a'),
+      buildItem('a'),
     ]);
     expect(sizes(sent)).toEqual([1, 1]);
   });
 });
 
-test('what has not changed is not parsed again; what cannot be parsed is tried each time', () => {
+test('an unchanged item is not parsed again, but a parse failure is not cached', () => {
   const known = new ParseCache<string>();
   let parsed = 0;
   const of = (pk: string, text: string): string =>
-    known.get(pk, itemOf(text), () => {
+    known.get(pk, buildItem(text), () => {
       parsed += 1;
       if (text === 'bad') throw new Error('bad');
       return `${text}!`;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { dynamo, ec2, guardDynamo, kms, sfn, sns, ssm, sts } from './clients.ts';
 
-interface Made {
+interface ClientInternals {
   readonly config: {
     readonly maxAttempts: () => Promise<number>;
     readonly requestHandler: {
@@ -13,11 +13,11 @@ interface Made {
 }
 
 /**
- * What the SDK will hold the client to. The handler settles its limits when it is first used; that
- * request goes nowhere.
+ * The limits that the SDK will apply. The handler resolves them on first use, and that request is
+ * never sent.
  */
-const limitsOf = async (client: unknown): Promise<object> => {
-  const made = client as Made;
+const readLimits = async (client: unknown): Promise<object> => {
+  const made = client as ClientInternals;
   const { config } = made;
   await config.requestHandler.handle({} as never).catch(() => undefined);
   const found = {
@@ -28,7 +28,7 @@ const limitsOf = async (client: unknown): Promise<object> => {
   return found;
 };
 
-describe('each client has a time-out that is an error, and a bound on its tries', () => {
+describe('each client has a timeout that throws, and a limit on attempts', () => {
   test.each([
     ['DynamoDB', dynamo, 2_000],
     ['Step Functions', sfn, 5_000],
@@ -38,7 +38,7 @@ describe('each client has a time-out that is an error, and a bound on its tries'
     ['SNS', sns, 5_000],
     ['STS', sts, 3_000],
   ])('%s', async (_, make, requestTimeout) => {
-    expect(await limitsOf(make())).toMatchObject({
+    expect(await readLimits(make())).toMatchObject({
       maxAttempts: 3,
       connectionTimeout: 1_000,
       requestTimeout,
@@ -50,7 +50,7 @@ describe('each client has a time-out that is an error, and a bound on its tries'
     ['Step Functions', sfn],
     ['KMS', kms],
     ['the guard’s table', (place: { region: string }) => guardDynamo(750, place)],
-  ])('%s of another Region', async (_, make) => {
+  ])('%s in another Region', async (_, make) => {
     const there = make({ region: 'eu-north-1' }) as unknown as {
       config: { region: () => Promise<string> };
       destroy(): void;
@@ -58,13 +58,13 @@ describe('each client has a time-out that is an error, and a bound on its tries'
     expect(await there.config.region()).toBe('eu-north-1');
     there.destroy();
   });
-  test('the guard tries once, within its own read time-out', async () => {
+  test("the guard's client makes one attempt, within the guard's read timeout", async () => {
     const limits = {
       maxAttempts: 1,
       connectionTimeout: 750,
       requestTimeout: 750,
       throwOnRequestTimeout: true,
     };
-    expect(await limitsOf(guardDynamo(750))).toMatchObject(limits);
+    expect(await readLimits(guardDynamo(750))).toMatchObject(limits);
   });
 });

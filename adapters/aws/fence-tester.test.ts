@@ -17,16 +17,16 @@ const testerWith = (answer: unknown) => {
   } as unknown as LambdaClient;
   return { sent, tester: new FenceTester({ client, name: 'baton-fence-test' }) };
 };
-const ask = { by: 'robin', validator: 'hub-1' };
+const request = { by: 'robin', validator: 'hub-1' };
 const payload = (value: unknown) => Buffer.from(JSON.stringify(value));
 
-test('the function is asked once, and waited for', async () => {
+test('the function is invoked once, synchronously', async () => {
   const { sent, tester } = testerWith({ StatusCode: 200, Payload: payload({ validators: 1 }) });
-  await tester.run(ask);
+  await tester.run(request);
   expect(sent).toMatchObject([
     { FunctionName: 'baton-fence-test', InvocationType: 'RequestResponse' },
   ]);
-  expect(JSON.parse(String(sent[0]?.Payload))).toEqual(ask);
+  expect(JSON.parse(String(sent[0]?.Payload))).toEqual(request);
 });
 test.each([
   [
@@ -45,7 +45,7 @@ test.each([
     'baton-fence-test could not be asked: AccessDeniedException',
   ],
 ])('%s', async (_, answer, message) => {
-  await expect(testerWith(answer).tester.run(ask)).rejects.toMatchObject({
+  await expect(testerWith(answer).tester.run(request)).rejects.toMatchObject({
     code: 'CommandFailed',
     message,
     fix: 'baton doctor',

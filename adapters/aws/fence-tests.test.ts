@@ -18,7 +18,7 @@ const testsWith = (answer: Answer) => {
   return { sent, tests: new FenceTests({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
 
-test('what a test found is read from the validator’s own item', async () => {
+test('the results are read from the validator’s own item', async () => {
   const { sent, tests } = testsWith({ Item: toItem({ pk: 'fence-test#hub-1', ...record }) });
   const signal = someSignal();
   expect(await tests.read(v, signal)).toEqual(record);
@@ -27,7 +27,7 @@ test('what a test found is read from the validator’s own item', async () => {
   ]);
   expect(await testsWith({}).tests.read(v)).toBeUndefined();
 });
-test('what a hand has broken, or moved from another validator, is none', async () => {
+test('a malformed item, or one copied from another validator, is rejected', async () => {
   for (const change of [{ results: 'all work' }, { validator: 'hub-2' }, { id: 'x' }]) {
     await expect(
       testsWith({ Item: toItem({ pk: 'fence-test#hub-1', ...record, ...change }) }).tests.read(v),
@@ -36,7 +36,7 @@ test('what a hand has broken, or moved from another validator, is none', async (
     });
   }
 });
-test('is written in place of the one before', async () => {
+test('a write replaces the previous record', async () => {
   const { sent, tests } = testsWith({});
   await tests.write(record);
   expect(sent).toMatchObject([

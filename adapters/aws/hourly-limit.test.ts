@@ -8,7 +8,7 @@ const names = (from: number, count: number) =>
   Array.from({ length: count }, (_, index) => run(`run-${from + index}`));
 
 describe('the count of a chain', () => {
-  test('asked for by several processes at once, has no more places than one process would have found', async () => {
+  test('grants no more slots to concurrent processes than to a single one', async () => {
     const world = new LimitsWorld();
     const processes = Array.from({ length: 20 }, () => world.make(() => undefined));
     const places = await Promise.all(
@@ -18,7 +18,7 @@ describe('the count of a chain', () => {
     );
     expect(places.filter((one) => one !== null)).toHaveLength(5);
   });
-  test('takes what one process asks for at once in one read', async () => {
+  test("handles one process's concurrent requests with one read", async () => {
     const world = new LimitsWorld();
     let calls = 0;
     const limits = world.make(() => (calls += 1));
@@ -29,7 +29,7 @@ describe('the count of a chain', () => {
     );
     expect(calls).toBe(3);
   });
-  test('goes on after the table was out of reach', async () => {
+  test('recovers after the table was unreachable', async () => {
     const world = new LimitsWorld();
     let down = true;
     const limits = world.make(() => {
@@ -43,7 +43,7 @@ describe('the count of a chain', () => {
       isNew: true,
     });
   });
-  test('that others change without end gives up, and counts nothing', async () => {
+  test('gives up under constant contention, and counts nothing', async () => {
     const world = new LimitsWorld();
     let version = 1;
     const limits = world.make(() => {
@@ -64,9 +64,11 @@ describe('the count of a chain', () => {
   });
 });
 
-test('of two who would tell people at the same moment one does', async () => {
+test('lets only one of two concurrent callers notify operators', async () => {
   const world = new LimitsWorld();
-  const tell = (id: string) =>
-    world.make(() => undefined).beginTelling('hub', { telling: { id, by: 'limit' }, nowMs });
-  expect((await Promise.all(['one', 'two', 'three'].map(tell))).filter(Boolean)).toHaveLength(1);
+  const markNotified = (id: string) =>
+    world.make(() => undefined).markNotified('hub', { telling: { id, by: 'limit' }, nowMs });
+  expect(
+    (await Promise.all(['one', 'two', 'three'].map(markNotified))).filter(Boolean),
+  ).toHaveLength(1);
 });

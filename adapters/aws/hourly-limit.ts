@@ -16,25 +16,26 @@ import { putItem, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 /**
- * Under `breaker#`, so that whoever may read what freezes the fleet may read this too. Functions
- * write the first, people the second.
+ * These keys are under `breaker#`, so that any role that may read the breaker may read them too.
+ * Functions write the first, and operators the second.
  */
-const keyOf = {
+const limitKeys = {
   starts: (chain: string) => `breaker#starts#${chain}`,
   lifted: (chain: string) => `breaker#lifted#${chain}`,
 } as const;
 
 /**
- * Each try that fails is another's that went through, and few go through before all are held back.
+ * Each failed try means that another writer succeeded, and only a few can succeed before the limit
+ * is reached.
  */
 const maxTries = 30;
 
 interface StartBatch {
-  readonly wanted: Set<ExecutionName>;
+  readonly executions: Set<ExecutionName>;
   readonly counted: Promise<ReadonlyMap<ExecutionName, StartSlot>>;
 }
 
-/** Failovers that started by themselves, as people see them. */
+/** The operators' view of the automatic failovers of each chain. */
 export class StartsSeen {
   protected readonly table: Table;
 
@@ -43,87 +44,95 @@ export class StartsSeen {
   }
 
   read(chain: string, signal?: AbortSignal): Promise<Starts | undefined> {
-    return readParsed(this.table, keyOf.starts(chain), starts, signal);
+    return readParsed(this.table, limitKeys.starts(chain), starts, signal);
   }
 
   readLifted(chain: string, signal?: AbortSignal): Promise<Lifted | undefined> {
-    return readParsed(this.table, keyOf.lifted(chain), lifted, signal);
+    return readParsed(this.table, limitKeys.lifted(chain), lifted, signal);
   }
 
   async lift(chain: string, record: Lifted): Promise<void> {
-    await putItem(this.table, keyOf.lifted(chain), record, null);
+    await putItem(this.table, limitKeys.lifted(chain), record, null);
   }
 }
 
 /**
- * The same, counted by chain over all watchers: each change is one write over exactly what was
- * read.
+ * Counts automatic failovers per chain, across all watchers. Each change is one write, conditional
+ * on what was read.
  */
 export class Limits extends StartsSeen {
-  readonly #most: number;
-  /** By chain: those that are counted together as soon as the ones before them are. */
+  readonly #max: number;
+  /** Per chain, the batch that will be counted once the previous batch is done. */
   readonly #next = new Map<string, StartBatch>();
   readonly #last = new Map<string, Promise<unknown>>();
 
-  /** @param most so many of one chain may start within an hour. */
-  constructor(table: Table, most: number) {
+  /** @param max how many failovers of one chain may start within an hour. */
+  constructor(table: Table, max: number) {
     super(table);
-    this.#most = most;
+    this.#max = max;
   }
 
   /**
-   * The place of this execution in the count, or null when there is none left. Those that one
-   * process asks for at once are counted in one write.
-   * @throws BatonError LeaseUnreachable or LeaseInvalid: then nobody knows, and nothing may start.
+   * Takes a slot for this execution, or returns null if none is left. Concurrent requests from one
+   * process share one write.
+   * @throws BatonError LeaseUnreachable or LeaseInvalid. The count is then unknown, and nothing may
+   * start.
    */
   async count(
     chain: string,
-    of: { readonly execution: ExecutionName; readonly nowMs: EpochMs },
+    options: { readonly execution: ExecutionName; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<StartSlot | null> {
-    const group = this.#next.get(chain) ?? this.#open(chain, of.nowMs, signal);
-    group.wanted.add(of.execution);
-    return (await group.counted).get(of.execution) ?? null;
+    const batch = this.#next.get(chain) ?? this.#openBatch(chain, options.nowMs, signal);
+    batch.executions.add(options.execution);
+    return (await batch.counted).get(options.execution) ?? null;
   }
 
-  #open(chain: string, nowMs: EpochMs, signal: AbortSignal | undefined): StartBatch {
-    const wanted = new Set<ExecutionName>();
+  #openBatch(chain: string, nowMs: EpochMs, signal: AbortSignal | undefined): StartBatch {
+    const executions = new Set<ExecutionName>();
     const before = this.#last.get(chain) ?? Promise.resolve();
     const counted = before.then(() => {
       this.#next.delete(chain);
-      return this.#count(chain, { wanted: [...wanted], nowMs }, signal);
+      return this.#count(chain, { executions: [...executions], nowMs }, signal);
     });
-    const group = { wanted, counted };
-    this.#next.set(chain, group);
+    const batch = { wanted: executions, counted };
+    this.#next.set(chain, batch);
     this.#last.set(
       chain,
       counted.catch(() => undefined),
     );
-    return group;
+    return batch;
   }
 
   async #count(
     chain: string,
-    { wanted, nowMs }: { readonly wanted: readonly ExecutionName[]; readonly nowMs: EpochMs },
+    {
+      executions,
+      nowMs,
+    }: { readonly executions: readonly ExecutionName[]; readonly nowMs: EpochMs },
     signal: AbortSignal | undefined,
   ): Promise<ReadonlyMap<ExecutionName, StartSlot>> {
-    let places: ReadonlyMap<ExecutionName, StartSlot> = new Map();
+    let slots: ReadonlyMap<ExecutionName, StartSlot> = new Map();
     await this.#change(
       chain,
       (record) => {
-        const found = countStarts(record, wanted, { most: this.#most, nowMs });
-        places = found.slots;
+        const found = countStarts(record, executions, { most: this.#max, nowMs });
+        slots = found.slots;
         return found.next;
       },
       signal,
     );
-    return places;
+    return slots;
   }
 
-  /** For an execution that was refused: it moved nothing. */
-  async giveBack(
+  /** For an execution that was refused, and so moved nothing. */
+  async releaseSlot(
     chain: string,
-    of: { readonly execution: ExecutionName; readonly calls: boolean; readonly nowMs: EpochMs },
+    options: {
+      readonly execution: ExecutionName;
+      readonly calls: boolean;
+      readonly nowMs: EpochMs;
+    },
     signal?: AbortSignal,
   ): Promise<void> {
     await this.#change(
@@ -131,40 +140,41 @@ export class Limits extends StartsSeen {
       (record) =>
         uncountStart(
           record,
-          { execution: of.execution, alerted: of.calls },
-          { most: this.#most, nowMs: of.nowMs },
+          { execution: options.execution, alerted: options.calls },
+          { most: this.#max, nowMs: options.nowMs },
         ),
       signal,
     );
   }
 
-  /** True for the one who is to tell people that something is held back. */
-  beginTelling(
+  /** Returns true for the one caller that should notify operators that failovers are held back. */
+  markNotified(
     chain: string,
-    of: { readonly telling: Notification; readonly nowMs: EpochMs },
+    options: { readonly telling: Notification; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<boolean> {
     return this.#change(
       chain,
-      (record) => markNotified(record, of.telling, { most: this.#most, nowMs: of.nowMs }),
+      (record) => markNotified(record, options.telling, { most: this.#max, nowMs: options.nowMs }),
       signal,
     );
   }
 
-  /** People could not be told. */
-  async forgetTelling(
+  /** Undoes `markNotified` after the notification failed. */
+  async unmarkNotified(
     chain: string,
-    of: { readonly telling: Notification; readonly nowMs: EpochMs },
+    options: { readonly telling: Notification; readonly nowMs: EpochMs },
     signal?: AbortSignal,
   ): Promise<void> {
     await this.#change(
       chain,
-      (record) => unmarkNotified(record, of.telling, { most: this.#most, nowMs: of.nowMs }),
+      (record) =>
+        unmarkNotified(record, options.telling, { most: this.#max, nowMs: options.nowMs }),
       signal,
     );
   }
 
-  /** False when there is nothing to change. */
+  /** Returns false if there is nothing to change. */
   #change(
     chain: string,
     next: (record: Starts | undefined) => Starts | null,
@@ -175,7 +185,7 @@ export class Limits extends StartsSeen {
       const item = next(stored);
       return item && { item, condition: sameVersion(stored) };
     };
-    return readModifyWrite(this.table, keyOf.starts(chain), prepare, {
+    return readModifyWrite(this.table, limitKeys.starts(chain), prepare, {
       signal,
       maxTries,
       formatContention: (tries) => `the count of ${chain} was changed ${tries} times in between`,

@@ -2,15 +2,15 @@ import { STSClient } from '@aws-sdk/client-sts';
 import { expect, test } from 'vitest';
 import { alex } from '../../test/support/core.ts';
 import { Refusal, wired, type Answer } from '../../test/support/wire.ts';
-import { whoAmI } from './identity.ts';
+import { getCallerArn } from './identity.ts';
 
-const askWith = (answer: Answer): Promise<string> =>
-  whoAmI(new STSClient(wired(() => answer).options));
+const whoAmIWith = (answer: Answer): Promise<string> =>
+  getCallerArn(new STSClient(wired(() => answer).options));
 const identity = (inner: string): string =>
   `<GetCallerIdentityResponse><GetCallerIdentityResult>${inner}</GetCallerIdentityResult></GetCallerIdentityResponse>`;
 
-test('the caller is who STS says', async () => {
-  expect(await askWith(identity(`<Arn>${alex}</Arn>`))).toBe(alex);
+test("the caller's identity comes from STS", async () => {
+  expect(await whoAmIWith(identity(`<Arn>${alex}</Arn>`))).toBe(alex);
 });
 
 test.each<[string, Answer, string, object]>([
@@ -21,8 +21,8 @@ test.each<[string, Answer, string, object]>([
     'Error',
     { message: 'the answer holds no ARN' },
   ],
-])('%s is told with how to log in', async (_, answer, name, cause) => {
-  await expect(askWith(answer)).rejects.toMatchObject({
+])('%s is reported with advice on logging in', async (_, answer, name, cause) => {
+  await expect(whoAmIWith(answer)).rejects.toMatchObject({
     code: 'InputInvalid',
     message: `AWS does not know who you are: ${name}`,
     fix: 'Log in (for example: aws sso login) and run it again.',

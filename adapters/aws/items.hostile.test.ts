@@ -6,8 +6,7 @@ import { leaseOf, reportOf } from '../../test/support/core.ts';
 import { fromItem, toItem } from './items.ts';
 
 /**
- * What the fuzzer found in reading items: all of it is LeaseInvalid, and none of it another error
- * or a value.
+ * Items found by the fuzzer. Each must fail with LeaseInvalid, not with another error or a value.
  */
 
 const leaseItem = (field: string, value: AttributeValue) => ({
@@ -28,7 +27,7 @@ describe('an item that cannot be trusted', () => {
       expect.objectContaining({ code: 'LeaseInvalid' }),
     );
   });
-  test('fields that hide as those of a prototype', () => {
+  test('fields hidden in a prototype', () => {
     const item = toItem({ ...reportOf() });
     const hidden = JSON.parse(
       '{"__proto__":{"M":{"term":{"N":"2"},"watermark":{"NULL":true}}}}',
@@ -40,7 +39,7 @@ describe('an item that cannot be trusted', () => {
       'it holds a value that cannot be read',
     );
   });
-  test('whole numbers and fractions that a double holds are read as they are', () => {
+  test('integers and fractions that fit in a double are read unchanged', () => {
     expect(fromItem(leaseItem('term', { N: '9007199254740991' }), lease, 'x').term).toBe(
       Number.MAX_SAFE_INTEGER,
     );
@@ -50,17 +49,19 @@ describe('an item that cannot be trusted', () => {
   });
 });
 
-test('why an item cannot be read stands behind the error', () => {
-  const causeOf = (field: string, value: AttributeValue): unknown => {
+test("the reason why an item cannot be read is the error's cause", () => {
+  const getCause = (field: string, value: AttributeValue): unknown => {
     try {
       return fromItem(leaseItem(field, value), lease, 'lease#hub-1');
     } catch (error) {
       return (error as Error).cause;
     }
   };
-  expect(causeOf('term', { N: '9007199254740993' })).toEqual(new Error('a number is out of range'));
+  expect(getCause('term', { N: '9007199254740993' })).toEqual(
+    new Error('a number is out of range'),
+  );
   expect(
-    causeOf('evidence', {
+    getCause('evidence', {
       M: JSON.parse('{"__proto__":{"N":"1"}}') as Record<string, AttributeValue>,
     }),
   ).toEqual(new Error('a field is called __proto__'));

@@ -20,19 +20,19 @@ const tableWith = (answer: Answer) => {
 };
 const schema = z.strictObject({ validator: z.string(), term: z.number() });
 const stored = { pk: { S: 'x#1' }, validator: { S: 'hub-1' }, term: { N: '2' } };
-const byHand = [
+const malformedItemFix = [
   'A newer version of Baton wrote this item, or somebody did by hand. Upgrade this program, or pause the validator and mend the item.',
   'Put no older copy back: docs/runbooks/TableUnsafe.md.',
 ].join(' ');
 const checkTable =
   'Check DynamoDB in this Region and the role of the caller, then run it again: every write finds out whether it happened earlier.';
-const noAnswers: [string, Answer, string][] = [
+const failures: [string, Answer, string][] = [
   ['a refusal', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
   ['a throttle', new Refusal('ThrottlingException'), 'ThrottlingException'],
   ['silence', new Error('socket hang up'), 'Error'],
 ];
 
-test('each item has a key of its own, that begins with what it is', () => {
+test('each item has its own key, prefixed with its kind', () => {
   expect({
     lease: keyOf.lease('hub-1'),
     node: keyOf.node('hub-1', 'i-1'),
@@ -74,16 +74,16 @@ test('each item has a key of its own, that begins with what it is', () => {
   });
 });
 
-test('a field that is not there is left out of the item', () => {
+test('an undefined field is omitted from the item', () => {
   expect(toItem({ a: 1, b: undefined })).toEqual({ a: { N: '1' } });
 });
 
-test('the two kinds of trouble are told apart, each with its cause and what to do', () => {
+test('unreachable and invalid are distinct errors, each with a cause and a fix', () => {
   const cause = new Error('why');
   expect(invalid('lease#hub-1', 'no term', cause)).toMatchObject({
     code: 'LeaseInvalid',
     message: 'lease#hub-1: no term',
-    fix: byHand,
+    fix: malformedItemFix,
     cause,
   });
   expect(unreachable('read fleet', cause)).toMatchObject({
@@ -95,7 +95,7 @@ test('the two kinds of trouble are told apart, each with its cause and what to d
 });
 
 describe('an item', () => {
-  test('is what it holds without its key', () => {
+  test('is parsed without its key', () => {
     expect(fromItem(stored, schema, 'x#1', { validator: 'hub-1', term: 2 })).toEqual({
       validator: 'hub-1',
       term: 2,
@@ -136,13 +136,18 @@ describe('an item', () => {
     const read = (): unknown => fromItem(item, schema, 'x#1', own);
     expect(read).toThrow(BatonError);
     expect(read).toThrow(
-      expect.objectContaining({ code: 'LeaseInvalid', message, fix: byHand, field }) as Error,
+      expect.objectContaining({
+        code: 'LeaseInvalid',
+        message,
+        fix: malformedItemFix,
+        field,
+      }) as Error,
     );
   });
 });
 
 describe('a read', () => {
-  test('is consistent, of one key, and can be given up', async () => {
+  test('is consistent, of one key, and abortable', async () => {
     const { sent, table } = tableWith({ Item: stored });
     const signal = someSignal();
     expect(await readItem(table, 'x#1', signal)).toEqual(stored);
@@ -154,7 +159,7 @@ describe('a read', () => {
       },
     ]);
   });
-  test('may be of named fields alone', async () => {
+  test('can be limited to named fields', async () => {
     const { sent, table } = tableWith({ Item: { term: { N: '2' } } });
     expect(await readItem(table, 'x#1', undefined, { only: ['term', 'state'] })).toEqual({
       term: { N: '2' },
@@ -167,18 +172,18 @@ describe('a read', () => {
       ExpressionAttributeNames: { '#term': 'term', '#state': 'state' },
     });
   });
-  test('of nothing is nothing', async () => {
+  test('of a missing item returns undefined', async () => {
     expect(await readItem(tableWith({}).table, 'x#1')).toBeUndefined();
     expect(await readParsed(tableWith({}).table, 'x#1', schema)).toBeUndefined();
   });
-  test.each(noAnswers)('%s is not "nothing"', async (_, answer, name) => {
+  test.each(failures)('%s is not mistaken for a missing item', async (_, answer, name) => {
     await expect(readItem(tableWith(answer).table, 'x#1')).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'no answer from the table to: read x#1',
       cause: { name },
     });
   });
-  test('is parsed, held to its key, and can be given up', async () => {
+  test('is parsed, checked against its key, and abortable', async () => {
     const { sent, table } = tableWith({ Item: stored });
     const signal = someSignal();
     expect(await readParsed(table, 'x#1', schema, signal, { validator: 'hub-1' })).toEqual({
@@ -195,36 +200,36 @@ describe('a read', () => {
 describe('a write', () => {
   const value = { validator: 'hub-1', term: 2 };
   const condition = { text: 'attribute_not_exists(#pk) OR #term < :term', values: { ':term': 2 } };
-  const asked = {
+  const request = {
     TableName: 'baton',
     Item: { pk: { S: 'x#1' }, validator: { S: 'hub-1' }, term: { N: '2' } },
   };
   const refusedWith = (Item?: Record<string, AttributeValue>) =>
     tableWith(new Refusal('ConditionalCheckFailedException', Item ? { Item } : {})).table;
 
-  test('without a condition is the item alone', async () => {
+  test('without a condition sends only the item', async () => {
     const { sent, table } = tableWith({});
     const signal = someSignal();
     expect(await putItem(table, 'x#1', value, null, signal)).toEqual({ outcome: 'done' });
-    expect(sent).toEqual([{ action: 'PutItem', input: asked, signal }]);
+    expect(sent).toEqual([{ action: 'PutItem', input: request, signal }]);
   });
-  test('with a condition names each field of it, and asks for the old item', async () => {
+  test('with a condition names each of its fields, and requests the old item', async () => {
     const { sent, table } = tableWith({});
     expect(await putItem(table, 'x#1', value, condition)).toEqual({ outcome: 'done' });
     expect(sent[0]?.input).toEqual({
-      ...asked,
+      ...request,
       ConditionExpression: 'attribute_not_exists(#pk) OR #term < :term',
       ExpressionAttributeNames: { '#pk': 'pk', '#term': 'term' },
       ExpressionAttributeValues: { ':term': { N: '2' } },
       ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
     });
   });
-  test('with a condition without values sends none: an empty list is refused by the service', async () => {
+  test('with a condition without values sends none, because DynamoDB rejects an empty map', async () => {
     const { sent, table } = tableWith({});
     await putItem(table, 'x#1', value, { text: 'attribute_not_exists(#pk)', values: {} });
     expect(sent[0]?.input).not.toHaveProperty('ExpressionAttributeValues');
   });
-  test('that is refused tells what stands there', async () => {
+  test('that is refused returns the stored item', async () => {
     const found = { pk: 'x#1', validator: 'hub-1', term: 3 };
     expect(
       await putItem(refusedWith({ ...stored, term: { N: '3' } }), 'x#1', value, condition),
@@ -239,14 +244,14 @@ describe('a write', () => {
       await putItem(refusedWith(stored), 'x#1', { ...value, more: undefined }, condition),
     ).toEqual({ outcome: 'done' });
   });
-  test('that is refused by an item that cannot be read is neither', async () => {
+  test('that is refused by a malformed item is neither done nor refused', async () => {
     const unreadable = { ...stored, term: { N: '9007199254740993.5' } };
     await expect(putItem(refusedWith(unreadable), 'x#1', value, condition)).rejects.toMatchObject({
       code: 'LeaseInvalid',
       message: 'x#1: it holds a value that cannot be read',
     });
   });
-  test.each(noAnswers)('%s is neither done nor refused', async (_, answer, name) => {
+  test.each(failures)('%s is neither done nor refused', async (_, answer, name) => {
     await expect(putItem(tableWith(answer).table, 'x#1', value, condition)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'no answer from the table to: write x#1',

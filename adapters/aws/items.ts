@@ -17,12 +17,13 @@ import type { BatchReads, Item } from './batch.ts';
 import { withSignal } from './signal.ts';
 
 /**
- * The table: one partition key `pk`, so that IAM can hold each node to its own item by leading key.
+ * The table has a single partition key, `pk`, so that IAM can restrict each node to its own item by
+ * leading key.
  */
 export interface Table {
   readonly client: DynamoDBClient;
   readonly table: string;
-  /** Whole items are read through it where it is given: for whoever reads very many. */
+  /** If given, whole items are read in batches. For callers that read very many. */
   readonly batch?: BatchReads;
   /** Keys that are read eventually consistently, at half the price. */
   readonly mayLag?: RegExp;
@@ -30,10 +31,10 @@ export interface Table {
 
 export const keyOf = {
   lease: (validator: string) => `lease#${validator}`,
-  /** Custody gate: what decides each signature. */
+  /** Active-active: the item that decides each signature. */
   arbiter: (validator: string, lane?: string) =>
     `arbiter#${validator}${lane === undefined ? '' : `#${lane}`}`,
-  /** Custody gate: the key, sealed for one node. */
+  /** Active-active: the key, sealed for one node. */
   member: (validator: string, node: string) => `member#${validator}#${node}`,
   node: (validator: string, node: string) => `node#${validator}#${node}`,
   rest: (validator: string, node: string) => `node#${validator}#${node}#table`,
@@ -45,7 +46,7 @@ export const keyOf = {
   /** No validator has the empty id, and custodians of every release may write under `config#`. */
   keyClaim: (hash: string) => `config##key#${hash}`,
   fleet: () => 'fleet',
-  /** That people have adopted a restored table. */
+  /** The operators' adoption of a restored table. */
   table: () => 'table',
   quarantine: (validator: string, node: string) => `quarantine#${validator}#${node}`,
   breaker: (part: 'suspicions' | 'clearance') => `breaker#${part}`,
@@ -55,7 +56,7 @@ export const keyOf = {
   stagedVault: (validator: string) => `vault#${validator}#staged`,
   approval: (id: string) => `approval#${id}`,
   approvals: (validator: string) => `approvals#${validator}`,
-  /** Each command of a term has one; the first has no number. */
+  /** One per fence command of a term. The first has no number. */
   fence: (validator: string, term: number, attempt = 0) =>
     `fence#${validator}#${term}${attempt === 0 ? '' : `#${attempt}`}`,
   watch: (validator: string, vantage: string) => `watch#${validator}#${vantage}`,
@@ -64,41 +65,43 @@ export const keyOf = {
   attempts: (validator: string) => `history#${validator}#attempts`,
   outage: (validator: string, vantage: string) => `watch#${validator}#outage#${vantage}`,
   silence: (validator: string, vantage: string) => `watch#${validator}#silent#${vantage}`,
-  /** One for all guards. */
+  /** The wake-up signal from guards to Watch, shared by all guards. */
   bell: () => 'bell',
-  survey: (sheet: string) => `survey#${sheet}`,
+  survey: (shard: string) => `survey#${shard}`,
   alertTest: () => 'alert-test',
   fenceTest: (validator: string) => `fence-test#${validator}`,
   relay: () => 'relay',
-  /** What Slack shows about an execution; about no execution when it is empty. */
+  /** The Slack messages about an execution, or about no execution if the name is empty. */
   slack: (execution: string) => `slack#${execution}`,
 } as const;
 
-/** The survey only counts and tells by these items, so a copy that lags a second will do. */
+/**
+ * Survey uses these items only for metrics and reports, so a read that lags by a second is enough.
+ */
 export const surveyMayLag = /^(config|history|quarantine|fence-test|pause|watch)#/;
 
 export const toItem = (value: Record<string, unknown>): Item =>
   marshall(value, { removeUndefinedValues: true });
 
 /**
- * A whole item, with what a newer build had written into what it is made of. Not for the lease:
- * guards of earlier builds refuse it with a field that they do not know.
+ * A whole item, including any unknown fields that a newer build had written into its parts. Not for
+ * the lease, because guards of earlier builds reject a lease with an unknown field.
  */
-export const storedOf = (value: Record<string, unknown>, pk: string): Item =>
+export const toStoredItem = (value: Record<string, unknown>, pk: string): Item =>
   toItem({ ...(restoreUnknownFields(value) as Record<string, unknown>), pk });
 
-const byHand = [
+const malformedItemFix = [
   'A newer version of Baton wrote this item, or somebody did by hand. Upgrade this program, or pause the validator and mend the item.',
   'Put no older copy back: docs/runbooks/TableUnsafe.md.',
 ].join(' ');
 
-/** @throws BatonError LeaseInvalid: the item under `what` cannot be used, for this reason. */
+/** The LeaseInvalid error for an item that cannot be used. `what` names the item. */
 export const invalid = (what: string, reason: string, cause?: unknown): BatonError =>
-  new BatonError('LeaseInvalid', `${what}: ${reason}`, { fix: byHand, cause });
+  new BatonError('LeaseInvalid', `${what}: ${reason}`, { fix: malformedItemFix, cause });
 
-// The table keeps 38 digits. A whole number that a double does not hold exactly is not what was
+// DynamoDB keeps 38 digits. An integer that a double cannot hold exactly would differ from what was
 // stored.
-const exactly = (text: string): number => {
+const parseExactNumber = (text: string): number => {
   const value = Number(text);
   if (!Number.isFinite(value) || (Number.isInteger(value) && String(value) !== text)) {
     throw new Error('a number is out of range');
@@ -111,45 +114,49 @@ const hidesFields = ({ M, L }: AttributeValue): boolean =>
     Object.entries(M).some(([field, value]) => field === '__proto__' || hidesFields(value))) ||
   (L?.some(hidesFields) ?? false);
 
-/** The values of a stored item. A number that is not exact in JavaScript is a hand's work too. */
-const valuesOf = (item: Item, what: string): Record<string, unknown> => {
+/**
+ * Converts a stored item to plain values. A number that JavaScript cannot represent exactly makes
+ * it invalid.
+ */
+const unmarshallItem = (item: Item, what: string): Record<string, unknown> => {
   try {
-    // The converter would make its fields those of a prototype: seen by some readers and not by
-    // others.
+    // The converter would turn that field into a prototype, whose fields some readers see and
+    // others do not.
     if (hidesFields({ M: item })) throw new Error('a field is called __proto__');
-    return unmarshall(item, { wrapNumbers: exactly });
+    return unmarshall(item, { wrapNumbers: parseExactNumber });
   } catch (cause) {
     throw invalid(what, 'it holds a value that cannot be read', cause);
   }
 };
 
 /**
- * A stored item without its key, or LeaseInvalid: what the table holds is never trusted unparsed.
- * Fields of a newer build are left out, unless the item says in `needs` that its reader must know
- * them. `own` are fields that must repeat what the key says, so that an item copied under another
- * key speaks for nobody.
+ * Parses a stored item without its key, or throws LeaseInvalid. Nothing in the table is trusted
+ * unparsed. Fields from a newer build are ignored, unless the item lists them in `needs`.
+ * @param keyFields fields that must match the key, so that an item copied under another key is
+ * rejected.
  */
 export const fromItem = <S extends z.ZodType>(
   item: Item,
   schema: S,
   what: string,
-  own: Readonly<Record<string, unknown>> = {},
+  keyFields: Readonly<Record<string, unknown>> = {},
 ): z.output<S> => {
-  const { pk: _pk, ...rest } = valuesOf(item, what);
-  const known = Object.entries(own).find(([field, value]) => rest[field] !== value);
-  if (known) throw invalid(what, `${known[0]} is not ${String(known[1])}, as its key says`);
-  return parseCompatible(schema, rest, { what, code: 'LeaseInvalid', fix: byHand });
+  const { pk: _pk, ...rest } = unmarshallItem(item, what);
+  const mismatch = Object.entries(keyFields).find(([field, value]) => rest[field] !== value);
+  if (mismatch)
+    throw invalid(what, `${mismatch[0]} is not ${String(mismatch[1])}, as its key says`);
+  return parseCompatible(schema, rest, { what, code: 'LeaseInvalid', fix: malformedItemFix });
 };
 
-const onlyParts = (only: readonly string[]) => ({
+const toProjection = (only: readonly string[]) => ({
   ProjectionExpression: only.map((field) => `#${field}`).join(', '),
   ExpressionAttributeNames: Object.fromEntries(only.map((field) => [`#${field}`, field])),
 });
 
 /**
- * A consistent read, unless `eventual` says that a copy which lags behind will do.
- * @param how.only the fields that leave the table; all when absent.
- * @throws BatonError LeaseUnreachable when the table gives no answer.
+ * A consistent read, unless `eventual` allows a stale one.
+ * @param options.only the fields to read. All by default.
+ * @throws BatonError LeaseUnreachable if the table does not respond.
  */
 export const readItem = async (
   { client, table, batch, mayLag }: Table,
@@ -165,7 +172,7 @@ export const readItem = async (
       try {
         return await batch.read(pk, signal);
       } catch (error) {
-        // The role of an earlier release may read single items only.
+        // The role of an earlier release may read only single items.
         if ((error as Error).name !== 'AccessDeniedException') throw error;
       }
     }
@@ -174,7 +181,7 @@ export const readItem = async (
         TableName: table,
         Key: { pk: { S: pk } },
         ConsistentRead: !eventual,
-        ...(only ? onlyParts(only) : {}),
+        ...(only ? toProjection(only) : {}),
       }),
       withSignal(signal),
     );
@@ -195,40 +202,40 @@ export const readParsed = async <S extends z.ZodType>(
   pk: string,
   schema: S,
   signal?: AbortSignal,
-  own?: Readonly<Record<string, unknown>>,
+  keyFields?: Readonly<Record<string, unknown>>,
 ): Promise<z.output<S> | undefined> => {
   const item = await readItem(table, pk, signal);
-  return item === undefined ? undefined : fromItem(item, schema, pk, own);
+  return item === undefined ? undefined : fromItem(item, schema, pk, keyFields);
 };
 
-/** What must be true of the stored item. Every name of the expression is written `#name`. */
+/** A condition on the stored item. Every attribute name in the expression is written as `#name`. */
 export interface Condition {
   readonly text: string;
   readonly values: Readonly<Record<string, unknown>>;
 }
 
-/** Nothing stands under the key yet. */
+/** No item exists under the key yet. */
 export const absent: Condition = { text: 'attribute_not_exists(#pk)', values: {} };
 
 export type PutOutcome =
   | { readonly outcome: 'done' }
   | { readonly outcome: 'refused'; readonly found: Readonly<Record<string, unknown>> | undefined };
 
-const namesIn = (text: string): Record<string, string> =>
+const getAttributeNames = (text: string): Record<string, string> =>
   Object.fromEntries([...text.matchAll(/#\w+/g)].map(([name]) => [name, name.slice(1)]));
 
 export const conditionParts = ({ text, values }: Condition) => ({
   ConditionExpression: text,
-  ExpressionAttributeNames: namesIn(text),
+  ExpressionAttributeNames: getAttributeNames(text),
   ...(Object.keys(values).length === 0 ? {} : { ExpressionAttributeValues: toItem(values) }),
   ReturnValuesOnConditionCheckFailure: 'ALL_OLD' as const,
 });
 
 /**
- * One conditional PutItem. Refused although exactly this item is stored means: done earlier, its
- * reply was lost.
- * @throws BatonError LeaseUnreachable when the table gives no answer, LeaseInvalid when what stands
- * there cannot be read.
+ * One conditional PutItem. A refusal that returns exactly this item counts as done: an earlier
+ * attempt succeeded and its response was lost.
+ * @throws BatonError LeaseUnreachable if the table does not respond, or LeaseInvalid if the stored
+ * item cannot be read.
  */
 export const putItem = async (
   { client, table }: Table,
@@ -237,7 +244,7 @@ export const putItem = async (
   condition: Condition | null,
   signal?: AbortSignal,
 ): Promise<PutOutcome> => {
-  const item = storedOf(value, pk);
+  const item = toStoredItem(value, pk);
   const conditional = condition === null ? {} : conditionParts(condition);
   try {
     await client.send(
@@ -249,7 +256,7 @@ export const putItem = async (
     if (!(cause instanceof ConditionalCheckFailedException)) {
       throw unreachable(`write ${pk}`, cause);
     }
-    const found = cause.Item && valuesOf(cause.Item, pk);
+    const found = cause.Item && unmarshallItem(cause.Item, pk);
     return isDeepStrictEqual(found, unmarshall(item))
       ? { outcome: 'done' }
       : { outcome: 'refused', found };
@@ -277,24 +284,24 @@ export const deleteItem = async (
 };
 
 /**
- * One UpdateItem; `what` says for people what it does.
- * @throws ConditionalCheckFailedException as it came when its condition does not hold; BatonError
- * LeaseUnreachable when the table gives no answer.
+ * One UpdateItem. `what` describes the operation in error messages.
+ * @throws ConditionalCheckFailedException, unchanged, if the condition fails. BatonError
+ * LeaseUnreachable if the table does not respond.
  */
 export const updateItem = async (
   { client, table }: Table,
   pk: string,
   update: Omit<UpdateItemCommandInput, 'TableName' | 'Key'>,
-  of: { readonly what: string; readonly signal: AbortSignal | undefined },
+  options: { readonly what: string; readonly signal: AbortSignal | undefined },
 ): Promise<void> => {
   try {
     await client.send(
       new UpdateItemCommand({ TableName: table, Key: { pk: { S: pk } }, ...update }),
-      withSignal(of.signal),
+      withSignal(options.signal),
     );
   } catch (cause) {
     throw cause instanceof ConditionalCheckFailedException
       ? cause
-      : unreachable(`${of.what} ${pk}`, cause);
+      : unreachable(`${options.what} ${pk}`, cause);
   }
 };

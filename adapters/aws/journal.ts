@@ -9,17 +9,17 @@ import { fromItem, keyOf, putItem, readItem, readParsed, type Table } from './it
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 const attempts = z.object({ version: z.number(), attempts: z.array(attempt) });
-const sheet = z.object({ notes: z.array(surveyNote.extend({ validator: z.string() })) });
+const surveyShard = z.object({ notes: z.array(surveyNote.extend({ validator: z.string() })) });
 
-/** The next write replaces an item that a hand has broken. */
-const unlessBroken = (error: unknown): undefined => {
+/** A malformed item counts as missing, and the next write replaces it. */
+const ignoreInvalid = (error: unknown): undefined => {
   if (error instanceof BatonError && error.code === 'LeaseInvalid') return undefined;
   throw error;
 };
 
 /**
- * Notes on which no release rests. For people: attempts, outages and the survey's notes. For speed:
- * the guards' bell, and which holder is silent.
+ * Records that no key release depends on. Attempts, outages and Survey's notes are for operators.
+ * The guards' wake-up signal and the silent holder only speed up a failover.
  */
 export class Journal {
   readonly #table: Table;
@@ -35,14 +35,14 @@ export class Journal {
     );
   }
 
-  async noteAttempt(validator: ValidatorId, one: Attempt, signal?: AbortSignal): Promise<void> {
+  async noteAttempt(validator: ValidatorId, entry: Attempt, signal?: AbortSignal): Promise<void> {
     const pk = keyOf.attempts(validator);
     const prepare = async (): Promise<ConditionalPut> => {
       const stored = await readParsed(this.#table, pk, attempts, signal);
       const item = {
         ...stored,
         version: (stored?.version ?? 0) + 1,
-        attempts: upsertAttempt(stored?.attempts ?? [], one),
+        attempts: upsertAttempt(stored?.attempts ?? [], entry),
       };
       return { item, condition: sameVersion(stored) };
     };
@@ -55,7 +55,7 @@ export class Journal {
     signal?: AbortSignal,
   ): Promise<Outage | undefined> {
     return readParsed(this.#table, keyOf.outage(validator, vantage), outage, signal).catch(
-      unlessBroken,
+      ignoreInvalid,
     );
   }
 
@@ -68,18 +68,18 @@ export class Journal {
     await putItem(this.#table, keyOf.outage(validator, vantage), record, null, signal);
   }
 
-  async ring(report: ReportRef, signal?: AbortSignal): Promise<void> {
+  async sendWakeUp(report: ReportRef, signal?: AbortSignal): Promise<void> {
     await putItem(this.#table, keyOf.bell(), toReportRef(report), null, signal);
   }
 
-  /** Who rang last. */
-  async readBell(signal?: AbortSignal): Promise<ReportRef | undefined> {
+  /** The report of the guard that sent the latest wake-up signal. */
+  async readWakeUp(signal?: AbortSignal): Promise<ReportRef | undefined> {
     const item = await readItem(this.#table, keyOf.bell(), signal, { eventual: true });
     return item && fromItem(item, reportRef, keyOf.bell());
   }
 
-  /** This report stood still although its guard was called. */
-  async noteSilence(report: ReportRef, vantage: string, signal?: AbortSignal): Promise<void> {
+  /** Records that this report did not change although its guard was woken. */
+  async recordSilence(report: ReportRef, vantage: string, signal?: AbortSignal): Promise<void> {
     const pk = keyOf.silence(report.validator, vantage);
     await putItem(this.#table, pk, toReportRef(report), null, signal);
   }
@@ -92,27 +92,29 @@ export class Journal {
     return readParsed(this.#table, keyOf.silence(validator, vantage), reportRef, signal);
   }
 
-  /** By validator; it may hold others than those asked for. */
+  /** By validator. The result may include validators that were not requested. */
   async readSurvey(
     validators: readonly ValidatorId[],
     signal?: AbortSignal,
   ): Promise<Map<string, SurveyNote>> {
-    const sheets = await Promise.all(
+    const shards = await Promise.all(
       [...new Set(validators.map(getNoteShard))].map((name) =>
-        readParsed(this.#table, keyOf.survey(name), sheet, signal).catch(unlessBroken),
+        readParsed(this.#table, keyOf.survey(name), surveyShard, signal).catch(ignoreInvalid),
       ),
     );
     return new Map(
-      sheets.flatMap((one) => one?.notes ?? []).map(({ validator, ...note }) => [validator, note]),
+      shards
+        .flatMap((entry) => entry?.notes ?? [])
+        .map(({ validator, ...note }) => [validator, note]),
     );
   }
 
   /** @param all the notes of the whole fleet. */
   async writeSurvey(all: ReadonlyMap<string, SurveyNote>, signal?: AbortSignal): Promise<void> {
-    const named = [...all].map(([validator, note]) => ({ validator, ...note }));
-    const sheets = Map.groupBy(named, ({ validator }) => getNoteShard(validator));
+    const entries = [...all].map(([validator, note]) => ({ validator, ...note }));
+    const shards = Map.groupBy(entries, ({ validator }) => getNoteShard(validator));
     await Promise.all(
-      [...sheets].map(([name, notes]) =>
+      [...shards].map(([name, notes]) =>
         putItem(this.#table, keyOf.survey(name), { notes }, null, signal),
       ),
     );

@@ -7,18 +7,18 @@ import { Keys } from './keys.ts';
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const plainKey = Buffer.alloc(32, 7).toString('base64');
 /**
- * `the key of hub-1`, encrypted under that data key by another hand: twelve bytes of nonce, the
- * text, sixteen of tag.
+ * `the key of hub-1`, encrypted independently under that data key: a 12-byte nonce, the ciphertext
+ * and a 16-byte tag.
  */
 const boxOfHub1 = 'AQEBAQEBAQEBAQEBAonsl/valS6+svxJBVVdAEqveLMIMlTTM1/mDbPWBBQ=';
 const boxOfHub2 = 'AQEBAQEBAQEBAQEBAonsl/valS6+svxJBVVdAN5aPrBQ4zmucOHnsEVfGWg=';
 const principal = `arn:aws:sts::123456789012:assumed-role/node/${birch}`;
-const inFull = { validator: 'hub-1', node: birch, term: '2' };
+const releaseContext = { validator: 'hub-1', node: birch, term: '2' };
 const failedFix =
   'Check the key policy and the caller’s role, then run it again; nothing was released.';
 const lost = new Error('socket hang up');
 
-/** Keys over a real client; `plain` are the data keys that its answers held. */
+/** Keys over a real client. `plain` collects the data keys in its responses. */
 const keysWith = (answer: (sent: Sent) => Answer) => {
   const { sent, options } = wired(answer);
   const client = new KMSClient(options);
@@ -39,10 +39,10 @@ const zeros = new Uint8Array(32);
 describe('sealing', () => {
   const made = { Plaintext: plainKey, CiphertextBlob: base64('data key at rest') };
   const sealed = (answer: Answer, plaintext = Buffer.from('the key of hub-1')) => {
-    const bench = keysWith(() => answer);
-    return { ...bench, box: bench.keys.seal({ validator: v, plaintext }) };
+    const fixture = keysWith(() => answer);
+    return { ...fixture, box: fixture.keys.seal({ validator: v, plaintext }) };
   };
-  test('takes a data key of 256 bits that is bound to the validator', async () => {
+  test('uses a 256-bit data key that is bound to the validator', async () => {
     const { sent, box } = sealed(made);
     expect((await box).dataKey).toBe(base64('data key at rest'));
     expect(sent).toEqual([
@@ -53,7 +53,7 @@ describe('sealing', () => {
       },
     ]);
   });
-  test('gives what opens again, and no two boxes are alike', async () => {
+  test('produces a box that can be opened, and no two boxes are alike', async () => {
     const [one, two] = [await sealed(made).box, await sealed(made).box];
     expect(one.box).not.toBe(two.box);
     for (const { box } of [one, two]) {
@@ -65,21 +65,21 @@ describe('sealing', () => {
       expect(opened.toString()).toBe('the key of hub-1');
     }
   });
-  test('leaves nothing of the data key in memory', async () => {
+  test('wipes the data key', async () => {
     const { plain, box } = sealed(made);
     await box;
     expect(plain).toEqual([zeros]);
   });
-  test('leaves nothing of a data key that does not serve', async () => {
+  test('wipes an unusable data key', async () => {
     const { plain, box } = sealed({ ...made, Plaintext: Buffer.alloc(16, 7).toString('base64') });
     await expect(box).rejects.toMatchObject({ code: 'KeyServiceFailed' });
     expect(plain).toEqual([new Uint8Array(16)]);
   });
-  test.each([1, 65_536])('takes a key of %i bytes', async (bytes) => {
+  test.each([1, 65_536])('accepts a key of %i bytes', async (bytes) => {
     const { box } = await sealed(made, Buffer.alloc(bytes, 9)).box;
     expect(Buffer.from(box, 'base64').length).toBe(12 + bytes + 16);
   });
-  test.each([0, 65_537])('refuses a key of %i bytes before KMS is asked', async (bytes) => {
+  test.each([0, 65_537])('refuses a key of %i bytes without calling KMS', async (bytes) => {
     const { sent, box } = sealed(made, Buffer.alloc(bytes));
     await expect(box).rejects.toMatchObject({
       code: 'KeyTooLarge',
@@ -108,7 +108,7 @@ describe('sealing', () => {
       'Error',
       { message: 'the answer holds no encrypted data key' },
     ],
-  ])('%s is told', async (_, answer, name, cause) => {
+  ])('%s is reported', async (_, answer, name, cause) => {
     await expect(sealed(answer).box).rejects.toMatchObject({
       code: 'KeyServiceFailed',
       message: `KMS did not make a data key: ${name}`,
@@ -144,7 +144,7 @@ describe('releasing', () => {
           SourceKeyId: 'key-1',
           DestinationKeyId: 'key-1',
           SourceEncryptionContext: { validator: 'hub-1' },
-          DestinationEncryptionContext: inFull,
+          DestinationEncryptionContext: releaseContext,
         },
         signal,
       },
@@ -155,13 +155,13 @@ describe('releasing', () => {
           GranteePrincipal: principal,
           Operations: ['Decrypt'],
           Name: 'baton-98fea45edf431b76d5ae7126bc730e8faaed2219',
-          Constraints: { EncryptionContextEquals: inFull },
+          Constraints: { EncryptionContextEquals: releaseContext },
         },
         signal,
       },
     ]);
   });
-  test('names the grant anew for another term and for another principal', async () => {
+  test('uses a different grant name for another term or principal', async () => {
     const { sent, keys } = released(moved, granted);
     for (const change of [{}, { term: t(3) }, { principal: `${principal}2` }]) {
       await keys.releaseTo({ ...of, ...change });
@@ -171,7 +171,7 @@ describe('releasing', () => {
       .map(({ input }) => input['Name']);
     expect(new Set(names).size).toBe(3);
   });
-  test('makes no grant when the data key was not moved', async () => {
+  test('creates no grant if the data key was not re-encrypted', async () => {
     const { sent, keys } = released(new Refusal('InvalidCiphertextException'), granted);
     await expect(keys.releaseTo(of)).rejects.toMatchObject({ code: 'KeyServiceFailed' });
     expect(sent.map(({ action }) => action)).toEqual(['ReEncrypt']);
@@ -199,7 +199,7 @@ describe('releasing', () => {
       'Error',
       { message: 'the answer holds no encrypted data key' },
     ],
-  ])('%s is told, and nothing is given out', async (_, reEncrypt, createGrant, name, cause) => {
+  ])('%s is reported, and nothing is released', async (_, reEncrypt, createGrant, name, cause) => {
     await expect(released(reEncrypt, createGrant).keys.releaseTo(of)).rejects.toMatchObject({
       code: 'KeyServiceFailed',
       message: `KMS did not seal the key for the node: ${name}`,
@@ -219,7 +219,7 @@ describe('opening', () => {
   };
   const answer = { Plaintext: plainKey };
 
-  test('asks with the grant token, for exactly this validator, node and term', async () => {
+  test('decrypts with the grant token, for exactly this validator, node and term', async () => {
     const { sent, keys } = keysWith(() => answer);
     const signal = someSignal();
     expect((await keys.open({ sealed, validator: v }, signal)).toString()).toBe('the key of hub-1');
@@ -230,13 +230,13 @@ describe('opening', () => {
           CiphertextBlob: base64('data key for birch'),
           KeyId: 'key-1',
           GrantTokens: ['grant-token'],
-          EncryptionContext: inFull,
+          EncryptionContext: releaseContext,
         },
         signal,
       },
     ]);
   });
-  test('leaves nothing of the data key in memory, whether it fits or not', async () => {
+  test('wipes the data key, whether or not it fits', async () => {
     const { plain, keys } = keysWith(() => answer);
     await keys.open({ sealed, validator: v });
     await expect(
@@ -253,8 +253,10 @@ describe('opening', () => {
     ],
     ['no answer', lost, 'Error', { message: 'socket hang up' }],
     ['an answer without a data key', {}, 'Error', { message: 'the answer holds no data key' }],
-  ])('%s is told', async (_, said, name, cause) => {
-    await expect(keysWith(() => said).keys.open({ sealed, validator: v })).rejects.toMatchObject({
+  ])('%s is reported', async (_, response, name, cause) => {
+    await expect(
+      keysWith(() => response).keys.open({ sealed, validator: v }),
+    ).rejects.toMatchObject({
       code: 'KeyServiceFailed',
       message: `KMS did not open the sealed key: ${name}`,
       fix: failedFix,
@@ -265,7 +267,7 @@ describe('opening', () => {
     ['the box of another validator', { box: boxOfHub2 }],
     ['a box that was cut short', { box: boxOfHub1.slice(0, -4) }],
     ['an empty box', { box: '' }],
-  ])('%s does not open, and how to seal anew is told', async (_, changed) => {
+  ])('%s does not open, and the error explains how to seal again', async (_, changed) => {
     await expect(
       keysWith(() => answer).keys.open({ sealed: { ...sealed, ...changed }, validator: v }),
     ).rejects.toMatchObject({

@@ -19,7 +19,7 @@ const rfc = {
     '92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00',
 };
 const spki = 'MCowBQYDK2VwAyEAPUAXw+hDiVqStwqnTRt+vJyYLM8uxJaMwM1V8Sr0Zgw=';
-const theirs = {
+const keyResponse = {
   KeyId: arn,
   PublicKey: spki,
   KeySpec: 'ECC_NIST_EDWARDS25519',
@@ -44,7 +44,7 @@ const invalid = {
 };
 
 describe('a signature', () => {
-  test('is asked for over the message as it is, and given as KMS gave it', async () => {
+  test('is requested over the raw message, and returned unchanged', async () => {
     const { sent, key } = keyWith(signed(rfc.signature));
     const signal = someSignal();
     expect((await key.sign(rfc.message, signal)).toString('hex')).toBe(rfc.signature);
@@ -74,7 +74,7 @@ describe('a signature', () => {
     ['that is longer', signed(`${rfc.signature}00`)],
     ['that is empty', signed('')],
     ['that is not there', { KeyId: arn }],
-  ])('%s is none', async (_, answer) => {
+  ])('%s is rejected', async (_, answer) => {
     await expect(keyWith(answer).key.sign(rfc.message)).rejects.toMatchObject(invalid);
   });
   test.each<[string, Answer]>([
@@ -83,7 +83,7 @@ describe('a signature', () => {
     ['KMSInvalidStateException', new Refusal('KMSInvalidStateException')],
     ['ThrottlingException', new Refusal('ThrottlingException')],
     ['Error', new Error('socket hang up')],
-  ])('that KMS does not give is told: %s', async (name, answer) => {
+  ])('that KMS does not return is reported: %s', async (name, answer) => {
     await expect(keyWith(answer).key.sign(rfc.message)).rejects.toMatchObject({
       code: 'KeyServiceFailed',
       message: `KMS did not sign: ${name}`,
@@ -95,16 +95,16 @@ describe('a signature', () => {
     [1, true],
     [4_096, true],
     [4_097, false],
-  ])('of %d bytes is asked for: %s', async (length, isAsked) => {
+  ])('over %d bytes is requested: %s', async (length, isSent) => {
     const { sent, key } = keyWith(new Refusal('DisabledException'));
     await expect(key.sign(Buffer.alloc(length))).rejects.toThrow(
-      isAsked
+      isSent
         ? 'KMS did not sign: DisabledException'
         : `KMS signs messages of 1 to 4096 bytes, and this one has ${length}`,
     );
-    expect(sent.length).toBe(isAsked ? 1 : 0);
+    expect(sent.length).toBe(isSent ? 1 : 0);
   });
-  test('with any bits changed on the way never passes', async () => {
+  test('with any bits changed in transit never verifies', async () => {
     const bytes = Buffer.from(rfc.signature, 'hex');
     await fc.assert(
       fc.asyncProperty(
@@ -124,8 +124,8 @@ describe('a signature', () => {
 });
 
 describe('the key itself', () => {
-  test('is read with its use, and the public key as 32 bytes', async () => {
-    const { sent, client, key } = keyWith(theirs);
+  test('is read with its usage and its 32-byte public key', async () => {
+    const { sent, client, key } = keyWith(keyResponse);
     expect(await readKmsKey(client, arn)).toEqual({
       spec: 'ECC_NIST_EDWARDS25519',
       usage: 'SIGN_VERIFY',
@@ -143,33 +143,33 @@ describe('the key itself', () => {
   test.each<[string, Answer, string]>([
     [
       'another curve',
-      { ...theirs, PublicKey: p256.toString('base64'), KeySpec: 'ECC_NIST_P256' },
+      { ...keyResponse, PublicKey: p256.toString('base64'), KeySpec: 'ECC_NIST_P256' },
       'its KeySpec is ECC_NIST_P256, expected ECC_NIST_EDWARDS25519',
     ],
     [
       'a P-256 key that is called Ed25519',
-      { ...theirs, PublicKey: p256.toString('base64') },
+      { ...keyResponse, PublicKey: p256.toString('base64') },
       `its public key is null, the validator’s is ${rfc.publicKey}`,
     ],
     [
       'no key',
-      { ...theirs, PublicKey: 'AAAA' },
+      { ...keyResponse, PublicKey: 'AAAA' },
       `its public key is null, the validator’s is ${rfc.publicKey}`,
     ],
     ['nothing', {}, 'its KeySpec is none, expected ECC_NIST_EDWARDS25519'],
     [
       'another key',
-      { ...theirs, PublicKey: spki.replace('PUAX', 'QUAX') },
+      { ...keyResponse, PublicKey: spki.replace('PUAX', 'QUAX') },
       `its public key is ${rfc.publicKey.replace('PUAX', 'QUAX')}, the validator’s is ${rfc.publicKey}`,
     ],
-  ])('that is %s is refused', async (_, answer, why) => {
+  ])('that is %s is refused', async (_, answer, reason) => {
     await expect(keyWith(answer).key.check()).rejects.toMatchObject({
       code: 'KeyInvalid',
       field: 'kmsKey',
-      message: `${arn} cannot sign for this validator: ${why}`,
+      message: `${arn} cannot sign for this validator: ${reason}`,
     });
   });
-  test('that KMS does not tell is not known', async () => {
+  test('that KMS does not return is an error', async () => {
     await expect(keyWith(new Refusal('DisabledException')).key.check()).rejects.toMatchObject({
       code: 'KeyServiceFailed',
       message: 'KMS did not tell the public key: DisabledException',

@@ -5,7 +5,7 @@ import { attempt, proof, recordOf, run, t, v } from '../../test/support/core.ts'
 import { Approvals } from './approvals.ts';
 import { LeaseStore } from './lease.ts';
 
-const noting = (): { client: DynamoDBClient; sent: unknown[] } => {
+const recordingClient = (): { client: DynamoDBClient; sent: unknown[] } => {
   const sent: unknown[] = [];
   const send = async (command: unknown): Promise<unknown> => {
     sent.push(command);
@@ -14,9 +14,9 @@ const noting = (): { client: DynamoDBClient; sent: unknown[] } => {
   return { client: { send } as unknown as DynamoDBClient, sent };
 };
 
-describe('what no read would take', () => {
-  test('is not written: a lease that cannot be read stops everyone', async () => {
-    const { client, sent } = noting();
+describe('a value that could not be read back', () => {
+  test('is not written to the lease, because an unreadable lease stops every guard', async () => {
+    const { client, sent } = recordingClient();
     const long = recordProof(
       { validator: v, term: t(2), claim: run('one') },
       { evidence: proof({ how: 'x'.repeat(1_001) }), attempt: attempt('a') },
@@ -27,8 +27,8 @@ describe('what no read would take', () => {
     });
     expect(sent).toEqual([]);
   });
-  test('is no approval either', async () => {
-    const { client, sent } = noting();
+  test('is not written to an approval either', async () => {
+    const { client, sent } = recordingClient();
     const approvals = new Approvals({ client, table: 'baton' });
     await expect(approvals.store(recordOf({ sentence: 'x'.repeat(2_001) }))).rejects.toMatchObject({
       code: 'InputInvalid',

@@ -35,8 +35,8 @@ interface Sent {
 const takeFrom = (phase: Phase): LeaseWrite =>
   takeTerm(leaseOf({ phase }), { claim: run('one'), candidate: birch, attempt: attempt('a') });
 
-/** Notes what is sent and answers as an empty table does. */
-const noting = (): { client: DynamoDBClient; sent: Sent[] } => {
+/** Records every request, and responds like an empty table. */
+const recordingClient = (): { client: DynamoDBClient; sent: Sent[] } => {
   const sent: Sent[] = [];
   const send = async (command: { input: Record<string, unknown> }): Promise<object> => {
     sent.push({ command: command.constructor.name, input: command.input });
@@ -82,7 +82,7 @@ describe('one transition', () => {
       ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
     });
   });
-  test('that enrols holds only if nothing is there', () => {
+  test('that enrols requires a missing item', () => {
     const write = enrol({
       validator: v,
       holder: amber,
@@ -94,7 +94,7 @@ describe('one transition', () => {
       ExpressionAttributeNames: { '#pk': 'pk', '#term': 'term', '#evidence': 'evidence' },
     });
   });
-  test('that takes a term asks for no claim, and takes away the old proof and key', () => {
+  test('that takes a term requires no claim, and removes the old proof and key', () => {
     const compiled = compileWrite(
       takeTerm(leaseOf(), { claim: run('one'), candidate: birch, attempt: attempt('a') }),
       'baton',
@@ -113,12 +113,12 @@ describe('one transition', () => {
     );
     expect(names).not.toHaveProperty('#claim');
   });
-  test('may begin in more than one phase, and writes no field that has no value', () => {
-    const asked = reinstate(
+  test('may start from several phases, and writes no undefined field', () => {
+    const write = reinstate(
       { validator: v, term: t(2), claim: run('one') },
       { holder: amber, attempt: attempt('i') },
     );
-    const compiled = compileWrite({ ...asked, set: { ...asked.set, sealed: undefined } }, 'baton');
+    const compiled = compileWrite({ ...write, set: { ...write.set, sealed: undefined } }, 'baton');
     expect(compiled).toMatchObject({
       ConditionExpression: '#term = :seenTerm AND #phase IN (:phase0, :phase1) AND #claim = :ours',
       ExpressionAttributeValues: {
@@ -129,8 +129,8 @@ describe('one transition', () => {
     });
     expect(compiled.UpdateExpression).not.toContain('#sealed');
   });
-  test('is sent once, and an answer without an item is unknown', async () => {
-    const { client, sent } = noting();
+  test('is sent once, and a response without an item is unknown', async () => {
+    const { client, sent } = recordingClient();
     const write = takeTerm(leaseOf(), {
       claim: run('one'),
       candidate: birch,
@@ -141,7 +141,7 @@ describe('one transition', () => {
   });
 });
 
-describe('what became of a write', () => {
+describe('the outcome of a write', () => {
   const settling = settle(
     { validator: v, term: t(2), claim: run('one') },
     { attempt: attempt('one/Settle/2') },
@@ -154,7 +154,7 @@ describe('what became of a write', () => {
   const refusal = (of?: Partial<Lease>): Answer =>
     new Refusal('ConditionalCheckFailedException', of ? { Item: stored(of) } : {});
 
-  test('it is done when the table gives the new item, and can be given up', async () => {
+  test('is done when the table returns the new item, and the request is abortable', async () => {
     const { sent, store } = storeWith({ Attributes: stored({ phase: 'HELD' }) });
     const signal = someSignal();
     expect(await store.write(settling, signal)).toEqual({
@@ -168,7 +168,7 @@ describe('what became of a write', () => {
       ['UpdateItem', signal],
     ]);
   });
-  test('it was done earlier when its own attempt stands there', async () => {
+  test("is done earlier when the item has this attempt's id", async () => {
     const { store } = storeWith(refusal({ phase: 'HELD', attempt: settling.attempt }));
     expect(await store.write(settling)).toEqual({
       outcome: 'done',
@@ -176,7 +176,7 @@ describe('what became of a write', () => {
       earlier: true,
     });
   });
-  test('it is refused when another attempt or nothing stands there, and that is told', async () => {
+  test('is refused, with the stored item, when that has another attempt or is missing', async () => {
     const other = storeWith(refusal({ term: t(3), claim: run('two') })).store;
     expect(await other.write(settling)).toEqual({
       outcome: 'refused',
@@ -228,7 +228,7 @@ describe('what became of a write', () => {
     expect(await store.write(settling)).toMatchObject({ outcome: 'unknown', cause });
     await expect(store.mustWrite(settling)).rejects.toMatchObject(cause);
   });
-  test('a read is held to its key, and can be given up', async () => {
+  test('a read is checked against its key, and is abortable', async () => {
     const { sent, store } = storeWith({ Item: stored() });
     const signal = someSignal();
     expect(await store.read(v, signal)).toEqual(fencing());
@@ -239,8 +239,8 @@ describe('what became of a write', () => {
   });
 });
 
-test('a peek is an eventually consistent read, held to its key all the same', async () => {
-  const { client, sent } = noting();
+test('a peek is eventually consistent, and is still checked against its key', async () => {
+  const { client, sent } = recordingClient();
   expect(await new LeaseStore({ client, table: 'baton' }).peek(v)).toBeUndefined();
   expect(sent).toEqual([
     {
@@ -258,7 +258,7 @@ test('a peek is an eventually consistent read, held to its key all the same', as
 });
 
 test('every read is a consistent GetItem of one key', async () => {
-  const { client, sent } = noting();
+  const { client, sent } = recordingClient();
   const table = { client, table: 'baton' };
   const [records, approvals] = [createRecords(table), new Approvals(table)];
   const reads = [
@@ -280,9 +280,9 @@ test('every read is a consistent GetItem of one key', async () => {
   expect(sent.map(({ input }) => input.ConsistentRead)).toEqual(reads.map(() => true));
 });
 
-describe('a call to the guards', () => {
-  test('sets that one field of a lease that is there', async () => {
-    const { client, sent } = noting();
+describe('a wake-up signal to the guards', () => {
+  test('sets a single field of an existing lease', async () => {
+    const { client, sent } = recordingClient();
     expect(await new LeaseStore({ client, table: 'baton' }).call(v, 'ab')).toBe(true);
     expect(sent.map(({ input }) => input)).toEqual([
       {

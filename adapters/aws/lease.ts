@@ -18,15 +18,16 @@ import { fromItem, keyOf, readItem, readParsed, toItem, unreachable, type Table 
 import { withSignal } from './signal.ts';
 
 /**
- * The lease in DynamoDB. Every change is one conditional UpdateItem:
+ * The lease in DynamoDB. Every change is one conditional UpdateItem, with the transition's `expect`
+ * (core/safety/lease.ts) as its ConditionExpression:
  *
- *     expect (core/safety/lease.ts) ──▶ ConditionExpression     accepted ──▶ done
- *                                                        refused, our attempt id is in the item ──▶ done earlier, its reply was lost
- *                                                        refused otherwise ──▶ refused
- *                                                        no answer, or an item that cannot be trusted ──▶ unknown
+ *     accepted                                  ──▶ done
+ *     refused, our attempt id is in the item    ──▶ done earlier, its response was lost
+ *     refused otherwise                         ──▶ refused
+ *     no response, or an untrusted item         ──▶ unknown
  */
 
-const conditionOf = (
+const toCondition = (
   expect: Expectation,
 ): { text: string; names: Record<string, string>; values: Record<string, unknown> } => {
   if (expect.absent) {
@@ -52,7 +53,7 @@ const conditionOf = (
 
 /** The one UpdateItem of a transition. */
 export const compileWrite = (write: LeaseWrite, table: string): UpdateItemCommandInput => {
-  const condition = conditionOf(write.expect);
+  const condition = toCondition(write.expect);
   const set = Object.entries({
     ...write.set,
     validator: write.validator,
@@ -105,8 +106,8 @@ export class LeaseStore {
   }
 
   /**
-   * An eventually consistent read, at half the price: shows that something has changed, and proves
-   * nothing.
+   * An eventually consistent read, at half the price. It can show that something has changed, but
+   * proves nothing.
    * @throws as `read`.
    */
   async peek(validator: ValidatorId, signal?: AbortSignal): Promise<Lease | undefined> {
@@ -116,9 +117,10 @@ export class LeaseStore {
   }
 
   /**
-   * Wakes the guards: they look at the lease and report more often for a while. Changes no field
-   * that any transition looks at.
-   * @param id 16 hex digits, another one each time. @returns whether it was written.
+   * Wakes the guards, so that they read the lease and report more often for a while. It changes no
+   * field that a transition depends on.
+   * @param id 16 hex digits, different each time.
+   * @returns whether it was written.
    */
   async call(validator: ValidatorId, id: string, signal?: AbortSignal): Promise<boolean> {
     const sent = new UpdateItemCommand({
@@ -142,8 +144,8 @@ export class LeaseStore {
   }
 
   /**
-   * Tries one transition. Never throws: trouble with the table, or an item that cannot be trusted,
-   * is the outcome `unknown`, never a refusal.
+   * Attempts one transition. Never throws: a table error or an untrusted item gives the outcome
+   * `unknown`, never a refusal.
    */
   async write(write: LeaseWrite, signal?: AbortSignal): Promise<WriteOutcome> {
     try {
@@ -182,9 +184,9 @@ export class LeaseStore {
   }
 
   /**
-   * The lease after the transition.
-   * @throws BatonError StaleTerm when it was refused, LeaseInvalid when the item cannot be trusted,
-   * LeaseUnreachable when nobody knows.
+   * Returns the lease after the transition.
+   * @throws BatonError StaleTerm if it was refused, LeaseInvalid if the item cannot be trusted, or
+   * LeaseUnreachable if the outcome is unknown.
    */
   async mustWrite(write: LeaseWrite, signal?: AbortSignal): Promise<Lease> {
     const result = await this.write(write, signal);

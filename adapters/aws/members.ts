@@ -7,7 +7,7 @@ import { absent, keyOf, putItem, readParsed, type Table } from './items.ts';
 const admissionKey = (validator: ValidatorId, node: NodeId): string =>
   `${keyOf.member(validator, node)}#table`;
 
-/** Who signs for a validator of custody `gate`: one item per node. */
+/** The signers of an active-active validator (`custody: gate`), one item per node. */
 export class MemberStore {
   readonly #table: Table;
 
@@ -42,24 +42,30 @@ export class MemberStore {
   }
 
   /**
-   * @param over the version of what it replaces, or null for nothing.
-   * @returns false when something else stands there.
-   * @throws BatonError LeaseUnreachable when the table gives no answer, LeaseInvalid when what
-   * stands there cannot be read.
+   * @param expectedVersion the version to replace, or null if there must be no item.
+   * @returns false if a different item is stored.
+   * @throws BatonError LeaseUnreachable if the table does not respond, or LeaseInvalid if the
+   * stored item cannot be read.
    */
-  async write(of: Member, over: ExpectedMemberVersion, signal?: AbortSignal): Promise<boolean> {
-    parseWith(member, of, {
+  async write(
+    record: Member,
+    expectedVersion: ExpectedMemberVersion,
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    parseWith(member, record, {
       what: 'member',
       code: 'LeaseInvalid',
       reason: 'OutputInvalid',
       fix: 'This is a defect of Baton: report it.',
     });
     const condition =
-      over === null ? absent : { text: '#version = :version', values: { ':version': over } };
+      expectedVersion === null
+        ? absent
+        : { text: '#version = :version', values: { ':version': expectedVersion } };
     const outcome = await putItem(
       this.#table,
-      keyOf.member(of.validator, of.node),
-      of,
+      keyOf.member(record.validator, record.node),
+      record,
       condition,
       signal,
     );

@@ -11,7 +11,7 @@ const notifyWith = (answer: Answer) => {
 const published =
   '<PublishResponse><PublishResult><MessageId>1</MessageId></PublishResult></PublishResponse>';
 
-test('a notice goes to the topic, with no more of its subject than SNS takes', async () => {
+test('a notice goes to the topic, with its subject truncated to the SNS limit', async () => {
   const { sent, notify } = notifyWith(published);
   const signal = someSignal();
   expect(
@@ -34,7 +34,7 @@ test('a notice goes to the topic, with no more of its subject than SNS takes', a
   expect(sent).toEqual([{ action: 'Publish', input, signal }]);
 });
 
-test('what a notice is about goes with it as attributes', async () => {
+test("a notice's metadata is sent as message attributes", async () => {
   const { sent, notify } = notifyWith(published);
   await notify.send({
     kind: 'trouble',
@@ -56,7 +56,7 @@ test('what a notice is about goes with it as attributes', async () => {
 test.each<[string, Answer]>([
   ['refused', new Refusal('NotFound')],
   ['lost', new Error('socket hang up')],
-])('a notice that is %s is an answer, never an error', async (_, answer) => {
+])('a notice that is %s returns false instead of throwing', async (_, answer) => {
   expect(await notifyWith(answer).notify.send({ kind: 'test', subject: 's', message: 'm' })).toBe(
     false,
   );

@@ -22,7 +22,10 @@ import { createRecords, type Records } from './records.ts';
 import { RelayLog } from './relay-log.ts';
 import { SlackThreads } from './slack-threads.ts';
 
-/** A table that a newer build has written into, too: what this one does not know stays as it is. */
+/**
+ * A table that a newer build has also written to. Fields that this build does not know are
+ * preserved.
+ */
 
 let dynamo: LocalDynamo;
 let table: Table;
@@ -67,7 +70,7 @@ const planned = {
   reason: 'Kernel.',
 };
 
-describe('what a newer build wrote stays when this one', () => {
+describe('fields of a newer build are preserved when this build', () => {
   test.each<[string, string, object, (records: Records) => Promise<unknown>, object]>([
     [
       'leaves word in a report',
@@ -160,7 +163,7 @@ describe('what a newer build wrote stays when this one', () => {
     expect(await stored(pk)).toEqual({ pk, ...newer, ...item, ...changed });
   });
 
-  test('counts an answer', async () => {
+  test('records a decision', async () => {
     const record = recordOf({
       quorum: 3,
       decisions: [{ by: `${alex}1`, answer: 'approve', atMs: 1, size: 1 } as never],
@@ -175,7 +178,7 @@ describe('what a newer build wrote stays when this one', () => {
     });
   });
 
-  test('notes what Slack shows, and who took a message', async () => {
+  test('records Slack messages and alert deliveries', async () => {
     await put(keyOf.slack('one'), { messages: [], said: [], version: 1, attempt: 'x' });
     await new SlackThreads({ table, randomHex: (bytes) => 'c'.repeat(2 * bytes) }).claim(
       'one',
@@ -191,7 +194,7 @@ describe('what a newer build wrote stays when this one', () => {
   });
 });
 
-test('a new thing takes nothing over from the one before', async () => {
+test('a new record inherits nothing from the one that it replaces', async () => {
   await put(keyOf.planned(v), planned);
   const records = createRecords(table);
   await records.writePlanned(
@@ -202,7 +205,7 @@ test('a new thing takes nothing over from the one before', async () => {
   expect(await stored(keyOf.planned(v))).not.toHaveProperty('colour');
 });
 
-test('a guard goes on under a lease with a field that it does not know, and no field of a report gets into the lease', async () => {
+test('a guard keeps running on a lease with an unknown field, and no report field leaks into the lease', async () => {
   await put(keyOf.lease(v), fencing({ phase: 'FENCED' }));
   const leases = new LeaseStore(table);
   const before = await leases.read(v);
@@ -213,8 +216,8 @@ test('a guard goes on under a lease with a field that it does not know, and no f
       relinquished: { term: t(2), watermark: { kind: 'slot', slot: 5, size: 1 } as never },
     }),
   );
-  const word = (await createRecords(table).readReport(v, amber))?.relinquished;
-  const watermark = word?.watermark ?? undefined;
+  const relinquished = (await createRecords(table).readReport(v, amber))?.relinquished;
+  const watermark = relinquished?.watermark ?? undefined;
   const claim = { validator: v, term: t(2), claim: run('one') };
   await leases.mustWrite(
     release(claim, {

@@ -34,7 +34,7 @@ describe('the parameter', () => {
       { action: 'GetParameter', input: { Name: name, WithDecryption: true }, signal },
     ]);
   });
-  test('is read again after a minute, so that a new secret counts', async () => {
+  test('is read again after a minute, so that a new secret takes effect', async () => {
     const next = { all: [] };
     const { sent, clock, parameter } = parameterWith((index) => holding(index === 0 ? good : next));
     await parameter.read();
@@ -46,7 +46,7 @@ describe('the parameter', () => {
   test.each<[string, Answer, string]>([
     ['refused', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
     ['lost', new Error('socket hang up'), 'Error'],
-  ])('that is %s says nothing, and is asked for again', async (_, answer, kind) => {
+  ])('that is %s is an error, and is not cached', async (_, answer, kind) => {
     const { sent, parameter } = parameterWith((index) => (index === 0 ? answer : holding(good)));
     await expect(parameter.read()).rejects.toMatchObject({
       code: 'WorkflowFailed',
@@ -59,7 +59,7 @@ describe('the parameter', () => {
   });
 });
 
-describe('what it holds', () => {
+describe('an invalid value', () => {
   test.each<[string, Answer, string]>([
     ['is not there', new Refusal('ParameterNotFound'), 'parameter /baton/relay is not there'],
     ['no JSON', holding('SECRET00'), 'parameter /baton/relay is not JSON'],
@@ -75,7 +75,7 @@ describe('what it holds', () => {
       holding({ all: [{ key: 'SECRET00' }, { key: 'SECRET000' }] }),
       'parameter /baton/relay: all.1.key is not as expected',
     ],
-  ])('is told by the name of the field alone: %s', async (_, answer, message) => {
+  ])('is reported by field name only: %s', async (_, answer, message) => {
     const failure: unknown = await parameterWith(() => answer)
       .parameter.read()
       .catch((error: unknown) => error);

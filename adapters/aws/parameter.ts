@@ -6,13 +6,13 @@ import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts'
 import { withSignal } from './signal.ts';
 
 /**
- * Secrets from one encrypted parameter. They are in no message, no error and no log: what is wrong
- * is told by the name of its field.
+ * Secrets from one encrypted parameter. They never appear in a message, error or log: an invalid
+ * value is reported by its field name.
  */
 
 const cachedMs = 60_000;
 
-/** Ends the name of the copy that stands in while `baton lock-secrets` replaces a parameter. */
+/** The suffix of the copy that functions read while `baton lock-secrets` replaces a parameter. */
 export const movingSuffix = '.moving';
 
 export interface SecretParameterOptions<S extends z.ZodType> {
@@ -20,45 +20,44 @@ export interface SecretParameterOptions<S extends z.ZodType> {
   readonly name: string;
   readonly schema: S;
   readonly clock: Clock;
-  /** What to do when it cannot be used. */
+  /** The advice for an invalid parameter. */
   readonly fix: string;
-  /** What to do when nobody can say; the same when not given. */
+  /** The advice for when Parameter Store does not respond. Defaults to `fix`. */
   readonly again?: string;
 }
 
 export class SecretParameter<S extends z.ZodType> {
   readonly #options: SecretParameterOptions<S>;
-  #kept: { readonly atMs: SteadyMs; readonly value: z.output<S> | null } | undefined;
+  #cached: { readonly atMs: SteadyMs; readonly value: z.output<S> | null } | undefined;
 
   constructor(options: SecretParameterOptions<S>) {
     this.#options = options;
   }
 
   /**
-   * What it holds, at most a minute old; null when it is not there.
-   * @throws BatonError ConfigInvalid when it is not as expected, WorkflowFailed when nobody can
-   * say.
+   * The value, cached for a minute. Null if the parameter does not exist.
+   * @throws BatonError ConfigInvalid if it is malformed, or WorkflowFailed if it cannot be read.
    */
   async find(signal?: AbortSignal): Promise<z.output<S> | null> {
     const nowMs = this.#options.clock.steadyMs();
-    if (this.#kept === undefined || elapsedMs(this.#kept.atMs, nowMs) >= cachedMs) {
+    if (this.#cached === undefined || elapsedMs(this.#cached.atMs, nowMs) >= cachedMs) {
       const { name } = this.#options;
       const value =
         (await this.#fetch(name, signal)) ?? (await this.#fetch(`${name}${movingSuffix}`, signal));
-      this.#kept = { atMs: nowMs, value };
+      this.#cached = { atMs: nowMs, value };
     }
-    return this.#kept.value;
+    return this.#cached.value;
   }
 
   /**
-   * The same, for what must be there: one that is not is looked for again at once.
-   * @throws BatonError ConfigInvalid when it is not there or not as expected, WorkflowFailed when
-   * nobody can say.
+   * Like `find`, for a required parameter. A missing one is not cached.
+   * @throws BatonError ConfigInvalid if it is missing or malformed, or WorkflowFailed if it cannot
+   * be read.
    */
   async read(signal?: AbortSignal): Promise<z.output<S>> {
     const found = await this.find(signal);
     if (found !== null) return found;
-    this.#kept = undefined;
+    this.#cached = undefined;
     throw this.#invalid('is not there');
   }
 
@@ -69,7 +68,7 @@ export class SecretParameter<S extends z.ZodType> {
         new GetParameterCommand({ Name: name, WithDecryption: true }),
         withSignal(signal),
       );
-      return this.#valueIn(String(found?.Value));
+      return this.#parse(String(found?.Value));
     } catch (cause) {
       if (cause instanceof BatonError) throw cause;
       const { name: kind } = cause as Error;
@@ -83,12 +82,12 @@ export class SecretParameter<S extends z.ZodType> {
     }
   }
 
-  #valueIn(text: string): z.output<S> {
+  #parse(text: string): z.output<S> {
     let value: unknown;
     try {
       value = JSON.parse(text);
     } catch {
-      // The parser's own words quote what it read.
+      // The parser's error is dropped because it quotes the secret.
       throw this.#invalid('is not JSON');
     }
     const found = this.#options.schema.safeParse(value);
@@ -99,9 +98,9 @@ export class SecretParameter<S extends z.ZodType> {
     );
   }
 
-  #invalid(what: string, sign = ''): BatonError {
+  #invalid(problem: string, separator = ''): BatonError {
     const { name, fix } = this.#options;
-    return new BatonError('ConfigInvalid', `parameter ${name}${sign} ${what}`, {
+    return new BatonError('ConfigInvalid', `parameter ${name}${separator} ${problem}`, {
       field: name,
       fix,
     });

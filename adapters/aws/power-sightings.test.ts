@@ -15,19 +15,19 @@ const sightingsWith = (answer: Answer) => {
   };
 };
 
-test('a machine that was seen on is noted beside the fence of its term', async () => {
+test("a machine seen powered on is recorded next to its term's fence", async () => {
   const { sent, sightings } = sightingsWith({});
   await sightings.record(of, someSignal());
   expect(sent).toMatchObject([{ action: 'PutItem', input: { Item: toItem({ pk, node: amber }) } }]);
 });
 
-test('its chassis is noted by itself', async () => {
+test('its chassis is recorded separately', async () => {
   const { sent, sightings } = sightingsWith({});
   await sightings.record({ ...of, part: 'chassis' }, someSignal());
   expect(sent).toMatchObject([{ input: { Item: toItem({ pk: `${pk}#chassis`, node: amber }) } }]);
 });
 
-test('and is known by whoever looks, for exactly this node', async () => {
+test('the record is found again, for exactly this node', async () => {
   const { sent, sightings } = sightingsWith({ Item: toItem({ pk, node: amber }) });
   expect([
     await sightings.has(of, someSignal()),
@@ -40,7 +40,7 @@ test('and is known by whoever looks, for exactly this node', async () => {
   expect(await sightingsWith({}).sightings.has(of, someSignal())).toBe(false);
 });
 
-test('a table that gives no answer has seen nothing', async () => {
+test('an unreachable table never reports a sighting', async () => {
   await expect(
     sightingsWith(new Refusal('InternalServerError')).sightings.has(of, someSignal()),
   ).rejects.toMatchObject({ code: 'LeaseUnreachable' });

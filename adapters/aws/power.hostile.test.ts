@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { amber, birch } from '../../test/support/core.ts';
 import { Power } from './power.ts';
 
-const stateOf = (...instances: { InstanceId: string; State: unknown }[]): Promise<string> =>
+const readState = (...instances: { InstanceId: string; State: unknown }[]): Promise<string> =>
   new Power({
     client: {
       send: async () => ({ Reservations: [{ Instances: instances }] }),
@@ -16,11 +16,13 @@ test.each<[string, unknown, string]>([
   ['a list', { Name: ['stopped'] }, 'unknown'],
   ['nothing', undefined, 'unknown'],
 ])('a state that is %s', async (_, State, expected) => {
-  expect(await stateOf({ InstanceId: amber, State })).toBe(expected);
+  expect(await readState({ InstanceId: amber, State })).toBe(expected);
 });
 
-test('two answers about one instance, or one about another, tell nothing', async () => {
+test('two entries for one instance, or an entry for another, give an unknown state', async () => {
   const State = { Name: 'stopped' };
-  expect(await stateOf({ InstanceId: amber, State }, { InstanceId: amber, State })).toBe('unknown');
-  expect(await stateOf({ InstanceId: birch, State })).toBe('unknown');
+  expect(await readState({ InstanceId: amber, State }, { InstanceId: amber, State })).toBe(
+    'unknown',
+  );
+  expect(await readState({ InstanceId: birch, State })).toBe('unknown');
 });

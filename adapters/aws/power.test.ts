@@ -15,15 +15,15 @@ interface Machine {
 }
 const machine = ({ id, state }: Machine): string =>
   `<item><instanceId>${id}</instanceId>${state === undefined ? '' : `<instanceState><name>${state}</name></instanceState>`}</item>`;
-const shown = (...reservations: Machine[][]): string => {
+const describeResponse = (...reservations: Machine[][]): string => {
   const items = reservations.map(
     (machines) => `<item><instancesSet>${machines.map(machine).join('')}</instancesSet></item>`,
   );
   return `<DescribeInstancesResponse><reservationSet>${items.join('')}</reservationSet></DescribeInstancesResponse>`;
 };
 
-/** As EC2 answers an order; the state before it is not looked at. */
-const stopping = (...machines: Machine[]): string => {
+/** EC2's response to StopInstances. The previous state is ignored. */
+const stopResponse = (...machines: Machine[]): string => {
   const items = machines.map(
     ({ id, state = '' }) =>
       `<item><instanceId>${id}</instanceId><previousState><name>running</name></previousState><currentState><name>${state}</name></currentState></item>`,
@@ -32,8 +32,8 @@ const stopping = (...machines: Machine[]): string => {
 };
 
 describe('off', () => {
-  test('is one order to exactly this machine that waits for no operating system', async () => {
-    const { sent, power } = powerWith(stopping({ id: amber, state: 'stopping' }));
+  test('is one request for exactly this instance that skips the OS shutdown', async () => {
+    const { sent, power } = powerWith(stopResponse({ id: amber, state: 'stopping' }));
     const signal = someSignal();
     expect(await power.off(amber, signal)).toBe('stopping');
     expect(sent).toEqual([
@@ -45,16 +45,16 @@ describe('off', () => {
     ]);
   });
   test.each<[string, Answer]>([
-    ['of another machine', stopping({ id: birch, state: 'stopped' })],
+    ['of another machine', stopResponse({ id: birch, state: 'stopped' })],
     [
       'that names it twice',
-      stopping({ id: amber, state: 'stopped' }, { id: amber, state: 'stopped' }),
+      stopResponse({ id: amber, state: 'stopped' }, { id: amber, state: 'stopped' }),
     ],
     ['without a machine', '<StopInstancesResponse/>'],
-  ])('tells no state by an answer %s', async (_, answer) => {
+  ])('returns an unknown state for a response %s', async (_, answer) => {
     expect(await powerWith(answer).power.off(amber)).toBe('unknown');
   });
-  test('that EC2 refuses is told with the machine, the reason and the command to type', async () => {
+  test('that EC2 refuses is reported with the instance, the reason and the command to run', async () => {
     await expect(
       powerWith(new Refusal('IncorrectInstanceState')).power.off(amber),
     ).rejects.toMatchObject({
@@ -67,8 +67,8 @@ describe('off', () => {
 });
 
 describe('the state', () => {
-  test('is asked of exactly this machine', async () => {
-    const { sent, power } = powerWith(shown([{ id: amber, state: 'running' }]));
+  test('is queried for exactly this instance', async () => {
+    const { sent, power } = powerWith(describeResponse([{ id: amber, state: 'running' }]));
     const signal = someSignal();
     await power.state(amber, signal);
     expect(sent).toEqual([
@@ -76,27 +76,29 @@ describe('the state', () => {
     ]);
   });
   test.each(['running', 'stopping', 'shutting-down', 'stopped', 'terminated'])(
-    '%s is EC2’s own word',
+    '%s is passed through from EC2',
     async (state) => {
-      expect(await powerWith(shown([{ id: amber, state }])).power.state(amber)).toBe(state);
+      expect(await powerWith(describeResponse([{ id: amber, state }])).power.state(amber)).toBe(
+        state,
+      );
     },
   );
-  test('is found among what else is shown', async () => {
+  test('is found among other instances', async () => {
     const { power } = powerWith(
-      shown([{ id: birch, state: 'stopped' }], [], [{ id: amber, state: 'running' }]),
+      describeResponse([{ id: birch, state: 'stopped' }], [], [{ id: amber, state: 'running' }]),
     );
     expect(await power.state(amber)).toBe('running');
-    const answer = shown([{ id: amber, state: 'running' }]).replace(
+    const answer = describeResponse([{ id: amber, state: 'running' }]).replace(
       '<item>',
       '<item><reservationId>r-1</reservationId></item><item>',
     );
     expect(await powerWith(answer).power.state(amber)).toBe('running');
   });
-  test('comes with all that tells whether the memory was kept', async () => {
+  test('includes the details that show whether memory was preserved', async () => {
     const more =
       '<hibernationOptions><configured>true</configured></hibernationOptions><instanceLifecycle>spot</instanceLifecycle>' +
       '<stateReason><code>Client.UserInitiatedHibernate</code><message>m</message></stateReason></item>';
-    const answer = shown([{ id: amber, state: 'stopped' }]).replace('</item>', more);
+    const answer = describeResponse([{ id: amber, state: 'stopped' }]).replace('</item>', more);
     expect(await powerWith(answer).power.describe(amber)).toEqual({
       state: 'stopped',
       hibernates: true,
@@ -104,17 +106,17 @@ describe('the state', () => {
       spot: true,
     });
     const plain = { state: 'stopped', hibernates: false, reason: '', spot: false };
-    expect(await powerWith(shown([{ id: amber, state: 'stopped' }])).power.describe(amber)).toEqual(
-      plain,
-    );
+    expect(
+      await powerWith(describeResponse([{ id: amber, state: 'stopped' }])).power.describe(amber),
+    ).toEqual(plain);
   });
   test.each<[string, Answer]>([
-    ['another machine that is stopped', shown([{ id: birch, state: 'stopped' }])],
+    ['another machine that is stopped', describeResponse([{ id: birch, state: 'stopped' }])],
     [
       'the machine shown twice',
-      shown([{ id: amber, state: 'stopped' }], [{ id: amber, state: 'stopped' }]),
+      describeResponse([{ id: amber, state: 'stopped' }], [{ id: amber, state: 'stopped' }]),
     ],
-    ['a machine without a state', shown([{ id: amber }])],
+    ['a machine without a state', describeResponse([{ id: amber }])],
     [
       'a reservation without machines',
       '<DescribeInstancesResponse><reservationSet><item/></reservationSet></DescribeInstancesResponse>',
@@ -131,7 +133,10 @@ const unprotected =
   '<DescribeInstanceAttributeResponse><disableApiStop><value>false</value></disableApiStop></DescribeInstanceAttributeResponse>';
 
 describe('the test', () => {
-  const testWith = (dry: Answer, answer: Answer = shown([{ id: amber, state: 'running' }])) => {
+  const testWith = (
+    dry: Answer,
+    answer: Answer = describeResponse([{ id: amber, state: 'running' }]),
+  ) => {
     const others: Record<string, Answer> = {
       StopInstances: dry,
       DescribeInstanceAttribute: unprotected,
@@ -139,7 +144,7 @@ describe('the test', () => {
     const { sent, options } = wired(({ action }) => others[action] ?? answer);
     return { sent, tested: new Power({ client: new EC2Client(options) }).test(amber) };
   };
-  test('is a dry run of exactly the order, and a state', async () => {
+  test('is a dry run of the same request, plus a state query', async () => {
     const { sent, tested } = testWith(new Refusal('DryRunOperation'));
     expect(await tested).toEqual({
       works: true,
@@ -160,13 +165,16 @@ describe('the test', () => {
     ['a machine that is gone', 'PowerUnreachable', new Refusal('InvalidInstanceID.NotFound')],
     ['a service that is away', 'PowerUnreachable', new Refusal('InternalError')],
     ['an order that was taken as if it were meant', 'PowerUnreachable', '<StopInstancesResponse/>'],
-  ])('%s is no success', async (_, code, dry) => {
+  ])('%s is a failure', async (_, code, dry) => {
     expect(await testWith(dry).tested).toMatchObject({ works: false, code });
   });
   test('warns of an Auto Scaling group', async () => {
     const tags =
       '<tagSet><item><key>baton</key><value>baton</value></item><item><key>aws:autoscaling:groupName</key><value>nodes</value></item></tagSet>';
-    const answer = shown([{ id: amber, state: 'running' }]).replace('</item>', `${tags}</item>`);
+    const answer = describeResponse([{ id: amber, state: 'running' }]).replace(
+      '</item>',
+      `${tags}</item>`,
+    );
     expect(await testWith(new Refusal('DryRunOperation'), answer).tested).toEqual({
       works: true,
       code: 'works',
@@ -175,8 +183,8 @@ describe('the test', () => {
         'Its Auto Scaling group nodes terminates it, with its disk, once it is stopped: take it out of there.',
     });
   });
-  test('an instance that EC2 would not stop is no success', async () => {
-    const answer = shown([{ id: amber, state: 'running' }]).replace(
+  test('an instance that EC2 would not stop is a failure', async () => {
+    const answer = describeResponse([{ id: amber, state: 'running' }]).replace(
       '</item>',
       '<rootDeviceType>instance-store</rootDeviceType></item>',
     );
@@ -185,10 +193,12 @@ describe('the test', () => {
       code: 'PowerUnusable',
     });
   });
-  test('an order that would be taken for a machine without a state is no success', async () => {
-    expect(await testWith(new Refusal('DryRunOperation'), shown()).tested).toMatchObject({
-      works: false,
-      code: 'PowerUnusable',
-    });
+  test('an instance without a state is a failure, even if the dry run passes', async () => {
+    expect(await testWith(new Refusal('DryRunOperation'), describeResponse()).tested).toMatchObject(
+      {
+        works: false,
+        code: 'PowerUnusable',
+      },
+    );
   });
 });

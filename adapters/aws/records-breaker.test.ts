@@ -8,8 +8,8 @@ import { toItem } from './items.ts';
 import { createRecords } from './records.ts';
 
 /**
- * The circuit breaker and the quarantine, as they go over the wire: each written over exactly what
- * was read.
+ * The requests for the circuit breaker and the quarantine. Each write is conditional on exactly
+ * what was read.
  */
 
 const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
@@ -18,12 +18,12 @@ const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
 };
 const refused = (found?: Record<string, unknown>): Answer =>
   new Refusal('ConditionalCheckFailedException', found ? { Item: toItem(found) } : {});
-const keyIn = ({ input }: Sent): unknown => (input['Key'] as { pk: { S: string } }).pk.S;
+const getKey = ({ input }: Sent): unknown => (input['Key'] as { pk: { S: string } }).pk.S;
 const absent = {
   ConditionExpression: 'attribute_not_exists(#pk)',
   ExpressionAttributeNames: { '#pk': 'pk' },
 };
-const seen: NewSuspicion = {
+const suspicion: NewSuspicion = {
   kind: 'slashed',
   validator: v,
   what: 'Evidence at 90.',
@@ -32,9 +32,9 @@ const seen: NewSuspicion = {
 };
 const one: ClearanceEntry = { through: 1, by: 'alex', reason: 'A false alarm.', atMs: 6 };
 const clearanceItem = { pk: 'breaker#clearance', through: 1, history: [{ ...one }] };
-const suspicionsItem = { pk: 'breaker#suspicions', last: 1, found: [{ ...seen, number: 1 }] };
+const suspicionsItem = { pk: 'breaker#suspicions', last: 1, found: [{ ...suspicion, number: 1 }] };
 
-/** A table with these two items, that takes a write or says what stands there. */
+/** A table with these two items, which either accepts a write or returns the stored item. */
 const table = (of: {
   clearance?: Record<string, unknown>;
   suspicions?: Record<string, unknown>;
@@ -43,11 +43,11 @@ const table = (of: {
   let puts = 0;
   return recordsWith((sent) => {
     if (sent.action === 'PutItem') return of.put?.(puts++) ?? {};
-    const item = keyIn(sent) === 'breaker#clearance' ? of.clearance : of.suspicions;
+    const item = getKey(sent) === 'breaker#clearance' ? of.clearance : of.suspicions;
     return item ? { Item: toItem(item) } : {};
   });
 };
-const putsOf = (sent: readonly Sent[]): unknown[] =>
+const getPuts = (sent: readonly Sent[]): unknown[] =>
   sent.filter(({ action }) => action === 'PutItem').map(({ input }) => input);
 
 describe('the circuit breaker', () => {
@@ -55,14 +55,14 @@ describe('the circuit breaker', () => {
     const { sent, records } = table({ clearance: clearanceItem, suspicions: suspicionsItem });
     expect(await records.readBreaker()).toEqual({
       clearance: { through: 1, history: [one] },
-      suspicions: { last: 1, found: [{ ...seen, number: 1 }] },
+      suspicions: { last: 1, found: [{ ...suspicion, number: 1 }] },
     });
     expect(sent.map(({ input }) => [input['Key'], input['ConsistentRead']])).toEqual([
       [{ pk: { S: 'breaker#clearance' } }, true],
       [{ pk: { S: 'breaker#suspicions' } }, true],
     ]);
   });
-  test('that nobody has touched holds nothing', async () => {
+  test('that was never written is closed', async () => {
     expect(await table({}).records.readBreaker()).toEqual({
       clearance: undefined,
       suspicions: undefined,
@@ -80,15 +80,15 @@ describe('the circuit breaker', () => {
         ExpressionAttributeValues: toItem({ ':before': 1 }),
       },
     ],
-  ])('freezes over %s', async (_name, stands, number, condition) => {
-    const { sent, records } = table(stands);
-    expect(await records.suspect(seen)).toBe(true);
-    expect(putsOf(sent)).toEqual([
+  ])('freezes over %s', async (_name, stored, number, condition) => {
+    const { sent, records } = table(stored);
+    expect(await records.suspect(suspicion)).toBe(true);
+    expect(getPuts(sent)).toEqual([
       {
         TableName: 'baton',
         Item: toItem({
           last: number,
-          found: [...(number === 2 ? [{ ...seen, number: 1 }] : []), { ...seen, number }],
+          found: [...(number === 2 ? [{ ...suspicion, number: 1 }] : []), { ...suspicion, number }],
           pk: 'breaker#suspicions',
         }),
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
@@ -96,16 +96,16 @@ describe('the circuit breaker', () => {
       },
     ]);
   });
-  test('told the same twice writes nothing', async () => {
+  test('writes nothing for a repeated suspicion', async () => {
     const { sent, records } = table({ suspicions: suspicionsItem });
-    expect(await records.suspect(seen)).toBe(false);
-    expect(putsOf(sent)).toEqual([]);
+    expect(await records.suspect(suspicion)).toBe(false);
+    expect(getPuts(sent)).toEqual([]);
   });
   test('reads again when another suspicion came in between', async () => {
     const { sent, records } = table({
       put: (index) => (index === 0 ? refused({ pk: 'breaker#suspicions', last: 9 }) : {}),
     });
-    expect(await records.suspect(seen)).toBe(true);
+    expect(await records.suspect(suspicion)).toBe(true);
     expect(sent.map(({ action }) => action)).toEqual([
       'GetItem',
       'GetItem',
@@ -115,16 +115,16 @@ describe('the circuit breaker', () => {
       'PutItem',
     ]);
   });
-  test('that others change each time gives up by name', async () => {
+  test('gives up with a named error under constant contention', async () => {
     const { sent, records } = table({ put: () => refused({ pk: 'breaker#suspicions', last: 9 }) });
-    await expect(records.suspect(seen)).rejects.toThrow(
+    await expect(records.suspect(suspicion)).rejects.toThrow(
       expect.objectContaining({
         name: 'LeaseUnreachable',
         message: 'the breaker was changed 8 times in between',
         fix: 'Run it again.',
       }) as Error,
     );
-    expect(putsOf(sent)).toHaveLength(8);
+    expect(getPuts(sent)).toHaveLength(8);
   });
   test.each<[string, BreakerRecord, Record<string, unknown>]>([
     ['for the first time', { clearance: undefined, suspicions: undefined }, absent],
@@ -140,7 +140,7 @@ describe('the circuit breaker', () => {
   ])('is cleared %s', async (_name, record, condition) => {
     const { sent, records } = table({});
     expect(await records.clearBreaker(record, { ...one, through: 2 })).toBe(true);
-    expect(putsOf(sent)).toEqual([
+    expect(getPuts(sent)).toEqual([
       {
         TableName: 'baton',
         Item: toItem({
@@ -153,7 +153,7 @@ describe('the circuit breaker', () => {
       },
     ]);
   });
-  test('is not cleared beside another clearance', async () => {
+  test('is not cleared if another clearance came first', async () => {
     const { records } = table({ put: () => refused({ pk: 'breaker#clearance', through: 3 }) });
     expect(await records.clearBreaker({ clearance: undefined, suspicions: undefined }, one)).toBe(
       false,
@@ -172,7 +172,7 @@ describe('a quarantine', () => {
       [{ pk: { S: `quarantine#hub-1#${amber}` } }, true],
     ]);
   });
-  test('is written over none and over that of a term that is no newer', async () => {
+  test('is written over a missing record or one of the same or an older term', async () => {
     const { sent, records } = recordsWith(() => ({}));
     expect(await records.writeQuarantine(v, amber, record)).toBe(true);
     expect(sent.map(({ input }) => input)).toEqual([
@@ -186,7 +186,7 @@ describe('a quarantine', () => {
       },
     ]);
   });
-  test('beside that of a newer term is refused', async () => {
+  test("is refused if a newer term's is stored", async () => {
     expect(
       await recordsWith(() => refused({ pk: 'x', term: 4 })).records.writeQuarantine(
         v,

@@ -7,19 +7,19 @@ import type { History } from './failover-records.ts';
 import { toItem } from './items.ts';
 import { createRecords } from './records.ts';
 
-/** The two lists of the table: each is read, and written again only if nobody came in between. */
+/** The table's two lists. Each is read, and written back only if no other write came in between. */
 
 const v2 = validatorId.parse('hub-2');
 
 /**
- * A table whose reads find `items` in turn, then the last for ever; `overtakes` of the writes come
- * too late.
+ * A table whose reads return `items` in turn, repeating the last. The first `lostRaces` writes are
+ * refused.
  */
-const listed = (overtakes: number, ...items: (Record<string, unknown> | undefined)[]) => {
+const tableWithList = (lostRaces: number, ...items: (Record<string, unknown> | undefined)[]) => {
   let [reads, writes] = [0, 0];
   const { sent, options } = wired(({ action }) => {
     if (action === 'PutItem') {
-      return (writes += 1) > overtakes ? {} : new Refusal('ConditionalCheckFailedException');
+      return (writes += 1) > lostRaces ? {} : new Refusal('ConditionalCheckFailedException');
     }
     const found = items[Math.min(reads++, items.length - 1)];
     return found ? { Item: toItem(found) } : {};
@@ -33,8 +33,8 @@ const listed = (overtakes: number, ...items: (Record<string, unknown> | undefine
 };
 
 describe('the fleet', () => {
-  test('grows by what is new, if it is as long as it was', async () => {
-    const { sent, written, records } = listed(0, { validators: ['hub-1'] });
+  test('appends new validators, conditional on its length', async () => {
+    const { sent, written, records } = tableWithList(0, { validators: ['hub-1'] });
     const signal = someSignal();
     await records.writeFleet([v, v2, v2], signal);
     expect(written()).toEqual([
@@ -49,21 +49,21 @@ describe('the fleet', () => {
     ]);
     expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
   });
-  test('is not written when it knows them all', async () => {
-    const { written, records } = listed(0, { validators: ['hub-1', 'hub-2'] });
+  test('is not written if it already has them all', async () => {
+    const { written, records } = tableWithList(0, { validators: ['hub-1', 'hub-2'] });
     await records.writeFleet([v2, v]);
     expect(written()).toEqual([]);
   });
-  test('is read anew when somebody came in between', async () => {
-    const { written, records } = listed(1, undefined, { validators: ['hub-2'] });
+  test('is read again after a concurrent write', async () => {
+    const { written, records } = tableWithList(1, undefined, { validators: ['hub-2'] });
     await records.writeFleet([v]);
     expect(written().map(({ Item }) => Item)).toEqual([
       toItem({ pk: 'fleet', validators: ['hub-1'] }),
       toItem({ pk: 'fleet', validators: ['hub-2', 'hub-1'] }),
     ]);
   });
-  test('that changes all the time is given up after 8 tries', async () => {
-    const { written, records } = listed(9, undefined);
+  test('gives up after 8 attempts under constant contention', async () => {
+    const { written, records } = tableWithList(9, undefined);
     await expect(records.writeFleet([v])).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'the fleet was changed 8 times in between',
@@ -78,8 +78,8 @@ describe('the history', () => {
   const failovers = (...found: History): Record<string, unknown> => ({ failovers: found });
   const old = (n: number) => ({ execution: `x-${n}`, atMs: n });
 
-  test('begins with the first, if there is none', async () => {
-    const { sent, written, records } = listed(0, undefined);
+  test('is created with the first entry', async () => {
+    const { sent, written, records } = tableWithList(0, undefined);
     const signal = someSignal();
     await records.addHistory(v, one, signal);
     expect(written()).toEqual([
@@ -93,8 +93,8 @@ describe('the history', () => {
     ]);
     expect(sent.map(({ signal: passed }) => passed)).toEqual([signal, signal]);
   });
-  test('goes on before the newest, if that is still the newest', async () => {
-    const { written, records } = listed(0, failovers(old(2), old(1)));
+  test('is prepended to, conditional on its newest entry', async () => {
+    const { written, records } = tableWithList(0, failovers(old(2), old(1)));
     await records.addHistory(v, one);
     expect(written()[0]).toMatchObject({
       Item: toItem(failovers(one, old(2), old(1))),
@@ -107,9 +107,9 @@ describe('the history', () => {
       ExpressionAttributeValues: { ':execution': { S: 'x-2' }, ':atMs': { N: '2' } },
     });
   });
-  test('keeps 20, and an execution once, at its newest time', async () => {
+  test('keeps 20 entries, and each execution once at its newest time', async () => {
     const found = Array.from({ length: 20 }, (_, n) => old(20 - n));
-    const { written, records } = listed(0, failovers(...found));
+    const { written, records } = tableWithList(0, failovers(...found));
     await records.addHistory(v, one);
     await records.addHistory(v, { execution: 'x-15', atMs: 99 });
     expect(written().map(({ Item }) => Item)).toEqual([
@@ -120,26 +120,26 @@ describe('the history', () => {
       }),
     ]);
   });
-  test('that holds it after a lost race was written by a request whose reply was lost', async () => {
-    const { written, records } = listed(1, undefined, failovers(old(1), one));
+  test('that has the entry after a lost race was written by a request whose response was lost', async () => {
+    const { written, records } = tableWithList(1, undefined, failovers(old(1), one));
     await records.addHistory(v, one);
     expect(written().length).toBe(1);
   });
-  test('that holds it already is not written', async () => {
-    const { written, records } = listed(0, failovers(old(1), one));
+  test('that already has the entry is not written', async () => {
+    const { written, records } = tableWithList(0, failovers(old(1), one));
     await records.addHistory(v, one);
     expect(written()).toEqual([]);
   });
   test.each([
     ['at another time', { execution: 'new', atMs: 8 }],
     ['of another execution', { execution: 'x', atMs: 9 }],
-  ])('that holds one %s is written again', async (_, other) => {
-    const { written, records } = listed(1, undefined, failovers(other));
+  ])('that has an entry %s is written again', async (_, other) => {
+    const { written, records } = tableWithList(1, undefined, failovers(other));
     await records.addHistory(v, one);
     expect(written().length).toBe(2);
   });
-  test('that changes all the time is given up after 8 tries', async () => {
-    const { written, records } = listed(9, failovers(old(1)));
+  test('gives up after 8 attempts under constant contention', async () => {
+    const { written, records } = tableWithList(9, failovers(old(1)));
     await expect(records.addHistory(v, one)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'the history of hub-1 was changed 8 times in between',

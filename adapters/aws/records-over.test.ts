@@ -8,7 +8,7 @@ import { Refusal, wired, type Answer, type Sent } from '../../test/support/wire.
 import { toItem } from './items.ts';
 import { createRecords } from './records.ts';
 
-/** What is written over exactly what was read, and over nothing else. */
+/** Writes that are conditional on exactly what was read. */
 
 const planned: PlannedMove = {
   execution: run('one'),
@@ -56,7 +56,7 @@ describe('a configuration', () => {
       },
     ]);
   });
-  test('that is another one by now is told; the very same was written earlier', async () => {
+  test('that has changed is reported, unless the same write happened earlier', async () => {
     expect(
       await recordsWith(() => refused({ pk: 'config#hub-1', hash: 'b' })).records.writeConfig(
         config,
@@ -68,7 +68,7 @@ describe('a configuration', () => {
     );
     expect(await records.writeConfig(config, { over: null })).toBe(true);
   });
-  test('is written over whatever there is when nobody asks', async () => {
+  test('is overwritten unconditionally if no hash is given', async () => {
     expect(await recordsWith(() => ({})).records.writeConfig(config)).toBe(true);
   });
 });
@@ -105,7 +105,7 @@ describe('a planned move', () => {
       },
     ]);
   });
-  test('beside another is refused', async () => {
+  test('is refused if another is stored', async () => {
     expect(
       await recordsWith(() => refused({ pk: 'planned#hub-1' })).records.writePlanned(
         v,

@@ -44,7 +44,7 @@ const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
 const holding = (item: Record<string, unknown>): Records =>
   recordsWith(() => ({ Item: toItem(item) })).records;
 
-/** Each item that is read: its key, what it may hold, and how it is read. */
+/** Each item that is read: its key, a valid value, and the function that reads it. */
 type Read = [
   string,
   Record<string, unknown>,
@@ -87,9 +87,9 @@ const reads: Read[] = [
   ],
 ];
 
-describe('what is read', () => {
+describe('reads', () => {
   test.each(reads)(
-    '%s is one item of its own key, and the read can be given up',
+    '%s is one item under its own key, and the read is abortable',
     async (pk, stored, read, expected = stored) => {
       const { sent, records } = recordsWith(() => ({ Item: toItem({ pk, ...stored }) }));
       const signal = someSignal();
@@ -103,7 +103,7 @@ describe('what is read', () => {
       ]);
     },
   );
-  test('where a guard rests is read before its report, and comes with it', async () => {
+  test("a guard's table claim is read before its report, and returned with it", async () => {
     const rest = { table: 'table-1', term: 3 };
     const of = (found: Record<string, unknown> | undefined) =>
       recordsWith(({ input }) => {
@@ -120,7 +120,7 @@ describe('what is read', () => {
     ]);
     expect(await of(undefined).records.readPlaced(v, amber)).toEqual(reportOf());
   });
-  test('what tells who looks is read of a configuration, whatever else stands in it', async () => {
+  test('the shard key is read from a configuration, whatever else it contains', async () => {
     const vantages = [{ name: 'one', url: 'http://a.example:1' }];
     const config = {
       chain: { kind: 'cometbft', chainId: 'x' },
@@ -151,7 +151,7 @@ describe('what is read', () => {
     expect(await records.readWatcher('home')).toEqual(watcher);
     expect(sent[0]?.input['Key']).toEqual({ pk: { S: 'watcher#home' } });
   });
-  test('what is not there is nothing, and a list of nothing', async () => {
+  test('a missing item is undefined, and a missing list is empty', async () => {
     const { records } = recordsWith(() => ({}));
     expect(await records.readConfig(v)).toBeUndefined();
     expect(await records.readFleet()).toEqual([]);
@@ -270,7 +270,7 @@ describe('the configuration', () => {
   const config = configOf();
   const { custody: _, ...older } = config;
 
-  test('of an older version is judged by the hash of what it holds, and filled up', async () => {
+  test('of an older version is verified against the hash of its stored fields, then filled with defaults', async () => {
     expect(await holding({ config: older, hash: hashOf(older) }).readConfig(v)).toEqual({
       config,
       hash: hashOf(older),
@@ -308,14 +308,14 @@ describe('the configuration', () => {
       message: `config#hub-1: ${reason}`,
     });
   });
-  test('whose read is not answered is not "nothing"', async () => {
+  test('whose read fails is not mistaken for a missing one', async () => {
     await expect(recordsWith(() => lost).records.readConfig(v)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
     });
   });
 });
 
-describe('what is written', () => {
+describe('writes', () => {
   test.each<
     [
       string,
@@ -338,7 +338,7 @@ describe('what is written', () => {
       (records, signal) => records.writeWatch(v, 'home', watch, signal),
       true,
     ],
-  ])('%s is put as it is', async (pk, item, write, abortable) => {
+  ])('%s is written unchanged', async (pk, item, write, abortable) => {
     const { sent, records } = recordsWith(() => ({}));
     const signal = someSignal();
     await write(records, signal);
@@ -353,7 +353,7 @@ describe('what is written', () => {
   test.each<[string, (records: Records, signal: AbortSignal) => Promise<unknown>, boolean]>([
     ['pause#hub-1', (records) => records.resume(v), false],
     ['watch#hub-1#home', (records, signal) => records.writeWatch(v, 'home', null, signal), true],
-  ])('%s is taken away', async (pk, take, abortable) => {
+  ])('%s is deleted', async (pk, take, abortable) => {
     const { sent, records } = recordsWith(() => ({}));
     const signal = someSignal();
     await take(records, signal);
@@ -371,7 +371,7 @@ describe('what is written', () => {
     ['take watcher#home', (records) => records.takeWatcher('home', { owner: 'first', plan: 'p1' })],
     ['keep watcher#home', (records) => records.keepWatcher('home', { owner: 'first', atMs: 7 })],
     [`write node#hub-1#${amber}`, (records) => records.writeReport(reportOf())],
-  ])('no answer to "%s" is told', async (what, write) => {
+  ])('no response to "%s" is reported', async (what, write) => {
     await expect(write(recordsWith(() => lost).records)).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: `no answer from the table to: ${what}`,
@@ -401,7 +401,7 @@ describe('what is written', () => {
       {},
     ],
   ])(
-    'a report stands on %s, or on an earlier try of the same guard',
+    'a report is conditional on %s, or on an earlier attempt by the same guard',
     async (_, over, text, values) => {
       const { sent, records } = recordsWith(() => ({}));
       const signal = someSignal();
@@ -436,7 +436,7 @@ describe('what is written', () => {
       ]);
     },
   );
-  test('what refused it is told; exactly this report may be that of a copy', async () => {
+  test('a refusal returns the stored report, and an identical one may come from a copy of the guard', async () => {
     const over = { me, base: { writer: me, sequence: 7 } };
     const stored = [
       reportOf({ writer: other, sequence: 9 }),
@@ -455,7 +455,7 @@ describe('what is written', () => {
 
 describe('an intent to fence', () => {
   const intent = { nonce, commandId: 'c-1' };
-  test('covers only its own, while that has no command', async () => {
+  test('overwrites only its own intent, and only while that has no command id', async () => {
     const { sent, records } = recordsWith(() => ({}));
     const signal = someSignal();
     await records.writeFenceIntent(v, t(2), intent, signal);
@@ -469,7 +469,7 @@ describe('an intent to fence', () => {
       signal,
     });
   });
-  test('of a later command of the term has an item of its own, and says when', async () => {
+  test('for a later command of the term has its own item, with the time', async () => {
     const { sent, records } = recordsWith(() => ({}));
     await records.writeFenceIntent(v, t(2), { ...intent, waitedMs: 12_000 }, undefined, 1);
     expect(sent[0]).toMatchObject({
@@ -478,7 +478,7 @@ describe('an intent to fence', () => {
     await records.readFenceIntent(v, t(2), undefined, 1);
     expect(sent[1]).toMatchObject({ input: { Key: toItem({ pk: 'fence#hub-1#2#1' }) } });
   });
-  test('that finds its own with a command leaves it', async () => {
+  test('leaves its own intent unchanged if that has a command id', async () => {
     const { sent, records } = recordsWith(() => refused({ nonce, commandId: 'c-0' }));
     await records.writeFenceIntent(v, t(2), intent);
     expect(sent.length).toBe(1);
@@ -486,7 +486,7 @@ describe('an intent to fence', () => {
   test.each([
     ['the intent of another', { nonce: 'b'.repeat(32) }],
     ['what is not shown', undefined],
-  ])('that meets %s may send nothing', async (_, found) => {
+  ])('that finds %s must not send a command', async (_, found) => {
     const { records } = recordsWith(() => refused(found));
     await expect(records.writeFenceIntent(v, t(2), intent)).rejects.toMatchObject({
       code: 'StaleTerm',

@@ -4,9 +4,9 @@ import { Refusal, someSignal, wired, type Answer, type Sent } from '../../test/s
 import { toItem } from './items.ts';
 import { RelayLog } from './relay-log.ts';
 
-const messagesOf = (count: number) =>
+const buildMessages = (count: number) =>
   Array.from({ length: count }, (_, index) => ({ id: `m${index}`, taken: ['hook'] }));
-const itemOf = (version: number, messages: readonly unknown[]): Answer => ({
+const buildItem = (version: number, messages: readonly unknown[]): Answer => ({
   Item: toItem({ pk: 'relay', version, messages }),
 });
 
@@ -14,11 +14,11 @@ const logWith = (answer: (sent: Sent, index: number) => Answer) => {
   const { sent, options } = wired(answer);
   return { sent, log: new RelayLog({ client: new DynamoDBClient(options), table: 'baton' }) };
 };
-/** Holds one item, as the table would; `clashes` writes lose to somebody else's. */
+/** Stores one item like the table would. The first `clashes` writes lose a race. */
 const logOver = (version: number, messages: readonly unknown[], clashes = 0) => {
   let left = clashes;
   return logWith(({ action }) => {
-    if (action === 'GetItem') return version === 0 ? {} : itemOf(version, messages);
+    if (action === 'GetItem') return version === 0 ? {} : buildItem(version, messages);
     left -= 1;
     return left >= 0 ? new Refusal('ConditionalCheckFailedException') : {};
   });
@@ -26,12 +26,12 @@ const logOver = (version: number, messages: readonly unknown[], clashes = 0) => 
 const written = (sent: readonly Sent[]) =>
   sent.filter(({ action }) => action === 'PutItem').map(({ input }) => input);
 
-describe('who has taken it', () => {
+describe('the destinations that accepted a message', () => {
   test.each([
     ['m1', ['hook']],
     ['m9', []],
-  ])('is known of the newest messages: %s', async (id, names) => {
-    const { sent, log } = logOver(3, messagesOf(3));
+  ])('are known for the newest messages: %s', async (id, names) => {
+    const { sent, log } = logOver(3, buildMessages(3));
     const signal = someSignal();
     expect(await log.takenBy({ id }, signal)).toEqual(names);
     expect(sent).toEqual([
@@ -42,18 +42,18 @@ describe('who has taken it', () => {
       },
     ]);
   });
-  test('is nobody before the first message', async () => {
+  test('are empty before the first message', async () => {
     expect(await logOver(0, []).log.takenBy({ id: 'm1' })).toEqual([]);
   });
-  test('may be as much as there can be', async () => {
+  test('may be at the size limits', async () => {
     const names = Array.from({ length: 10 }, (_, index) => `${index}`.padEnd(40, 'n'));
-    const full = [...messagesOf(49), { id: 'm'.repeat(100), taken: names }];
+    const full = [...buildMessages(49), { id: 'm'.repeat(100), taken: names }];
     expect(await logOver(1, full).log.takenBy({ id: 'm'.repeat(100) })).toEqual(names);
   });
   test.each<[string, number, readonly unknown[]]>([
     ['no version', 0.5, []],
     ['version nought', 0, []],
-    ['fifty-one messages', 1, messagesOf(51)],
+    ['fifty-one messages', 1, buildMessages(51)],
     [
       'eleven names',
       1,
@@ -63,18 +63,18 @@ describe('who has taken it', () => {
     ['a long name', 1, [{ id: 'm', taken: ['n'.repeat(41)] }]],
     ['no id', 1, [{ id: '', taken: [] }]],
     ['a long id', 1, [{ id: 'm'.repeat(101), taken: [] }]],
-  ])('of an item with %s is not trusted', async (_, version, messages) => {
+  ])('are not trusted from an item with %s', async (_, version, messages) => {
     await expect(
-      logWith(() => itemOf(version, messages)).log.takenBy({ id: 'm' }),
+      logWith(() => buildItem(version, messages)).log.takenBy({ id: 'm' }),
     ).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
   });
 });
 
-describe('a note', () => {
+describe('recording a delivery', () => {
   test('is one conditional write', async () => {
-    const { sent, log } = logOver(3, [{ id: 'm1', taken: ['other'] }, ...messagesOf(1)]);
+    const { sent, log } = logOver(3, [{ id: 'm1', taken: ['other'] }, ...buildMessages(1)]);
     const signal = someSignal();
     expect(await log.note({ id: 'm0' }, ['chat', 'hook'], signal)).toBe(true);
     expect(written(sent)).toEqual([
@@ -96,7 +96,7 @@ describe('a note', () => {
     ]);
     expect(sent.map((one) => one.signal)).toEqual([signal, signal]);
   });
-  test('is the first where there is none', async () => {
+  test('creates the item if there is none', async () => {
     const { sent, log } = logOver(0, []);
     expect(await log.note({ id: 'm0' }, ['hook'])).toBe(true);
     expect(written(sent)).toMatchObject([
@@ -106,8 +106,8 @@ describe('a note', () => {
       },
     ]);
   });
-  test('makes room: the oldest goes', async () => {
-    const { sent, log } = logOver(9, messagesOf(50));
+  test('evicts the oldest message', async () => {
+    const { sent, log } = logOver(9, buildMessages(50));
     await log.note({ id: 'new' }, ['hook']);
     const [{ Item: item }] = written(sent) as [
       { Item: { messages: { L: { M: { id: { S: string } } }[] } } },
@@ -115,7 +115,7 @@ describe('a note', () => {
     const ids = item.messages.L.map(({ M: { id } }) => id.S);
     expect([ids.length, ids[0], ids.at(-1)]).toEqual([50, 'm1', 'new']);
   });
-  test('is tried again on what others wrote, five times at most', async () => {
+  test('is retried on top of concurrent writes, at most five times', async () => {
     const some = logOver(3, [], 4);
     expect([await some.log.note({ id: 'm' }, ['hook']), written(some.sent).length]).toEqual([
       true,
@@ -127,7 +127,7 @@ describe('a note', () => {
       5,
     ]);
   });
-  test('that gets no answer is told', async () => {
+  test('throws if the table does not respond', async () => {
     await expect(
       logWith(() => new Error('socket hang up')).log.note({ id: 'm' }, ['hook']),
     ).rejects.toMatchObject({ code: 'LeaseUnreachable' });

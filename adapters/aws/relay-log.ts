@@ -4,41 +4,42 @@ import { keyOf, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 /**
- * Who has taken which message of the topic: a message that is delivered again goes to the others
- * alone. One item, of the newest messages.
+ * Records which destinations accepted each message of the topic, so that a redelivered message goes
+ * only to the others. One item holds the newest messages.
  */
 
-const mostMessages = 50;
-const mostTries = 5;
+const maxMessages = 50;
+const maxTries = 5;
 
 const message = z.strictObject({
   id: z.string().min(1).max(100),
   taken: z.array(z.string().min(1).max(40)).max(10),
-  /** What it is about, when it was published, and whether it closes that. */
+  /** The alert's key, its publication time, and whether it resolves the alert. */
   key: z.string().optional(),
   at: z.string().optional(),
   over: z.boolean().optional(),
 });
 const log = z.strictObject({
   version: z.number().int().min(1),
-  messages: z.array(message).max(mostMessages),
+  messages: z.array(message).max(maxMessages),
 });
 type Log = z.infer<typeof log>;
 
 type LoggedMessage = Omit<z.infer<typeof message>, 'taken'>;
 
 /**
- * The destinations that have this message, or a newer one that says the opposite of the same thing.
+ * The destinations that have this message, or a newer one with the opposite state for the same
+ * alert.
  */
-export const servedBy = (
+export const findDelivered = (
   messages: Log['messages'],
   { id, key, at = '', over }: LoggedMessage,
 ): string[] =>
   messages
     .filter(
-      (one) =>
-        one.id === id ||
-        (one.key === key && one.over !== over && Date.parse(one.at ?? '') > Date.parse(at)),
+      (entry) =>
+        entry.id === id ||
+        (entry.key === key && entry.over !== over && Date.parse(entry.at ?? '') > Date.parse(at)),
     )
     .flatMap(({ taken }) => taken);
 
@@ -52,17 +53,17 @@ export class RelayLog {
   }
 
   /**
-   * Names of the destinations that need this message no more.
-   * @throws BatonError LeaseUnreachable, or LeaseInvalid.
+   * The destinations that no longer need this message.
+   * @throws BatonError LeaseUnreachable or LeaseInvalid.
    */
   async takenBy(alert: LoggedMessage, signal?: AbortSignal): Promise<readonly string[]> {
-    return servedBy((await this.#read(signal))?.messages ?? [], alert);
+    return findDelivered((await this.#read(signal))?.messages ?? [], alert);
   }
 
   /**
-   * Adds these; the oldest message makes room.
-   * @returns whether it is noted: others may write at the same time, and it is not tried for ever.
-   * @throws BatonError LeaseUnreachable, or LeaseInvalid.
+   * Adds these destinations, evicting the oldest message if needed.
+   * @returns false if concurrent writes won every try.
+   * @throws BatonError LeaseUnreachable or LeaseInvalid.
    */
   async note(
     alert: LoggedMessage,
@@ -74,7 +75,7 @@ export class RelayLog {
       return { item: withNames(stored, alert, names), condition: sameVersion(stored) };
     };
     try {
-      return await readModifyWrite(this.#table, pk, prepare, { signal, maxTries: mostTries });
+      return await readModifyWrite(this.#table, pk, prepare, { signal, maxTries });
     } catch (error) {
       if (error instanceof BatonError && error.reason === 'WriteContention') return false;
       throw error;
@@ -92,8 +93,8 @@ const withNames = (
   names: readonly string[],
 ): Log => {
   const { version, messages } = found ?? { version: 0, messages: [] };
-  const before = messages.find((one) => one.id === id);
-  const others = messages.filter((one) => one.id !== id).slice(1 - mostMessages);
+  const before = messages.find((entry) => entry.id === id);
+  const others = messages.filter((entry) => entry.id !== id).slice(1 - maxMessages);
   const taken = [...new Set([...(before?.taken ?? []), ...names])];
   return {
     ...found,

@@ -7,7 +7,7 @@ import {
   conditionParts,
   fromItem,
   keyOf,
-  storedOf,
+  toStoredItem,
   unreachable,
   type Condition,
   type Table,
@@ -61,7 +61,7 @@ export const putReport = async (
     const { Attributes: before } = await client.send(
       new PutItemCommand({
         TableName: table,
-        Item: storedOf(report, pk),
+        Item: toStoredItem(report, pk),
         ...conditional,
         ReturnValues: 'ALL_OLD',
       }),

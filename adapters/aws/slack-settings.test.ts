@@ -33,7 +33,7 @@ describe('the parameter', () => {
       { action: 'GetParameter', input: { Name: name, WithDecryption: true }, signal },
     ]);
   });
-  test('is read again after a minute, so that a new secret counts', async () => {
+  test('is read again after a minute, so that a new secret takes effect', async () => {
     const next = { ...settings, signingSecrets: ['next-secret-0123456789', signingSecret] };
     const { sent, clock, parameter } = parameterWith((index) =>
       holding(index === 0 ? settings : next),
@@ -44,7 +44,7 @@ describe('the parameter', () => {
     await wait(clock, 1);
     expect([await parameter.read(), sent.length]).toEqual([next, 2]);
   });
-  test('that is not there is no Slack, for a minute', async () => {
+  test('that is missing means no Slack, which is cached for a minute', async () => {
     const { sent, clock, parameter } = parameterWith((index) =>
       index < 2 ? new Refusal('ParameterNotFound') : holding(settings),
     );
@@ -52,14 +52,14 @@ describe('the parameter', () => {
     await wait(clock, 60_000);
     expect(await parameter.read()).toEqual(settings);
   });
-  test('is not asked for where the stack has no Slack', async () => {
+  test('is not read if the stack has no Slack', async () => {
     const { sent, parameter } = parameterWith(() => holding(settings), { name: '' });
     expect([await parameter.read(), sent.length]).toEqual([null, 0]);
   });
   test.each<[string, Answer, string]>([
     ['refused', new Refusal('AccessDeniedException'), 'AccessDeniedException'],
     ['lost', new Error('socket hang up'), 'Error'],
-  ])('that is %s says nothing, and is asked for again', async (_, answer, kind) => {
+  ])('that is %s is an error, and is not cached', async (_, answer, kind) => {
     const { sent, parameter } = parameterWith((index) =>
       index === 0 ? answer : holding(settings),
     );
@@ -73,7 +73,7 @@ describe('the parameter', () => {
   });
 });
 
-describe('what it holds', () => {
+describe('its value', () => {
   const fix = 'Put the parameter again as docs/slack.md says.';
   test.each<[string, unknown, string]>([
     ['no JSON', `xoxb-${'s'.repeat(30)}`, 'parameter /baton/slack is not JSON'],
@@ -158,7 +158,7 @@ describe('what it holds', () => {
       { ...settings, channel: '#failovers' },
       'parameter /baton/slack: channel is not as expected',
     ],
-  ])('%s is refused, and nothing of it is told', async (_, value, message) => {
+  ])('%s is refused without being quoted', async (_, value, message) => {
     const { parameter } = parameterWith(() => holding(value));
     const error: unknown = await parameter.read().catch((failure: unknown) => failure);
     expect(error).toMatchObject({ code: 'ConfigInvalid', message, field: name, fix });
@@ -174,7 +174,7 @@ describe('what it holds', () => {
     const shortest = { ...settings, botToken: 'xoxb-0123456789' };
     expect(await parameterWith(() => holding(shortest)).parameter.read()).toEqual(shortest);
   });
-  test('is nothing when the answer holds no parameter', async () => {
+  test('is refused when the response has no parameter', async () => {
     await expect(parameterWith(() => ({})).parameter.read()).rejects.toMatchObject({
       message: 'parameter /baton/slack is not JSON',
     });

@@ -24,7 +24,7 @@ const threadsWith = (answer: (action: string, index: number) => Answer) => {
     }),
   };
 };
-/** The table as it is, whoever writes. */
+/** A table that always returns this item, whatever is written. */
 const holding = (item: Record<string, unknown> | undefined) =>
   threadsWith((action) => (action === 'GetItem' && item ? { Item: item } : {}));
 const written = (sent: readonly { action: string; input: unknown }[]): unknown[] =>
@@ -32,8 +32,8 @@ const written = (sent: readonly { action: string; input: unknown }[]): unknown[]
     action === 'PutItem' ? [(input as { Item: unknown }).Item] : [],
   );
 
-describe('what Slack shows of an execution', () => {
-  test('is its messages and what was said', async () => {
+describe("an execution's thread record", () => {
+  test('has its messages and dedupe keys', async () => {
     const messages = [{ ...at, closed: false }];
     const { sent, threads } = holding(stored({ messages, said: ['sns/1'] }));
     const signal = someSignal();
@@ -42,7 +42,7 @@ describe('what Slack shows of an execution', () => {
       { action: 'GetItem', input: { Key: { pk: { S: pk } }, ConsistentRead: true }, signal },
     ]);
   });
-  test('is nothing where nothing is stored', async () => {
+  test('is empty if nothing is stored', async () => {
     expect(await holding(undefined).threads.read(execution)).toEqual({ messages: [], said: [] });
   });
   test.each([
@@ -69,12 +69,12 @@ describe('what Slack shows of an execution', () => {
     ['no version', { version: 0 }],
     ['nobody’s write', { attempt: '' }],
     ['a write without end', { attempt: 'x'.repeat(65) }],
-  ])('with %s is not taken', async (_, of) => {
+  ])('with %s is rejected', async (_, of) => {
     await expect(holding(stored(of)).threads.read(execution)).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
   });
-  test('as much as there can be is taken', async () => {
+  test('may be at the size limits', async () => {
     const messages = Array.from({ length: 10 }, () => ({ ...at, closed: true }));
     const said = Array.from({ length: 100 }, () => 'x'.repeat(200));
     expect(
@@ -86,7 +86,7 @@ describe('what Slack shows of an execution', () => {
 });
 
 describe('a message', () => {
-  test('is kept, in an item that was not there', async () => {
+  test('is stored in a new item', async () => {
     const { sent, threads } = holding(undefined);
     const signal = someSignal();
     await threads.add(execution, at, signal);
@@ -107,7 +107,7 @@ describe('a message', () => {
       },
     });
   });
-  test('is kept beside what is there, under its version', async () => {
+  test('is added to an existing item, conditional on its version', async () => {
     const { sent, threads } = holding(
       stored({ messages: [{ ...at, ts: '0.1', closed: true }], said: ['x'] }),
     );
@@ -124,12 +124,12 @@ describe('a message', () => {
       ExpressionAttributeValues: { ':seen': { N: '3' } },
     });
   });
-  test('is kept once', async () => {
+  test('is stored once', async () => {
     const { sent, threads } = holding(stored({ messages: [{ ...at, closed: true }] }));
     await threads.add(execution, at);
     expect(written(sent)).toEqual([]);
   });
-  test('is one of the last ten', async () => {
+  test('is kept among the last ten', async () => {
     const messages = Array.from({ length: 10 }, (_, index) => ({
       ...at,
       ts: `0.${index}`,
@@ -147,7 +147,7 @@ describe('a message', () => {
       }),
     ]);
   });
-  test('is closed, and no other, and once', async () => {
+  test('is closed once, without affecting the others', async () => {
     const other = { ...at, ts: '2.2', closed: false };
     const { sent, threads } = holding(
       stored({ messages: [{ ...at, closed: false }, other], said: ['x'] }),
@@ -169,8 +169,8 @@ describe('a message', () => {
   });
 });
 
-describe('a mark', () => {
-  test('is for the one who claims it first', async () => {
+describe('a dedupe key', () => {
+  test('goes to the first caller that claims it', async () => {
     const { sent, threads } = holding(
       stored({ messages: [{ ...at, closed: false }], said: ['sns/1'] }),
     );
@@ -188,27 +188,27 @@ describe('a mark', () => {
       }),
     ]);
   });
-  test('of no execution has an item of its own', async () => {
+  test('without an execution has its own item', async () => {
     const { sent, threads } = holding(undefined);
     expect(await threads.claim('', 'sns/1')).toBe(true);
     expect(sent[0]?.input).toMatchObject({ Key: { pk: { S: 'slack#' } } });
   });
-  test('of two who claim it in the same moment is for one', async () => {
-    // The other has written what we would write, but for whose it is.
+  test('goes to only one of two concurrent callers', async () => {
+    // The other caller wrote the same content, with a different attempt id.
     const others = stored({ said: ['sns/1'], version: 1 });
     const { threads } = threadsWith((action, index) =>
       action === 'PutItem' ? refused() : index === 0 ? {} : { Item: others },
     );
     expect(await threads.claim(execution, 'sns/1')).toBe(false);
   });
-  test('whose write lost its reply is ours', async () => {
+  test("counts as claimed if the write's response was lost", async () => {
     const ours = stored({ said: ['sns/1'], version: 1, attempt: '0000000000000001' });
     const { sent, threads } = threadsWith((action, index) =>
       action === 'PutItem' ? refused() : index === 0 ? {} : { Item: ours },
     );
     expect([await threads.claim(execution, 'sns/1'), sent.length]).toEqual([true, 3]);
   });
-  test('is one of the last hundred', async () => {
+  test('is kept among the last hundred', async () => {
     const said = Array.from({ length: 100 }, (_, index) => `sns/${index}`);
     const { sent, threads } = holding(stored({ said }));
     expect(await threads.claim(execution, 'sns/new')).toBe(true);
@@ -222,7 +222,7 @@ describe('a mark', () => {
       }),
     ]);
   });
-  test('that was not said is forgotten, and another is not', async () => {
+  test('is released if the message was not posted, without affecting the others', async () => {
     const { sent, threads } = holding(
       stored({ messages: [{ ...at, closed: false }], said: ['sns/1', 'sns/2'] }),
     );
@@ -238,7 +238,7 @@ describe('a mark', () => {
       }),
     ]);
   });
-  test('is given up when others write all the time', async () => {
+  test('is given up under constant contention', async () => {
     const { sent, threads } = threadsWith((action) => (action === 'PutItem' ? refused() : {}));
     await expect(threads.claim(execution, 'sns/1')).rejects.toMatchObject({
       code: 'LeaseUnreachable',

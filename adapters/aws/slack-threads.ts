@@ -4,28 +4,28 @@ import { keyOf, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
 /**
- * What Slack shows about each execution: its messages, and what was said already. No answer depends
- * on it.
+ * Tracks each execution's Slack messages and what has already been posted. No approval depends on
+ * it.
  */
 
 const message = slackMessageAt.extend({
   approval: z.string().regex(/^[a-f0-9]{32}$/),
-  /** It shows how it ended, and is not edited again. */
+  /** The message shows its final state and is not edited again. */
   closed: z.boolean(),
 });
 export type ThreadMessage = z.infer<typeof message>;
 
-const mostMessages = 10;
-const mostSaid = 100;
-/** As often as somebody else may write it in between. */
+const maxMessages = 10;
+const maxDedupeKeys = 100;
+/** Limits the retries after concurrent writes. */
 const maxTries = 6;
 
 const thread = z.strictObject({
-  messages: z.array(message).max(mostMessages),
-  /** Marks of what was said, the newest last. */
-  said: z.array(z.string().min(1).max(200)).max(mostSaid),
+  messages: z.array(message).max(maxMessages),
+  /** The dedupe keys of what was posted, oldest first. */
+  said: z.array(z.string().min(1).max(200)).max(maxDedupeKeys),
   version: z.number().int().min(1),
-  /** Whose write it was: two that would write the same are still two. */
+  /** Identifies the writer, so that two identical writes can be told apart. */
   attempt: z.string().min(1).max(64),
 });
 type StoredThread = z.infer<typeof thread>;
@@ -40,7 +40,7 @@ export class SlackThreads {
     this.#randomHex = options.randomHex;
   }
 
-  /** @param execution its name; empty for what is said about no execution. */
+  /** @param execution the execution name, or empty for messages about no execution. */
   async read(execution: string, signal?: AbortSignal): Promise<Thread> {
     const { messages, said } = (await this.#stored(execution, signal)) ?? {
       messages: [],
@@ -49,7 +49,7 @@ export class SlackThreads {
     return { messages, said };
   }
 
-  /** Keeps where a message is, once. */
+  /** Stores a message's location, once. */
   async add(
     execution: string,
     at: SlackMessageAt & { readonly approval: string },
@@ -60,42 +60,48 @@ export class SlackThreads {
       ({ messages, said }) =>
         messages.some(({ ts }) => ts === at.ts)
           ? null
-          : { said, messages: [...messages, { ...at, closed: false }].slice(-mostMessages) },
+          : { said, messages: [...messages, { ...at, closed: false }].slice(-maxMessages) },
       signal,
     );
   }
 
-  /** The message shows how it ended. */
+  /** Marks a message as showing its final state. */
   async close(execution: string, closed: string, signal?: AbortSignal): Promise<void> {
     await this.#change(
       execution,
       ({ messages, said }) =>
-        messages.some((one) => one.ts === closed && !one.closed)
+        messages.some((entry) => entry.ts === closed && !entry.closed)
           ? {
               said,
-              messages: messages.map((one) => (one.ts === closed ? { ...one, closed: true } : one)),
+              messages: messages.map((entry) =>
+                entry.ts === closed ? { ...entry, closed: true } : entry,
+              ),
             }
           : null,
       signal,
     );
   }
 
-  /** True for the one who may say it: whoever claims the same mark later may not. */
-  claim(execution: string, mark: string, signal?: AbortSignal): Promise<boolean> {
+  /** Returns true only for the first caller with this key, which may then post. */
+  claim(execution: string, dedupeKey: string, signal?: AbortSignal): Promise<boolean> {
     return this.#change(
       execution,
       ({ messages, said }) =>
-        said.includes(mark) ? null : { messages, said: [...said, mark].slice(-mostSaid) },
+        said.includes(dedupeKey)
+          ? null
+          : { messages, said: [...said, dedupeKey].slice(-maxDedupeKeys) },
       signal,
     );
   }
 
-  /** It was not said after all: the next one may claim it. */
-  async forget(execution: string, mark: string, signal?: AbortSignal): Promise<void> {
+  /** Releases the key after a failed post, so that the next caller can claim it. */
+  async forget(execution: string, dedupeKey: string, signal?: AbortSignal): Promise<void> {
     await this.#change(
       execution,
       ({ messages, said }) =>
-        said.includes(mark) ? { messages, said: said.filter((one) => one !== mark) } : null,
+        said.includes(dedupeKey)
+          ? { messages, said: said.filter((entry) => entry !== dedupeKey) }
+          : null,
       signal,
     );
   }
@@ -105,7 +111,7 @@ export class SlackThreads {
   }
 
   /**
-   * One conditional write; false when there is nothing to change.
+   * One conditional write. Returns false if there is nothing to change.
    * @throws BatonError LeaseUnreachable.
    */
   async #change(

@@ -16,11 +16,11 @@ const message = slackMessageOf(
 );
 const final = slackMessageOf(recordOf({ state: 'denied' }), shown);
 
-let standIn: SlackStandIn;
+let fakeSlack: SlackStandIn;
 let slept: number[] = [];
 let timeouts: number[] = [];
 let expired = false;
-/** Real time for the network, none for pauses. */
+/** Real time for the network, and no delay for retries. */
 const clock: Clock = {
   epochMs: () => epochMs(1_700_000_000_000),
   steadyMs: () => steadyMs(0),
@@ -36,53 +36,56 @@ const clock: Clock = {
   },
 };
 const slackWith = (read: () => Promise<SlackSettings | null> = async () => settings): Slack =>
-  new Slack({ settings: { read }, clock, api: `${standIn.url}/api` });
-const until = (): AbortSignal => new AbortController().signal;
+  new Slack({ settings: { read }, clock, api: `${fakeSlack.url}/api` });
+const newSignal = (): AbortSignal => new AbortController().signal;
 
 beforeEach(async () => {
   [slept, timeouts, expired] = [[], [], false];
-  standIn = new SlackStandIn();
-  await standIn.start();
+  fakeSlack = new SlackStandIn();
+  await fakeSlack.start();
 });
 afterEach(async () => {
   vi.unstubAllGlobals();
-  await standIn.close();
+  await fakeSlack.close();
 });
 
 describe('a message', () => {
-  test('is posted, then edited in its place', async () => {
+  test('is posted, then edited in place', async () => {
     const slack = slackWith();
-    const at = await slack.post(message, until());
+    const at = await slack.post(message, newSignal());
     expect(at).toEqual({ channel, ts: '1700000000.000001' });
-    expect([...standIn.messages.values()]).toEqual([message.blocks]);
-    expect(await slack.update({ channel, ts: '1700000000.000001' }, final, until())).toBe(true);
-    expect([...standIn.messages.values()]).toEqual([final.blocks]);
-    expect(standIn.calls).toEqual(['POST /api/chat.postMessage', 'POST /api/chat.update']);
+    expect([...fakeSlack.messages.values()]).toEqual([message.blocks]);
+    expect(await slack.update({ channel, ts: '1700000000.000001' }, final, newSignal())).toBe(true);
+    expect([...fakeSlack.messages.values()]).toEqual([final.blocks]);
+    expect(fakeSlack.calls).toEqual(['POST /api/chat.postMessage', 'POST /api/chat.update']);
     expect(timeouts).toEqual([2_000, 2_000]);
   });
-  test('goes under another, into the channel of that one', async () => {
+  test('is posted as a reply, in the channel of its thread', async () => {
     const slack = slackWith();
-    const under = (await slack.post(message, until())) ?? { channel: '', ts: '' };
-    expect(await slack.post(final, until(), under)).toEqual({ channel, ts: '1700000000.000002' });
-    expect([...standIn.threads]).toEqual([['1700000000.000002', '1700000000.000001']]);
-    expect([...standIn.messages.values()]).toEqual([message.blocks, final.blocks]);
-    expect(await slack.post(final, until(), { channel: 'C0OTHER', ts: under.ts })).toBe(null);
-    expect(await slack.post(final, until(), { channel, ts: '1.1' })).toBe(null);
+    const under = (await slack.post(message, newSignal())) ?? { channel: '', ts: '' };
+    expect(await slack.post(final, newSignal(), under)).toEqual({
+      channel,
+      ts: '1700000000.000002',
+    });
+    expect([...fakeSlack.threads]).toEqual([['1700000000.000002', '1700000000.000001']]);
+    expect([...fakeSlack.messages.values()]).toEqual([message.blocks, final.blocks]);
+    expect(await slack.post(final, newSignal(), { channel: 'C0OTHER', ts: under.ts })).toBe(null);
+    expect(await slack.post(final, newSignal(), { channel, ts: '1.1' })).toBe(null);
   });
-  test('that is not there is not edited', async () => {
-    expect(await slackWith().update({ channel, ts: '1.1' }, final, until())).toBe(false);
+  test('that does not exist is not edited', async () => {
+    expect(await slackWith().update({ channel, ts: '1.1' }, final, newSignal())).toBe(false);
   });
   test.each<[string, () => Promise<SlackSettings | null>]>([
     ['the wrong token', async () => ({ ...settings, botToken: 'xoxb-0000000000-wrong' })],
     ['another channel', async () => ({ ...settings, channel: 'C0OTHER' })],
-  ])('with %s does not leave', async (_, read) => {
-    expect(await slackWith(read).post(message, until())).toBeNull();
-    expect([standIn.messages.size, standIn.calls.length]).toEqual([0, 1]);
+  ])('with %s is not sent', async (_, read) => {
+    expect(await slackWith(read).post(message, newSignal())).toBeNull();
+    expect([fakeSlack.messages.size, fakeSlack.calls.length]).toEqual([0, 1]);
   });
-  test('of a form that Slack does not know does not leave', async () => {
+  test('in a format that Slack rejects is not posted', async () => {
     // @ts-expect-error An image block needs a source and an alternative text.
     const invalid: KnownBlock = { type: 'image' };
-    expect(await slackWith().post({ text: 'x', blocks: [invalid] }, until())).toBeNull();
+    expect(await slackWith().post({ text: 'x', blocks: [invalid] }, newSignal())).toBeNull();
   });
   test.each<[string, () => Promise<SlackSettings | null>]>([
     ['is no Slack', async () => null],
@@ -90,30 +93,30 @@ describe('a message', () => {
       'are no settings that can be read',
       () => Promise.reject(new BatonError('WorkflowFailed', 'no answer', { fix: 'Again.' })),
     ],
-  ])('does not leave where there %s', async (_, read) => {
+  ])('is not sent where there %s', async (_, read) => {
     expect([
-      await slackWith(read).post(message, until()),
-      await slackWith(read).update({ channel, ts: '1.1' }, final, until()),
+      await slackWith(read).post(message, newSignal()),
+      await slackWith(read).update({ channel, ts: '1.1' }, final, newSignal()),
     ]).toEqual([null, false]);
-    expect(standIn.calls).toEqual([]);
+    expect(fakeSlack.calls).toEqual([]);
   });
-  test('is sent to Slack unless it is told otherwise, without following anybody elsewhere', async () => {
+  test('goes to slack.com by default, and follows no redirect', async () => {
     const sent: { url: string; init: RequestInit }[] = [];
     vi.stubGlobal('fetch', async (url: string, init: RequestInit) => {
       sent.push({ url, init });
       return new Response(JSON.stringify({ ok: true, channel, ts: '1.1' }));
     });
-    const asked: unknown[] = [];
+    const requests: unknown[] = [];
     const read = async (signal?: AbortSignal): Promise<SlackSettings> => {
-      asked.push(signal);
+      requests.push(signal);
       return settings;
     };
-    const signal = until();
+    const signal = newSignal();
     expect(await new Slack({ settings: { read }, clock }).post(message, signal)).toEqual({
       channel,
       ts: '1.1',
     });
-    expect(asked).toEqual([signal]);
+    expect(requests).toEqual([signal]);
     expect(sent.map(({ url }) => url)).toEqual(['https://slack.com/api/chat.postMessage']);
     expect(sent[0]?.init).toEqual({
       method: 'POST',
@@ -128,21 +131,27 @@ describe('a message', () => {
   });
 });
 
-describe('when Slack is in trouble', () => {
-  test.each([429, 500, 503])('%i is tried again twice', async (status) => {
-    standIn.script = [{ status }, { status }];
-    expect(await slackWith().post(message, until())).toEqual({ channel, ts: '1700000000.000001' });
+describe('when Slack fails', () => {
+  test.each([429, 500, 503])('%i is retried twice', async (status) => {
+    fakeSlack.script = [{ status }, { status }];
+    expect(await slackWith().post(message, newSignal())).toEqual({
+      channel,
+      ts: '1700000000.000001',
+    });
     expect(slept).toEqual([500, 1_000]);
-    standIn.script = [{ status }, { status }, { status }];
-    expect([await slackWith().post(message, until()), standIn.calls.length]).toEqual([null, 6]);
+    fakeSlack.script = [{ status }, { status }, { status }];
+    expect([await slackWith().post(message, newSignal()), fakeSlack.calls.length]).toEqual([
+      null,
+      6,
+    ]);
   });
-  test('a fault without a body is tried again too', async () => {
-    const told = [
+  test('an error without a body is retried too', async () => {
+    const responses = [
       new Response(null, { status: 503 }),
       new Response(JSON.stringify({ ok: true, channel, ts: '1.1' })),
     ];
-    vi.stubGlobal('fetch', async () => told.shift());
-    expect(await slackWith().post(message, until())).toEqual({ channel, ts: '1.1' });
+    vi.stubGlobal('fetch', async () => responses.shift());
+    expect(await slackWith().post(message, newSignal())).toEqual({ channel, ts: '1.1' });
   });
   test.each([
     ['0', 0],
@@ -155,20 +164,20 @@ describe('when Slack is in trouble', () => {
     ['x2', 500],
     ['2x', 500],
     ['', 500],
-  ])('Retry-After %j is waited for %i ms', async (retryAfter, ms) => {
-    standIn.script = [{ status: 429, headers: { 'retry-after': retryAfter } }];
-    expect(await slackWith().update({ channel, ts: '1.1' }, final, until())).toBe(false);
-    expect([slept, standIn.calls.length]).toEqual([[ms], 2]);
+  ])('Retry-After %j causes a wait of %i ms', async (retryAfter, ms) => {
+    fakeSlack.script = [{ status: 429, headers: { 'retry-after': retryAfter } }];
+    expect(await slackWith().update({ channel, ts: '1.1' }, final, newSignal())).toBe(false);
+    expect([slept, fakeSlack.calls.length]).toEqual([[ms], 2]);
   });
-  test.each([201, 302, 400, 404, 428, 499])('%i is not tried again', async (status) => {
-    standIn.script = [
+  test.each([201, 302, 400, 404, 428, 499])('%i is not retried', async (status) => {
+    fakeSlack.script = [
       {
         status,
         headers: { location: '/api/chat.postMessage' },
         body: JSON.stringify({ ok: true, channel, ts: '1.1' }),
       },
     ];
-    expect([await slackWith().post(message, until()), standIn.calls.length, slept]).toEqual([
+    expect([await slackWith().post(message, newSignal()), fakeSlack.calls.length, slept]).toEqual([
       null,
       1,
       [],
@@ -187,28 +196,31 @@ describe('when Slack is in trouble', () => {
       'more than anybody reads',
       JSON.stringify({ ok: true, channel, ts: '1.1', message: 'x'.repeat(131_072) }),
     ],
-  ])('an answer that is %s is none', async (_, body) => {
-    standIn.script = [{ status: 200, body }];
-    expect([await slackWith().post(message, until()), standIn.calls.length]).toEqual([null, 1]);
+  ])('a response that is %s is a failure', async (_, body) => {
+    fakeSlack.script = [{ status: 200, body }];
+    expect([await slackWith().post(message, newSignal()), fakeSlack.calls.length]).toEqual([
+      null,
+      1,
+    ]);
   });
-  test('as much as it may say is read', async () => {
-    const told = JSON.stringify({ ok: true, channel, ts: '1.1', message: '' });
-    standIn.script = [
-      { status: 200, body: told.replace('""', `"${'x'.repeat(131_072 - told.length)}"`) },
+  test('a response at the size limit is read', async () => {
+    const body = JSON.stringify({ ok: true, channel, ts: '1.1', message: '' });
+    fakeSlack.script = [
+      { status: 200, body: body.replace('""', `"${'x'.repeat(131_072 - body.length)}"`) },
     ];
-    expect(await slackWith().post(message, until())).toEqual({ channel, ts: '1.1' });
+    expect(await slackWith().post(message, newSignal())).toEqual({ channel, ts: '1.1' });
   });
-  test('what does not answer in time is given up', async () => {
+  test('a request that times out is abandoned', async () => {
     expired = true;
-    expect([await slackWith().post(message, until()), slept]).toEqual([null, []]);
+    expect([await slackWith().post(message, newSignal()), slept]).toEqual([null, []]);
   });
-  test('whoever waits may end it, also between two tries', async () => {
-    expect([await slackWith().post(message, AbortSignal.abort()), standIn.calls.length]).toEqual([
+  test('the caller can abort, even between two attempts', async () => {
+    expect([await slackWith().post(message, AbortSignal.abort()), fakeSlack.calls.length]).toEqual([
       null,
       0,
     ]);
     const controller = new AbortController();
-    standIn.script = [{ status: 503 }];
+    fakeSlack.script = [{ status: 503 }];
     const ending = {
       ...clock,
       sleep: async (_: unknown, signal?: AbortSignal) => {
@@ -219,19 +231,22 @@ describe('when Slack is in trouble', () => {
     const slack = new Slack({
       settings: { read: async () => settings },
       clock: ending,
-      api: `${standIn.url}/api`,
+      api: `${fakeSlack.url}/api`,
     });
-    expect([await slack.post(message, controller.signal), standIn.calls.length]).toEqual([null, 1]);
+    expect([await slack.post(message, controller.signal), fakeSlack.calls.length]).toEqual([
+      null,
+      1,
+    ]);
   });
-  test('a line that is cut is no answer', async () => {
+  test('a dropped connection is a failure', async () => {
     const slack = slackWith();
-    await standIn.close();
-    await standIn.start();
+    await fakeSlack.close();
+    await fakeSlack.start();
     const fetched = vi.fn(() => Promise.reject(new TypeError('fetch failed')));
     vi.stubGlobal('fetch', fetched);
     expect([
-      await slack.post(message, until()),
-      await slack.update({ channel, ts: '1.1' }, final, until()),
+      await slack.post(message, newSignal()),
+      await slack.update({ channel, ts: '1.1' }, final, newSignal()),
     ]).toEqual([null, false]);
     expect(fetched.mock.calls.length).toBe(2);
   });
@@ -244,48 +259,52 @@ const dialog: ModalView = {
 };
 
 describe('a dialog', () => {
-  test('is opened once for one press', async () => {
+  test('is opened once per click', async () => {
     const slack = slackWith();
-    expect(await slack.open('1.2.abc', dialog, until())).toBe(true);
-    expect([standIn.views, standIn.calls]).toEqual([[dialog], ['POST /api/views.open']]);
-    expect(await slack.open('1.2.abc', dialog, until())).toBe(false);
+    expect(await slack.open('1.2.abc', dialog, newSignal())).toBe(true);
+    expect([fakeSlack.views, fakeSlack.calls]).toEqual([[dialog], ['POST /api/views.open']]);
+    expect(await slack.open('1.2.abc', dialog, newSignal())).toBe(false);
     // @ts-expect-error Only a modal view can be opened.
-    expect(await slack.open('1.2.abd', { ...dialog, type: 'home' }, until())).toBe(false);
-    expect(standIn.views.length).toBe(1);
+    expect(await slack.open('1.2.abd', { ...dialog, type: 'home' }, newSignal())).toBe(false);
+    expect(fakeSlack.views.length).toBe(1);
   });
   test.each([429, 500, 503])(
-    'is not tried again after %i: what opens it is good for three seconds',
+    'is not retried after %i, because a trigger is valid for three seconds',
     async (status) => {
-      standIn.script = [{ status }];
+      fakeSlack.script = [{ status }];
       expect([
-        await slackWith().open('1.2.abc', dialog, until()),
-        standIn.calls.length,
+        await slackWith().open('1.2.abc', dialog, newSignal()),
+        fakeSlack.calls.length,
         slept,
       ]).toEqual([false, 1, []]);
     },
   );
-  test('is none where there is no Slack', async () => {
+  test('is not opened if Slack is not configured', async () => {
     expect([
-      await slackWith(async () => null).open('1.2.abc', dialog, until()),
-      standIn.calls,
+      await slackWith(async () => null).open('1.2.abc', dialog, newSignal()),
+      fakeSlack.calls,
     ]).toEqual([false, []]);
   });
 });
 
-describe('whoever pressed', () => {
-  test('is told alone, and no token goes with it', async () => {
-    expect(await slackWith().reply(`${standIn.url}/actions`, 'Not counted.', until())).toBe(true);
-    expect(standIn.replies).toEqual(['Not counted.']);
+describe('a reply to a click', () => {
+  test('is visible only to that user, and carries no token', async () => {
+    expect(await slackWith().reply(`${fakeSlack.url}/actions`, 'Not counted.', newSignal())).toBe(
+      true,
+    );
+    expect(fakeSlack.replies).toEqual(['Not counted.']);
   });
-  test('is told again after a fault', async () => {
-    standIn.script = [{ status: 500 }];
+  test('is retried after an error', async () => {
+    fakeSlack.script = [{ status: 500 }];
     expect([
-      await slackWith().reply(`${standIn.url}/actions`, 'Not counted.', until()),
+      await slackWith().reply(`${fakeSlack.url}/actions`, 'Not counted.', newSignal()),
       slept,
     ]).toEqual([true, [500]]);
   });
-  test('is told nothing by a place that takes nothing', async () => {
-    standIn.script = [{ status: 404, body: 'expired_url' }];
-    expect(await slackWith().reply(`${standIn.url}/actions`, 'Not counted.', until())).toBe(false);
+  test('fails if the response URL rejects it', async () => {
+    fakeSlack.script = [{ status: 404, body: 'expired_url' }];
+    expect(await slackWith().reply(`${fakeSlack.url}/actions`, 'Not counted.', newSignal())).toBe(
+      false,
+    );
   });
 });

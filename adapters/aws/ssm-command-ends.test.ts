@@ -5,12 +5,12 @@ import { wired } from '../../test/support/wire.ts';
 import { Command, type CommandResult } from './ssm-command.ts';
 
 /**
- * What SSM calls Failed or TimedOut is of several kinds, which only its details tell; and a
- * document that refuses says why.
+ * SSM's Failed and TimedOut cover several cases that only the details distinguish. A document that
+ * refuses gives its reason.
  */
 
 const id = '11111111-2222-3333-4444-555555555555';
-const resultOf = (answer: Record<string, string>): Promise<CommandResult> => {
+const getResult = (answer: Record<string, string>): Promise<CommandResult> => {
   const { options } = wired(() => ({ CommandId: id, InstanceId: amber, ...answer }));
   return new Command({
     client: new SSMClient(options),
@@ -28,15 +28,15 @@ describe('the end of a command', () => {
     ['TimedOut', 'DeliveryTimedOut'],
     ['TimedOut', 'ExecutionTimedOut'],
     ['Cancelled', 'Canceled'],
-  ])('%s, %s: it may never have run there', async (Status, StatusDetails) => {
+  ])('%s, %s: it may never have run on the node', async (Status, StatusDetails) => {
     const StandardOutputContent = '{"ok":true}';
-    expect(await resultOf({ Status, StatusDetails, StandardOutputContent })).toEqual({
+    expect(await getResult({ Status, StatusDetails, StandardOutputContent })).toEqual({
       outcome: 'unknown',
       reason: `SSM says ${StatusDetails}`,
     });
   });
-  test('one that is being cancelled may end well yet', async () => {
-    expect(await resultOf({ Status: 'Cancelling', StatusDetails: 'Cancelling' })).toEqual({
+  test('a command that is being cancelled may still succeed', async () => {
+    expect(await getResult({ Status: 'Cancelling', StatusDetails: 'Cancelling' })).toEqual({
       outcome: 'pending',
     });
   });
@@ -52,13 +52,13 @@ describe('the end of a command', () => {
     ['{"ok":true,"reason":"x"}', { outcome: 'failed', reason: '{"ok":true,"reason":"x"}' }],
   ])('the reason of a document that refused: %s', async (StandardOutputContent, result) => {
     expect(
-      await resultOf({ Status: 'Failed', StatusDetails: 'Failed', StandardOutputContent }),
+      await getResult({ Status: 'Failed', StatusDetails: 'Failed', StandardOutputContent }),
     ).toEqual(result);
   });
-  test('output that the service has cut is no proof', async () => {
+  test('output that SSM has truncated is not a proof', async () => {
     const StandardOutputContent = `${'x'.repeat(23_970)}{"baton":"fence","ok":tr`;
     expect(
-      (await resultOf({ Status: 'Success', StatusDetails: 'Success', StandardOutputContent }))
+      (await getResult({ Status: 'Success', StatusDetails: 'Success', StandardOutputContent }))
         .outcome,
     ).toBe('unknown');
   });

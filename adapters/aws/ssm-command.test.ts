@@ -21,7 +21,7 @@ const commandWith = (answer: (sent: Sent, index: number) => Answer) => {
     }),
   };
 };
-/** Answers a search and an order to send. */
+/** Responds to ListCommands and SendCommand. */
 const serving = (
   listed: (index: number) => Answer,
   sent: Answer = { Command: { CommandId: id } },
@@ -33,7 +33,7 @@ const listing = {
 };
 
 describe('sending', () => {
-  test('looks for an earlier send first, and then sends to this node with a bound on the delivery', async () => {
+  test('searches for an earlier send first, then sends to this node with a delivery timeout', async () => {
     const { sent, command } = serving(() => ({ Commands: [] }));
     const signal = someSignal();
     expect(await command.sendOnce(send, signal)).toBe(id);
@@ -52,7 +52,7 @@ describe('sending', () => {
       },
     ]);
   });
-  test('an earlier send of this very nonce is not repeated', async () => {
+  test('an earlier send with the same nonce is not repeated', async () => {
     const Commands = [
       { CommandId: 'another', Comment: `baton ${'b'.repeat(32)}` },
       { CommandId: 'silent' },
@@ -75,12 +75,12 @@ describe('sending', () => {
       { ...listing, NextToken: 'page-3' },
     ]);
   });
-  test('the search is over after the last page', async () => {
+  test('the search ends after the last page', async () => {
     const { sent, command } = serving(() => ({}));
     await command.sendOnce(send);
     expect(sent.map(({ action }) => action)).toEqual(['ListCommands', 'SendCommand']);
   });
-  test('the search is over after five pages, and a send that tells no id is not a find', async () => {
+  test('the search ends after five pages, and ignores a command without an id', async () => {
     const { sent, command } = serving(() => ({
       Commands: [{ Comment: comment }],
       NextToken: 'more',
@@ -115,15 +115,18 @@ describe('sending', () => {
       'Error',
       { message: 'the answer holds no command id' },
     ],
-  ])('%s is told with the node and where to look', async (_, listed, ordered, name, cause) => {
-    await expect(serving(() => listed, ordered).command.sendOnce(send)).rejects.toMatchObject({
-      code: 'CommandFailed',
-      message: `baton-fence could not be sent to ${amber}: ${name}`,
-      fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${amber}`,
-      cause,
-    });
-  });
-  test('nothing is sent when the search failed: it may have been sent before', async () => {
+  ])(
+    '%s is reported with the node and a command to check it',
+    async (_, listed, ordered, name, cause) => {
+      await expect(serving(() => listed, ordered).command.sendOnce(send)).rejects.toMatchObject({
+        code: 'CommandFailed',
+        message: `baton-fence could not be sent to ${amber}: ${name}`,
+        fix: `Check that the node is online in SSM: aws ssm describe-instance-information --filters Key=InstanceIds,Values=${amber}`,
+        cause,
+      });
+    },
+  );
+  test('nothing is sent if the search failed, because it may have been sent before', async () => {
     const { sent, command } = serving(() => lost);
     await expect(command.sendOnce(send)).rejects.toThrow('could not be sent');
     expect(sent.map(({ action }) => action)).toEqual(['ListCommands']);
@@ -133,15 +136,15 @@ describe('sending', () => {
 describe('the result', () => {
   const of = { commandId: id, node: amber };
   const ours = { CommandId: id, InstanceId: amber };
-  const resultOf = (answer: Answer) => commandWith(() => answer).command.result(of);
-  const said = (Status: string, more: Record<string, string> = {}): Answer => ({
+  const getResult = (answer: Answer) => commandWith(() => answer).command.result(of);
+  const invocation = (Status: string, more: Record<string, string> = {}): Answer => ({
     ...ours,
     Status,
     ...more,
   });
 
-  test('is asked of exactly this command and node', async () => {
-    const { sent, command } = commandWith(() => said('Pending'));
+  test('is queried for exactly this command and node', async () => {
+    const { sent, command } = commandWith(() => invocation('Pending'));
     const signal = someSignal();
     await command.result(of, signal);
     expect(sent).toEqual([
@@ -150,22 +153,24 @@ describe('the result', () => {
   });
   test('is the JSON of the last line', async () => {
     const StandardOutputContent = 'stopping\n{"ok":false}\n{"ok":true,"term":2}\n\n';
-    expect(await resultOf(said('Success', { StandardOutputContent }))).toEqual({
+    expect(await getResult(invocation('Success', { StandardOutputContent }))).toEqual({
       outcome: 'done',
       output: { ok: true, term: 2 },
     });
-    expect(await resultOf(said('Success', { StandardOutputContent: '{"ok":true}' }))).toEqual({
+    expect(
+      await getResult(invocation('Success', { StandardOutputContent: '{"ok":true}' })),
+    ).toEqual({
       outcome: 'done',
       output: { ok: true },
     });
   });
   test.each(['Pending', 'InProgress', 'Delayed'])('%s is pending', async (status) => {
-    expect(await resultOf(said(status, { StandardOutputContent: '{"ok":true}' }))).toEqual({
+    expect(await getResult(invocation(status, { StandardOutputContent: '{"ok":true}' }))).toEqual({
       outcome: 'pending',
     });
   });
-  test('a command that nobody knows yet is pending', async () => {
-    expect(await resultOf(new Refusal('InvocationDoesNotExist'))).toEqual({ outcome: 'pending' });
+  test('a command that SSM does not know yet is pending', async () => {
+    expect(await getResult(new Refusal('InvocationDoesNotExist'))).toEqual({ outcome: 'pending' });
   });
   test.each<[string, Record<string, string>, string]>([
     [
@@ -180,18 +185,18 @@ describe('the result', () => {
     ],
     ['no more than 300 characters', { StandardOutputContent: 'x'.repeat(301) }, 'x'.repeat(300)],
     ['nothing', {}, ''],
-  ])('a failure tells %s', async (_, content, reason) => {
-    expect(await resultOf(said('Failed', content))).toEqual({ outcome: 'failed', reason });
+  ])('a failure reports %s', async (_, content, reason) => {
+    expect(await getResult(invocation('Failed', content))).toEqual({ outcome: 'failed', reason });
   });
   test.each<[string, Answer, string]>([
     [
       'SSM’s time-out',
-      said('TimedOut', { StandardOutputContent: '{"ok":true}' }),
+      invocation('TimedOut', { StandardOutputContent: '{"ok":true}' }),
       'SSM says TimedOut',
     ],
     [
       'a command that was cancelled',
-      said('Cancelled', { StandardOutputContent: '{"ok":true}' }),
+      invocation('Cancelled', { StandardOutputContent: '{"ok":true}' }),
       'SSM says Cancelled',
     ],
     [
@@ -201,23 +206,23 @@ describe('the result', () => {
     ],
     [
       'success in words',
-      said('Success', { StandardOutputContent: 'all fine' }),
+      invocation('Success', { StandardOutputContent: 'all fine' }),
       'the last line of its output is not JSON',
     ],
-    ['success without output', said('Success'), 'the last line of its output is not JSON'],
+    ['success without output', invocation('Success'), 'the last line of its output is not JSON'],
     ['a refusal', new Refusal('ThrottlingException'), 'ThrottlingException'],
     ['no answer', lost, 'Error'],
   ])('%s is unknown', async (_, answer, reason) => {
-    expect(await resultOf(answer)).toEqual({ outcome: 'unknown', reason });
+    expect(await getResult(answer)).toEqual({ outcome: 'unknown', reason });
   });
   test.each([
     ['another node', { ...ours, InstanceId: birch }],
     ['no node', { CommandId: id }],
     ['another command', { ...ours, CommandId: 'other' }],
     ['no command', { InstanceId: amber }],
-  ])('the success of %s proves nothing', async (_, whose) => {
-    const answer = { ...whose, Status: 'Success', StandardOutputContent: '{"ok":true}' };
-    expect(await resultOf(answer)).toEqual({
+  ])('the success of %s proves nothing', async (_, target) => {
+    const answer = { ...target, Status: 'Success', StandardOutputContent: '{"ok":true}' };
+    expect(await getResult(answer)).toEqual({
       outcome: 'unknown',
       reason: 'the answer is of another command or node',
     });

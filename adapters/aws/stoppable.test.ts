@@ -6,8 +6,8 @@ import type { DescribedInstance } from './ec2-instance.ts';
 import { whyUnstoppable } from './stoppable.ts';
 
 /**
- * What a dry run passes over. What EC2 does not tell is no reason to believe that it would stop the
- * machine.
+ * The checks that a dry run omits. If EC2 does not respond, the machine is not assumed to be
+ * stoppable.
  */
 
 const running: DescribedInstance = { InstanceId: amber, State: { Name: 'running' } };
@@ -18,7 +18,7 @@ const spot: DescribedInstance = {
 };
 const unprotected = '<R><disableApiStop><value>false</value></disableApiStop></R>';
 
-const judge = (of: DescribedInstance, answers: Record<string, Answer>) => {
+const check = (of: DescribedInstance, answers: Record<string, Answer>) => {
   const { options } = wired(({ action }) => answers[action] ?? new Error('not asked for'));
   return whyUnstoppable(new EC2Client(options), of, undefined);
 };
@@ -32,10 +32,10 @@ test.each<[string, Answer, string, string]>([
   ],
   ['a service that is away', new Refusal('InternalError'), 'PowerUnreachable', 'InternalError'],
   ['an answer without the attribute', '<R/>', 'PowerUnusable', 'EC2 does not tell whether'],
-])('%s leaves open whether there is stop protection', async (_, answer, code, words) => {
-  expect(await judge(running, { DescribeInstanceAttribute: answer })).toEqual({
+])('%s leaves stop protection unknown', async (_, answer, code, message) => {
+  expect(await check(running, { DescribeInstanceAttribute: answer })).toEqual({
     code,
-    how: expect.stringContaining(words) as string,
+    how: expect.stringContaining(message) as string,
   });
 });
 
@@ -48,18 +48,18 @@ test.each<[string, DescribedInstance, Answer, string]>([
     'PowerUnusable',
   ],
   ['no name of a request', { ...spot, SpotInstanceRequestId: null }, '<R/>', 'PowerUnusable'],
-])('%s leaves open what kind of Spot instance it is', async (_, of, answer, code) => {
+])('%s leaves the kind of Spot instance unknown', async (_, of, answer, code) => {
   const answers = { DescribeInstanceAttribute: unprotected, DescribeSpotInstanceRequests: answer };
-  expect(await judge(of, answers)).toMatchObject({ code });
+  expect(await check(of, answers)).toMatchObject({ code });
 });
 
 test('a plain instance can be stopped', async () => {
-  expect(await judge(running, { DescribeInstanceAttribute: unprotected })).toBeNull();
+  expect(await check(running, { DescribeInstanceAttribute: unprotected })).toBeNull();
 });
 
 const protects = (on: boolean): string =>
   `<R><disableApiStop><value>${on}</value></disableApiStop></R>`;
-const requestOf = (type: string, interruption: string): string =>
+const spotRequest = (type: string, interruption: string): string =>
   `<R><spotInstanceRequestSet><item><spotInstanceRequestId>sir-1</spotInstanceRequestId><type>${type}</type>` +
   `<instanceInterruptionBehavior>${interruption}</instanceInterruptionBehavior></item></spotInstanceRequestSet></R>`;
 
@@ -84,12 +84,12 @@ test.each<[string, DescribedInstance, string]>([
     { ...running, HibernationOptions: { Configured: true } },
     `${amber} is set up to hibernate, so stopped does not prove that its memory is gone. Launch one without hibernation.`,
   ],
-])('an instance that %s is refused without another question', async (_, of, how) => {
-  expect(await judge(of, {})).toEqual({ code: 'PowerUnusable', how });
+])('an instance that %s is refused without further queries', async (_, of, how) => {
+  expect(await check(of, {})).toEqual({ code: 'PowerUnusable', how });
 });
 
 test('stop protection is refused, with the command that turns it off', async () => {
-  expect(await judge(running, { DescribeInstanceAttribute: protects(true) })).toEqual({
+  expect(await check(running, { DescribeInstanceAttribute: protects(true) })).toEqual({
     code: 'PowerUnusable',
     how: `${amber} has stop protection. Turn it off: aws ec2 modify-instance-attribute --instance-id ${amber} --no-disable-api-stop`,
   });
@@ -110,7 +110,7 @@ test.each<[string, string, string | null]>([
 ])('a Spot request that is %s, with %s', async (type, interruption, how) => {
   const answers = {
     DescribeInstanceAttribute: protects(false),
-    DescribeSpotInstanceRequests: requestOf(type, interruption),
+    DescribeSpotInstanceRequests: spotRequest(type, interruption),
   };
-  expect(await judge(spot, answers)).toEqual(how === null ? null : { code: 'PowerUnusable', how });
+  expect(await check(spot, answers)).toEqual(how === null ? null : { code: 'PowerUnusable', how });
 });

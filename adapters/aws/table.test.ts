@@ -15,7 +15,7 @@ const described = (of: Record<string, unknown> = {}): Answer => ({
 });
 const replicas = { Replicas: [{ RegionName: 'eu-west-1' }, { RegionName: 'us-west-2' }] };
 
-test('the table itself is asked, and the wait can be ended', async () => {
+test('the table itself is described, and the request is abortable', async () => {
   const { sent, check } = checkWith(described());
   const signal = someSignal();
   expect(await check.safety(signal)).toEqual({
@@ -72,7 +72,7 @@ test.each<[string, Record<string, unknown>, string]>([
     { GlobalTableVersion: '2017.11.29' },
     'other Regions',
   ],
-])('with %s it is no lock', async (_, of, where) => {
+])('with %s it is not a safe lock', async (_, of, where) => {
   expect(await checkWith(described(of)).check.safety()).toEqual({
     state: 'unsafe',
     sentence: `The table has copies in ${where} and the last writer wins: it is no lock.`,
@@ -84,14 +84,14 @@ test.each<[string, Answer, string]>([
   ['lost', new Error('socket hang up'), 'Error'],
   ['empty', {}, 'ZodError'],
   ['of no table', { Table: {} }, 'ZodError'],
-])('an answer that is %s tells nothing', async (_, answer, name) => {
+])('a response that is %s gives an unknown state', async (_, answer, name) => {
   expect(await checkWith(answer).check.safety()).toEqual({
     state: 'unknown',
     sentence: `Nobody knows whether the table is a lock: DescribeTable gave ${name}.`,
   });
 });
 
-describe('which table it is', () => {
+describe("the table's identity", () => {
   const restore = {
     RestoreSummary: {
       SourceTableArn: 'arn:aws:dynamodb:us-east-1:1:table/old',
@@ -100,7 +100,7 @@ describe('which table it is', () => {
     },
   };
   const facts = { id: 'id-1', restored: null };
-  test('is told by its id, with what it was restored from', async () => {
+  test('is its id and its restore source', async () => {
     expect(await checkWith(described({ TableId: 'id-1' })).check.identity()).toEqual(facts);
     expect(await checkWith(described({ TableId: 'id-2', ...restore })).check.identity()).toEqual({
       id: 'id-2',
@@ -111,10 +111,10 @@ describe('which table it is', () => {
     ['refused', new Refusal('AccessDeniedException')],
     ['lost', new Error('socket hang up')],
     ['without an id', described()],
-  ])('nobody knows after an answer that is %s', async (_, answer) => {
+  ])('is unknown after a response that is %s', async (_, answer) => {
     expect(await checkWith(answer).check.identity()).toBe(null);
   });
-  test('is asked again after half a minute, and remembered for two when there is no answer', async () => {
+  test('is cached for 30 s, and for two minutes while DynamoDB does not respond', async () => {
     const clock = new VirtualClock();
     let answer = described({ TableId: 'id-1' });
     const { sent, options } = wired(() => answer);
@@ -133,7 +133,7 @@ describe('which table it is', () => {
     answer = described({ TableId: 'id-2' });
     expect(await after(0)).toBe('id-2');
   });
-  test('a restored one is no place to release in before somebody has adopted it, this very one', async () => {
+  test('a restored table is unsafe until exactly this table has been adopted', async () => {
     const safety = async (item: Record<string, unknown> | undefined) => {
       const table = described({ TableId: 'id-2', ...restore });
       const { options } = wired(({ action }) =>

@@ -12,8 +12,8 @@ const failures: [string, Answer, string][] = [
   ['no answer', new Error('socket hang up'), 'Error'],
 ];
 
-describe('an answer', () => {
-  test('is handed to the task of this token', async () => {
+describe('a decision', () => {
+  test('is sent to the task with this token', async () => {
     const { sent, tasks } = tasksWith({});
     await tasks.sendAnswer('token-1', { approved: true });
     expect(sent).toEqual([
@@ -24,14 +24,14 @@ describe('an answer', () => {
       },
     ]);
   });
-  test('can be given up', async () => {
+  test('is abortable', async () => {
     const { sent, tasks } = tasksWith({});
     const signal = someSignal();
     await tasks.sendAnswer('token-1', {}, signal);
     expect(sent[0]?.signal).toBe(signal);
   });
   test.each(['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'])(
-    'after %s it comes too late',
+    'is too late after %s',
     async (code) => {
       await expect(
         tasksWith(new Refusal(code)).tasks.sendAnswer('token-1', {}),
@@ -43,12 +43,15 @@ describe('an answer', () => {
       });
     },
   );
-  test.each(failures)('%s is told, and the answer may be given again', async (_, answer, cause) => {
-    await expect(tasksWith(answer).tasks.sendAnswer('token-1', {})).rejects.toMatchObject({
-      code: 'WorkflowFailed',
-      message: `the answer could not be handed over: ${cause}`,
-      fix: 'Answer again.',
-      cause: { name: cause },
-    });
-  });
+  test.each(failures)(
+    '%s is reported, and the decision may be sent again',
+    async (_, answer, cause) => {
+      await expect(tasksWith(answer).tasks.sendAnswer('token-1', {})).rejects.toMatchObject({
+        code: 'WorkflowFailed',
+        message: `the answer could not be handed over: ${cause}`,
+        fix: 'Answer again.',
+        cause: { name: cause },
+      });
+    },
+  );
 });

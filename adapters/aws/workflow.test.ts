@@ -21,7 +21,7 @@ const failures: [string, Answer, string][] = [
 ];
 
 describe('starting', () => {
-  test('asks for this name and input', async () => {
+  test('sends this name and input', async () => {
     const { sent, workflow } = workflowWith({ executionArn, startDate: 1 });
     const signal = someSignal();
     expect(await workflow.start({ name, input: { validator: 'hub-1' } }, signal)).toBe(true);
@@ -33,12 +33,12 @@ describe('starting', () => {
       },
     ]);
   });
-  test('is false when one of this name was started before', async () => {
+  test('returns false if an execution with this name exists', async () => {
     expect(
       await workflowWith(new Refusal('ExecutionAlreadyExists')).workflow.start({ name, input: {} }),
     ).toBe(false);
   });
-  test.each(failures)('%s is told', async (_, answer, cause) => {
+  test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.start({ name, input: {} })).rejects.toMatchObject({
       code: 'WorkflowFailed',
       message: `hub-1.t2.e1 could not be started: ${cause}`,
@@ -49,7 +49,7 @@ describe('starting', () => {
 });
 
 describe('describing', () => {
-  test('asks about the execution of this name, and tells its end and its sentence', async () => {
+  test('queries the named execution, and returns its status and message', async () => {
     const { sent, workflow } = workflowWith({
       status: 'SUCCEEDED',
       output: '{"sentence":"birch signs.","term":2}',
@@ -61,7 +61,7 @@ describe('describing', () => {
     });
     expect(sent).toEqual([{ action: 'DescribeExecution', input: { executionArn }, signal }]);
   });
-  test('tells error and cause of a failure', async () => {
+  test('returns the error and cause of a failure', async () => {
     const { workflow } = workflowWith({ status: 'FAILED', error: 'StaleTerm', cause: 'term 3' });
     expect(await workflow.describe(name)).toStrictEqual({
       status: 'FAILED',
@@ -69,7 +69,7 @@ describe('describing', () => {
       cause: 'term 3',
     });
   });
-  test('tells when it began and when it ended', async () => {
+  test('returns the start and stop times', async () => {
     const { workflow } = workflowWith({ status: 'FAILED', startDate: 1.5, stopDate: 4 });
     expect(await workflow.describe(name)).toStrictEqual({
       status: 'FAILED',
@@ -77,7 +77,7 @@ describe('describing', () => {
       stoppedMs: 4_000,
     });
   });
-  test('of one that the service does not know finds nothing; of any other it finds that', async () => {
+  test('find returns undefined only for an unknown execution', async () => {
     expect(await workflowWith(new Refusal('ExecutionDoesNotExist')).workflow.find(name)).toBe(
       undefined,
     );
@@ -85,18 +85,18 @@ describe('describing', () => {
       status: 'RUNNING',
     });
   });
-  test('an answer without a status is of unknown status', async () => {
+  test('a response without a status gives UNKNOWN', async () => {
     expect(await workflowWith({}).workflow.describe(name)).toStrictEqual({ status: 'UNKNOWN' });
   });
   test.each(['null', '7', '[]', '{}', '{"sentence":7}', 'Done.'])(
-    'the output %s holds no sentence',
+    'the output %s contains no message',
     async (output) => {
       expect(
         await workflowWith({ status: 'SUCCEEDED', output }).workflow.describe(name),
       ).toStrictEqual({ status: 'SUCCEEDED' });
     },
   );
-  test.each(failures)('%s is told', async (_, answer, cause) => {
+  test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.describe(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
       message: `hub-1.t2.e1 could not be looked up: ${cause}`,
@@ -106,30 +106,31 @@ describe('describing', () => {
   });
 });
 
-describe('an execution runs', () => {
-  const runs = (answer: Answer): Promise<boolean> => workflowWith(answer).workflow.isRunning(name);
+describe('an execution is running', () => {
+  const isRunning = (answer: Answer): Promise<boolean> =>
+    workflowWith(answer).workflow.isRunning(name);
   test.each(['SUCCEEDED', 'FAILED', 'TIMED_OUT', 'ABORTED'])(
-    'no more when it is %s',
+    'no longer when it is %s',
     async (status) => {
-      expect(await runs({ status })).toBe(false);
+      expect(await isRunning({ status })).toBe(false);
     },
   );
-  test('not when the service never heard of it', async () => {
-    expect(await runs(new Refusal('ExecutionDoesNotExist'))).toBe(false);
+  test('not when it does not exist', async () => {
+    expect(await isRunning(new Refusal('ExecutionDoesNotExist'))).toBe(false);
   });
   test.each([{ status: 'RUNNING' }, { status: 'PENDING_REDRIVE' }, {}])(
-    'unless the service says that it ended: %o',
+    'unless Step Functions reports that it ended: %o',
     async (answer) => {
-      expect(await runs(answer)).toBe(true);
+      expect(await isRunning(answer)).toBe(true);
     },
   );
-  test.each(failures)('or not: %s leaves it open', async (_, answer, cause) => {
-    await expect(runs(answer)).rejects.toMatchObject({
+  test.each(failures)('unknown after %s, which throws', async (_, answer, cause) => {
+    await expect(isRunning(answer)).rejects.toMatchObject({
       code: 'WorkflowFailed',
       cause: { name: cause },
     });
   });
-  test('is asked with the signal', async () => {
+  test('and the query is abortable', async () => {
     const { sent, workflow } = workflowWith({ status: 'RUNNING' });
     const signal = someSignal();
     await workflow.isRunning(name, signal);
@@ -138,8 +139,8 @@ describe('an execution runs', () => {
 });
 
 describe('the history', () => {
-  const asked = { executionArn, maxResults: 1_000, includeExecutionData: true };
-  const historyOf = (event: Record<string, unknown>) =>
+  const request = { executionArn, maxResults: 1_000, includeExecutionData: true };
+  const readHistory = (event: Record<string, unknown>) =>
     workflowWith({ events: [event] }).workflow.history(name);
   const at = { id: 3, timestamp: 1.5 };
   const failed = { error: 'StaleTerm', cause: 'term 3' };
@@ -151,17 +152,17 @@ describe('the history', () => {
     }));
     expect((await workflow.history(name)).map(({ id }) => id)).toEqual([0, 1, 2]);
     expect(sent.map(({ action, input }) => ({ action, input }))).toEqual([
-      { action: 'GetExecutionHistory', input: asked },
-      { action: 'GetExecutionHistory', input: { ...asked, nextToken: 'page-2' } },
-      { action: 'GetExecutionHistory', input: { ...asked, nextToken: 'page-3' } },
+      { action: 'GetExecutionHistory', input: request },
+      { action: 'GetExecutionHistory', input: { ...request, nextToken: 'page-2' } },
+      { action: 'GetExecutionHistory', input: { ...request, nextToken: 'page-3' } },
     ]);
   });
-  test('ends after 30 pages: more events than an execution can have', async () => {
+  test('ends after 30 pages, which is more events than an execution can have', async () => {
     const { sent, workflow } = workflowWith({ events: [{ id: 1 }], nextToken: 'more' });
     expect((await workflow.history(name)).length).toBe(30);
     expect(sent.length).toBe(30);
   });
-  test('of no events is empty', async () => {
+  test('is empty if there are no events', async () => {
     expect(await workflowWith({}).workflow.history(name)).toEqual([]);
   });
   test.each<[string, Record<string, unknown>, Record<string, unknown>]>([
@@ -185,15 +186,15 @@ describe('the history', () => {
     ],
     ['LambdaFunctionTimedOut', { taskTimedOutEventDetails: { cause: 'late' } }, { cause: 'late' }],
     ['ExecutionStarted', {}, {}],
-  ])('tells of %s only what it holds', async (type, details, told) => {
-    expect(await historyOf({ ...at, type, ...details })).toStrictEqual([
-      { id: 3, type, atMs: 1_500, ...told },
+  ])('includes only the fields that %s has', async (type, details, expected) => {
+    expect(await readHistory({ ...at, type, ...details })).toStrictEqual([
+      { id: 3, type, atMs: 1_500, ...expected },
     ]);
   });
-  test('an event that tells nothing is still an event', async () => {
-    expect(await historyOf({})).toStrictEqual([{ id: 0, type: '', atMs: 0 }]);
+  test('keeps an event that has no fields', async () => {
+    expect(await readHistory({})).toStrictEqual([{ id: 0, type: '', atMs: 0 }]);
   });
-  test.each(failures)('%s is told', async (_, answer, cause) => {
+  test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.history(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
       message: `the history of hub-1.t2.e1 could not be read: ${cause}`,
@@ -203,8 +204,8 @@ describe('the history', () => {
   });
 });
 
-describe('what runs now', () => {
-  test('is one page of names', async () => {
+describe('the running executions', () => {
+  test('are one page of names', async () => {
     const { sent, workflow } = workflowWith({
       executions: [{ name }, { name: 'x y' }, {}, { name: run('two') }],
       nextToken: 'more',
@@ -219,10 +220,10 @@ describe('what runs now', () => {
       },
     ]);
   });
-  test('is nothing when nothing is told', async () => {
+  test('are empty if the response has none', async () => {
     expect(await workflowWith({}).workflow.running()).toEqual([]);
   });
-  test.each(failures)('%s is told', async (_, answer, cause) => {
+  test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.running()).rejects.toMatchObject({
       code: 'WorkflowFailed',
       message: `what runs could not be listed: ${cause}`,
@@ -232,7 +233,7 @@ describe('what runs now', () => {
 });
 
 describe('the whole history', () => {
-  test('keeps everything of each event', async () => {
+  test('keeps every detail of each event', async () => {
     const details = { resource: 'invoke', resourceType: 'lambda', output: '{"Payload":{}}' };
     const { sent, workflow } = workflowWith({
       events: [
@@ -252,7 +253,7 @@ describe('the whole history', () => {
     ]);
     expect(sent[0]?.input).toEqual({ executionArn, maxResults: 1_000, includeExecutionData: true });
   });
-  test('tells what failed', async () => {
+  test('reports a failure', async () => {
     await expect(workflowWith(lost).workflow.fullHistory(name)).rejects.toMatchObject({
       code: 'WorkflowFailed',
       fix: 'Run it again.',
@@ -268,7 +269,7 @@ describe('the list of executions', () => {
     ...more,
   });
 
-  test('of those that run asks for these alone, page by page', async () => {
+  test('requests only running ones if asked to, page by page', async () => {
     const { sent, workflow } = workflowWith((index) => ({
       executions: [one(index)],
       ...(index < 1 ? { nextToken: 'more' } : {}),
@@ -278,13 +279,13 @@ describe('the list of executions', () => {
       { name: 'hub-1.t0.a', status: 'RUNNING', startedMs: 0 },
       { name: 'hub-1.t1.a', status: 'RUNNING', startedMs: 1_000 },
     ]);
-    const asked = { stateMachineArn: stateMachine, maxResults: 1_000, statusFilter: 'RUNNING' };
+    const request = { stateMachineArn: stateMachine, maxResults: 1_000, statusFilter: 'RUNNING' };
     expect(sent).toEqual([
-      { action: 'ListExecutions', input: asked, signal },
-      { action: 'ListExecutions', input: { ...asked, nextToken: 'more' }, signal },
+      { action: 'ListExecutions', input: request, signal },
+      { action: 'ListExecutions', input: { ...request, nextToken: 'more' }, signal },
     ]);
   });
-  test('of a time ends with the first that is older', async () => {
+  test('since a given time ends at the first older one', async () => {
     const { sent, workflow } = workflowWith({
       executions: [one(9, { status: 'FAILED', stopDate: 9.5 }), one(5), one(4)],
       nextToken: 'more',
@@ -302,13 +303,13 @@ describe('the list of executions', () => {
     expect((await workflow.list({ sinceMs: 1 })).length).toBe(30);
     expect(sent.length).toBe(30);
   });
-  test('may be empty, or tell nothing of one', async () => {
+  test('may be empty, or have entries without fields', async () => {
     expect(await workflowWith({}).workflow.list({ running: true })).toEqual([]);
     expect(await workflowWith({ executions: [{}] }).workflow.list({ sinceMs: 0 })).toStrictEqual([
       { name: '', status: 'UNKNOWN', startedMs: 0 },
     ]);
   });
-  test.each(failures)('%s is told', async (_, answer, cause) => {
+  test.each(failures)('%s is reported', async (_, answer, cause) => {
     await expect(workflowWith(answer).workflow.list({ running: true })).rejects.toMatchObject({
       code: 'WorkflowFailed',
       message: `the executions could not be listed: ${cause}`,
@@ -317,7 +318,7 @@ describe('the list of executions', () => {
   });
 });
 
-test('whoever waits for a history may end it', async () => {
+test('reading a history is abortable', async () => {
   const { sent, workflow } = workflowWith({ events: [] });
   const signal = someSignal();
   await workflow.history(name, signal);

@@ -79,7 +79,7 @@ const readSources = async (context: Context, execution: ExecutionName) => {
   const mentioned = await mapConcurrently(
     findApprovalIds(events).slice(0, maxApprovals),
     maxConcurrency,
-    (id) => context.approvals.forPeople(id),
+    (id) => context.approvals.readForOperators(id),
   );
   const candidates = [
     ...mentioned.filter((approval) => approval !== undefined),

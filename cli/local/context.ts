@@ -14,7 +14,7 @@ import { ApprovalsEndpoint } from '../../adapters/aws/approvals-endpoint.ts';
 import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
 import { StartsSeen } from '../../adapters/aws/hourly-limit.ts';
-import { whoAmI } from '../../adapters/aws/identity.ts';
+import { getCallerArn } from '../../adapters/aws/identity.ts';
 import { Keys } from '../../adapters/aws/keys.ts';
 import { KmsKeys } from '../../adapters/aws/kms-key.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
@@ -110,7 +110,7 @@ export const contextFor = (
       client: new SFNClient({ ...common, ...at('SFN') }),
       stateMachine: deployment.stateMachineArn,
     }),
-    whoAmI: () => whoAmI(sts),
+    whoAmI: () => getCallerArn(sts),
     confirm: async () => true,
     ask: async () => null,
     interrupted: () => new AbortController().signal,

@@ -2,7 +2,7 @@ import { CloudFormationClient } from '@aws-sdk/client-cloudformation';
 import { IAMClient } from '@aws-sdk/client-iam';
 import { S3Client } from '@aws-sdk/client-s3';
 import { type ClientOptions, ec2, requestLimits, ssm, sts } from '../../adapters/aws/clients.ts';
-import { whoAmI } from '../../adapters/aws/identity.ts';
+import { getCallerArn } from '../../adapters/aws/identity.ts';
 import { InstallBucket } from '../../adapters/aws/install-bucket.ts';
 import { MachineSetup } from '../../adapters/aws/machine-setup.ts';
 import { type Home, parseHome } from '../../adapters/aws/reach.ts';
@@ -62,7 +62,7 @@ const loadCallers = async (
   const callers = new Map<string, ClientOptions>();
   for (const profile of profiles) {
     const caller = { credentials: profileCredentials(profile) };
-    const arn = await whoAmI(sts(caller)).catch((cause: unknown) => {
+    const arn = await getCallerArn(sts(caller)).catch((cause: unknown) => {
       throw new BatonError('InputInvalid', `profile ${profile} gives no valid credentials`, {
         cause,
         field: '--profiles',

@@ -73,7 +73,7 @@ export const openApprovalRequest = async (
   const { approvals } = deps;
   const fix = `baton status ${plan.validator}`;
   for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
-    const newestId = await approvals.newest(plan.validator, signal);
+    const newestId = await approvals.readLatestId(plan.validator, signal);
     const open = newestId === undefined ? undefined : await approvals.read(newestId, signal);
     if (open?.id === record.id) return open.state === 'pending';
     if (open && record.purpose === 'approval' && (await mustYield(deps, plan, open, signal))) {
@@ -83,7 +83,7 @@ export const openApprovalRequest = async (
     }
     if (!(await approvals.store(record, signal))) return false;
     if (open && !(await replaceRequest(deps, open, plan.execution, signal))) continue;
-    if (await approvals.point(record, newestId, signal)) return true;
+    if (await approvals.setLatest(record, newestId, signal)) return true;
   }
   throw new BatonError('LeaseUnreachable', `${maxAttempts} other questions came in between`, {
     reason: 'WriteContention',

@@ -97,8 +97,8 @@ export const postMissing = async (
   signal: AbortSignal,
 ): Promise<boolean> => {
   const validator = validatorId.safeParse(parseValidatorFromExecution(execution)).data;
-  const id = validator && (await deps.approvals.newest(validator, signal));
-  const record = id === undefined ? undefined : await deps.approvals.shown(id, signal);
+  const id = validator && (await deps.approvals.readLatestId(validator, signal));
+  const record = id === undefined ? undefined : await deps.approvals.readForDisplay(id, signal);
   const nowMs = deps.clock.epochMs();
   if (record?.execution !== execution || !isPending(record, nowMs)) return false;
   if (nowMs - (record.createdAtMs ?? 0) < postedWithinMs) return false;

@@ -132,7 +132,7 @@ export const tryUpdateMessages = async (
   signal: AbortSignal,
 ): Promise<void> => {
   try {
-    const record = await deps.approvals.shown(request.approvalId, signal);
+    const record = await deps.approvals.readForDisplay(request.approvalId, signal);
     if (record !== undefined) await updateAllMessages(request, record.execution, deps, signal);
   } catch (error) {
     // The table is unreachable. The next click or the next scheduled refresh updates the message.

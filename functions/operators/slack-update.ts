@@ -33,7 +33,7 @@ export const updateMessages = async (
   let edited: UpdateResult | undefined;
   let shownVersion = 0;
   for (let round = 0; round < maxRounds; round += 1) {
-    const record = await deps.approvals.shown(options.approval, signal);
+    const record = await deps.approvals.readForDisplay(options.approval, signal);
     if (record === undefined || record.version === shownVersion) return edited;
     const display = {
       nowMs: deps.clock.epochMs(),

@@ -28,7 +28,7 @@ const failing = async (change: (world: World) => void, sendsWakeUp = true) => {
   const fault = async (): Promise<void> => {
     await world.clock.sleep(durationMs(faultMs));
     world.observe = () => 'failing';
-    if (sendsWakeUp) await deps.records.journal.ring(reportOf({ node: birch }));
+    if (sendsWakeUp) await deps.records.journal.sendWakeUp(reportOf({ node: birch }));
     change(world);
   };
   const watching = watch({}, deps, never, () => 45_000 - world.clock.steadyMs());

@@ -103,7 +103,7 @@ export const runFastProbe = async (
       const holderState = getHolderHealth({ before, now: report, sinceCallMs }, config.timing);
       if (holderState === 'well') return null;
       if (holderState === 'silent' && !isSilenceRecorded) {
-        await records.journal.noteSilence(report, vantage, signal);
+        await records.journal.recordSilence(report, vantage, signal);
         isSilenceRecorded = true;
       }
       if (holderState === 'unknown' || loop.last === null) continue;

@@ -305,7 +305,7 @@ test('refusals that page operators expire with the hour, and the message says so
   for (let index = 0; index < maxRefused; index += 1) {
     const [execution, nowMs] = [run(`hub-${index}.t1.refused`), clock.epochMs()];
     await limits.count(hub, { execution, nowMs });
-    await limits.giveBack(hub, { execution, calls: true, nowMs });
+    await limits.releaseSlot(hub, { execution, calls: true, nowMs });
   }
   await clock.run(runWatch(chain, 42_000));
   expect(chain.world.started).toEqual([]);

@@ -70,7 +70,7 @@ export const startAutomaticFailover = async (
   const outcome = await start();
   // The execution was started before this hour, so it needs no slot.
   if (outcome === 'before' && slot.isNew) {
-    await limits.giveBack(chain, { execution: name, calls: false, nowMs }, signal);
+    await limits.releaseSlot(chain, { execution: name, calls: false, nowMs }, signal);
   }
   return outcome;
 };
@@ -96,7 +96,7 @@ export const notifyHeldBack = async (
   const chain = chainLabel(config.chain);
   const nowMs = deps.clock.epochMs();
   const notification = { id: deps.randomHex(8), by: held.by };
-  if (!(await limits.beginTelling(chain, { telling: notification, nowMs }, signal))) return;
+  if (!(await limits.markNotified(chain, { telling: notification, nowMs }, signal))) return;
   const record = await limits.read(chain, signal);
   const started = listRecentStarts(record, nowMs);
   const moved = started.filter((entry) => !entry.refused);
@@ -130,7 +130,7 @@ export const notifyHeldBack = async (
   if (
     !(await deps.notify.send({ kind: 'trouble', subject, message: message.join('\n') }, signal))
   ) {
-    await limits.forgetTelling(chain, { telling: notification, nowMs }, signal);
+    await limits.unmarkNotified(chain, { telling: notification, nowMs }, signal);
   }
 };
 
@@ -174,7 +174,7 @@ export const releaseLimitSlot = async (
   };
   // If this fails, the slot still expires within the hour.
   await deps.limits
-    .giveBack(chainLabel(request.config.chain), release, signal)
+    .releaseSlot(chainLabel(request.config.chain), release, signal)
     .catch(() => undefined);
 };
 

@@ -226,7 +226,7 @@ const findDueExecution = async (
   const approvalState = decideRepeat(others, { beganMs: options.beganMs, nowMs });
   if (approvalState.state === 'again' && nowMs >= approvalState.atMs) {
     // The repeated request takes over the unanswered one's slot in the hourly limit.
-    await deps.limits.giveBack(
+    await deps.limits.releaseSlot(
       chainLabel(options.config.chain),
       { execution: approvalState.after, calls: false, nowMs },
       signal,

@@ -103,7 +103,7 @@ const readers: Readonly<Record<string, Read>> = {
   }),
   'watch outage': ([validator, , vantage]) => records().journal.readOutage(v(validator), vantage),
   'watch silent': ([validator, , vantage]) => records().journal.readSilence(v(validator), vantage),
-  bell: () => records().journal.readBell(),
+  bell: () => records().journal.readWakeUp(),
   looks: async ([id]) => ({ looks: await new Approvals(table).looks(id) }),
   survey: async (_, { notes }) => {
     const validators = (notes as { validator: string }[]).map(({ validator }) => v(validator));

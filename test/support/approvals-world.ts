@@ -25,19 +25,19 @@ export const approvalsIn = (
     read: async (id) => records.get(id),
     findOpen: newest,
     waiting: newest,
-    newest: async (validator) => (await newest(validator))?.id,
+    readLatestId: async (validator) => (await newest(validator))?.id,
     store: async (record) => {
       if (!records.has(record.id)) records.set(record.id, record);
       return records.get(record.id)?.state === 'pending';
     },
     // Races for the pointer are run in the simulator: test/safety/sim/on-call.slow.test.ts.
-    point: async () => true,
+    setLatest: async () => true,
     close: async (record) => {
       if (records.get(record.id)?.version !== record.version) return false;
       records.set(record.id, { ...record, state: 'expired', version: record.version + 1 });
       return true;
     },
-    shown: async (id) => {
+    readForDisplay: async (id) => {
       mustBeUp('approvals');
       const record = records.get(id);
       if (record === undefined) return undefined;
@@ -59,6 +59,6 @@ export const approvalsIn = (
 /** Stores a record and makes it its validator's question, whatever was asked before. */
 export const putQuestion = async (approvals: Approvals, record: ApprovalRecord): Promise<void> => {
   if (await approvals.store(record)) {
-    await approvals.point(record, await approvals.newest(record.validator));
+    await approvals.setLatest(record, await approvals.readLatestId(record.validator));
   }
 };

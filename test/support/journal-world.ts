@@ -24,9 +24,9 @@ export class JournalWorld {
       readOutage: (id, vantage) => served(() => this.outages.get(`${id}#${vantage}`)),
       writeOutage: (id, vantage, record) =>
         served(() => void this.outages.set(`${id}#${vantage}`, record)),
-      ring: (report) => served(() => void (this.bell = toReportRef(report))),
-      readBell: () => served(() => this.bell),
-      noteSilence: (report) => served(() => void (this.silence = toReportRef(report))),
+      sendWakeUp: (report) => served(() => void (this.bell = toReportRef(report))),
+      readWakeUp: () => served(() => this.bell),
+      recordSilence: (report) => served(() => void (this.silence = toReportRef(report))),
       readSilence: () => served(() => this.silence),
       readSurvey: () => served(() => new Map(this.notes)),
       writeSurvey: (all) => served(() => void (this.notes = all)),

@@ -8,7 +8,7 @@ import { STSClient } from '@aws-sdk/client-sts';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LambdaClient } from '@aws-sdk/client-lambda';
-import { whoAmI } from '../../../adapters/aws/identity.ts';
+import { getCallerArn } from '../../../adapters/aws/identity.ts';
 import { Keys, maxPlaintextBytes } from '../../../adapters/aws/keys.ts';
 import { Notify } from '../../../adapters/aws/notify.ts';
 import { Power } from '../../../adapters/aws/power.ts';
@@ -324,9 +324,9 @@ test('people are told, and trouble with that is an answer', async () => {
 });
 
 test('the caller is who STS says', async () => {
-  expect(await whoAmI(new STSClient(clientOptions(custodian)))).toBe(custodian);
+  expect(await getCallerArn(new STSClient(clientOptions(custodian)))).toBe(custodian);
   await expect(
-    whoAmI(
+    getCallerArn(
       new STSClient({
         ...clientOptions(custodian),
         credentials: { accessKeyId: 'AKNOBODY', secretAccessKey: 'x' },

@@ -321,7 +321,7 @@ export class GuardRun {
       clock,
       reporter,
       wakeWatch: (report) =>
-        records.journal.ring(report, clock.timeout(config.timing.readTimeoutMs)),
+        records.journal.sendWakeUp(report, clock.timeout(config.timing.readTimeoutMs)),
       deadlineTickMs,
       log: say,
       persistTerm: (term) => {

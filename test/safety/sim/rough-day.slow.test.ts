@@ -90,7 +90,7 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
       const worry = (await doubt.check(head(), never)) ? 'doubt' : null;
       if (bell.isDue(worry, String(world.calls.length), clock.steadyMs())) {
         rings += 1;
-        await deps.records.journal.ring(reportOf({ node: birch, sequence: rings }));
+        await deps.records.journal.sendWakeUp(reportOf({ node: birch, sequence: rings }));
       }
       await clock.sleep(durationMs(500));
     }
