@@ -118,7 +118,7 @@ export class SimDisk {
 
   /** The calls as chains/watermark-file.ts makes them. */
   asDisk(): Disk {
-    const disk = {
+    const disk: Record<keyof Disk, unknown> = {
       openSync: (file: string, flags: string): number => {
         this.#step();
         if (flags === 'w') {
@@ -182,12 +182,12 @@ export class SimDisk {
         this.#visible.set(folder, text);
         this.#unsynced.set(folder, { text, from: null });
       },
-      namesIn: (folder: string): string[] =>
+      listFolder: (folder: string): string[] =>
         [...this.#visible.keys()]
           .filter((name) => dirname(name) === folder)
           .map((name) => basename(name)),
-      birthOf: (folder: string): string => (this.#visible.get(folder) ?? '').replace('made ', ''),
+      getBirthTime: (folder: string): string => (this.#visible.get(folder) ?? '').replace('made ', ''),
     };
-    return disk as unknown as Disk;
+    return disk as Disk;
   }
 }
