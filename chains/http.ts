@@ -1,6 +1,6 @@
 import { durationMs, type DurationMs } from '../core/safety/time.ts';
 import { systemClock } from '../adapters/os/clock.ts';
-import { textOf } from '../adapters/os/reply.ts';
+import { readBodyText } from '../adapters/os/reply.ts';
 import { FairLimiter } from '../adapters/os/fair-limiter.ts';
 
 /**
@@ -65,7 +65,7 @@ export const request = async (
       ...(options.body === undefined ? {} : { method: 'POST', body: JSON.stringify(options.body) }),
     });
     if (response.ok) {
-      return { status: response.status, text: await textOf(response, limits.maxBytes) };
+      return { status: response.status, text: await readBodyText(response, limits.maxBytes) };
     }
     await response.body?.cancel();
     return { status: response.status, text: '' };

@@ -1,5 +1,5 @@
 import { BatonError } from '../core/errors.ts';
-import { utcMoments, withoutSpans } from '../core/approvals/moments.ts';
+import { utcTimestampPattern, stripDurations } from '../core/approvals/moments.ts';
 import { toPrintable, toPrintableJson } from '../core/safety/text.ts';
 import { toExitCode, exitCodes } from './exit-codes.ts';
 import type { JsonOutput, OutputName } from './json/index.ts';
@@ -52,7 +52,7 @@ const withLocalTime = (utc: string): string => {
 /** On a terminal, each UTC time is followed by the local time. */
 const formatLines = (lines: readonly string[], { terminal }: Streams): string =>
   toPrintable(
-    `${terminal ? lines.join('\n').replaceAll(utcMoments, withLocalTime) : lines.join('\n')}\n`,
+    `${terminal ? lines.join('\n').replaceAll(utcTimestampPattern, withLocalTime) : lines.join('\n')}\n`,
   );
 
 const clearScreen = '\u001B[H\u001B[2J';
@@ -69,8 +69,8 @@ const createLiveView = (options: { json: boolean }, streams: Streams): Output['s
       return;
     }
     const current = options.json ? [toPrintableJson(json)] : lines.map(toPrintable);
-    const fresh = current.filter((line) => !previous.includes(withoutSpans(line)));
-    previous = current.map(withoutSpans);
+    const fresh = current.filter((line) => !previous.includes(stripDurations(line)));
+    previous = current.map(stripDurations);
     if (fresh.length > 0) streams.out(`${(options.json ? fresh : [at, ...fresh]).join('\n')}\n`);
   };
 };

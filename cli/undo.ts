@@ -45,7 +45,7 @@ const restoreRetired = async (
     // Write the fleet list first, so that running the command again completes a failed second
     // write.
     await context.records.writeFleet([id]);
-    if (await context.records.past.bringBack(retired)) return;
+    if (await context.records.past.restore(retired)) return;
     if (await context.records.past.retirement(id)) await context.records.dropFromFleet(id);
     throw new BatonError('PlanChanged', `somebody changed ${id} in the meantime`, {
       fix: `baton status ${id}`,

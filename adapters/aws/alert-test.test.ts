@@ -147,7 +147,7 @@ describe("the relay's results", () => {
   test("are one write, conditional on the test's id", async () => {
     const { requests, tests } = testsWith({});
     const signal = someSignal();
-    expect(await tests.noteRelays(id, relays, signal)).toBe(true);
+    expect(await tests.recordRelayResults(id, relays, signal)).toBe(true);
     expect(requests).toEqual([
       {
         action: 'UpdateItem',
@@ -164,11 +164,11 @@ describe("the relay's results", () => {
     ]);
   });
   test('for an older test are ignored', async () => {
-    expect(await testsWith(refused()).tests.noteRelays(id, relays)).toBe(false);
+    expect(await testsWith(refused()).tests.recordRelayResults(id, relays)).toBe(false);
   });
   test('throw if the table does not respond', async () => {
     await expect(
-      testsWith(new Error('socket hang up')).tests.noteRelays(id, relays),
+      testsWith(new Error('socket hang up')).tests.recordRelayResults(id, relays),
     ).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       message: 'no answer from the table to: write alert-test',

@@ -92,7 +92,7 @@ export class AlertTests {
    * @returns false if another test has started in the meantime.
    * @throws BatonError LeaseUnreachable.
    */
-  async noteRelays(
+  async recordRelayResults(
     id: string,
     relays: Readonly<Record<string, RelayResult>>,
     signal?: AbortSignal,

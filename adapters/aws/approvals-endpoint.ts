@@ -19,7 +19,7 @@ import {
   type DecisionClient,
 } from '../../core/approvals/answer.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
-import { jsonIn, textOf } from '../os/reply.ts';
+import { tryParseJson, readBodyText } from '../os/reply.ts';
 import { noCredentials } from './identity.ts';
 
 /**
@@ -155,7 +155,7 @@ const parseResponse = <Reply>(
   status: number,
   text: string,
 ): AttemptResult<Reply> => {
-  const body = jsonIn(text);
+  const body = tryParseJson(text);
   if (status === 200) {
     const reply = parseReply(route, body);
     return reply === null ? { error: unexpectedResponse(route, status, body), status } : { reply };
@@ -214,7 +214,7 @@ export class ApprovalsEndpoint implements DecisionClient, RequestClient {
         redirect: 'manual',
         signal: this.#clock.timeout(attemptTimeoutMs),
       });
-      return parseResponse(route, response.status, await textOf(response, maxReplyBytes));
+      return parseResponse(route, response.status, await readBodyText(response, maxReplyBytes));
     } catch (cause) {
       const { name, message } = cause as Error;
       return {

@@ -9,7 +9,7 @@ import {
   waitingRecord,
   type ApprovalRecord,
   type Decision,
-  type ShownRecord,
+  type DisplayRecord,
   type WaitingRecord,
 } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
@@ -105,7 +105,7 @@ export class Approvals {
   }
 
   /** A record for a Slack message. The task token is not read. */
-  async readForDisplay(id: string, signal?: AbortSignal): Promise<ShownRecord | undefined> {
+  async readForDisplay(id: string, signal?: AbortSignal): Promise<DisplayRecord | undefined> {
     const pk = keyOf.approval(id);
     const item = await readItem(this.#table, pk, signal, { only: messageFields });
     return item && fromItem(item, displayRecord, pk, { id });

@@ -1,12 +1,12 @@
 import * as z from 'zod';
 
-export const named = z.object({ Name: z.string() });
+export const instanceState = z.object({ Name: z.string() });
 
 /**
  * The instances in a DescribeInstances response. An instance without a state name invalidates the
  * whole response.
  */
-export const described = z
+export const describeInstancesResponse = z
   .object({
     Reservations: z.array(
       z.object({
@@ -14,7 +14,7 @@ export const described = z
           .array(
             z.object({
               InstanceId: z.string(),
-              State: named,
+              State: instanceState,
               StateReason: z.object({ Code: z.string().prefault('') }).nullish(),
               HibernationOptions: z.object({ Configured: z.boolean().nullish() }).nullish(),
               InstanceLifecycle: z.string().nullish(),
@@ -32,4 +32,4 @@ export const described = z
   .transform(({ Reservations }) => Reservations.flatMap(({ Instances }) => Instances));
 
 /** The fields of an EC2 instance that Baton uses. */
-export type DescribedInstance = z.output<typeof described>[number];
+export type DescribedInstance = z.output<typeof describeInstancesResponse>[number];

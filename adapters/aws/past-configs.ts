@@ -64,7 +64,7 @@ export class PastConfigs {
     return this.#replaceRetired(retired, { retired: { ...retired, carriedTo } });
   }
 
-  bringBack(retired: Retirement): Promise<boolean> {
+  restore(retired: Retirement): Promise<boolean> {
     return this.#replaceRetired(retired, { config: retired.config, hash: hashOf(retired.config) });
   }
 

@@ -2,13 +2,13 @@ import * as z from 'zod';
 import type { PowerRequest } from '../../core/safety/power-proof.ts';
 import { keyOf, putItem, readParsed, type Table } from './items.ts';
 
-type Of = Pick<PowerRequest, 'validator' | 'node' | 'term'> & { readonly part?: string };
+type SightingKey = Pick<PowerRequest, 'validator' | 'node' | 'term'> & { readonly part?: string };
 
 const sighting = z.looseObject({ node: z.string() });
 
 /**
- * Beside the fence command of the same term: a machine was called on since the term was taken, so
- * what is called off later has gone off.
+ * Records that a machine was seen powered on after the term was taken, so that a later report of
+ * "off" shows a real transition. Stored next to the term's fence command.
  */
 export class PowerSightings {
   readonly #table: Table;
@@ -17,18 +17,18 @@ export class PowerSightings {
     this.#table = table;
   }
 
-  #keyOf({ validator, term, part }: Of): string {
+  #partitionKey({ validator, term, part }: SightingKey): string {
     return [keyOf.fence(validator, term), 'power', ...(part === undefined ? [] : [part])].join('#');
   }
 
   /** @throws BatonError LeaseUnreachable. */
-  async record(of: Of, signal: AbortSignal): Promise<void> {
-    await putItem(this.#table, this.#keyOf(of), { node: of.node }, null, signal);
+  async record(key: SightingKey, signal: AbortSignal): Promise<void> {
+    await putItem(this.#table, this.#partitionKey(key), { node: key.node }, null, signal);
   }
 
   /** @throws BatonError LeaseUnreachable or LeaseInvalid. */
-  async has(of: Of, signal: AbortSignal): Promise<boolean> {
-    const found = await readParsed(this.#table, this.#keyOf(of), sighting, signal);
-    return found?.node === of.node;
+  async has(key: SightingKey, signal: AbortSignal): Promise<boolean> {
+    const stored = await readParsed(this.#table, this.#partitionKey(key), sighting, signal);
+    return stored?.node === key.node;
   }
 }

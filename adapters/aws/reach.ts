@@ -64,7 +64,7 @@ export const assumeRole = async (
 export type ReachPurpose = 'fence' | 'rejoin' | 'fence-test' | 'doctor';
 
 /** Returns the client for a site, or undefined for the home site. */
-export type Elsewhere<Client> = (site: NamedSite | undefined) => Client | undefined;
+export type RemoteClients<Client> = (site: NamedSite | undefined) => Client | undefined;
 
 /** Creates each site's client once. The SDK renews its credentials before they expire. */
 export const createRemoteClients = <Client>(
@@ -74,7 +74,7 @@ export const createRemoteClients = <Client>(
     purpose,
   }: { readonly home: Home; readonly sts: STSClient; readonly purpose: ReachPurpose },
   createClient: (config: { region: string; credentials: () => Promise<AwsCredentials> }) => Client,
-): Elsewhere<Client> => {
+): RemoteClients<Client> => {
   const clients = new Map<string, Client>();
   return (namedSite) => {
     const site = resolveSite(home, namedSite);

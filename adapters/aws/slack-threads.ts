@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { slackMessageAt, type SlackMessageAt } from '../../core/config/slack-names.ts';
+import { slackMessageRef, type SlackMessageRef } from '../../core/config/slack-names.ts';
 import { keyOf, readParsed, type Table } from './items.ts';
 import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify-write.ts';
 
@@ -8,7 +8,7 @@ import { readModifyWrite, sameVersion, type ConditionalPut } from './read-modify
  * it.
  */
 
-const message = slackMessageAt.extend({
+const message = slackMessageRef.extend({
   approval: z.string().regex(/^[a-f0-9]{32}$/),
   /** The message shows its final state and is not edited again. */
   closed: z.boolean(),
@@ -52,7 +52,7 @@ export class SlackThreads {
   /** Stores a message's location, once. */
   async add(
     execution: string,
-    at: SlackMessageAt & { readonly approval: string },
+    at: SlackMessageRef & { readonly approval: string },
     signal?: AbortSignal,
   ): Promise<void> {
     await this.#change(

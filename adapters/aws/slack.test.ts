@@ -2,7 +2,7 @@ import type { KnownBlock, ModalView } from '@slack/types';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
-import { slackMessageOf } from '../../core/slack/message.ts';
+import { buildSlackMessage } from '../../core/slack/message.ts';
 import { recordOf } from '../../test/support/core.ts';
 import { botToken, channel, signingSecret, SlackStandIn, team } from '../../test/support/slack.ts';
 import { Slack } from './slack.ts';
@@ -10,11 +10,11 @@ import type { SlackSettings } from './slack-settings.ts';
 
 const settings: SlackSettings = { signingSecrets: [signingSecret], botToken, team, channel };
 const shown = { nowMs: 1_700_000_000_000, link: 'https://console.example.com/one' };
-const message = slackMessageOf(
+const message = buildSlackMessage(
   recordOf({ expiresAtMs: 2_000_000_000_000, accepts: ['stopped'] }),
   shown,
 );
-const final = slackMessageOf(recordOf({ state: 'denied' }), shown);
+const final = buildSlackMessage(recordOf({ state: 'denied' }), shown);
 
 let fakeSlack: SlackStandIn;
 let slept: number[] = [];

@@ -1,31 +1,30 @@
 import type { ModalView } from '@slack/types';
 import * as z from 'zod';
-import { slackMessageAt, type SlackMessageAt } from '../../core/config/slack-names.ts';
+import { slackMessageRef, type SlackMessageRef } from '../../core/config/slack-names.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { SlackMessage } from '../../core/slack/message.ts';
-import { jsonIn, textOf } from '../os/reply.ts';
+import { tryParseJson, readBodyText } from '../os/reply.ts';
 import type { SlackParameter } from './slack-settings.ts';
 
 /**
- * Slack, as far as Baton talks to it: messages, their edits, one dialog, and a word to whoever
- * pressed. Like a notice, none of it ever stops the work that it is about: each call tells whether
- * it left.
+ * The parts of the Slack API that Baton uses: posting and editing messages, opening a dialog, and
+ * replying to a click. A failure never interrupts the caller's work: each method returns whether it
+ * succeeded.
  */
 
-const tryMs = durationMs(2_000);
-/** Before each further try. */
-const pauses: readonly DurationMs[] = [durationMs(500), durationMs(1_000)];
-/** Slack may ask for minutes; nobody can wait so long here. */
-const longestPauseMs = 3_000;
+const attemptTimeoutMs = durationMs(2_000);
+const retryDelays: readonly DurationMs[] = [durationMs(500), durationMs(1_000)];
+/** Caps Retry-After, which can be minutes. */
+const maxRetryDelayMs = 3_000;
 const maxReplyBytes = 131_072;
 
-const replied = z.looseObject({ ok: z.literal(true) });
-const posted = replied.extend(slackMessageAt.shape);
+const okResponse = z.looseObject({ ok: z.literal(true) });
+const postResponse = okResponse.extend(slackMessageRef.shape);
 
 export interface SlackOptions {
   readonly settings: Pick<SlackParameter, 'read'>;
   readonly clock: Clock;
-  /** Where its methods are, without a slash at the end. */
+  /** The API's base URL, without a trailing slash. */
   readonly api?: string;
 }
 
@@ -35,7 +34,7 @@ interface SlackCall {
   readonly token?: string;
 }
 
-const mayPass = (status: number): boolean => status === 429 || status >= 500;
+const isRetryable = (status: number): boolean => status === 429 || status >= 500;
 
 export class Slack {
   readonly #settings: Pick<SlackParameter, 'read'>;
@@ -49,72 +48,75 @@ export class Slack {
   }
 
   /**
-   * Where the message is now; null when there is no Slack, or it did not take it.
-   * @param under the message whose thread it goes to; into the channel itself when absent.
+   * Returns the message's location, or null if Slack is not configured or rejected it.
+   * @param thread the message to reply to. If absent, the message goes to the channel.
    */
   async post(
     message: SlackMessage,
     signal: AbortSignal,
-    under?: SlackMessageAt,
-  ): Promise<SlackMessageAt | null> {
-    const quiet = { ...message, unfurl_links: false, unfurl_media: false };
+    thread?: SlackMessageRef,
+  ): Promise<SlackMessageRef | null> {
+    const withoutPreviews = { ...message, unfurl_links: false, unfurl_media: false };
     const body = (channel: string) =>
-      under ? { channel: under.channel, thread_ts: under.ts, ...quiet } : { channel, ...quiet };
-    const said = await this.#call('chat.postMessage', body, signal);
-    const found = posted.safeParse(said);
-    return found.success ? { channel: found.data.channel, ts: found.data.ts } : null;
+      thread
+        ? { channel: thread.channel, thread_ts: thread.ts, ...withoutPreviews }
+        : { channel, ...withoutPreviews };
+    const response = await this.#call('chat.postMessage', body, signal);
+    const parsed = postResponse.safeParse(response);
+    return parsed.success ? { channel: parsed.data.channel, ts: parsed.data.ts } : null;
   }
 
-  /** Replaces a message of ours. */
-  async update(at: SlackMessageAt, message: SlackMessage, signal: AbortSignal): Promise<boolean> {
-    return replied.safeParse(await this.#call('chat.update', () => ({ ...at, ...message }), signal))
-      .success;
+  /** Replaces one of Baton's messages. */
+  async update(at: SlackMessageRef, message: SlackMessage, signal: AbortSignal): Promise<boolean> {
+    return okResponse.safeParse(
+      await this.#call('chat.update', () => ({ ...at, ...message }), signal),
+    ).success;
   }
 
   /**
-   * Opens a dialog for whoever pressed. Once: what it is opened by is good for one dialog and for
-   * three seconds.
+   * Opens a dialog for the user who clicked. Not retried, because a trigger is valid for one dialog
+   * and three seconds.
    */
   async open(trigger: string, view: ModalView, signal: AbortSignal): Promise<boolean> {
-    return replied.safeParse(
+    return okResponse.safeParse(
       await this.#call('views.open', () => ({ trigger_id: trigger, view }), signal, []),
     ).success;
   }
 
   /**
-   * Tells the person who pressed, and nobody else.
-   * @param responseUrl as Slack gave it with the press.
+   * Replies with a message that only the user who clicked can see.
+   * @param responseUrl the URL that Slack sent with the click.
    */
   async reply(responseUrl: string, text: string, signal: AbortSignal): Promise<boolean> {
     const body = { response_type: 'ephemeral', replace_original: false, text };
-    return (await this.#send({ url: responseUrl, body }, signal, pauses)) !== undefined;
+    return (await this.#send({ url: responseUrl, body }, signal, retryDelays)) !== undefined;
   }
 
   async #call(
     method: string,
     body: (channel: string) => unknown,
     signal: AbortSignal,
-    tries: readonly DurationMs[] = pauses,
+    delays: readonly DurationMs[] = retryDelays,
   ): Promise<unknown> {
     const settings = await this.#settings.read(signal).catch(() => null);
     if (settings === null) return undefined;
-    return jsonIn(
+    return tryParseJson(
       await this.#send(
         { url: `${this.#api}/${method}`, body: body(settings.channel), token: settings.botToken },
         signal,
-        tries,
+        delays,
       ),
     );
   }
 
-  /** The text of an answer of status 200; undefined when there is none. */
+  /** The body of a 200 response, or undefined if there was none. */
   async #send(
-    sent: SlackCall,
+    request: SlackCall,
     signal: AbortSignal,
-    [pause, ...later]: readonly DurationMs[],
+    [delay, ...remainingDelays]: readonly DurationMs[],
   ): Promise<string | undefined> {
     try {
-      const { url, body, token } = sent;
+      const { url, body, token } = request;
       const response = await fetch(url, {
         method: 'POST',
         headers: {
@@ -122,24 +124,24 @@ export class Slack {
           ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
         },
         body: JSON.stringify(body),
-        // The token goes to no other host.
+        // Never send the token to another host.
         redirect: 'error',
-        signal: AbortSignal.any([signal, this.#clock.timeout(tryMs)]),
+        signal: AbortSignal.any([signal, this.#clock.timeout(attemptTimeoutMs)]),
       });
-      if (response.status === 200) return await textOf(response, maxReplyBytes);
+      if (response.status === 200) return await readBodyText(response, maxReplyBytes);
       await response.body?.cancel();
-      if (!mayPass(response.status) || pause === undefined) return undefined;
-      await this.#clock.sleep(this.#pauseOf(response, pause), signal);
+      if (!isRetryable(response.status) || delay === undefined) return undefined;
+      await this.#clock.sleep(this.#getRetryDelay(response, delay), signal);
     } catch {
       return undefined;
     }
-    return this.#send(sent, signal, later);
+    return this.#send(request, signal, remainingDelays);
   }
 
-  #pauseOf(response: Response, otherwise: DurationMs): DurationMs {
-    const asked = String(response.headers.get('retry-after'));
-    return /^\d{1,6}$/.test(asked)
-      ? durationMs(Math.min(Number(asked) * 1_000, longestPauseMs))
-      : otherwise;
+  #getRetryDelay(response: Response, fallback: DurationMs): DurationMs {
+    const retryAfter = String(response.headers.get('retry-after'));
+    return /^\d{1,6}$/.test(retryAfter)
+      ? durationMs(Math.min(Number(retryAfter) * 1_000, maxRetryDelayMs))
+      : fallback;
   }
 }

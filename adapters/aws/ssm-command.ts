@@ -9,7 +9,7 @@ import { type NamedSite, formatSiteHint } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
 import { oneLine } from '../../core/safety/text.ts';
-import type { Elsewhere } from './reach.ts';
+import type { RemoteClients } from './reach.ts';
 import { withSignal } from './signal.ts';
 
 /**
@@ -25,7 +25,7 @@ export type CommandResult =
 
 export interface CommandOptions {
   readonly client: SSMClient;
-  readonly elsewhere?: Elsewhere<SSMClient>;
+  readonly elsewhere?: RemoteClients<SSMClient>;
   /** A failure's reason is truncated to this many characters. */
   readonly maxReasonLength?: number;
   /** Name of the document in SSM. */

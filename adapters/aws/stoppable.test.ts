@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { amber } from '../../test/support/core.ts';
 import { Refusal, wired, type Answer } from '../../test/support/wire.ts';
 import type { DescribedInstance } from './ec2-instance.ts';
-import { whyUnstoppable } from './stoppable.ts';
+import { findStopObstacle } from './stoppable.ts';
 
 /**
  * The checks that a dry run omits. If EC2 does not respond, the machine is not assumed to be
@@ -20,7 +20,7 @@ const unprotected = '<R><disableApiStop><value>false</value></disableApiStop></R
 
 const check = (of: DescribedInstance, answers: Record<string, Answer>) => {
   const { options } = wired(({ action }) => answers[action] ?? new Error('not asked for'));
-  return whyUnstoppable(new EC2Client(options), of, undefined);
+  return findStopObstacle(new EC2Client(options), of, undefined);
 };
 
 test.each<[string, Answer, string, string]>([

@@ -114,7 +114,7 @@ const checkSpotRequest = async (
  * Why EC2 would refuse to stop this instance, or why `stopped` would prove nothing. Null if neither
  * applies. Never rejects.
  */
-export const whyUnstoppable = async (
+export const findStopObstacle = async (
   client: EC2Client,
   instance: DescribedInstance,
   signal: AbortSignal | undefined,

@@ -33,7 +33,7 @@ export interface FullEvent {
 }
 
 /** One entry in the list of executions. The times come from Step Functions. */
-export interface Listed {
+export interface ExecutionSummary {
   readonly name: string;
   readonly status: string;
   readonly startedMs: number;
@@ -86,7 +86,12 @@ const toFullEvent = (event: HistoryEvent): FullEvent => {
   };
 };
 
-const toExecutionSummary = ({ name, status, startDate, stopDate }: ExecutionListItem): Listed => ({
+const toExecutionSummary = ({
+  name,
+  status,
+  startDate,
+  stopDate,
+}: ExecutionListItem): ExecutionSummary => ({
   name: name ?? '',
   status: status ?? 'UNKNOWN',
   startedMs: startDate?.getTime() ?? 0,
@@ -242,8 +247,8 @@ export class Workflow {
   async list(
     filter: { readonly running: true } | { readonly sinceMs: number },
     signal?: AbortSignal,
-  ): Promise<Listed[]> {
-    const all: Listed[] = [];
+  ): Promise<ExecutionSummary[]> {
+    const all: ExecutionSummary[] = [];
     const sinceMs = 'sinceMs' in filter ? filter.sinceMs : 0;
     let next: string | undefined;
     for (let page = 0; page < maxPages; page += 1) {

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { jsonIn, textOf } from './reply.ts';
+import { tryParseJson, readBodyText } from './reply.ts';
 
 test('a reply is read whole, up to its limit in bytes', async () => {
-  expect(await textOf(new Response('é😀'), 6)).toBe('é😀');
-  await expect(textOf(new Response('é😀x'), 6)).rejects.toThrow(
+  expect(await readBodyText(new Response('é😀'), 6)).toBe('é😀');
+  await expect(readBodyText(new Response('é😀x'), 6)).rejects.toThrow(
     'the answer is larger than 6 bytes',
   );
-  expect(await textOf(new Response(null), 0)).toBe('');
+  expect(await readBodyText(new Response(null), 0)).toBe('');
 });
 
 test('pieces are put together before they become text', async () => {
@@ -18,7 +18,7 @@ test('pieces are put together before they become text', async () => {
       controller.close();
     },
   });
-  expect(await textOf(new Response(stream), 10)).toBe('é');
+  expect(await readBodyText(new Response(stream), 10)).toBe('é');
 });
 
 test.each<[string | undefined, unknown]>([
@@ -28,5 +28,5 @@ test.each<[string | undefined, unknown]>([
   ['{', undefined],
   [undefined, undefined],
 ])('the JSON in %j', (text, value) => {
-  expect(jsonIn(text)).toEqual(value);
+  expect(tryParseJson(text)).toEqual(value);
 });

@@ -4,7 +4,7 @@
  * @throws Error if the body is larger than `maxBytes`, so that the server cannot decide how much is
  * read.
  */
-export const textOf = async (response: Response, maxBytes: number): Promise<string> => {
+export const readBodyText = async (response: Response, maxBytes: number): Promise<string> => {
   const chunks: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
@@ -16,7 +16,7 @@ export const textOf = async (response: Response, maxBytes: number): Promise<stri
 };
 
 /** Returns undefined if the text is not JSON. */
-export const jsonIn = (text: string | undefined): unknown => {
+export const tryParseJson = (text: string | undefined): unknown => {
   let body: unknown;
   try {
     body = JSON.parse(String(text));

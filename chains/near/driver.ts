@@ -22,7 +22,7 @@ import { parseNode, type NearNode } from './config.ts';
 import { parseSettings, withShutdownAt } from './config-file.ts';
 import { parseStatus, type Status } from './node-rpc.ts';
 import { readOwnKey } from './own-key.ts';
-import { maintenanceWindows } from './windows.ts';
+import { fetchMaintenanceWindows } from './windows.ts';
 
 /**
  * NEAR: neard runs on both holder and standby. It becomes the validator when its key file exists
@@ -289,7 +289,10 @@ export class NearDriver implements Driver {
   async restartQuietly(signal: AbortSignal): Promise<string> {
     const { chain } = this.#options;
     const head = (await this.#status(signal)).sync_info.latest_block_height;
-    const windows = await maintenanceWindows({ url: chain.rpc, account: chain.accountId }, signal);
+    const windows = await fetchMaintenanceWindows(
+      { url: chain.rpc, account: chain.accountId },
+      signal,
+    );
     const best = findBestWindow(windows, { head, within: Infinity, enough: Infinity });
     const length = best === null ? 0 : best.end - best.start;
     if (best === null || length < minRestartBlocks) {

@@ -8,7 +8,7 @@ import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { config } from './config.ts';
 import { nearProbe } from './probe.ts';
-import { maintenanceWindows } from './windows.ts';
+import { fetchMaintenanceWindows } from './windows.ts';
 
 /** NEAR's probe against the documented replies, and against endpoints that tell nothing. */
 
@@ -268,18 +268,20 @@ describe('windows', () => {
     { start: 1_034, end: 1_038 },
   ];
   test('are read in both documented forms, under both names', async () => {
-    expect(await maintenanceWindows({ url: world.url, account }, signal)).toEqual(windows);
+    expect(await fetchMaintenanceWindows({ url: world.url, account }, signal)).toEqual(windows);
     replies.maintenance_windows = replies.maintenance_windows_of_openapi;
-    expect(await maintenanceWindows({ url: world.url, account }, signal)).toEqual(windows);
+    expect(await fetchMaintenanceWindows({ url: world.url, account }, signal)).toEqual(windows);
     world.answers = {
       maintenance_windows: refusal(-32_601, 'Method not found'),
       EXPERIMENTAL_maintenance_windows: [[1, 2]],
     };
-    expect(await maintenanceWindows({ url: world.url, account }, signal)).toEqual([
+    expect(await fetchMaintenanceWindows({ url: world.url, account }, signal)).toEqual([
       { start: 1, end: 2 },
     ]);
     world.answers = { maintenance_windows: refusal(-32_000, 'Server error') };
-    await expect(maintenanceWindows({ url: world.url, account }, signal)).rejects.toThrow('-32000');
+    await expect(fetchMaintenanceWindows({ url: world.url, account }, signal)).rejects.toThrow(
+      '-32000',
+    );
   });
 });
 

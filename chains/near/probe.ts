@@ -14,7 +14,7 @@ import { withCache, type Endpoint } from '../round-cache.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
 import { parseConfig, type NearChain } from './config.ts';
 import { fetchAuthors, fetchStatus, fetchWork, type Inactive, type Work } from './node-rpc.ts';
-import { maintenanceWindows } from './windows.ts';
+import { fetchMaintenanceWindows } from './windows.ts';
 
 /** Probes NEAR: does the head advance, and does the validator do its expected work? */
 
@@ -164,7 +164,10 @@ const probe = {
   ): Promise<number | null> => {
     try {
       const head = await readHead(config, callRpc, url, signal);
-      const windows = await maintenanceWindows({ url, account: config.chain.accountId }, signal);
+      const windows = await fetchMaintenanceWindows(
+        { url, account: config.chain.accountId },
+        signal,
+      );
       const best = findBestWindow(windows, {
         head,
         within: Math.floor(withinMs / blockMs),

@@ -18,7 +18,7 @@ const methodNotFound = -32601;
  * The windows of the current epoch, as far as the node knows them.
  * @throws Error if the request fails.
  */
-export const maintenanceWindows = async (
+export const fetchMaintenanceWindows = async (
   options: { url: string; account: string; ask?: RpcCall },
   signal: AbortSignal,
 ): Promise<QuietWindow[]> => {

@@ -26,7 +26,7 @@ import {
   fetchStorage,
 } from './node-rpc.ts';
 import { parseSessionKeys, requireOwnSessionKeys } from './session-keys.ts';
-import { babeAuthorities, nextKeysOf, queuedKeys } from './storage.ts';
+import { babeAuthorities, nextKeys, queuedKeys } from './storage.ts';
 import { UnregisteredCache } from './unregistered-cache.ts';
 
 /**
@@ -194,7 +194,7 @@ export class PolkadotDriver implements Driver {
       );
     }
     if (
-      (await fetchStorage(this.#call, { url: rpc, key: nextKeysOf(stash) }, signal)) !== sessionKeys
+      (await fetchStorage(this.#call, { url: rpc, key: nextKeys(stash) }, signal)) !== sessionKeys
     ) {
       throw new Error(
         `SetKeysNeeded: sign stakingRcClient.setKeys(keys: ${sessionKeys}, proof: as author_rotateKeysWithOwner gave it) on the Hub ` +
@@ -322,7 +322,7 @@ export class PolkadotDriver implements Driver {
     const { stash, sessionKeys, babeKey } = this.#options.chain;
     if ((await fetchHealth(this.#call, url, signal)).isSyncing) return false;
     const [next, queued, authorities] = await Promise.all(
-      [nextKeysOf(stash), queuedKeys, babeAuthorities].map((key) =>
+      [nextKeys(stash), queuedKeys, babeAuthorities].map((key) =>
         fetchStorage(this.#call, { url, key }, signal),
       ),
     );

@@ -4,7 +4,7 @@ import { queryVantages, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
 import { parseConfig, keyList } from './config.ts';
 import { fetchStorage } from './node-rpc.ts';
-import { nextKeysOf } from './storage.ts';
+import { nextKeys } from './storage.ts';
 
 const schemes = [
   { curve: hdkd.sr25519, derive: hdkd.sr25519Derive },
@@ -50,7 +50,7 @@ export const polkadotKey: KeyFormat = {
     return { plaintext: Buffer.from(text), publicKey: keys.map((key) => key.public).join(' ') };
   },
   findMismatch: async (publicKey, config, signal) => {
-    const key = nextKeysOf(parseConfig(config.chain).stash);
+    const key = nextKeys(parseConfig(config.chain).stash);
     const responses = await queryVantages(config, (url) =>
       fetchStorage(callRpc, { url, key }, signal),
     );

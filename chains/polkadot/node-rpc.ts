@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import type { RpcCall } from '../rpc.ts';
 import {
-  accountsOf,
-  authorityIn,
+  decodeAccounts,
+  findAuthorIndex,
   disabledValidators,
   sessionValidators,
-  severityIn,
+  findSeverity,
 } from './storage.ts';
 
 /** Typed queries to a Substrate RPC. Each throws if the response cannot be parsed. */
@@ -129,8 +129,8 @@ export const fetchAuthorship = async (
     { url: query.url, key: sessionValidators, hash: query.header.parentHash },
     signal,
   );
-  const validators = accountsOf(value ?? '');
-  const index = authorityIn(query.header.digest.logs);
+  const validators = decodeAccounts(value ?? '');
+  const index = findAuthorIndex(query.header.digest.logs);
   return { validators, author: index === null ? null : (validators[index] ?? null) };
 };
 
@@ -147,7 +147,7 @@ export const fetchOffenceSeverity = async (
     { url: query.url, key: disabledValidators, hash: query.hash },
     signal,
   );
-  return value === null ? null : severityIn(value, query.index);
+  return value === null ? null : findSeverity(value, query.index);
 };
 
 export const hasSessionKeys = async (

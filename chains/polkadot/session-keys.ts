@@ -4,12 +4,12 @@ import type { RpcCall } from '../rpc.ts';
 import { keyList, type PolkadotNode } from './config.ts';
 import { fetchStorage } from './node-rpc.ts';
 import {
-  accountsOf,
-  authorityIndex,
+  decodeAccounts,
+  findAuthorityIndex,
   babeAuthorities,
   babeKeyOwner,
   queuedKeys,
-  queuedOwner,
+  findQueuedOwner,
   sessionValidators,
 } from './storage.ts';
 
@@ -64,9 +64,9 @@ export const requireOwnSessionKeys = async (
   if (queued === null || authorities === null || validators === null) {
     throw new Error('the node does not show the validators of the chain');
   }
-  const index = authorityIndex(authorities, babeKey);
-  const active = index === null ? null : accountsOf(validators)[index];
-  const other = [registered, queuedOwner(queued, sessionKeys), active].find(
+  const index = findAuthorityIndex(authorities, babeKey);
+  const active = index === null ? null : decodeAccounts(validators)[index];
+  const other = [registered, findQueuedOwner(queued, sessionKeys), active].find(
     (owner) => typeof owner === 'string' && owner !== stash,
   );
   if (other) {

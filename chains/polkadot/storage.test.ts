@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import {
-  accountsOf,
-  authorityIn,
+  decodeAccounts,
+  findAuthorIndex,
   babeAuthorities,
   babeKeyOwner,
   disabledValidators,
-  nextKeysOf,
+  nextKeys,
   queuedKeys,
   sessionValidators,
-  severityIn,
+  findSeverity,
 } from './storage.ts';
 
 /** Checked against the storage prefixes of every Substrate chain, and a real Polkadot block. */
@@ -24,7 +24,7 @@ test('the storage keys of the session', () => {
   expect(babeAuthorities).toBe(
     '0x1cb6f36e027abb2091cfb5110ab5087f5e0621c4869aa60c02be9adcc98a0d1d',
   );
-  const key = nextKeysOf(`0x${'11'.repeat(32)}`);
+  const key = nextKeys(`0x${'11'.repeat(32)}`);
   expect(key.slice(0, 66)).toBe(
     '0xcec5070d609dd3497f72bde07fc96ba04c014e6bf8b8c2c011e7290b85696bb3',
   );
@@ -42,7 +42,7 @@ describe('what is stored', () => {
     [`0x08${one}${'22'.repeat(32)}`, [`0x${one}`, `0x${'22'.repeat(32)}`]],
     [`0x0101${one.repeat(64)}`, Array.from({ length: 64 }, () => `0x${one}`)],
   ])('%.20s… is a list of accounts', (hex, expected) => {
-    expect(accountsOf(hex)).toEqual(expected);
+    expect(decodeAccounts(hex)).toEqual(expected);
   });
   test.each([
     '',
@@ -55,7 +55,7 @@ describe('what is stored', () => {
     '0xfeffffff',
     '0x01',
   ])('%.20s is none', (hex) => {
-    expect(() => accountsOf(hex)).toThrow();
+    expect(() => decodeAccounts(hex)).toThrow();
   });
   test.each<[string, number, number | null]>([
     ['0x00', 7, null],
@@ -70,7 +70,7 @@ describe('what is stored', () => {
     ['0x080500000007000000', 6, null],
     ['0x0407', 7, null],
   ])('%s: the severity of %i is %s', (hex, index, severity) => {
-    expect(severityIn(hex, index)).toBe(severity);
+    expect(findSeverity(hex, index)).toBe(severity);
   });
   const vrf = [
     'ec9bd8e2d0368c97f3d888837f7283bbe08266869eb613159db547905026c2502a70f168b9ffcc233344005d11ebecd16676',
@@ -87,7 +87,7 @@ describe('what is stored', () => {
     ['without BABE', ['0x0661757261200100000000000000'], null],
     ['without any', [], null],
   ])('%s', (_, logs, expected) => {
-    expect(authorityIn(logs)).toBe(expected);
+    expect(findAuthorIndex(logs)).toBe(expected);
   });
   test.each([
     '0x06424142453404070000000100000000000000',
@@ -96,6 +96,6 @@ describe('what is stored', () => {
     '0x0642414245',
     '0x6',
   ])('the digest %s cannot be read', (log) => {
-    expect(() => authorityIn([log])).toThrow();
+    expect(() => findAuthorIndex([log])).toThrow();
   });
 });

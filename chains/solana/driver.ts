@@ -16,7 +16,7 @@ import { callRpc, type RpcCall } from '../rpc.ts';
 import { createClient, type Client, type EarlierVotes } from './client.ts';
 import { parseNode, type SolanaNode } from './config.ts';
 import { keysOf, startsWithIdentity, type SolanaKeys } from './keys.ts';
-import { consensusAt, healthAt, fetchIdentity, slotAt } from './node-rpc.ts';
+import { fetchConsensus, requireHealthy, fetchIdentity, fetchSlot } from './node-rpc.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
 import { slotsWithoutTower } from './rules.ts';
 import {
@@ -25,7 +25,7 @@ import {
   readLatestVotes,
   readVotes,
   archiveVotes,
-  stampOf,
+  getVotesStamp,
   writeVotes,
   type SolanaConsensus,
 } from './saved-votes.ts';
@@ -116,8 +116,8 @@ export class SolanaDriver implements Driver {
       if ((await this.#readIdentity(signal)) !== chain.spareIdentity) {
         throw new Error('the validator does not show its spare identity');
       }
-      await healthAt(this.#call, chain.rpc, signal);
-      const consensus = await consensusAt(this.#call, chain.rpc, signal);
+      await requireHealthy(this.#call, chain.rpc, signal);
+      const consensus = await fetchConsensus(this.#call, chain.rpc, signal);
       const earlierVotes = {
         consensus,
         isSaved: await this.#restoreVotes(activation, consensus, signal),
@@ -184,7 +184,7 @@ export class SolanaDriver implements Driver {
     const behind = this.#wasDown === false ? 0 : healthySlots;
     const floor = await this.#restartWatermark.resolve(
       activation,
-      async () => (await slotAt(this.#call, chain.rpc, signal)) + behind,
+      async () => (await fetchSlot(this.#call, chain.rpc, signal)) + behind,
     );
     // Under Alpenglow a validator may vote on any slot above its root.
     const commitment = consensus === 'alpenglow' ? 'finalized' : 'confirmed';
@@ -193,7 +193,7 @@ export class SolanaDriver implements Driver {
       { clock, timeoutMs: maxWaitMs, signal, intervalMs: tickMs },
       async () => {
         if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
-        head = await slotAt(this.#call, chain.rpc, signal, commitment).catch(() => head);
+        head = await fetchSlot(this.#call, chain.rpc, signal, commitment).catch(() => head);
         return head > floor;
       },
     );
@@ -292,10 +292,10 @@ export class SolanaDriver implements Driver {
   /** Waits until no vote has been written for `quietMs`. */
   async #isQuiet(timeoutMs: number, signal: AbortSignal): Promise<boolean> {
     const { chain, clock } = this.#options;
-    let last = stampOf(chain.ledger, chain.identity);
+    let last = getVotesStamp(chain.ledger, chain.identity);
     let sinceMs = clock.steadyMs();
     return pollUntil({ clock, timeoutMs, signal, intervalMs: tickMs }, async () => {
-      const stamp = stampOf(chain.ledger, chain.identity);
+      const stamp = getVotesStamp(chain.ledger, chain.identity);
       if (stamp !== last) {
         [last, sinceMs] = [stamp, clock.steadyMs()];
       }
@@ -332,8 +332,8 @@ export class SolanaDriver implements Driver {
     const { chain } = this.#options;
     try {
       const identity = await this.#readIdentity(signal);
-      const height = await slotAt(this.#call, chain.rpc, signal);
-      const synced = await healthAt(this.#call, chain.rpc, signal).then(
+      const height = await fetchSlot(this.#call, chain.rpc, signal);
+      const synced = await requireHealthy(this.#call, chain.rpc, signal).then(
         () => true,
         () => false,
       );

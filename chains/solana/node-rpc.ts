@@ -13,7 +13,7 @@ export const fetchIdentity = async (
   signal: AbortSignal,
 ): Promise<string> => identity.parse(await call(url, { method: 'getIdentity' }, signal)).identity;
 
-export const slotAt = async (
+export const fetchSlot = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
@@ -31,7 +31,7 @@ const onRpcError =
   };
 
 /** A cluster has this certificate once it has migrated to Alpenglow. */
-export const consensusAt = async (
+export const fetchConsensus = async (
   call: RpcCall,
   url: string,
   signal: AbortSignal,
@@ -57,7 +57,11 @@ export const fetchSlotMs = async (
 };
 
 /** @throws RpcRefused -32005 if the node is behind. */
-export const healthAt = async (call: RpcCall, url: string, signal: AbortSignal): Promise<void> => {
+export const requireHealthy = async (
+  call: RpcCall,
+  url: string,
+  signal: AbortSignal,
+): Promise<void> => {
   z.literal('ok').parse(await call(url, { method: 'getHealth' }, signal));
 };
 

@@ -15,12 +15,12 @@ import { callRpc, type RpcCall } from '../rpc.ts';
 import { configOf, type SolanaChain } from './config.ts';
 import {
   fetchBalance,
-  consensusAt,
+  fetchConsensus,
   fetchEpoch,
   fetchGenesisHash,
-  healthAt,
+  requireHealthy,
   fetchLeaderSlots,
-  slotAt,
+  fetchSlot,
   fetchSlotMs,
   fetchVoteAccount,
   type VoteAccount,
@@ -65,8 +65,8 @@ const readHead = async (
   if (genesis !== chain.genesisHash) {
     throw new Error(`it is on the cluster ${genesis.slice(0, 44)}`);
   }
-  await healthAt(call, url, signal);
-  return slotAt(call, url, signal);
+  await requireHealthy(call, url, signal);
+  return fetchSlot(call, url, signal);
 };
 
 const formatError = (error: unknown): string =>
@@ -90,7 +90,7 @@ const getTicketWarning = async (
   { url, signal, cache }: Endpoint,
 ): Promise<string> => {
   try {
-    if ((await consensusAt(withCache(cache, callRpc), url, signal)) === 'tower') return '';
+    if ((await fetchConsensus(withCache(cache, callRpc), url, signal)) === 'tower') return '';
     const lamports = await fetchBalance(callRpc, { url, account: voteAccount }, signal);
     return lamports >= ticketLamports
       ? ''
@@ -147,7 +147,7 @@ const evaluate = async (
   // Under Alpenglow a vote is not a transaction, so it costs the identity nothing.
   if (
     lamports < chain.minBalanceLamports &&
-    (await consensusAt(callRpc, url, signal).catch(() => 'tower')) === 'tower'
+    (await fetchConsensus(callRpc, url, signal).catch(() => 'tower')) === 'tower'
   ) {
     return withCounts(
       unobservable(

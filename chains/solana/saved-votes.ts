@@ -80,7 +80,7 @@ export const hasVotes = (ledger: string, identity: string): boolean =>
   listVoteFiles(ledger, identity).length > 0;
 
 /** A cheap fingerprint that changes with each vote, regardless of the file's size. */
-export const stampOf = (ledger: string, identity: string): string =>
+export const getVotesStamp = (ledger: string, identity: string): string =>
   listVoteFiles(ledger, identity)
     .map((file) => statSync(file))
     .map(({ ino, size, mtimeMs }) => `${ino} ${size} ${mtimeMs}`)

@@ -27,18 +27,18 @@ const setUp = (
   } = {},
 ) => {
   const sent: DecisionRequest[] = [];
-  const seen = { waiting: 0, shown: [] as string[] };
+  const counts = { waiting: 0, shown: [] as string[] };
   const config = configOf();
   const context = {
     records: { readConfig: async () => ({ config, hash: hashOf(config) }) },
     approvals: {
       waiting: async () => {
-        seen.waiting += 1;
+        counts.waiting += 1;
         return of.waiting === null ? undefined : (of.waiting ?? recordOf());
       },
     },
     ask: async () => of.typed ?? null,
-    output: { progress: (line: string) => seen.shown.push(line) },
+    output: { progress: (line: string) => counts.shown.push(line) },
     answers: {
       submit: async (request: DecisionRequest) => {
         sent.push(request);
@@ -47,7 +47,7 @@ const setUp = (
       },
     },
   } as unknown as Context;
-  return { context, sent, seen };
+  return { context, sent, seen: counts };
 };
 
 describe('a decision', () => {
@@ -79,19 +79,23 @@ describe('a decision', () => {
   ])(
     '%j is sent as typed, and the endpoint’s response is printed',
     async (options, response, lines, json) => {
-      const { context, sent, seen } = setUp({ reply: response });
+      const { context, sent, seen: counts } = setUp({ reply: response });
       expect(await answer(context, 'hub-1', options)).toEqual({ lines, json });
       expect(sent).toEqual([{ validator: v, ...options }]);
-      expect(seen.waiting).toBe(0);
+      expect(counts.waiting).toBe(0);
     },
   );
   test('without --plan applies only to the pending plan, which is shown', async () => {
-    const { context, sent, seen } = setUp({ waiting: recordOf({ planHash: 'ab'.repeat(32) }) });
+    const {
+      context,
+      sent,
+      seen: counts,
+    } = setUp({ waiting: recordOf({ planHash: 'ab'.repeat(32) }) });
     await answer(context, 'hub-1', { answer: 'approve', purpose: 'approval' });
     expect(sent).toEqual([
       { validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) },
     ]);
-    expect(seen.shown).toEqual([
+    expect(counts.shown).toEqual([
       `Plan ${'ab'.repeat(6)} of hub-1: Fence amber.`,
       `Execution: ${recordOf().execution}`,
     ]);

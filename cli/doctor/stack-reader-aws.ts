@@ -10,7 +10,7 @@ import {
 } from '@aws-sdk/client-ssm';
 import { GetCallerIdentityCommand, type STSClient } from '@aws-sdk/client-sts';
 import { GetAccountSettingsCommand, type LambdaClient } from '@aws-sdk/client-lambda';
-import type { Elsewhere } from '../../adapters/aws/reach.ts';
+import type { RemoteClients } from '../../adapters/aws/reach.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
@@ -31,7 +31,7 @@ export interface ReaderClients {
 
 export interface ReaderOptions {
   readonly clients: ReaderClients;
-  readonly elsewhere?: Elsewhere<Pick<ReaderClients, 'ssm' | 'ec2'>>;
+  readonly elsewhere?: RemoteClients<Pick<ReaderClients, 'ssm' | 'ec2'>>;
   readonly stack: string;
   readonly keyId: string;
   readonly topic: string | undefined;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Listed } from '../../adapters/aws/workflow.ts';
+import type { ExecutionSummary } from '../../adapters/aws/workflow.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isDrill } from '../../core/failover/execution-names.ts';
 import { daysSince } from '../../core/fleet/survey.ts';
@@ -38,7 +38,7 @@ const classifyRun = (name: string): FailoverRun['kind'] => {
   return /^[a-z0-9-]+\.t\d+\.by-hand-/.test(name) ? 'by-hand' : 'failover';
 };
 
-const readRun = async (context: Context, execution: Listed): Promise<FailoverRun> => {
+const readRun = async (context: Context, execution: ExecutionSummary): Promise<FailoverRun> => {
   const name = executionName.parse(execution.name);
   const found = await context.workflow.find(name);
   const { termTakenMs, signedMs, askedMs } = computeTimings(
@@ -152,7 +152,7 @@ const listExecutions = async (
   context: Context,
   fleet: readonly ValidatorId[],
   sinceMs: number,
-): Promise<Listed[]> => {
+): Promise<ExecutionSummary[]> => {
   const all = await context.workflow.list({ sinceMs });
   return all.filter(
     ({ name }) =>

@@ -4,7 +4,7 @@ import {
   decisionFailure,
   decisionResponse,
   decisionRequest,
-  commandsFor,
+  getDecisionCommands,
   planPrefixPattern,
 } from './answer.ts';
 
@@ -53,7 +53,10 @@ test.each([
   ['approval', `baton approve hub-1 --plan ${'f'.repeat(12)}`, 'baton deny hub-1'],
   ['attestation', 'baton attest hub-1', 'baton deny hub-1 --attestation'],
 ] as const)('the commands for an %s are %s and %s', (purpose, yes, no) => {
-  expect(commandsFor({ purpose, validator: v, planHash: 'f'.repeat(64) })).toEqual({ yes, no });
+  expect(getDecisionCommands({ purpose, validator: v, planHash: 'f'.repeat(64) })).toEqual({
+    yes,
+    no,
+  });
 });
 
 describe('a decision response', () => {

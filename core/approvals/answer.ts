@@ -18,7 +18,7 @@ export const shownDigits = 12;
  * The commands that approve or deny a request. The attest command includes no statement, so that an
  * operator who pastes it is prompted for one.
  */
-export const commandsFor = (
+export const getDecisionCommands = (
   record: Pick<ApprovalRecord, 'purpose' | 'validator' | 'planHash'>,
 ): { readonly yes: string; readonly no: string } =>
   record.purpose === 'approval'

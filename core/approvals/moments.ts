@@ -2,10 +2,10 @@
  * Matches the timestamps that `formatUtc` writes, so that a display that knows the reader's time
  * zone can add the local time.
  */
-export const utcMoments = /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/g;
+export const utcTimestampPattern = /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/g;
 
 /**
  * Removes durations, so that two messages can be compared regardless of how much time has passed.
  */
-export const withoutSpans = (text: string): string =>
+export const stripDurations = (text: string): string =>
   text.replaceAll(/(?: \d{1,4} (?:s|min|h|d)\b){1,2}/g, '');

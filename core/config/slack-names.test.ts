@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import {
   slackChannel,
   findSlackApprover,
-  slackMessageAt,
+  slackMessageRef,
   slackTeam,
   slackTrigger,
   slackTs,
@@ -45,13 +45,13 @@ describe('Slack identifiers', () => {
     for (const one of invalid) expect(schema.safeParse(one).success, one).toBe(false);
   });
   test('a message reference is exactly a channel and a timestamp', () => {
-    expect(slackMessageAt.safeParse({ channel: 'C0A', ts: '1.1' }).success).toBe(true);
+    expect(slackMessageRef.safeParse({ channel: 'C0A', ts: '1.1' }).success).toBe(true);
     for (const invalid of [
       { channel: 'C0A' },
       { ts: '1.1' },
       { channel: 'C0A', ts: '1.1', token: 'x' },
     ]) {
-      expect(slackMessageAt.safeParse(invalid).success).toBe(false);
+      expect(slackMessageRef.safeParse(invalid).success).toBe(false);
     }
   });
 });

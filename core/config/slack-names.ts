@@ -9,8 +9,8 @@ export const slackChannel = z.string().regex(/^[CDG][A-Z0-9]{2,20}$/);
 export const slackTs = z.string().regex(/^\d{1,12}\.\d{1,9}$/);
 /** Allows opening one dialog. */
 export const slackTrigger = z.string().regex(/^[\w.-]{1,200}$/);
-export const slackMessageAt = z.strictObject({ channel: slackChannel, ts: slackTs });
-export type SlackMessageAt = z.infer<typeof slackMessageAt>;
+export const slackMessageRef = z.strictObject({ channel: slackChannel, ts: slackTs });
+export type SlackMessageRef = z.infer<typeof slackMessageRef>;
 
 const approverPattern = /^slack\/(T[A-Z0-9]{2,20}\/[UW][A-Z0-9]{2,20})\/[\w+=,.@-]{2,64}$/;
 

@@ -48,7 +48,7 @@ export type ApprovalRecord = z.infer<typeof approvalRecord>;
 
 /** The record without its task token. Messages may be built only from this. */
 export const displayRecord = approvalRecord.omit({ token: true });
-export type ShownRecord = z.infer<typeof displayRecord>;
+export type DisplayRecord = z.infer<typeof displayRecord>;
 
 /** The fields that operators see when they list pending requests. */
 export const waitingRecord = displayRecord.omit({ accepts: true });

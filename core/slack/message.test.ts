@@ -5,7 +5,7 @@ import { blocks as asSlackTakesThem } from '../../test/support/slack.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { atStake } from '../watch/still-signing.ts';
-import { escaped, isOpen, momentOf, slackMessageOf, type MessageContext } from './message.ts';
+import { escaped, isOpen, momentOf, buildSlackMessage, type MessageContext } from './message.ts';
 
 const nowMs = 1_700_000_000_000;
 const until = '<!date^1700000900^{date_short_pretty} {time_secs}|2023-11-14 22:28:20 UTC>';
@@ -86,7 +86,7 @@ const accepts = ['stopped', 'attested'] as const;
 
 describe('the message for a pending request', () => {
   test('has the effect, the risk, the time left, and both ways to decide', () => {
-    const message = slackMessageOf(waiting({ accepts: [...accepts] }), at());
+    const message = buildSlackMessage(waiting({ accepts: [...accepts] }), at());
     expect(message).toEqual({
       text: 'Approve or deny: hub-1',
       blocks: [
@@ -105,9 +105,10 @@ describe('the message for a pending request', () => {
   test('shows the progress towards the quorum', () => {
     const decisions = [{ by: alex, answer: 'approve' as const, atMs: nowMs }];
     expect(
-      slackMessageOf(waiting({ quorum: 2, decisions, accepts: [...accepts] }), at()).blocks.slice(
-        2,
-      ),
+      buildSlackMessage(
+        waiting({ quorum: 2, decisions, accepts: [...accepts] }),
+        at(),
+      ).blocks.slice(2),
     ).toEqual([
       happens,
       evidence,
@@ -118,7 +119,7 @@ describe('the message for a pending request', () => {
       section(`1 of 2 have approved\nApproved by alex, ${then}`),
       footer,
     ]);
-    expect(slackMessageOf(waiting({ quorum: 2 }), at()).blocks.slice(2)).toEqual([
+    expect(buildSlackMessage(waiting({ quorum: 2 }), at()).blocks.slice(2)).toEqual([
       happens,
       risk,
       time,
@@ -130,7 +131,7 @@ describe('the message for a pending request', () => {
   });
   test('has a label for every kind of evidence', () => {
     expect(
-      JSON.stringify(slackMessageOf(waiting({ accepts: [...evidenceKinds] }), at())),
+      JSON.stringify(buildSlackMessage(waiting({ accepts: [...evidenceKinds] }), at())),
     ).toContain(
       'relinquished (the guard gave up its term), stopped (stopped by command), powered-off (power cut), lapsed (lease ran out), attested (a person)',
     );
@@ -143,12 +144,15 @@ describe('the message for a pending request', () => {
     [1, 'in less than a minute'],
   ])('%i ms before the deadline, it expires %s', (leftMs, expected) => {
     expect(
-      slackMessageOf(waiting(), at({ nowMs: nowMs + 900_000 - leftMs })).blocks,
+      buildSlackMessage(waiting(), at({ nowMs: nowMs + 900_000 - leftMs })).blocks,
     ).toContainEqual(section(`*Until* ${until}, ${expected}`));
   });
   test('requests an attestation through a dialog', () => {
     expect(
-      slackMessageOf(waiting({ purpose: 'attestation', accepts: ['attested'], quorum: 2 }), at()),
+      buildSlackMessage(
+        waiting({ purpose: 'attestation', accepts: ['attested'], quorum: 2 }),
+        at(),
+      ),
     ).toEqual({
       text: 'Attestation needed: hub-1',
       blocks: [
@@ -180,7 +184,7 @@ describe('the message for a pending request', () => {
   });
   test('shows the requester as plain text', () => {
     expect(
-      JSON.stringify(slackMessageOf(waiting({ requester: 'arn/<!channel>' }), at())),
+      JSON.stringify(buildSlackMessage(waiting({ requester: 'arn/<!channel>' }), at())),
     ).toContain('Asked by &lt;!channel&gt; · plan');
   });
 });
@@ -224,7 +228,7 @@ describe('a closed request has no buttons', () => {
     ['Expired', { expiresAtMs: nowMs, quorum: 2 }, [], { over: true }],
     ['Withdrawn', { quorum: 2 }, [], { over: true }],
   ])('%s', (header, of, lines, shown) => {
-    expect(slackMessageOf(waiting({ ...of, accepts: ['stopped'] }), at(shown))).toEqual({
+    expect(buildSlackMessage(waiting({ ...of, accepts: ['stopped'] }), at(shown))).toEqual({
       text: `${header}: hub-1`,
       blocks: [{ type: 'header', text: plain(`${header}: hub-1`) }, planSection, ...lines, footer],
     });
@@ -306,7 +310,7 @@ test("the message for any record is within Slack's limits, and never contains th
           token: 'task-token-7f3a',
           execution: run('hub-1.t2.e'),
         });
-        const { text: short, blocks } = slackMessageOf(
+        const { text: short, blocks } = buildSlackMessage(
           { ...record, accepts: [...evidenceKinds] },
           at(),
         );
@@ -326,7 +330,7 @@ test('only the last eleven decisions are shown', () => {
     atMs: nowMs,
   }));
   const shown = JSON.stringify(
-    slackMessageOf(
+    buildSlackMessage(
       waiting({ decisions: [...decisions, { by: sam, answer: 'deny', atMs: nowMs }] }),
       at(),
     ),

@@ -7,62 +7,62 @@ import type {
   PlainTextElement,
   SectionBlock,
 } from '@slack/types';
-import { commandsFor, shownDigits, isPending } from '../approvals/answer.ts';
-import { utcMoments } from '../approvals/moments.ts';
-import { personOf, type Decision, type ShownRecord } from '../safety/approval.ts';
+import { getDecisionCommands, shownDigits, isPending } from '../approvals/answer.ts';
+import { utcTimestampPattern } from '../approvals/moments.ts';
+import { personOf, type Decision, type DisplayRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
 import { oneLine } from '../safety/text.ts';
 import { utcOf } from '../safety/time.ts';
 import { atStake } from '../watch/still-signing.ts';
-import { approveAction, attestAction, buttonValueOf, denyAction } from './request.ts';
+import { approveAction, attestAction, encodeButtonValue, denyAction } from './request.ts';
 
 /**
- * The message in Slack about what waits, in each of its states: one function of the record, so that
- * an edit can lose nothing.
+ * The Slack message for an approval or attestation request. It is a pure function of the record in
+ * every state, so editing the message cannot lose anything.
  */
 
-const longestText = 3_000;
-const longestPlain = 150;
-const longestConfirm = 300;
-/** A quorum is at most ten, and one may deny. */
-const mostShown = 11;
+const maxTextLength = 3_000;
+const maxHeaderLength = 150;
+const maxConfirmLength = 300;
+/** A quorum is at most ten, plus one denial. */
+const maxDecisionsShown = 11;
 
 const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' };
 
 /**
- * Text from outside on one line: no markup of Slack's can begin in it, no line of ours can be
- * forged, and it is never longer than `longest`.
+ * Escapes untrusted text as one line of at most `maxLength` characters. It cannot start Slack
+ * markup or forge one of Baton's lines.
  */
-export const escaped = (text: string, longest: number): string => {
+export const escaped = (text: string, maxLength: number): string => {
   const letters = [...oneLine(text).replaceAll(/\s+/g, ' ')].map(
     (letter) => entities[letter] ?? letter,
   );
-  let shown = '';
+  let result = '';
   for (const letter of letters) {
-    if (shown.length + letter.length >= longest) return `${shown}…`;
-    shown += letter;
+    if (result.length + letter.length >= maxLength) return `${result}…`;
+    result += letter;
   }
-  return shown;
+  return result;
 };
 
-/** A moment as Slack shows it in each reader's own time; in UTC where it cannot. */
+/** Slack shows this in each reader's time zone, and falls back to UTC. */
 export const momentOf = (atMs: number): string =>
   `<!date^${Math.floor(atMs / 1_000)}^{date_short_pretty} {time_secs}|${utcOf(atMs)}>`;
 
 const withLocalTimes = (text: string): string =>
-  text.replaceAll(utcMoments, (utc) => `${utc} (${momentOf(Date.parse(utc))})`);
+  text.replaceAll(utcTimestampPattern, (utc) => `${utc} (${momentOf(Date.parse(utc))})`);
 
-const told = {
+const evidenceLabels = {
   relinquished: 'the guard gave up its term',
   stopped: 'stopped by command',
   'powered-off': 'power cut',
   lapsed: 'lease ran out',
   attested: 'a person',
 };
-const evidenceOf = (accepts: readonly EvidenceKind[]): string =>
-  accepts.map((kind) => `${kind} (${told[kind]})`).join(', ');
+const formatEvidence = (accepts: readonly EvidenceKind[]): string =>
+  accepts.map((kind) => `${kind} (${evidenceLabels[kind]})`).join(', ');
 
-const happens = {
+const effects = {
   approval:
     'Baton fences the current holder. Once it has proof that the holder cannot sign, the other node gets the key and signs in a new term. ' +
     'In between nobody signs.',
@@ -75,53 +75,56 @@ const risks = {
   attestation: `${atStake} Attest only what you did and checked yourself.`,
 };
 
-/** No bold, no pictures: a reason can look like nothing but a reason. */
-export const plain = (text: string, longest: number): PlainTextElement => ({
+/** No formatting or emoji, so that a reason cannot pose as anything else. */
+export const plain = (text: string, maxLength: number): PlainTextElement => ({
   type: 'plain_text',
-  text: escaped(text, longest),
+  text: escaped(text, maxLength),
   emoji: false,
 });
-/** Verbatim: what looks like a link or a name in a text from outside becomes none. */
+/** `verbatim` keeps Slack from turning untrusted text into links or mentions. */
 export const marked = (text: string): MrkdwnElement => ({ type: 'mrkdwn', text, verbatim: true });
-/** Text of ours with markup; what is from outside in it is escaped before. */
+/** Baton's own text with markup. The caller must escape any untrusted parts. */
 export const section = (text: string): SectionBlock => ({ type: 'section', text: marked(text) });
 
 export interface SlackMessage {
-  /** For notifications, and for readers that show no blocks. */
+  /** The fallback for notifications and for clients that show no blocks. */
   readonly text: string;
   readonly blocks: readonly KnownBlock[];
 }
 
-const words = {
+const labels = {
   approval: { yes: 'Approved', asked: 'Approve or deny', have: 'approved' },
   attestation: { yes: 'Attested', asked: 'Attestation needed', have: 'attested' },
 };
 
-const decisionOf =
-  ({ purpose }: ShownRecord) =>
+const formatDecision =
+  ({ purpose }: DisplayRecord) =>
   ({ by, answer, atMs }: Decision): string =>
-    `${answer === 'approve' ? words[purpose].yes : 'Denied'} by ${escaped(personOf(by), 100)}, ${momentOf(atMs)}`;
+    `${answer === 'approve' ? labels[purpose].yes : 'Denied'} by ${escaped(personOf(by), 100)}, ${momentOf(atMs)}`;
 
-const confirmOf = (record: ShownRecord, word: string): ConfirmationDialog => ({
-  title: plain(`${word} ${record.validator}?`, 100),
-  text: plain(`Plan ${record.planHash.slice(0, shownDigits)}. ${record.sentence}`, longestConfirm),
-  confirm: plain(word, 30),
+const buildConfirmDialog = (record: DisplayRecord, action: string): ConfirmationDialog => ({
+  title: plain(`${action} ${record.validator}?`, 100),
+  text: plain(
+    `Plan ${record.planHash.slice(0, shownDigits)}. ${record.sentence}`,
+    maxConfirmLength,
+  ),
+  confirm: plain(action, 30),
   deny: plain('Cancel', 30),
 });
 
 type ButtonFields = Omit<Button, 'type' | 'value'>;
 
-/** The dialog that Attest opens asks more than a confirmation could. */
-const buttonsOf = (record: ShownRecord): ActionsBlock => {
-  const value = buttonValueOf(record);
-  const button = (own: ButtonFields): Button => ({ type: 'button', ...own, value });
+/** Attest needs no confirmation, because it opens a dialog. */
+const buildButtons = (record: DisplayRecord): ActionsBlock => {
+  const value = encodeButtonValue(record);
+  const button = (fields: ButtonFields): Button => ({ type: 'button', ...fields, value });
   const yes: ButtonFields =
     record.purpose === 'approval'
       ? {
           action_id: approveAction,
           style: 'primary',
           text: plain('Approve', 75),
-          confirm: confirmOf(record, 'Approve'),
+          confirm: buildConfirmDialog(record, 'Approve'),
         }
       : { action_id: attestAction, style: 'primary', text: plain('Attest…', 75) };
   return {
@@ -132,81 +135,86 @@ const buttonsOf = (record: ShownRecord): ActionsBlock => {
         action_id: denyAction,
         style: 'danger',
         text: plain('Deny', 75),
-        confirm: confirmOf(record, 'Deny'),
+        confirm: buildConfirmDialog(record, 'Deny'),
       }),
     ],
   };
 };
 
 export interface MessageContext {
-  /** A record that nobody answered in its time counts as expired. */
+  /** A pending record counts as expired after its deadline. */
   readonly nowMs: number;
-  /** Address of the execution, for people who may look at it. */
+  /** The execution's URL, for operators who have access to it. */
   readonly link: string;
-  /** The execution has ended: whatever the record says, nothing waits any more. */
+  /** True if the execution has ended, so nothing is pending even if the record says so. */
   readonly over?: boolean;
-  /** Whether the validator signs and who may, in the view's words. */
-  readonly standing?: string | undefined;
+  /** Whether the validator signs and which node may, as core/view formats it. */
+  readonly status?: string | undefined;
 }
 
-const headOf = (record: ShownRecord, shown: MessageContext): string => {
-  const isLate = shown.nowMs >= record.expiresAtMs;
-  const of = words[record.purpose];
-  const inTime = shown.over === true ? 'Withdrawn' : of.asked;
-  const heads = {
+const formatHeader = (record: DisplayRecord, context: MessageContext): string => {
+  const isLate = context.nowMs >= record.expiresAtMs;
+  const label = labels[record.purpose];
+  const inTime = context.over === true ? 'Withdrawn' : label.asked;
+  const headers = {
     pending: isLate ? 'Expired' : inTime,
     expired: 'Replaced by a newer question',
-    approved: of.yes,
+    approved: label.yes,
     denied: 'Denied',
   };
-  return `${heads[record.state]}: ${record.validator}`;
+  return `${headers[record.state]}: ${record.validator}`;
 };
 
 const minuteMs = 60_000;
-const leftOf = (leftMs: number): string =>
+const formatTimeLeft = (leftMs: number): string =>
   leftMs < minuteMs ? 'in less than a minute' : `in about ${Math.floor(leftMs / minuteMs)} min`;
 
-const openBlocks = (record: ShownRecord, { nowMs }: MessageContext): KnownBlock[] => [
-  section(`*What will happen* ${happens[record.purpose]}`),
+const buildPendingBlocks = (record: DisplayRecord, { nowMs }: MessageContext): KnownBlock[] => [
+  section(`*What will happen* ${effects[record.purpose]}`),
   ...(record.purpose === 'approval' && record.accepts
-    ? [section(`*Accepted evidence* ${evidenceOf(record.accepts)}`)]
+    ? [section(`*Accepted evidence* ${formatEvidence(record.accepts)}`)]
     : []),
   section(`*What can go wrong* ${risks[record.purpose]}`),
-  section(`*Until* ${momentOf(record.expiresAtMs)}, ${leftOf(record.expiresAtMs - nowMs)}`),
-  buttonsOf(record),
-  section(`Or type \`${commandsFor(record).yes}\`, or \`${commandsFor(record).no}\`.`),
+  section(`*Until* ${momentOf(record.expiresAtMs)}, ${formatTimeLeft(record.expiresAtMs - nowMs)}`),
+  buildButtons(record),
+  section(
+    `Or type \`${getDecisionCommands(record).yes}\`, or \`${getDecisionCommands(record).no}\`.`,
+  ),
 ];
 
-/** True as long as an answer to it could count. */
+/** True while a decision could still count. */
 export const isOpen = (
-  record: ShownRecord,
+  record: DisplayRecord,
   { nowMs, over }: Pick<MessageContext, 'nowMs' | 'over'>,
 ): boolean => isPending(record, nowMs) && over !== true;
 
-/** The message about a record as it is now: the same for everybody who makes it. */
-export const slackMessageOf = (record: ShownRecord, shown: MessageContext): SlackMessage => {
-  const open = isOpen(record, shown);
-  const head = headOf(record, shown);
-  // A denial would have ended it: who has answered has approved.
-  const far =
+/** Builds the message for the record's current state. Every caller gets the same result. */
+export const buildSlackMessage = (record: DisplayRecord, context: MessageContext): SlackMessage => {
+  const open = isOpen(record, context);
+  const header = formatHeader(record, context);
+  // A denial would have closed the request, so every decision so far is an approval.
+  const progress =
     open && record.quorum > 1
-      ? [`${record.decisions.length} of ${record.quorum} have ${words[record.purpose].have}`]
+      ? [`${record.decisions.length} of ${record.quorum} have ${labels[record.purpose].have}`]
       : [];
-  const lines = [...far, ...record.decisions.slice(-mostShown).map(decisionOf(record))];
-  const asked = `Asked by ${escaped(personOf(record.requester), 100)}`;
+  const lines = [
+    ...progress,
+    ...record.decisions.slice(-maxDecisionsShown).map(formatDecision(record)),
+  ];
+  const requestedBy = `Asked by ${escaped(personOf(record.requester), 100)}`;
   return {
-    text: escaped(head, longestPlain),
+    text: escaped(header, maxHeaderLength),
     blocks: [
-      { type: 'header', text: plain(head, longestPlain) },
-      ...(open && shown.standing ? [section(withLocalTimes(escaped(shown.standing, 1_000)))] : []),
-      { type: 'section', text: plain(record.sentence, longestText) },
-      ...(open ? openBlocks(record, shown) : []),
+      { type: 'header', text: plain(header, maxHeaderLength) },
+      ...(open && context.status ? [section(withLocalTimes(escaped(context.status, 1_000)))] : []),
+      { type: 'section', text: plain(record.sentence, maxTextLength) },
+      ...(open ? buildPendingBlocks(record, context) : []),
       ...(lines.length === 0 ? [] : [section(lines.join('\n'))]),
       {
         type: 'context',
         elements: [
           marked(
-            `${asked} · plan \`${record.planHash.slice(0, shownDigits)}\` · <${shown.link}|${escaped(record.execution, 100)}>`,
+            `${requestedBy} · plan \`${record.planHash.slice(0, shownDigits)}\` · <${context.link}|${escaped(record.execution, 100)}>`,
           ),
         ],
       },

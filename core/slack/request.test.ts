@@ -9,7 +9,7 @@ import {
 } from '../../test/support/slack.ts';
 import { BatonError } from '../errors.ts';
 import {
-  buttonValueOf,
+  encodeButtonValue,
   isFromSlack,
   metadataOf,
   parseSlackRequest,
@@ -166,7 +166,7 @@ describe('a button press', () => {
   });
   test('has exactly an approval id and a plan hash as its value', () => {
     const record = { id: '0'.repeat(32), planHash: '1'.repeat(64), token: 'secret' };
-    expect(buttonValueOf(record)).toBe(`${'0'.repeat(32)}.${'1'.repeat(64)}`);
+    expect(encodeButtonValue(record)).toBe(`${'0'.repeat(32)}.${'1'.repeat(64)}`);
   });
   test.each<[string, Record<string, unknown>, string]>([
     ['another kind', { type: 'view_closed' }, 'type'],

@@ -6,7 +6,7 @@ import {
   slackTrigger,
   slackTs,
   slackUser,
-  type SlackMessageAt,
+  type SlackMessageRef,
 } from '../config/slack-names.ts';
 import { BatonError } from '../errors.ts';
 import { parseWith } from '../parse.ts';
@@ -83,8 +83,10 @@ export const nodeField = 'validator';
 const idLength = 32;
 const buttonValue = /^[a-f0-9]{32}\.[a-f0-9]{64}$/;
 /** The approval's id and the full hash of its plan. Neither is secret or grants anything. */
-export const buttonValueOf = (record: { readonly id: string; readonly planHash: string }): string =>
-  `${record.id}.${record.planHash}`;
+export const encodeButtonValue = (record: {
+  readonly id: string;
+  readonly planHash: string;
+}): string => `${record.id}.${record.planHash}`;
 
 /** What a dialog remembers about the message that opened it. Nothing in it is secret. */
 const metadata = /^([a-f0-9]{32})\.([a-f0-9]{64}) ([CDG][A-Z0-9]{2,20}) (\d{1,12}\.\d{1,9})$/;
@@ -151,7 +153,7 @@ export interface SlackInteraction {
   readonly guest: boolean;
   readonly approvalId: string;
   readonly plan: string;
-  readonly message: SlackMessageAt;
+  readonly message: SlackMessageRef;
 }
 
 /** A press of one of Baton's buttons. */

@@ -1,4 +1,4 @@
-import { commandsFor } from '../approvals/answer.ts';
+import { getDecisionCommands } from '../approvals/answer.ts';
 import { personOf, type WaitingRecord } from '../safety/approval.ts';
 import { formatDeadline } from './standing.ts';
 import { endWithPeriod, type Named, replaceIdsWithNames } from './format.ts';
@@ -20,7 +20,7 @@ export const describePendingRequest = (
   nowMs: number,
 ): PendingRequest => {
   const { purpose, execution, expiresAtMs, decisions, quorum } = record;
-  const { yes, no } = commandsFor(record);
+  const { yes, no } = getDecisionCommands(record);
   const parts = [
     // An attester must find the machine, so its id is kept.
     endWithPeriod(

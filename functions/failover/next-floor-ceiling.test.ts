@@ -24,7 +24,7 @@ interface Case {
   readonly isRestored?: boolean;
 }
 
-const floorOf = (of: Case) => {
+const getStartingWatermark = (of: Case) => {
   const world = new World();
   const ceiling = { term: t(2), source: 40 };
   world.reports.set(amber, {
@@ -52,7 +52,7 @@ const floorOf = (of: Case) => {
   );
 };
 
-describe("the floor's source is the holder's ceiling", () => {
+describe("the starting watermark's source is the holder's ceiling", () => {
   test.each<[string, Case]>([
     ['once it is fenced', {}],
     [
@@ -64,11 +64,11 @@ describe("the floor's source is the holder's ceiling", () => {
       { isRestored: true, report: { rest: { table: 'here', term: 2 } } },
     ],
   ])('%s', async (_, of) => {
-    expect(await floorOf(of)).toEqual(mark(3_202, 40, 101));
+    expect(await getStartingWatermark(of)).toEqual(mark(3_202, 40, 101));
   });
 });
 
-describe("the floor's source is the head's epoch, when the ceiling", () => {
+describe("the starting watermark's source is the head's epoch, when the ceiling", () => {
   test.each<[string, Case]>([
     ['is absent', { report: { ceiling: undefined } }],
     ['is of another term', { report: { ceiling: { term: t(1), source: 40 } } }],
@@ -82,6 +82,6 @@ describe("the floor's source is the head's epoch, when the ceiling", () => {
     ['came with a restored table', { isRestored: true }],
     ['was written into another table', { report: { rest: { table: 'there', term: 2 } } }],
   ])('%s', async (_, of) => {
-    expect(await floorOf(of)).toEqual(mark(3_202, 100, 101));
+    expect(await getStartingWatermark(of)).toEqual(mark(3_202, 100, 101));
   });
 });

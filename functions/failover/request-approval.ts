@@ -4,7 +4,7 @@ import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { describeLoweringRisk } from '../../core/failover/lower-floor.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import { slackMessageOf } from '../../core/slack/message.ts';
+import { buildSlackMessage } from '../../core/slack/message.ts';
 import { describePendingRequest } from '../../core/view/pending-request.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
@@ -103,9 +103,9 @@ export const requestApproval: Task<
     page: id,
     message: lines.filter(Boolean).join('\n'),
   };
-  const message = slackMessageOf(record, {
+  const message = buildSlackMessage(record, {
     nowMs,
-    standing: status,
+    status,
     link: buildExecutionUrl(deps.stateMachine, record.execution),
   });
   const [sent, posted] = await Promise.all([

@@ -5,8 +5,7 @@ import { never, World } from '../../test/support/deps.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
 
 /**
- * Where the old node's record tells its last vote, the next holder may sign whatever comes after
- * the head.
+ * If the old node's record shows its last vote, the next holder may sign anything after the head.
  */
 
 const at = (height: number, round = 2_147_483_647, step = 3): Watermark => ({
@@ -18,10 +17,10 @@ const at = (height: number, round = 2_147_483_647, step = 3): Watermark => ({
 const last = at(80, 0, 3);
 
 /**
- * The floor after amber told its last vote; the chain shows its signatures at these heights, five
- * blocks at a look.
+ * The starting watermark after amber reported its last vote. The chain shows amber's signatures at
+ * these heights, and a probe reads five blocks.
  */
-const floorWith = (of: {
+const getStartingWatermark = (of: {
   signed: readonly number[];
   head: number;
   mark?: Watermark;
@@ -48,35 +47,37 @@ const floorWith = (of: {
   );
 };
 
-describe('the floor after a node whose record tells its last vote', () => {
-  test('is that vote, while the chain has hardly gone on', async () => {
-    expect(await floorWith({ signed: [79, 80], head: 81 })).toEqual(last);
-    expect(await floorWith({ signed: [79, 80], head: 85 })).toEqual(last);
+describe('the starting watermark after a node whose record shows its last vote', () => {
+  test('is that vote if the chain has barely advanced', async () => {
+    expect(await getStartingWatermark({ signed: [79, 80], head: 81 })).toEqual(last);
+    expect(await getStartingWatermark({ signed: [79, 80], head: 85 })).toEqual(last);
   });
-  test('is the head, when the chain has gone on for longer: the next height may need this validator', async () => {
-    expect(await floorWith({ signed: [79, 80], head: 86 })).toEqual(at(86));
-    expect(await floorWith({ signed: [79, 80], head: 120 })).toEqual(at(120));
+  test('is the head if the chain has advanced further, because the next height may need this validator', async () => {
+    expect(await getStartingWatermark({ signed: [79, 80], head: 86 })).toEqual(at(86));
+    expect(await getStartingWatermark({ signed: [79, 80], head: 120 })).toEqual(at(120));
   });
-  test('lies above the head, when the chain shows that the record is an old one', async () => {
-    expect(await floorWith({ signed: [118, 119], head: 120 })).toEqual(at(122));
+  test('is above the head if the chain shows that the record is stale', async () => {
+    expect(await getStartingWatermark({ signed: [118, 119], head: 120 })).toEqual(at(122));
   });
-  test('is a question for a person, when the record lies far above the head', async () => {
-    expect(await floorWith({ signed: [], head: 200, mark: at(702) })).toEqual(at(702));
+  test('needs an operator if the record is far above the head', async () => {
+    expect(await getStartingWatermark({ signed: [], head: 200, mark: at(702) })).toEqual(at(702));
     for (const height of [703, 9 * 10 ** 14]) {
-      await expect(floorWith({ signed: [], head: 200, mark: at(height) })).rejects.toMatchObject({
+      await expect(
+        getStartingWatermark({ signed: [], head: 200, mark: at(height) }),
+      ).rejects.toMatchObject({
         code: 'WatermarkUnknown',
         field: 'watermark',
       });
     }
   });
 
-  test('stays as high as a person has accepted it', async () => {
-    expect(await floorWith({ signed: [], head: 200, mark: at(9_000), before: at(9_000) })).toEqual(
-      at(9_000),
-    );
+  test('stays as high as an operator has accepted', async () => {
+    expect(
+      await getStartingWatermark({ signed: [], head: 200, mark: at(9_000), before: at(9_000) }),
+    ).toEqual(at(9_000));
   });
 
-  test('never lies below the floor before', async () => {
-    expect(await floorWith({ signed: [], head: 120, mark: at(40) })).toEqual(at(122));
+  test('is never below the previous one', async () => {
+    expect(await getStartingWatermark({ signed: [], head: 120, mark: at(40) })).toEqual(at(122));
   });
 });

@@ -68,7 +68,7 @@ export interface Deps {
   readonly lastReports: LastReports;
   readonly lastHeads: LastHeads;
   readonly tableCheck: Pick<TableCheck, 'safety' | 'identity' | 'adoption'>;
-  readonly alertTests: Pick<AlertTests, 'read' | 'begin' | 'noteRelays'>;
+  readonly alertTests: Pick<AlertTests, 'read' | 'begin' | 'recordRelayResults'>;
   readonly relay: Relay;
   readonly relayLog: Pick<RelayLog, 'takenBy' | 'note'>;
   /** An alarm that may start a failover is named with this prefix followed by the validator id. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { SlackMessageAt } from '../../core/config/slack-names.ts';
+import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { noticeKinds } from '../../core/approvals/notice.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
@@ -43,7 +43,7 @@ const findThread = async (
   subject: { readonly execution: string | undefined; readonly validator: string | undefined },
   deps: AnnounceDeps,
   signal: AbortSignal,
-): Promise<SlackMessageAt | undefined> => {
+): Promise<SlackMessageRef | undefined> => {
   if (subject.execution !== undefined) return findExecutionThread(subject.execution, deps, signal);
   const validator = validatorId.safeParse(subject.validator).data;
   const waiting = validator && (await deps.approvals.waiting(validator, signal));

@@ -1,8 +1,8 @@
-import type { SlackMessageAt } from '../../core/config/slack-names.ts';
+import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { isPending } from '../../core/approvals/answer.ts';
 import { validatorId } from '../../core/safety/ids.ts';
-import { type SlackMessage, slackMessageOf } from '../../core/slack/message.ts';
+import { type SlackMessage, buildSlackMessage } from '../../core/slack/message.ts';
 import { readStatusLine } from '../queries/snapshot.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { updateMessages, buildExecutionUrl } from './slack-update.ts';
@@ -29,7 +29,7 @@ export const findExecutionThread = async (
   execution: string,
   { slackThreads }: AnnounceDeps,
   signal: AbortSignal,
-): Promise<SlackMessageAt | undefined> => {
+): Promise<SlackMessageRef | undefined> => {
   const [first] = (await slackThreads.read(execution, signal)).messages;
   return first && { channel: first.channel, ts: first.ts };
 };
@@ -45,7 +45,7 @@ export const postOnce = async (
     readonly execution: string;
     readonly dedupeKey: string;
     readonly message: SlackMessage;
-    readonly thread: SlackMessageAt | undefined;
+    readonly thread: SlackMessageRef | undefined;
   },
   { slack, slackThreads }: AnnounceDeps,
   signal: AbortSignal,
@@ -107,10 +107,7 @@ export const postMissing = async (
 
   const status = await readStatusLine(deps, record, signal);
   const link = buildExecutionUrl(deps.stateMachine, execution);
-  const posted = await deps.slack.post(
-    slackMessageOf(record, { nowMs, link, standing: status }),
-    signal,
-  );
+  const posted = await deps.slack.post(buildSlackMessage(record, { nowMs, link, status }), signal);
   if (posted) await deps.slackThreads.add(execution, { ...posted, approval: record.id }, signal);
   return posted !== null;
 };

@@ -31,7 +31,7 @@ const recordTestResult = async (
       { kind, taken, how, atMs },
     ]),
   );
-  await orNothing(deps.alertTests.noteRelays(alert.test, relays, signal), false);
+  await orNothing(deps.alertTests.recordRelayResults(alert.test, relays, signal), false);
 };
 
 /** Never rejects because of a destination: each destination's outcome is in the result. */

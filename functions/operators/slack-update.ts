@@ -1,5 +1,5 @@
-import type { SlackMessageAt } from '../../core/config/slack-names.ts';
-import { isOpen, slackMessageOf } from '../../core/slack/message.ts';
+import type { SlackMessageRef } from '../../core/config/slack-names.ts';
+import { isOpen, buildSlackMessage } from '../../core/slack/message.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 /** Updates Slack messages to match the current approval record. */
@@ -23,7 +23,7 @@ export interface UpdateResult {
 export const updateMessages = async (
   options: {
     readonly approval: string;
-    readonly at: readonly SlackMessageAt[];
+    readonly at: readonly SlackMessageRef[];
     readonly over?: boolean;
     readonly status?: string | undefined;
   },
@@ -41,7 +41,7 @@ export const updateMessages = async (
       over: options.over === true,
       standing: options.status,
     };
-    const message = slackMessageOf(record, display);
+    const message = buildSlackMessage(record, display);
     const accepted = await Promise.all(
       options.at.map((at) => deps.slack.update(at, message, signal)),
     );

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jsonIn } from '../../adapters/os/reply.ts';
+import { tryParseJson } from '../../adapters/os/reply.ts';
 import { blocks, complaintsOf } from './blocks.ts';
 import type { MethodReply } from './methods.ts';
 import type { Workspace } from './workspace.ts';
@@ -36,7 +36,7 @@ export const answerHook = (
   if (!call.contentType.startsWith('application/json') || call.authorization !== undefined) {
     return plain(400, 'invalid_payload');
   }
-  const found = said.safeParse(jsonIn(call.body), { reportInput: true });
+  const found = said.safeParse(tryParseJson(call.body), { reportInput: true });
   if (!found.success) {
     return plain(
       400,

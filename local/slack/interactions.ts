@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { durationMs } from '../../core/safety/time.ts';
-import { jsonIn, textOf } from '../../adapters/os/reply.ts';
+import { tryParseJson, readBodyText } from '../../adapters/os/reply.ts';
 import { complaintsOf, view, type Block, type Button } from './blocks.ts';
 import { viewOf } from './methods.ts';
 import { signatureOf } from './signature.ts';
@@ -93,7 +93,7 @@ export class Interactions {
         redirect: 'manual',
         signal: clock.timeout(answerMs),
       });
-      if (response.status === 200) return await textOf(response, maxReplyBytes);
+      if (response.status === 200) return await readBodyText(response, maxReplyBytes);
       await response.body?.cancel();
     } catch {
       // Whatever it was, the person sees one warning, and it is not sent again.
@@ -233,7 +233,7 @@ export class Interactions {
       this.#workspace.close(shown, false);
       return {};
     }
-    const found = reaction.safeParse(jsonIn(text), { reportInput: true });
+    const found = reaction.safeParse(tryParseJson(text), { reportInput: true });
     if (!found.success) {
       return { warning: `${trouble.warning ?? ''} ${complaintsOf(found.error, '').join('; ')}` };
     }

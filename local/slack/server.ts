@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { jsonIn } from '../../adapters/os/reply.ts';
+import { tryParseJson } from '../../adapters/os/reply.ts';
 import { bytesOf, closeServer, listen } from '../loopback.ts';
 import { drawn } from './draw.ts';
 import { answerHook } from './hooks.ts';
@@ -136,7 +136,7 @@ class Page {
       return refused(404, 'not found');
     }
     if (asked.headers['content-type'] !== 'application/json') return refused(415, 'not JSON');
-    const outcome = await this.#act(asked.path, jsonIn(asked.body));
+    const outcome = await this.#act(asked.path, tryParseJson(asked.body));
     return outcome ? json(200, outcome) : refused(404, 'no such person, message, button or dialog');
   }
 

@@ -31,7 +31,7 @@ export const alertDeps = (
       const { acknowledged, unansweredSinceMs = of.sentAtMs } = world.alertTest ?? {};
       world.alertTest = { ...of, unansweredSinceMs, ...(acknowledged ? { acknowledged } : {}) };
     },
-    noteRelays: async (id, relays) => {
+    recordRelayResults: async (id, relays) => {
       up('note');
       const current = world.alertTest?.id === id ? world.alertTest : undefined;
       if (current) world.alertTest = { ...current, relays };

@@ -15,7 +15,12 @@ import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { MemberStore } from '../../adapters/aws/members.ts';
 import { createRecords, type Records } from '../../adapters/aws/records.ts';
 import { TableCheck, type TableSafety } from '../../adapters/aws/table.ts';
-import type { Execution, FullEvent, Listed, WorkflowEvent } from '../../adapters/aws/workflow.ts';
+import type {
+  Execution,
+  FullEvent,
+  ExecutionSummary,
+  WorkflowEvent,
+} from '../../adapters/aws/workflow.ts';
 import { chains } from '../../chains/index.ts';
 import { getChain } from '../../chains/registry.ts';
 import { buildProgram } from '../../cli/baton.ts';
@@ -60,7 +65,7 @@ export const executions = new Map<
   { found: Execution; events: readonly WorkflowEvent[]; full?: readonly FullEvent[] }
 >();
 /** What it lists, whatever it is asked. */
-export const listed: Listed[] = [];
+export const listed: ExecutionSummary[] = [];
 /** What FenceTest was asked for. */
 export const fenceAsks: unknown[] = [];
 let onFenceTest = async (): Promise<void> => undefined;

@@ -5,7 +5,7 @@ import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import type { TableSafety } from '../../adapters/aws/table.ts';
 import type { VoteLog } from '../../adapters/aws/vote-log.ts';
 import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
-import type { Listed, Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
+import type { ExecutionSummary, Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import { hashOf } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -113,7 +113,7 @@ export class World {
   /** One that a page is about. */
   execution: Execution | undefined;
   /** What the workflow service says runs now. */
-  listed: Listed[] = [];
+  listed: ExecutionSummary[] = [];
   notices: string[] = [];
   readonly slack = new SlackWorld();
   /** Answers that were handed over, with the token they were handed to. */

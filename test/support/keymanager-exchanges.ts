@@ -7,7 +7,7 @@ import {
 } from '../../chains/ethereum/keymanager-api.ts';
 import { sealKeystore } from '../../chains/ethereum/keystore.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
-import { jsonIn } from '../../adapters/os/reply.ts';
+import { tryParseJson } from '../../adapters/os/reply.ts';
 
 /** The same requests for a real client and for its stand-in, about a key that no chain knows. */
 
@@ -51,7 +51,7 @@ export const keymanagerExchanges = async (
   const exchanges: KeymanagerExchange[] = [];
   for (const [what, request] of requests) {
     const { status, text } = await callKeymanager(place, request, new AbortController().signal);
-    exchanges.push({ what, status, body: jsonIn(text) ?? null });
+    exchanges.push({ what, status, body: tryParseJson(text) ?? null });
   }
   return exchanges;
 };

@@ -1,7 +1,7 @@
 import type { ModalView } from '@slack/types';
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import type { Thread } from '../../adapters/aws/slack-threads.ts';
-import type { SlackMessageAt } from '../../core/config/slack-names.ts';
+import type { SlackMessageRef } from '../../core/config/slack-names.ts';
 import type { SlackMessage } from '../../core/slack/message.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 
@@ -13,8 +13,8 @@ export class SlackWorld {
   settings: SlackSettings | null = null;
   posted: SlackMessage[] = [];
   /** Under which message each was posted. */
-  under: (SlackMessageAt | undefined)[] = [];
-  updated: { at: SlackMessageAt; message: SlackMessage }[] = [];
+  under: (SlackMessageRef | undefined)[] = [];
+  updated: { at: SlackMessageRef; message: SlackMessage }[] = [];
   opened: { trigger: string; view: ModalView }[] = [];
   replies: { url: string; text: string }[] = [];
   /** What the table holds about it, by execution. */

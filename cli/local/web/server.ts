@@ -9,7 +9,7 @@ import {
 } from '../../../functions/console/page.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
-import { withoutSpans } from '../../../core/approvals/moments.ts';
+import { stripDurations } from '../../../core/approvals/moments.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { durationMs, utcOf } from '../../../core/safety/time.ts';
 import { console as contract } from '../../../functions/contract.ts';
@@ -129,7 +129,7 @@ class Web {
       const told = inside.replace(moment, '');
       // Seconds that count up are renewed now and then, not with each look.
       const onlyTime =
-        withoutSpans(told) === withoutSpans(shown) && view.view.atMs - shownMs < agesEveryMs;
+        stripDurations(told) === stripDurations(shown) && view.view.atMs - shownMs < agesEveryMs;
       // What has not changed is not put there anew: somebody may be marking a line of it.
       if (told === shown || onlyTime) {
         response.write(`event: still\ndata: ${JSON.stringify(utcOf(view.view.atMs))}\n\n`);

@@ -281,8 +281,8 @@ describe('concurrent commands', () => {
     await runGuard();
     await run('retire', 'hub-1', '--stop', '--yes');
     const slow = context();
-    const bringBack = slow.records.past.bringBack.bind(slow.records.past);
-    slow.records.past.bringBack = async (retired) => {
+    const bringBack = slow.records.past.restore.bind(slow.records.past);
+    slow.records.past.restore = async (retired) => {
       expect(await enrolKey(renamed)).toBe('ok');
       return bringBack(retired);
     };

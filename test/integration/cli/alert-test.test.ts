@@ -96,7 +96,10 @@ describe('the relay’s results', () => {
     chat: { kind: 'telegram', taken: false, how: 'refused it (status 401)', atMs: 7 },
   };
   const note = async (of: Record<string, (typeof relays)['hook']>): Promise<void> => {
-    await new AlertTests({ client, table: 'baton' }).noteRelays(notices.at(-1)?.test ?? '', of);
+    await new AlertTests({ client, table: 'baton' }).recordRelayResults(
+      notices.at(-1)?.test ?? '',
+      of,
+    );
   };
   test('are awaited, and listed by destination', async () => {
     let polls = 0;
@@ -134,7 +137,7 @@ describe('the relay’s results', () => {
           sentAtMs: 1,
           by: alex,
         });
-        await new AlertTests({ client, table: 'baton' }).noteRelays('f'.repeat(16), relays);
+        await new AlertTests({ client, table: 'baton' }).recordRelayResults('f'.repeat(16), relays);
       },
     });
     expect(await baton('alert-test', '--wait')).toBe(0);

@@ -28,10 +28,10 @@ export const alertTests = (at: () => Bench): void => {
     const relays = {
       chat: { kind: 'telegram', taken: false, how: 'refused it (status 401)', atMs: 3 },
     };
-    expect([await tests.noteRelays(other, relays), await tests.noteRelays(id, relays)]).toEqual([
-      false,
-      true,
-    ]);
+    expect([
+      await tests.recordRelayResults(other, relays),
+      await tests.recordRelayResults(id, relays),
+    ]).toEqual([false, true]);
     expect(await tests.read()).toEqual({
       id,
       code: first,

@@ -6,9 +6,9 @@ import type { PreviousProbe } from '../../../chains/probe.ts';
 import { createEndpoint } from '../../../chains/round-cache.ts';
 import { callRpc } from '../../../chains/rpc.ts';
 import { keysOf } from '../../../chains/solana/keys.ts';
-import { fetchGenesisHash, slotAt, fetchSlotMs } from '../../../chains/solana/node-rpc.ts';
+import { fetchGenesisHash, fetchSlot, fetchSlotMs } from '../../../chains/solana/node-rpc.ts';
 import { solanaProbe } from '../../../chains/solana/probe.ts';
-import { isValidVotesFile, readVotes, stampOf } from '../../../chains/solana/saved-votes.ts';
+import { isValidVotesFile, readVotes, getVotesStamp } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from '../chains/fakes/solana/agave-validator.ts';
 import { endKept, keptProcess } from '../../support/kept-process.ts';
@@ -70,7 +70,7 @@ const checkProbe = async (identity: string, voteAccount: string): Promise<void> 
     before = { memory, agoMs: 5_000 };
     await soon(
       'more slots',
-      async () => (await slotAt(callRpc, url, signal)) > (result.head ?? 0) + 12,
+      async () => (await fetchSlot(callRpc, url, signal)) > (result.head ?? 0) + 12,
     );
   }
   const last = before?.memory.lastSigned ?? 0;
@@ -84,9 +84,9 @@ const checkVoter = async (identity: string): Promise<void> => {
   const voter = (...args: string[]): Promise<void> =>
     agaveValidator(['-l', ledger, 'authorized-voter', ...args], keyIn('vote-account').toString());
   const isQuiet = async (): Promise<boolean> => {
-    const stamp = stampOf(ledger, identity);
+    const stamp = getVotesStamp(ledger, identity);
     await clock.sleep(durationMs(3_000));
-    return stampOf(ledger, identity) === stamp;
+    return getVotesStamp(ledger, identity) === stamp;
   };
   await assert.rejects(voter('add'), /already present/);
   assert.equal(await isQuiet(), false);
@@ -113,7 +113,7 @@ const validator = keptProcess(folder, 'validator', [...command, ...flags]);
 try {
   // It takes its first sample after a minute.
   await soon('a sample of slots', async () => (await fetchSlotMs(callRpc, url, signal)) > 0);
-  await soon('a final slot', async () => (await slotAt(callRpc, url, signal, 'finalized')) > 0);
+  await soon('a final slot', async () => (await fetchSlot(callRpc, url, signal, 'finalized')) > 0);
   const { identity } = keysOf(keyIn('validator'));
   const voteAccount = keysOf(keyIn('vote-account')).identity;
   const exchanges = await checkReaders(identity, voteAccount);

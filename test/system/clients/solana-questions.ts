@@ -1,13 +1,13 @@
 import { RpcRefused, type RpcCall } from '../../../chains/rpc.ts';
 import {
   fetchBalance,
-  consensusAt,
+  fetchConsensus,
   fetchEpoch,
   fetchGenesisHash,
-  healthAt,
+  requireHealthy,
   fetchIdentity,
   fetchLeaderSlots,
-  slotAt,
+  fetchSlot,
   fetchSlotMs,
   fetchVoteAccount,
 } from '../../../chains/solana/node-rpc.ts';
@@ -39,7 +39,7 @@ export const readingsOf = async (
   { url, identity, voteAccount }: { url: string; identity: string; voteAccount: string },
   signal: AbortSignal,
 ) => {
-  await healthAt(ask, url, signal);
+  await requireHealthy(ask, url, signal);
   const epoch = await fetchEpoch(ask, url, signal);
   const { start, end } = epoch;
   return {
@@ -47,9 +47,9 @@ export const readingsOf = async (
     version: await ask(url, { method: 'getVersion' }, signal),
     identity: await fetchIdentity(ask, url, signal),
     genesis: await fetchGenesisHash(ask, url, signal),
-    consensus: await consensusAt(ask, url, signal),
-    finalized: await slotAt(ask, url, signal, 'finalized'),
-    confirmed: await slotAt(ask, url, signal),
+    consensus: await fetchConsensus(ask, url, signal),
+    finalized: await fetchSlot(ask, url, signal, 'finalized'),
+    confirmed: await fetchSlot(ask, url, signal),
     slotMs: await fetchSlotMs(ask, url, signal),
     lamports: await fetchBalance(ask, { url, account: voteAccount }, signal),
     account: await fetchVoteAccount(ask, { url, vote: voteAccount }, signal),

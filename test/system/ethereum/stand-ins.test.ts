@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import keymanagerRecording from '../../../chains/ethereum/fixtures/prysm-keymanager.json' with { type: 'json' };
 import beaconRecording from '../../../chains/ethereum/fixtures/prysm.json' with { type: 'json' };
 import { ethereumClients } from './prysm/install.ts';
-import { jsonIn } from '../../../adapters/os/reply.ts';
+import { tryParseJson } from '../../../adapters/os/reply.ts';
 import { strangeIn } from '../clients/shape.ts';
 import { beaconStandsFor, beaconWorld, serveBeacon } from '../../support/beacon.ts';
 import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/ethereum.ts';
@@ -67,7 +67,7 @@ test('the beacon node answers each recorded request alike, with no field that Pr
   for (const [request, real] of replies) {
     const [method = '', path = ''] = request.split(' ');
     const reply = await fetch(url + path, { method, body: method === 'POST' ? '["0"]' : null });
-    const strange = strangeIn(jsonIn(await reply.text()) ?? null, real.body);
+    const strange = strangeIn(tryParseJson(await reply.text()) ?? null, real.body);
     expect({ request, status: reply.status, strange }).toEqual({
       request,
       status: real.status,

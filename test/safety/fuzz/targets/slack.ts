@@ -1,6 +1,6 @@
 import { Slack } from '../../../../adapters/aws/slack.ts';
 import type { SlackSettings } from '../../../../adapters/aws/slack-settings.ts';
-import { slackMessageOf } from '../../../../core/slack/message.ts';
+import { buildSlackMessage } from '../../../../core/slack/message.ts';
 import type { Clock } from '../../../../core/safety/time.ts';
 import { slack as contract } from '../../../../functions/contract.ts';
 import { createHttpHandler, type HttpResponse } from '../../../../functions/middleware/http.ts';
@@ -158,7 +158,7 @@ const event = target<Press>({
 
 const clock: Clock = Object.assign(new VirtualClock(), { sleep: async () => undefined });
 const client = new Slack({ settings: { read: async () => settings }, clock });
-const message = slackMessageOf(recordOf({ expiresAtMs: nowMs + 60_000 }), {
+const message = buildSlackMessage(recordOf({ expiresAtMs: nowMs + 60_000 }), {
   nowMs,
   link: 'https://console.example.com/one',
 });

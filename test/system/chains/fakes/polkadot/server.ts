@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import {
   babeAuthorities,
   babeKeyOwner,
-  nextKeysOf,
+  nextKeys,
   queuedKeys,
   sessionValidators,
 } from '../../../../../chains/polkadot/storage.ts';
@@ -276,7 +276,7 @@ export class PolkadotStandIn {
     if (key === babeAuthorities) {
       return `0x${count}${all.map(({ keys }) => `${keys.slice(66)}0100000000000000`).join('')}`;
     }
-    if (key === nextKeysOf(this.stash)) return this.next;
+    if (key === nextKeys(this.stash)) return this.next;
     const registered = [{ stash: this.stash, keys: this.next }, ...all.slice(1)];
     const owner = registered.find(
       ({ keys }) => keys !== null && key === babeKeyOwner(`0x${keys.slice(66)}`),
