@@ -1,5 +1,5 @@
 import { BatonError } from '../core/errors.ts';
-import { utcTimestampPattern, stripDurations } from '../core/approvals/moments.ts';
+import { utcTimestampPattern, stripDurations } from '../core/approvals/timestamps.ts';
 import { toPrintable, toPrintableJson } from '../core/safety/text.ts';
 import { toExitCode, exitCodes } from './exit-codes.ts';
 import type { JsonOutput, OutputName } from './json/index.ts';

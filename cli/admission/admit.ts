@@ -22,7 +22,7 @@ import {
   requireNoOtherOwner,
   type KeyIndex,
   type OwnerQuery,
-} from './owners.ts';
+} from '../shared/admission/owners.ts';
 import { isMatch, selectKey, type SelectedKey } from '../shared/admission/select-key.ts';
 import { requireSafeTable } from '../shared/admission/table.ts';
 

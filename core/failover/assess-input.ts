@@ -6,7 +6,7 @@ import type { NodeReport } from '../safety/report.ts';
 import type { TableCheck } from '../safety/table-identity.ts';
 import type { EpochMs } from '../safety/time.ts';
 import type { Watermark } from '../safety/watermark.ts';
-import type { WaitsFor } from '../watch/standstill.ts';
+import type { WaitsFor } from '../watch/halted-chain.ts';
 import type { VerdictState } from '../watch/verdict.ts';
 import type { Frozen } from './breaker.ts';
 import type { Cause, Plan } from './plan.ts';

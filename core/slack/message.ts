@@ -8,7 +8,7 @@ import type {
   SectionBlock,
 } from '@slack/types';
 import { getDecisionCommands, shownDigits, isPending } from '../approvals/answer.ts';
-import { utcTimestampPattern } from '../approvals/moments.ts';
+import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import { personOf, type Decision, type DisplayRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
 import { oneLine } from '../safety/text.ts';

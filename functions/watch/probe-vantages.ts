@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { oneLine } from '../../core/safety/text.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { gatherSample, type Gathered } from '../../core/watch/gather.ts';
-import { findAgreedCause, type WaitsFor } from '../../core/watch/standstill.ts';
+import { findAgreedCause, type WaitsFor } from '../../core/watch/halted-chain.ts';
 import {
   computeVerdict,
   type Observation,

@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { isHolderDown, type WaitsFor } from '../../core/watch/standstill.ts';
+import { isHolderDown, type WaitsFor } from '../../core/watch/halted-chain.ts';
 import { getWakeTimeoutMs, type Reports } from '../queries/reports.ts';
 import type { Deps } from '../middleware/deps.ts';
 import type { FreshVerdict } from './probe-vantages.ts';

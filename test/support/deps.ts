@@ -27,7 +27,7 @@ import {
 } from '../../core/safety/recorded-votes.ts';
 import type { PlacedReport, Adoption, TableFacts } from '../../core/safety/table-identity.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import type { WaitsFor } from '../../core/watch/standstill.ts';
+import type { WaitsFor } from '../../core/watch/halted-chain.ts';
 import type { Baselines } from '../../core/watch/still-signing.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
 import { LastHeads } from '../../functions/cache/last-heads.ts';

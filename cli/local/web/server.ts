@@ -9,7 +9,7 @@ import {
 } from '../../../functions/console/page.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { parseWith } from '../../../core/parse.ts';
-import { stripDurations } from '../../../core/approvals/moments.ts';
+import { stripDurations } from '../../../core/approvals/timestamps.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { durationMs, utcOf } from '../../../core/safety/time.ts';
 import { console as contract } from '../../../functions/contract.ts';

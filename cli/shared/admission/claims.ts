@@ -5,7 +5,7 @@ import { randomHex } from '../../../adapters/os/clock.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import type { Context } from '../../context.ts';
 import { describeKeys } from './keys.ts';
-import { maxConcurrentRequests, type ClaimedKey } from '../../admission/owners.ts';
+import { maxConcurrentRequests, type ClaimedKey } from './owners.ts';
 
 /** The claims that one command holds. Of two commands that read the same claim, only one gets it. */
 export class HeldClaims {

@@ -154,7 +154,7 @@ export const leaseBugs: readonly Bug[] = [
       'A key that is silent on the chain counts as free, although its first validator is only down.',
     edits: [
       edit(
-        'cli/admission/owners.ts',
+        'cli/shared/admission/owners.ts',
         'for (const [id, owned] of byOwner) takeovers.push(await requireFenced(context, query, id, owned));',
         '',
       ),

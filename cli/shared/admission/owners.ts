@@ -1,18 +1,18 @@
-import { KeyClaims, type KeyClaim } from '../../adapters/aws/key-claims.ts';
-import { isExported, type Retirement } from '../../adapters/aws/past-configs.ts';
-import { getChain } from '../../chains/registry.ts';
-import { hashOf } from '../../core/canonical.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { BatonError } from '../../core/errors.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
-import { isEnded, type Lease } from '../../core/safety/lease.ts';
-import { durationMs } from '../../core/safety/time.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
-import { readAllVotes } from '../../functions/queries/recorded-votes.ts';
-import { mapAll } from '../../adapters/os/map-concurrently.ts';
-import { requireAdoptedTable } from '../shared/adopted-table.ts';
-import { closeLanes, readArbiter } from '../shared/arbiter-lanes.ts';
-import type { Context } from '../context.ts';
+import { KeyClaims, type KeyClaim } from '../../../adapters/aws/key-claims.ts';
+import { isExported, type Retirement } from '../../../adapters/aws/past-configs.ts';
+import { getChain } from '../../../chains/registry.ts';
+import { hashOf } from '../../../core/canonical.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import type { ValidatorId } from '../../../core/safety/ids.ts';
+import { isEnded, type Lease } from '../../../core/safety/lease.ts';
+import { durationMs } from '../../../core/safety/time.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
+import { readAllVotes } from '../../../functions/queries/recorded-votes.ts';
+import { mapAll } from '../../../adapters/os/map-concurrently.ts';
+import { requireAdoptedTable } from '../adopted-table.ts';
+import { closeLanes, readArbiter } from '../arbiter-lanes.ts';
+import type { Context } from '../../context.ts';
 import {
   describeKeys,
   hasKeySet,
@@ -21,7 +21,7 @@ import {
   narrowToKeys,
   withoutPublicKeys,
   type ChainKey,
-} from '../shared/admission/keys.ts';
+} from './keys.ts';
 
 /**
  * Which other validators of this stack have a key, and whether they can still sign with it. Silence

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, reportOf } from '../../test/support/core.ts';
-import { findAgreedCause, isHolderDown, isBlockedByWatermark } from './standstill.ts';
+import { findAgreedCause, isHolderDown, isBlockedByWatermark } from './halted-chain.ts';
 
 describe('whose duty a halted chain waits for', () => {
   test.each([
