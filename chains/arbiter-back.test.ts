@@ -20,8 +20,8 @@ import { EthereumMemberDriver } from './ethereum/member-driver.ts';
 import { StateFile } from './watermark-file.ts';
 
 /**
- * The arbiter's table comes back from an earlier time, and a member starts anew: what another one
- * signed since is signed by no second one.
+ * The arbiter's table is restored from a backup, and a member restarts. No duty that another member
+ * signed since the backup may be signed again.
  */
 
 useFolder();
@@ -32,7 +32,7 @@ const claim = async (one: DutyClaim): Promise<ClaimOutcome> => {
   if (outcome.outcome === 'won') items.set(one.lane ?? '', outcome.item);
   return outcome;
 };
-/** @returns how to put the table back to now. */
+/** @returns a function that restores the table to its current state. */
 const backup = (): (() => void) => {
   const kept = [...items];
   return () => {
@@ -56,7 +56,7 @@ const signerOn = (node: NodeId): MemberSigner => {
   signer.load(Buffer.from(seed));
   return signer;
 };
-const asks = async (signer: MemberSigner, height: number, fill: number): Promise<boolean> =>
+const trySign = async (signer: MemberSigner, height: number, fill: number): Promise<boolean> =>
   (await signer.sign(vote({ height: BigInt(height), blockId: block(fill) }), 'c')).ok;
 
 describe('on CometBFT', () => {
@@ -72,55 +72,55 @@ describe('on CometBFT', () => {
       attempt: attempt('open'),
     });
   };
-  test('a block that lost at a height does not win there afterwards', async () => {
+  test('a block that lost at a height cannot win there after a restore', async () => {
     opened();
     const putBack = backup();
-    expect(await asks(signerOn(amber), 5, 1)).toBe(true);
-    expect(await asks(signerOn(birch), 5, 2)).toBe(false);
+    expect(await trySign(signerOn(amber), 5, 1)).toBe(true);
+    expect(await trySign(signerOn(birch), 5, 2)).toBe(false);
     putBack();
-    expect(await asks(signerOn(birch), 5, 2)).toBe(false);
-    expect(await asks(signerOn(birch), 6, 2)).toBe(true);
+    expect(await trySign(signerOn(birch), 5, 2)).toBe(false);
+    expect(await trySign(signerOn(birch), 6, 2)).toBe(true);
   });
-  test('the record of a member that is put back from a copy lets it sign no other block', async () => {
+  test('a member whose record is restored from a copy signs no other block', async () => {
     opened();
     const file = join(dir, birch, 'watermark.json');
-    await asks(signerOn(birch), 5, 1);
+    await trySign(signerOn(birch), 5, 1);
     const copy = readFileSync(file);
     const putBack = backup();
-    expect(await asks(signerOn(birch), 6, 1)).toBe(true);
+    expect(await trySign(signerOn(birch), 6, 1)).toBe(true);
     writeFileSync(file, copy);
-    // Also where the arbiter has forgotten it.
+    // Even if the arbiter has lost the claim.
     putBack();
-    expect(await asks(signerOn(birch), 6, 2)).toBe(false);
+    expect(await trySign(signerOn(birch), 6, 2)).toBe(false);
   });
-  test('the count that a member remembers is put back from a copy: the arbiter itself still refuses', async () => {
+  test('if a member’s stored versions are restored from a copy, the arbiter still refuses', async () => {
     opened();
     const file = join(dir, birch, 'arbiter.json');
-    await asks(signerOn(birch), 5, 1);
+    await trySign(signerOn(birch), 5, 1);
     const copy = readFileSync(file);
-    for (const height of [6, 7]) await asks(signerOn(amber), height, 1);
-    await asks(signerOn(birch), 8, 1);
+    for (const height of [6, 7]) await trySign(signerOn(amber), height, 1);
+    await trySign(signerOn(birch), 8, 1);
     expect(readFileSync(file, 'utf8')).not.toBe(copy.toString('utf8'));
     writeFileSync(file, copy);
     expect([
-      await asks(signerOn(birch), 8, 2),
-      await asks(signerOn(birch), 7, 2),
-      await asks(signerOn(birch), 9, 2),
+      await trySign(signerOn(birch), 8, 2),
+      await trySign(signerOn(birch), 7, 2),
+      await trySign(signerOn(birch), 9, 2),
     ]).toEqual([false, false, true]);
   });
-  test('a member that has seen more writes than there are signs nothing', async () => {
+  test('a member that has seen a higher version than the arbiter’s signs nothing', async () => {
     opened();
     const putBack = backup();
     const first = signerOn(amber);
-    for (const height of [5, 6, 7]) await asks(first, height, 1);
-    expect(await asks(signerOn(birch), 8, 1)).toBe(true);
-    expect(await asks(first, 9, 1)).toBe(true);
+    for (const height of [5, 6, 7]) await trySign(first, height, 1);
+    expect(await trySign(signerOn(birch), 8, 1)).toBe(true);
+    expect(await trySign(first, 9, 1)).toBe(true);
     putBack();
-    expect(await asks(signerOn(birch), 9, 2)).toBe(false);
+    expect(await trySign(signerOn(birch), 9, 2)).toBe(false);
   });
 });
 
-test('on Ethereum a vote that lost for an epoch does not win there afterwards', async () => {
+test('on Ethereum, a vote that lost for an epoch cannot win there after a restore', async () => {
   items.clear();
   for (const { lane, part } of buildLanes(publicKeys).all) {
     const watermark = part({ kind: 'eip3076', slot: 10, source: 1, target: 2 });

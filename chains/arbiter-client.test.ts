@@ -29,10 +29,10 @@ const claim = (slot: number, lane?: string): DutyClaim =>
   });
 const silent: UnknownOutcome = { outcome: 'unknown', cause: new Error('silent') };
 
-/** Over one item, which a test may put back. */
-const world = (fates: ('silent' | 'lost')[] = []) => {
+/** A client over one item, which a test may restore. */
+const setUp = (fates: ('silent' | 'lost')[] = []) => {
   const at = { item: opened, asked: 0 };
-  const ask = async (one: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> => {
+  const sendClaim = async (one: DutyClaim): Promise<ClaimOutcome | UnknownOutcome> => {
     at.asked += 1;
     const fate = fates.shift();
     if (fate === 'silent') return silent;
@@ -40,30 +40,30 @@ const world = (fates: ('silent' | 'lost')[] = []) => {
     if (outcome.outcome === 'won') at.item = outcome.item;
     return fate === 'lost' ? silent : outcome;
   };
-  return { at, arbiter: new ArbiterClient({ claim: ask, clock: new VirtualClock() }) };
+  return { at, arbiter: new ArbiterClient({ claim: sendClaim, clock: new VirtualClock() }) };
 };
 
-test('it is asked twice at most, and a lost reply is found again', async () => {
-  const once = world(['lost']);
+test('a claim is sent at most twice, and a lost response is recovered', async () => {
+  const once = setUp(['lost']);
   expect(await once.arbiter.claim(claim(11))).toMatchObject({
     outcome: 'repeat',
     claimed: { signature: 'QQ==' },
   });
   expect([once.at.asked, once.at.item.version]).toEqual([2, 2]);
-  const never = world(['silent', 'silent', 'silent']);
+  const never = setUp(['silent', 'silent', 'silent']);
   expect(await never.arbiter.claim(claim(11))).toEqual(silent);
   expect(never.at.asked).toBe(2);
 });
 
-test('an arbiter that came back from an earlier time lets nothing leave', async () => {
-  const { at, arbiter } = world();
+test('an arbiter restored from a backup releases nothing', async () => {
+  const { at, arbiter } = setUp();
   await arbiter.claim(claim(11));
   const early = at.item;
   await arbiter.claim(claim(12));
   await arbiter.claim(claim(13));
   expect(at.item.version).toBe(4);
   at.item = early;
-  // Above what it knows, and below what was signed: it would win.
+  // This is above the restored watermark but below what was signed, so the claim would win.
   expect(await arbiter.claim(claim(12))).toMatchObject({
     outcome: 'unknown',
     cause: { name: 'ArbiterWentBack', message: 'it shows 3 writes after 4' },
@@ -72,13 +72,13 @@ test('an arbiter that came back from an earlier time lets nothing leave', async 
     outcome: 'unknown',
     cause: { name: 'ArbiterWentBack' },
   });
-  // Once it has as many writes again it is no longer told apart; by then a claim is as new as what
-  // was lost.
+  // Once the version has caught up, the restore is undetectable. By then, claims are as recent as
+  // the lost ones.
   expect(await arbiter.claim(claim(20))).toMatchObject({ outcome: 'won', item: { version: 4 } });
 });
 
-test('each lane counts for itself', async () => {
-  const { at, arbiter } = world();
+test('each lane has its own version', async () => {
+  const { at, arbiter } = setUp();
   await arbiter.claim(claim(11, 'avote'));
   await arbiter.claim(claim(12, 'avote'));
   at.item = opened;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { base58, fromBase58 } from './base58.ts';
 
-/** Vectors of draft-msporny-base58-03, section 5, and addresses of Solana. */
+/** Vectors from draft-msporny-base58-03, section 5, and Solana addresses. */
 test.each([
   ['', ''],
   ['48656c6c6f20576f726c6421', '2NEpo7TZRRrLZSi2U'],
@@ -19,6 +19,6 @@ test.each([
   expect(base58(Buffer.from(hex, 'hex'))).toBe(text);
   expect(fromBase58(text).toString('hex')).toBe(hex);
 });
-test.each(['0', 'O', 'I', 'l', 'a b', '2'.repeat(201)])('%j is none', (text) => {
+test.each(['0', 'O', 'I', 'l', 'a b', '2'.repeat(201)])('%j is rejected', (text) => {
   expect(() => fromBase58(text)).toThrow(RangeError);
 });

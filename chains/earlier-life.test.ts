@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { t } from '../test/support/core.ts';
 import { RestartWatermark } from './node.ts';
 
-/** Where a daemon begins that signed in this term before its guard ended. */
+/** Where a daemon starts if it signed in this term before its guard restarted. */
 
 const floor = { kind: 'slot', slot: 7 } as const;
 
-test('in a term that begins: at the floor of the lease, and nobody is asked for the head', async () => {
+test('a new term starts at the lease’s watermark, without reading the head', async () => {
   const head = async (): Promise<number> => Promise.reject(new Error('asked'));
   expect(await new RestartWatermark(10).resolve({ floor, term: t(2), again: false }, head)).toBe(7);
   await expect(
@@ -17,7 +17,7 @@ test('in a term that begins: at the floor of the lease, and nobody is asked for 
   ).rejects.toThrow('no height');
 });
 
-test('again in a term: above the head, which is found once for all tries, and never below the floor', async () => {
+test('a resumed term starts above the head, which is read once, and never below the lease’s watermark', async () => {
   const life = new RestartWatermark(10);
   expect(await life.resolve({ floor, term: t(2), again: true }, async () => 100)).toBe(110);
   expect(await life.resolve({ floor, term: t(2), again: true }, async () => 500)).toBe(110);

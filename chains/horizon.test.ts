@@ -4,7 +4,7 @@ import { Horizon, type HorizonOptions } from './horizon.ts';
 
 const horizonAt = (head: number | null, more: Partial<HorizonOptions> = {}) => {
   const node = { head, nowMs: 0 };
-  const look = vi.fn(async () => node.head ?? Promise.reject(new Error('down')));
+  const readHead = vi.fn(async () => node.head ?? Promise.reject(new Error('down')));
   const clock = {
     steadyMs: () => steadyMs(node.nowMs),
     timeout: () => new AbortController().signal,
@@ -14,23 +14,23 @@ const horizonAt = (head: number | null, more: Partial<HorizonOptions> = {}) => {
     slack: 5,
     minBlockMs: 100,
     passesWithoutBlocks: false,
-    readHead: look,
+    readHead,
     signed: () => 0,
     ...more,
   });
   const signs = (...heights: number[]) =>
     Promise.all(heights.map(async (at) => (await horizon.check(at)) === null));
-  return { node, look, horizon, signs };
+  return { node, look: readHead, horizon, signs };
 };
 
-test('a duty near the head costs no question; a node that has caught up is asked once', async () => {
-  const { horizon, look, signs } = horizonAt(900);
+test('a duty near the head needs no query, and a node that has caught up is queried once', async () => {
+  const { horizon, look: readHead, signs } = horizonAt(900);
   horizon.recordHead(100);
-  expect([await signs(105), look.mock.calls.length]).toEqual([[true], 0]);
-  expect([await signs(905, 906), look.mock.calls.length]).toEqual([[true, false], 1]);
+  expect([await signs(105), readHead.mock.calls.length]).toEqual([[true], 0]);
+  expect([await signs(905, 906), readHead.mock.calls.length]).toEqual([[true, false], 1]);
 });
 
-test('without an answer the clock moves the horizon, and signatures do not', async () => {
+test('without a response, the clock moves the horizon and signatures do not', async () => {
   let signed = 100;
   const { node, signs } = horizonAt(null, { signed: () => signed });
   expect(await signs(105)).toEqual([true]);
@@ -41,7 +41,7 @@ test('without an answer the clock moves the horizon, and signatures do not', asy
 });
 
 test.each([true, false])(
-  'while the head stands, slots pass and heights do not (%s)',
+  'while the head is stalled, slots advance and heights do not (%s)',
   async (passesWithoutBlocks) => {
     const { node, horizon, signs } = horizonAt(100, { passesWithoutBlocks });
     horizon.recordHead(100);

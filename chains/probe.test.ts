@@ -9,10 +9,10 @@ import { chains } from './index.ts';
 import type { PreviousProbe, ProbeReading } from './probe.ts';
 import { resolvePointer } from './systemd/probe.ts';
 
-/** Probes against a real HTTP server that can tell the truth, nothing, or nonsense. */
+/** Probes against a real HTTP server that can respond correctly, not at all, or with garbage. */
 
 const publicKey = 'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=';
-const me = toAddress(publicKey);
+const ownAddress = toAddress(publicKey);
 const signal = new AbortController().signal;
 const world = {
   head: 10,
@@ -28,7 +28,7 @@ const world = {
 let server: Server;
 let config: ValidatorConfig;
 
-const ofNothing = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855';
+const emptyHash = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855';
 const reply = (path: string, query: URLSearchParams): unknown => {
   const height = Number(query.get('height'));
   if (path === '/status') {
@@ -41,14 +41,14 @@ const reply = (path: string, query: URLSearchParams): unknown => {
   }
   if (path === '/commit') {
     const mine = world.signed.has(height)
-      ? [{ block_id_flag: world.flag, validator_address: me }]
+      ? [{ block_id_flag: world.flag, validator_address: ownAddress }]
       : [{ block_id_flag: 1, validator_address: '' }];
     return {
       result: {
         signed_header: {
           header: {
             height: String(height),
-            evidence_hash: height === 9 && world.evidence !== null ? 'AB' : ofNothing,
+            evidence_hash: height === 9 && world.evidence !== null ? 'AB' : emptyHash,
           },
           commit: { signatures: [{ block_id_flag: 2, validator_address: 'OTHER' }, ...mine] },
         },
@@ -59,7 +59,7 @@ const reply = (path: string, query: URLSearchParams): unknown => {
   if (path === '/validators') {
     return {
       result: {
-        validators: [{ address: 'OTHER' }, ...(world.inSet ? [{ address: me }] : [])],
+        validators: [{ address: 'OTHER' }, ...(world.inSet ? [{ address: ownAddress }] : [])],
         total: '2',
       },
     };
@@ -106,55 +106,55 @@ beforeEach(() => {
     evidence: null,
   });
 });
-const look = (
+const probe = (
   of: ValidatorConfig,
-  before: PreviousProbe | null = null,
+  previous: PreviousProbe | null = null,
   vantage = 'east',
-): Promise<ProbeReading> => chains.probe(of, vantage, before, signal);
-const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: seen.memory,
+): Promise<ProbeReading> => chains.probe(of, vantage, previous, signal);
+const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: reading.memory,
   agoMs,
 });
 
-test('the address is CometBFT’s', () => {
-  expect(me).toMatch(/^[0-9A-F]{40}$/);
+test('the address matches CometBFT’s', () => {
+  expect(ownAddress).toMatch(/^[0-9A-F]{40}$/);
   expect(toAddress(Buffer.alloc(32).toString('base64'))).toBe(
     '66687AADF862BD776C8FC18B8E9F8E2008971485',
   );
 });
 
 describe('cometbft', () => {
-  test('its signature in a final commit is signing; a vote for nil is too', async () => {
-    expect((await look(config)).result).toMatchObject({
+  test('a signature in a final commit means signing, even for nil', async () => {
+    expect((await probe(config)).result).toMatchObject({
       observation: 'signing',
       head: 10,
       lastSigned: 9,
     });
     world.flag = 3;
-    expect((await look(config)).result.observation).toBe('signing');
+    expect((await probe(config)).result.observation).toBe('signing');
   });
-  test('no signature in the new commits is failing', async () => {
-    const first = await look(config);
+  test('no signature in the new commits means failing', async () => {
+    const first = await probe(config);
     world.head = 12;
-    expect((await look(config, after(first))).result).toMatchObject({
+    expect((await probe(config, after(first))).result).toMatchObject({
       observation: 'failing',
       sentence: 'No signature in commits 10 to 11.',
       lastSigned: 9,
     });
   });
   test('one signature among the new commits is enough', async () => {
-    const first = await look(config);
+    const first = await probe(config);
     Object.assign(world, { head: 13, signed: new Set([9, 12]) });
-    expect((await look(config, after(first))).result).toMatchObject({
+    expect((await probe(config, after(first))).result).toMatchObject({
       observation: 'signing',
       lastSigned: 12,
     });
   });
-  test('outside the validator set nothing can be told', async () => {
+  test('a validator outside the set is unobservable', async () => {
     Object.assign(world, { signed: new Set(), inSet: false });
-    expect((await look(config)).result).toMatchObject({
+    expect((await probe(config)).result).toMatchObject({
       observation: 'unobservable',
-      sentence: `${me} is not in the validator set.`,
+      sentence: `${ownAddress} is not in the validator set.`,
     });
   });
   const voted = (validator_address: string): unknown[] => [
@@ -163,42 +163,42 @@ describe('cometbft', () => {
       value: { vote_a: { validator_address }, vote_b: { validator_address } },
     },
   ];
-  test('evidence of a double signature in a block is told, signing or not', async () => {
-    world.evidence = voted(me);
-    const slashed = `Block 9 holds evidence that ${me} signed twice.`;
-    expect((await look(config)).result).toMatchObject({ observation: 'signing', slashed });
+  test('evidence of a double signature is reported, whether or not it is signing', async () => {
+    world.evidence = voted(ownAddress);
+    const slashed = `Block 9 holds evidence that ${ownAddress} signed twice.`;
+    expect((await probe(config)).result).toMatchObject({ observation: 'signing', slashed });
     world.signed = new Set();
-    expect((await look(config)).result).toMatchObject({ observation: 'failing', slashed });
+    expect((await probe(config)).result).toMatchObject({ observation: 'failing', slashed });
     world.inSet = false;
-    expect((await look(config)).result).toMatchObject({ observation: 'unobservable', slashed });
+    expect((await probe(config)).result).toMatchObject({ observation: 'unobservable', slashed });
     world.evidence = [
       {
         type: 'tendermint/LightClientAttackEvidence',
-        value: { byzantine_validators: [{ address: me }] },
+        value: { byzantine_validators: [{ address: ownAddress }] },
       },
     ];
-    expect((await look(config)).result).toMatchObject({ slashed });
+    expect((await probe(config)).result).toMatchObject({ slashed });
   });
-  test('evidence against others is nothing to this validator; what cannot be read may be against it', async () => {
+  test('evidence against others is ignored, and unreadable evidence is reported', async () => {
     world.evidence = voted('OTHER');
-    expect((await look(config)).result).not.toHaveProperty('slashed');
+    expect((await probe(config)).result).not.toHaveProperty('slashed');
     world.evidence = 'nonsense';
-    expect((await look(config)).result).toMatchObject({
+    expect((await probe(config)).result).toMatchObject({
       slashed: 'Block 9 holds evidence of a double signature, and whose could not be read.',
     });
   });
-  test('a head that stands still is a halt only after its time', async () => {
-    const first = await look(config);
-    const second = await look(config, after(first, 30_000));
+  test('a stalled head is a halt only after the timeout', async () => {
+    const first = await probe(config);
+    const second = await probe(config, after(first, 30_000));
     expect(second.result.observation).toBe('signing');
-    expect((await look(config, after(second, 29_999))).result.observation).toBe('signing');
-    expect((await look(config, after(second, 30_000))).result.observation).toBe('halted');
+    expect((await probe(config, after(second, 29_999))).result.observation).toBe('signing');
+    expect((await probe(config, after(second, 30_000))).result.observation).toBe('halted');
   });
-  test('a missing signature is not counted again while nothing new comes', async () => {
+  test('a missing signature is not counted again without a new block', async () => {
     world.signed = new Set();
-    const first = await look(config);
+    const first = await probe(config);
     expect(first.result.observation).toBe('failing');
-    expect((await look(config, after(first))).result.observation).toBe('unobservable');
+    expect((await probe(config, after(first))).result.observation).toBe('unobservable');
   });
   test.each<[string, () => void]>([
     [
@@ -269,26 +269,26 @@ describe('cometbft', () => {
     ],
   ])('a vantage that is %s is unobservable', async (_, change) => {
     change();
-    expect((await look(config)).result.observation).toBe('unobservable');
+    expect((await probe(config)).result.observation).toBe('unobservable');
   });
-  test('one that is slow, gone or not known is unobservable', async () => {
+  test('a slow, unreachable or unknown vantage is unobservable', async () => {
     world.answer = () => undefined;
-    expect((await look(config)).result.observation).toBe('unobservable');
-    expect((await look(config, null, 'gone')).result.observation).toBe('unobservable');
-    expect((await look(config, null, 'nowhere')).result.observation).toBe('unobservable');
+    expect((await probe(config)).result.observation).toBe('unobservable');
+    expect((await probe(config, null, 'gone')).result.observation).toBe('unobservable');
+    expect((await probe(config, null, 'nowhere')).result.observation).toBe('unobservable');
   });
-  test('signed above: one vantage is enough for yes, more than half must have seen everything for no', async () => {
+  test('hasSignedAbove needs one vantage for yes, and a majority with a complete search for no', async () => {
     expect(await chains.hasSignedAbove(config, 8, signal)).toBe(true);
     expect(await chains.hasSignedAbove(config, 9, signal)).toBe(false);
     expect(
       await chains.hasSignedAbove({ ...config, vantages: config.vantages.slice(1) }, 9, signal),
     ).toBe(null);
-    // The last five commits are looked at: 6 to 10.
+    // The last five commits are read: 6 to 10.
     world.signed = new Set();
     expect(await chains.hasSignedAbove(config, 5, signal)).toBe(false);
     expect(await chains.hasSignedAbove(config, 4, signal)).toBe(null);
   });
-  test('landed counts only signatures above the baseline, the head’s own too', async () => {
+  test('findSignature counts only signatures above the baseline, including the head’s', async () => {
     expect(await chains.findSignature(config, 'east', 9, signal)).toEqual({
       signed: false,
       head: 10,
@@ -306,7 +306,7 @@ describe('cometbft', () => {
       whole: false,
     });
   });
-  test('the head needs more than half of the vantages', async () => {
+  test('the head needs a majority of vantages', async () => {
     expect(await chains.getHead(config, signal)).toBe(10);
     expect(await chains.getHead({ ...config, vantages: config.vantages.slice(1) }, signal)).toBe(
       null,
@@ -325,33 +325,33 @@ describe('systemd', () => {
       headPointer: '/height',
     },
   });
-  test('progress is signing; a head that moves alone is failing; a head that stands still is neither', async () => {
-    const first = await look(daemon());
+  test('progress means signing, a head that advances alone means failing, and a stalled head is neither', async () => {
+    const first = await probe(daemon());
     expect(first.result).toMatchObject({ observation: 'signing', head: 10, lastSigned: 10 });
     world.head = 11;
-    expect((await look(daemon(), after(first))).result.observation).toBe('failing');
+    expect((await probe(daemon(), after(first))).result.observation).toBe('failing');
     world.progress = 11;
-    expect((await look(daemon(), after(first))).result.observation).toBe('signing');
+    expect((await probe(daemon(), after(first))).result.observation).toBe('signing');
     world.head = 10;
-    expect((await look(daemon(), after(first))).result.observation).toBe('signing');
-    expect((await look(daemon(), after(first, 60_000))).result.observation).toBe('halted');
+    expect((await probe(daemon(), after(first))).result.observation).toBe('signing');
+    expect((await probe(daemon(), after(first, 60_000))).result.observation).toBe('halted');
   });
   test.each([
     ['text', '"12"'],
     ['a fraction', '1.5'],
     ['negative', '-1'],
     ['nothing', 'null'],
-  ])('a progress that is %s is unobservable', async (_, text) => {
+  ])('progress that is %s is unobservable', async (_, text) => {
     world.answer = (response) => {
       response.end(`{"height":10,"deep":{"a/b":${text}}}`);
     };
-    expect((await look(daemon())).result.observation).toBe('unobservable');
+    expect((await probe(daemon())).result.observation).toBe('unobservable');
   });
-  test('signed above is a duty above', async () => {
+  test('hasSignedAbove finds a duty above the height', async () => {
     expect(await chains.hasSignedAbove(daemon(), 9, signal)).toBe(true);
     expect(await chains.hasSignedAbove(daemon(), 10, signal)).toBe(false);
   });
-  test('landed is a duty above the baseline', async () => {
+  test('findSignature finds a duty above the baseline', async () => {
     expect(await chains.findSignature(daemon(), 'east', 9, signal)).toEqual({
       signed: true,
       head: 10,

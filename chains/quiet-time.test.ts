@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { findBestWindow, findGaps } from './quiet-time.ts';
 
-const of = { head: 100, within: 1_000, enough: 300 };
+const limits = { head: 100, within: 1_000, enough: 300 };
 
 describe('the best window', () => {
   test.each<[string, [number, number][], { start: number; end: number } | null]>([
@@ -62,7 +62,7 @@ describe('the best window', () => {
     expect(
       findBestWindow(
         windows.map(([start, end]) => ({ start, end })),
-        of,
+        limits,
       ),
     ).toEqual(best);
   });
@@ -79,19 +79,23 @@ describe('the best window', () => {
           at = window.end + busy;
           return window;
         });
-        const chosen = findBestWindow(windows, of);
-        if (chosen === null || chosen.start === of.head || chosen.end <= chosen.start + late) {
+        const chosen = findBestWindow(windows, limits);
+        if (chosen === null || chosen.start === limits.head || chosen.end <= chosen.start + late) {
           return;
         }
         const head = chosen.start + late;
-        const then = findBestWindow(windows, { ...of, head, within: of.within - (head - of.head) });
+        const then = findBestWindow(windows, {
+          ...limits,
+          head,
+          within: limits.within - (head - limits.head),
+        });
         expect(then?.start).toBe(head);
       }),
     );
   });
 });
 
-describe('what lies between leader slots', () => {
+describe('the gaps between leader slots', () => {
   test.each<[number[], [number, number][]]>([
     [[], [[100, 200]]],
     [[100, 101, 102, 103], [[104, 200]]],

@@ -12,7 +12,7 @@ const base = (): Record<string, unknown> => {
 };
 const schema = validatorConfig.extend({ chain: buildChainSchema(registry) });
 
-test('each chain stands under its own kind, and its schemas accept no other', () => {
+test('each chain is registered under its own kind, and its schemas accept no other', () => {
   for (const [kind, chain] of Object.entries(registry)) {
     expect(chain.kind).toBe(kind);
     expect(chain.config.shape.kind.value).toBe(kind);
@@ -20,7 +20,7 @@ test('each chain stands under its own kind, and its schemas accept no other', ()
   }
 });
 
-test('a chain that this version does not know is told', () => {
+test('an unknown chain is reported', () => {
   expect(() => getChain({ id: 'hub-1', chain: { kind: 'dogecoin' } })).toThrow(
     expect.objectContaining({
       code: 'ChainUnknown',
@@ -34,7 +34,7 @@ test('a chain that this version does not know is told', () => {
   );
 });
 
-test('custody gate can be had exactly where there is a signer that asks the arbiter, and there the guard is the signer', () => {
+test('custody gate is available exactly for chains with a member driver, where the guard is the signer', () => {
   for (const chain of Object.values(registry)) {
     expect(chain.memberDriver !== undefined, chain.kind).toBe(chain.arbiter !== undefined);
   }
@@ -42,7 +42,7 @@ test('custody gate can be had exactly where there is a signer that asks the arbi
   expect(registry['systemd']?.arbiter).toBe(undefined);
 });
 
-test('what a chain is at risk of is said, with where it is written', () => {
+test('each chain describes its risks, with sources', () => {
   for (const { kind, risk } of Object.values(registry)) {
     expect(risk.downtime.length, kind).toBeGreaterThan(20);
     expect(risk.equivocation.length, kind).toBeGreaterThan(20);

@@ -7,13 +7,14 @@ import { toAddress } from './cometbft/probe.ts';
 import { chains, RoundCache } from './index.ts';
 
 /**
- * What several validators ask of one place is asked once, and never in the name of another place.
+ * Identical requests from several validators to one vantage are sent once, and never shared with
+ * another vantage.
  */
 
 const keys = [1, 2, 3].map((fill) => Buffer.alloc(32, fill).toString('base64'));
 const signers = keys.slice(0, 2).map(toAddress);
 const signal = new AbortController().signal;
-let asked: string[] = [];
+let requests: string[] = [];
 let broken = false;
 let servers: Server[] = [];
 let urls: string[] = [];
@@ -39,7 +40,7 @@ const reply = (path: string): unknown => {
 beforeAll(async () => {
   servers = ['east', 'west'].map((name) =>
     createServer((request, response) => {
-      asked.push(`${name} ${request.url}`);
+      requests.push(`${name} ${request.url}`);
       if (broken) response.writeHead(500).end();
       else response.end(JSON.stringify(reply(request.url ?? '')));
     }),
@@ -48,10 +49,10 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all(servers.map(closeServer)));
 beforeEach(() => {
-  [asked, broken] = [[], false];
+  [requests, broken] = [[], false];
 });
 
-const of = (key: string | undefined, chainId = 'hub') =>
+const validatorWith = (key: string | undefined, chainId = 'hub') =>
   configOf((one) => {
     one['chain'] = { kind: 'cometbft', chainId, publicKey: key };
     one['vantages'] = [
@@ -60,16 +61,16 @@ const of = (key: string | undefined, chainId = 'hub') =>
       { name: 'also-east', url: urls[0] },
     ];
   });
-const lookAt = async (round: RoundCache | undefined, vantage: string): Promise<string[]> => {
-  const looks = await Promise.all(
-    keys.map((key) => chains.probe(of(key), vantage, null, signal, round)),
+const probeAll = async (round: RoundCache | undefined, vantage: string): Promise<string[]> => {
+  const readings = await Promise.all(
+    keys.map((key) => chains.probe(validatorWith(key), vantage, null, signal, round)),
   );
-  return looks.map(({ result }) => result.observation);
+  return readings.map(({ result }) => result.observation);
 };
 
-test('three validators of one chain: each question once, and each validator its own answer', async () => {
-  expect(await lookAt(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
-  expect(asked.toSorted()).toEqual([
+test('three validators of one chain send each request once, and each gets its own result', async () => {
+  expect(await probeAll(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
+  expect(requests.toSorted()).toEqual([
     'east /commit?height=8',
     'east /commit?height=9',
     'east /status',
@@ -77,45 +78,45 @@ test('three validators of one chain: each question once, and each validator its 
   ]);
 });
 
-test('two vantages never share an answer, not even where their URL is the same', async () => {
+test('two vantages never share a response, even with the same URL', async () => {
   const round = new RoundCache();
-  for (const vantage of ['east', 'west', 'also-east']) await lookAt(round, vantage);
-  expect(asked.filter((one) => one === 'east /status').length).toBe(2);
-  expect(asked.filter((one) => one === 'west /status').length).toBe(1);
+  for (const vantage of ['east', 'west', 'also-east']) await probeAll(round, vantage);
+  expect(requests.filter((one) => one === 'east /status').length).toBe(2);
+  expect(requests.filter((one) => one === 'west /status').length).toBe(1);
 });
 
-test('the next round asks anew; whoever looks without a round does too', async () => {
-  await lookAt(new RoundCache(), 'east');
-  await lookAt(new RoundCache(), 'east');
-  expect(asked.filter((one) => one === 'east /status').length).toBe(2);
-  await lookAt(undefined, 'east');
-  expect(asked.filter((one) => one === 'east /status').length).toBe(5);
+test('the next round sends its requests again, and so does a probe without a round', async () => {
+  await probeAll(new RoundCache(), 'east');
+  await probeAll(new RoundCache(), 'east');
+  expect(requests.filter((one) => one === 'east /status').length).toBe(2);
+  await probeAll(undefined, 'east');
+  expect(requests.filter((one) => one === 'east /status').length).toBe(5);
 });
 
-test('trouble is shared too, in this round alone', async () => {
+test('errors are shared too, but only within the round', async () => {
   broken = true;
-  expect(await lookAt(new RoundCache(), 'east')).toEqual([
+  expect(await probeAll(new RoundCache(), 'east')).toEqual([
     'unobservable',
     'unobservable',
     'unobservable',
   ]);
-  expect(asked).toEqual(['east /status']);
+  expect(requests).toEqual(['east /status']);
   broken = false;
-  expect(await lookAt(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
+  expect(await probeAll(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
 });
 
-test('a validator of another chain takes no answer of this one for its own', async () => {
+test('a validator of another chain does not use this chain’s responses', async () => {
   const round = new RoundCache();
-  expect(await lookAt(round, 'east')).toEqual(['signing', 'signing', 'failing']);
+  expect(await probeAll(round, 'east')).toEqual(['signing', 'signing', 'failing']);
   expect(
-    (await chains.probe(of(keys[0], 'other'), 'east', null, signal, round)).result,
+    (await chains.probe(validatorWith(keys[0], 'other'), 'east', null, signal, round)).result,
   ).toMatchObject({
     observation: 'unobservable',
     sentence: 'Error: it is on chain hub',
   });
 });
 
-test('an endpoint that hangs takes no turn from another', async () => {
+test('a hanging endpoint does not delay another', async () => {
   const open: (() => void)[] = [];
   const hole = createServer((_, response) => open.push(() => response.end())).listen(
     0,
@@ -135,8 +136,8 @@ test('an endpoint that hangs takes no turn from another', async () => {
   });
   const over = new AbortController();
   const waiting = Array.from({ length: 300 }, () => chains.probe(stuck, 'east', null, over.signal));
-  expect(await lookAt(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
-  // Eight of the three hundred were sent; the others wait for them.
+  expect(await probeAll(new RoundCache(), 'east')).toEqual(['signing', 'signing', 'failing']);
+  // Eight of the three hundred requests were sent, and the others are queued.
   expect(open.length).toBeLessThanOrEqual(8);
   over.abort();
   expect(new Set((await Promise.all(waiting)).map(({ result }) => result.observation))).toEqual(

@@ -11,11 +11,11 @@ import { toAddress } from './cometbft/probe.ts';
 import { chains } from './index.ts';
 
 /**
- * Whether a validator signs now, by the real probes against chains on HTTP: one that is signed for
- * each block, and one that shows progress alone.
+ * Whether a validator is signing now, using the real probes over HTTP: against a chain that signs
+ * every block, and one that only publishes progress.
  */
 
-const me = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
+const ownAddress = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const world = { head: 10, until: 9, progress: 10 };
 const replies: Readonly<Record<string, (height: number) => unknown>> = {
   '/status': () => ({
@@ -24,9 +24,11 @@ const replies: Readonly<Record<string, (height: number) => unknown>> = {
       sync_info: { latest_block_height: String(world.head), catching_up: false },
     },
   }),
-  '/validators': () => ({ result: { validators: [{ address: me }], total: '1' } }),
+  '/validators': () => ({ result: { validators: [{ address: ownAddress }], total: '1' } }),
   '/commit': (height) => {
-    const signatures = [{ block_id_flag: height <= world.until ? 2 : 1, validator_address: me }];
+    const signatures = [
+      { block_id_flag: height <= world.until ? 2 : 1, validator_address: ownAddress },
+    ];
     return {
       result: { signed_header: { header: { height: String(height) }, commit: { signatures } } },
     };
@@ -48,8 +50,8 @@ beforeEach(() => {
 });
 
 const never = new AbortController().signal;
-/** One look after each change of the world, so many seconds after the one before. */
-const statesOf = async (
+/** Probes once after each change, with the given seconds in between. */
+const probeStates = async (
   config: ValidatorConfig,
   seconds: number,
   changes: readonly Partial<typeof world>[],
@@ -72,17 +74,14 @@ const statesOf = async (
 };
 
 describe('a validator that signs each block', () => {
-  test('signs until three blocks have come without it', async () => {
-    expect(await statesOf(configOf(), 6, [{}, { head: 11 }, { head: 12 }, { head: 13 }])).toEqual([
-      'signs',
-      'open',
-      'open',
-      'stopped',
-    ]);
+  test('counts as signing until three blocks lack its signature', async () => {
+    expect(
+      await probeStates(configOf(), 6, [{}, { head: 11 }, { head: 12 }, { head: 13 }]),
+    ).toEqual(['signs', 'open', 'open', 'stopped']);
   });
-  test('that signs on is never cleared', async () => {
+  test('is never cleared while it keeps signing', async () => {
     const heads = [10, 12, 15, 40, 41].map((head) => ({ head, until: head - 1 }));
-    expect(await statesOf(configOf(), 6, heads)).toEqual([
+    expect(await probeStates(configOf(), 6, heads)).toEqual([
       'signs',
       'signs',
       'signs',
@@ -90,19 +89,19 @@ describe('a validator that signs each block', () => {
       'signs',
     ]);
   });
-  test('that misses two blocks is not taken for stopped', async () => {
-    expect(await statesOf(configOf(), 6, [{}, { head: 12 }, { head: 13, until: 12 }])).toEqual([
+  test('is not considered stopped after two missed blocks', async () => {
+    expect(await probeStates(configOf(), 6, [{}, { head: 12 }, { head: 13, until: 12 }])).toEqual([
       'signs',
       'open',
       'signs',
     ]);
   });
-  test('of a chain that stands still is cleared by nothing', async () => {
-    expect(await statesOf(configOf(), 31, [{}, {}, {}])).toEqual(['signs', 'signs', 'still']);
+  test('is never cleared while the chain is stalled', async () => {
+    expect(await probeStates(configOf(), 31, [{}, {}, {}])).toEqual(['signs', 'signs', 'still']);
   });
 });
 
-describe('a daemon that shows its progress alone', () => {
+describe('a daemon that only publishes its progress', () => {
   const chain = {
     kind: 'systemd',
     progressPath: '/own',
@@ -110,7 +109,7 @@ describe('a daemon that shows its progress alone', () => {
     headPath: '/head',
     headPointer: '/height',
   };
-  test('is given the time after which the watch would call it failing', async () => {
+  test('must be silent for as long as Watch takes to call it failing', async () => {
     const config = configOf((one) => void (one['chain'] = chain));
     const slow = [
       {},
@@ -120,7 +119,7 @@ describe('a daemon that shows its progress alone', () => {
       { head: 50 },
       { head: 70 },
     ];
-    expect(await statesOf(config, 7, slow)).toEqual([
+    expect(await probeStates(config, 7, slow)).toEqual([
       'signs',
       'open',
       'open',
@@ -128,7 +127,7 @@ describe('a daemon that shows its progress alone', () => {
       'open',
       'open',
     ]);
-    expect(await statesOf(config, 8, [{ head: 80 }, { head: 90 }, { head: 100 }])).toEqual([
+    expect(await probeStates(config, 8, [{ head: 80 }, { head: 90 }, { head: 100 }])).toEqual([
       'open',
       'open',
       'stopped',

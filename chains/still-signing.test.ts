@@ -10,8 +10,8 @@ import { chains } from './index.ts';
 import { getRequiredSilence } from './still-signing.ts';
 
 /**
- * Whether one key signs that votes once an epoch, in slot 3 of 8: blocks that are only the newest
- * would not show it.
+ * Whether a key is signing that votes once per epoch, in slot 3 of 8. The latest blocks alone would
+ * not show its vote.
  */
 
 const world = beaconWorld();
@@ -37,8 +37,8 @@ beforeEach(() => {
   Object.assign(world, beaconWorld(), { keys: new Map([[3, key]]) });
 });
 const never = new AbortController().signal;
-/** Looks at each of these heads in turn. */
-const at = async (...heads: number[]) => {
+/** Probes at each of these heads in turn. */
+const probeHeads = async (...heads: number[]) => {
   const deps = { chains, clock: new VirtualClock() };
   let found: Awaited<ReturnType<typeof probeForSignatures>> | undefined;
   for (const head of heads) {
@@ -52,34 +52,34 @@ const at = async (...heads: number[]) => {
   return found?.signs;
 };
 
-describe('a vote an epoch', () => {
-  test('that landed shows that it signs, until the next one is due', async () => {
+describe('a vote once per epoch', () => {
+  test('that is included means signing, until the next one is due', async () => {
     world.voted.add(35);
-    expect(await at(40, 42, 44)).toMatchObject({
+    expect(await probeHeads(40, 42, 44)).toMatchObject({
       state: 'signs',
       sentence: 'The chain shows its signature at 35, seen from east.',
     });
   });
-  test('that is missed shows that it has stopped, and one look does not', async () => {
+  test('that is missed means stopped, but not after a single probe', async () => {
     world.voted.add(35);
-    expect(await at(46)).toMatchObject({ state: 'open' });
-    expect(await at(40, 45, 46)).toMatchObject({ state: 'stopped' });
+    expect(await probeHeads(46)).toMatchObject({ state: 'open' });
+    expect(await probeHeads(40, 45, 46)).toMatchObject({ state: 'stopped' });
   });
-  test('that did not land, but was seen, shows that it signs', async () => {
+  test('that is not included but was seen live means signing', async () => {
     world.live = true;
-    expect(await at(45, 46)).toMatchObject({ state: 'signs' });
+    expect(await probeHeads(45, 46)).toMatchObject({ state: 'signs' });
   });
-  test('is not looked for on another chain', async () => {
+  test('is not searched for on another chain', async () => {
     world.chain = `0x${'09'.repeat(32)}`;
-    expect(await at(45, 46)).toMatchObject({ state: 'unseen' });
+    expect(await probeHeads(45, 46)).toMatchObject({ state: 'unseen' });
   });
-  test('of a chain that stands still tells nothing', async () => {
-    expect(await at(46, 46)).toMatchObject({ state: 'open' });
+  test('is inconclusive while the chain is stalled', async () => {
+    expect(await probeHeads(46, 46)).toMatchObject({ state: 'open' });
   });
 });
 
-describe('how long a silence tells that it has stopped', () => {
-  test('three blocks where each is signed; else the time after which the watch calls it failing', () => {
+describe('the required silence', () => {
+  test('is three blocks if every block is signed, or else the time that Watch takes to call it failing', () => {
     expect(getRequiredSilence(configOf())).toEqual({ blocks: 3, ms: 0 });
     expect(getRequiredSilence(config)).toEqual({ blocks: 1, ms: 0 });
     const paths = {

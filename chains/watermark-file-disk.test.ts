@@ -18,30 +18,30 @@ import { dir, useFolder } from '../test/support/privval.ts';
 import { realDisk, StateFile, type Disk, type SignState } from './watermark-file.ts';
 
 /**
- * The watermark on the disk: what is called in which order, what a copy that is put back can do,
- * and what stops the guard.
+ * The watermark on disk: the order of calls, the effect of a restored copy, and what stops the
+ * guard.
  */
 
 useFolder();
 
-const mark = { watermark: { kind: 'slot', slot: 7 }, detail: null } as const;
-const fileOf = (): string => join(dir, 'watermark.json');
-const stateOf = (height: number, fill = 'a'): SignState => ({
+const slotState = { watermark: { kind: 'slot', slot: 7 }, detail: null } as const;
+const filePath = (): string => join(dir, 'watermark.json');
+const stateAt = (height: number, fill = 'a'): SignState => ({
   watermark: { kind: 'consensus', height, round: 0, step: 2 },
   detail: { content: fill.repeat(64), signature: 'AA==', seconds: '1', nanos: 0 },
 });
-const heightIn = (state: SignState | null): number | null =>
+const getHeight = (state: SignState | null): number | null =>
   state?.watermark.kind === 'consensus' ? state.watermark.height : null;
 const tags = (): string[] => readdirSync(dir).filter((name) => name.includes('@'));
 
-/** A guard that signs these heights, one after the other. */
-const signed = (...heights: number[]): void => {
-  const file = new StateFile(fileOf());
-  for (const height of heights) file.save(stateOf(height));
+/** Signs these heights in order, as a guard would. */
+const signHeights = (...heights: number[]): void => {
+  const file = new StateFile(filePath());
+  for (const height of heights) file.save(stateAt(height));
 };
 
 describe('the watermark', () => {
-  test('is on the disk, whole, before it takes the place of the old one, and its tag with it', () => {
+  test('is fully on disk, with its tag, before it replaces the old one', () => {
     const called: string[] = [];
     const disk = new Proxy(realDisk, {
       get: (calls, name: keyof Disk) => {
@@ -49,12 +49,12 @@ describe('the watermark', () => {
         return calls[name];
       },
     });
-    const file = new StateFile(fileOf(), disk);
-    file.save(mark);
+    const file = new StateFile(filePath(), disk);
+    file.save(slotState);
     called.length = 0;
     file.save({ watermark: { kind: 'slot', slot: 8 }, detail: null });
-    // Its content, then its name in the folder: both outlive a power cut. The tag costs one rename
-    // and no sync.
+    // First the content, then the directory entry, so that both survive a power cut. The tag costs
+    // one rename and no sync.
     expect(called).toEqual([
       'openSync',
       'writeSync',
@@ -66,15 +66,15 @@ describe('the watermark', () => {
       'fsyncSync',
       'closeSync',
     ]);
-    expect(new StateFile(fileOf()).load()).toEqual({
+    expect(new StateFile(filePath()).load()).toEqual({
       watermark: { kind: 'slot', slot: 8 },
       detail: null,
     });
   });
-  test('that cannot be read is not the same as none, and nobody is told to put a copy there', () => {
-    const file = new StateFile(fileOf());
+  test('that is unreadable is not treated as missing, and the error warns against restoring a copy', () => {
+    const file = new StateFile(filePath());
     expect(file.load()).toBe(null);
-    mkdirSync(fileOf());
+    mkdirSync(filePath());
     expect(() => file.load()).toThrow('cannot be read');
     expect(() => file.load()).toThrow(
       expect.objectContaining({
@@ -82,155 +82,152 @@ describe('the watermark', () => {
       }),
     );
   });
-  test('of a folder that somebody took away is none', () => {
-    const file = new StateFile(fileOf());
-    file.save(mark);
+  test('is missing if its folder was deleted', () => {
+    const file = new StateFile(filePath());
+    file.save(slotState);
     rmSync(dir, { recursive: true });
     expect([file.load(), file.loadPossiblyStale()]).toEqual([null, null]);
   });
-  test('reads for an earlier guard as it did', () => {
-    signed(5);
-    const [first = '', second = ''] = readFileSync(fileOf(), 'utf8').split('\n');
+  test('stays readable by an older guard', () => {
+    signHeights(5);
+    const [first = '', second = ''] = readFileSync(filePath(), 'utf8').split('\n');
     expect([JSON.parse(first), JSON.parse(second)]).toEqual([
-      stateOf(5).watermark,
-      stateOf(5).detail,
+      stateAt(5).watermark,
+      stateAt(5).detail,
     ]);
   });
 });
 
-describe('a copy that is put back', () => {
+describe('a restored copy', () => {
   /**
-   * Each puts an earlier state back, the way somebody might; `copy` holds what the folder held at
+   * Each entry restores an earlier state as an operator might. `copy` holds the folder's content at
    * height 5.
    */
   const ways: readonly [string, (copy: string) => void][] = [
-    ['over the file', (copy) => cpSync(join(copy, 'watermark.json'), fileOf())],
-    ['by mv', (copy) => renameSync(join(copy, 'watermark.json'), fileOf())],
+    ['over the file', (copy) => cpSync(join(copy, 'watermark.json'), filePath())],
+    ['by mv', (copy) => renameSync(join(copy, 'watermark.json'), filePath())],
     [
       'as a link to the copy',
       (copy) => {
-        rmSync(fileOf());
-        linkSync(join(copy, 'watermark.json'), fileOf());
+        rmSync(filePath());
+        linkSync(join(copy, 'watermark.json'), filePath());
       },
     ],
     ['with its tag beside it', (copy) => cpSync(copy, dir, { recursive: true, force: true })],
   ];
-  test.each(ways)(
-    '%s: what was signed since is known, and nothing of it is given again',
-    (_, putBack) => {
-      signed(5);
-      const copy = `${dir}-copy`;
-      cpSync(dir, copy, { recursive: true });
-      signed(6, 7);
-      putBack(copy);
-      rmSync(copy, { recursive: true, force: true });
-      expect(new StateFile(fileOf()).load()).toEqual({
-        watermark: stateOf(7).watermark,
-        detail: null,
-      });
-      // And it goes on from there, with one tag.
-      signed(8);
-      expect(new StateFile(fileOf()).load()).toEqual(stateOf(8));
-      expect(tags()).toHaveLength(1);
-    },
-  );
-  test('of the whole folder is no record of the last duty: its tag is a copy too', () => {
-    signed(5);
+  test.each(ways)('%s: later signatures are still known, and none is repeated', (_, putBack) => {
+    signHeights(5);
     const copy = `${dir}-copy`;
     cpSync(dir, copy, { recursive: true });
-    signed(6, 7);
+    signHeights(6, 7);
+    putBack(copy);
+    rmSync(copy, { recursive: true, force: true });
+    expect(new StateFile(filePath()).load()).toEqual({
+      watermark: stateAt(7).watermark,
+      detail: null,
+    });
+    // Signing continues from there, with a single tag.
+    signHeights(8);
+    expect(new StateFile(filePath()).load()).toEqual(stateAt(8));
+    expect(tags()).toHaveLength(1);
+  });
+  test('of the whole folder does not count as the last duty, because its tag is a copy too', () => {
+    signHeights(5);
+    const copy = `${dir}-copy`;
+    cpSync(dir, copy, { recursive: true });
+    signHeights(6, 7);
     rmSync(dir, { recursive: true });
     renameSync(copy, dir);
-    const file = new StateFile(fileOf());
+    const file = new StateFile(filePath());
     expect(file.load()).toBe(null);
-    // In a new term it begins above the floor, from what is known.
-    expect(heightIn(file.loadPossiblyStale())).toBe(5);
-    file.save(stateOf(9));
-    expect(new StateFile(fileOf()).load()).toEqual(stateOf(9));
+    // In a new term, it starts from the known state and above the starting watermark.
+    expect(getHeight(file.loadPossiblyStale())).toBe(5);
+    file.save(stateAt(9));
+    expect(new StateFile(filePath()).load()).toEqual(stateAt(9));
   });
-  test('without the tag that stood beside it: nobody knows whether it is the last', () => {
-    signed(5);
+  test('without its tag may be stale', () => {
+    signHeights(5);
     for (const tag of tags()) rmSync(join(dir, tag), { recursive: true });
-    expect(new StateFile(fileOf()).load()).toBe(null);
-    expect(heightIn(new StateFile(fileOf()).loadPossiblyStale())).toBe(5);
+    expect(new StateFile(filePath()).load()).toBe(null);
+    expect(getHeight(new StateFile(filePath()).loadPossiblyStale())).toBe(5);
   });
-  test('with the same mark and other content is not given again', () => {
-    signed(5);
-    const text = readFileSync(fileOf(), 'utf8');
-    writeFileSync(fileOf(), text.replace('a'.repeat(64), 'b'.repeat(64)));
-    expect(new StateFile(fileOf()).load()).toEqual({
-      watermark: stateOf(5).watermark,
+  test('with the same watermark but different content is not repeated', () => {
+    signHeights(5);
+    const text = readFileSync(filePath(), 'utf8');
+    writeFileSync(filePath(), text.replace('a'.repeat(64), 'b'.repeat(64)));
+    expect(new StateFile(filePath()).load()).toEqual({
+      watermark: stateAt(5).watermark,
       detail: null,
     });
   });
 });
 
-describe('a folder of an earlier guard', () => {
+describe('an older guard’s folder', () => {
   const asBefore = (height: number): void => {
-    const { watermark, detail } = stateOf(height);
-    writeFileSync(fileOf(), `${JSON.stringify(watermark)}\n${JSON.stringify(detail)}\n`);
+    const { watermark, detail } = stateAt(height);
+    writeFileSync(filePath(), `${JSON.stringify(watermark)}\n${JSON.stringify(detail)}\n`);
   };
-  test('has no tag and is taken over, with what it can give again', () => {
+  test('has no tag, and is adopted with its repeatable signature', () => {
     asBefore(5);
-    expect(new StateFile(fileOf()).load()).toEqual(stateOf(5));
-    signed(6);
+    expect(new StateFile(filePath()).load()).toEqual(stateAt(5));
+    signHeights(6);
     expect(tags()).toHaveLength(1);
   });
-  test('that signed on after a rollback is ahead of its tag, and counts', () => {
-    signed(5);
+  test('that kept signing after a rollback is ahead of its tag, and counts', () => {
+    signHeights(5);
     asBefore(8);
-    expect(new StateFile(fileOf()).load()).toEqual(stateOf(8));
+    expect(new StateFile(filePath()).load()).toEqual(stateAt(8));
   });
 });
 
 describe('a tag', () => {
-  test('that somebody removes while the guard signs is made again', () => {
-    const file = new StateFile(fileOf());
-    file.save(stateOf(5));
+  test('that is deleted while the guard signs is recreated', () => {
+    const file = new StateFile(filePath());
+    file.save(stateAt(5));
     for (const tag of tags()) rmSync(join(dir, tag), { recursive: true });
-    file.save(stateOf(6));
-    expect(new StateFile(fileOf()).load()).toEqual(stateOf(6));
+    file.save(stateAt(6));
+    expect(new StateFile(filePath()).load()).toEqual(stateAt(6));
   });
-  test('that cannot be renamed, as in a lower layer of an overlay, is made anew', () => {
-    signed(5);
+  test('that cannot be renamed, as in a lower overlay layer, is recreated', () => {
+    signHeights(5);
     const renameSync = (from: string, to: string): void => {
       if (/@.*@/.test(from)) throw Object.assign(new Error('EXDEV'), { code: 'EXDEV' });
       realDisk.renameSync(from, to);
     };
-    new StateFile(fileOf(), { ...realDisk, renameSync: renameSync as Disk['renameSync'] }).save(
-      stateOf(6),
+    new StateFile(filePath(), { ...realDisk, renameSync: renameSync as Disk['renameSync'] }).save(
+      stateAt(6),
     );
-    expect(new StateFile(fileOf()).load()).toEqual(stateOf(6));
+    expect(new StateFile(filePath()).load()).toEqual(stateAt(6));
     expect(tags()).toHaveLength(1);
   });
-  test('goes with a record that is taken away', () => {
-    signed(5);
-    new StateFile(fileOf()).remove();
-    expect([existsSync(fileOf()), ...tags()]).toEqual([false]);
-    expect(new StateFile(fileOf()).loadPossiblyStale()).toBe(null);
+  test('is removed with its record', () => {
+    signHeights(5);
+    new StateFile(filePath()).remove();
+    expect([existsSync(filePath()), ...tags()]).toEqual([false]);
+    expect(new StateFile(filePath()).loadPossiblyStale()).toBe(null);
   });
   test.each<Watermark>([
     { kind: 'slot', slot: 7 },
     { kind: 'eip3076', slot: 70, source: 3, target: 4 },
-  ])('tells a mark of kind $kind', (watermark) => {
-    const file = new StateFile(fileOf());
+  ])('encodes a watermark of kind $kind', (watermark) => {
+    const file = new StateFile(filePath());
     file.save({ watermark, detail: null });
-    rmSync(fileOf());
-    expect(new StateFile(fileOf()).loadPossiblyStale()).toEqual({ watermark, detail: null });
+    rmSync(filePath());
+    expect(new StateFile(filePath()).loadPossiblyStale()).toEqual({ watermark, detail: null });
   });
 });
 
-describe('the power goes', () => {
+describe('a power cut', () => {
   const calls = Array.from({ length: 18 }, (_, at) => at + 1);
   const file = '/v/watermark.json';
-  /** What stood there before, and the height that had been signed. */
-  const befores: readonly [string, number | null, (disk: SimDisk) => void][] = [
+  /** The initial state of the disk, and the height that had been signed. */
+  const initialStates: readonly [string, number | null, (disk: SimDisk) => void][] = [
     ['of a first save', null, () => undefined],
     [
       'of a second one',
       5,
       (disk) => {
-        new StateFile(file, disk.asDisk()).save(stateOf(5));
+        new StateFile(file, disk.asDisk()).save(stateAt(5));
       },
     ],
     [
@@ -239,13 +236,13 @@ describe('the power goes', () => {
       (disk) => {
         disk.put(
           file,
-          `${JSON.stringify(stateOf(5).watermark)}\n${JSON.stringify(stateOf(5).detail)}\n`,
+          `${JSON.stringify(stateAt(5).watermark)}\n${JSON.stringify(stateAt(5).detail)}\n`,
         );
       },
     ],
   ];
-  test.each(befores)(
-    'at any call %s: nothing that was signed is forgotten, and the guard goes on',
+  test.each(initialStates)(
+    'at any call %s: nothing signed is forgotten, and the guard continues',
     (_, signedBefore, prepare) => {
       for (const at of calls) {
         for (let seed = 0; seed < 30; seed += 1) {
@@ -258,15 +255,15 @@ describe('the power goes', () => {
           disk.tearAfter = at;
           let last = signedBefore;
           try {
-            new StateFile(file, disk.asDisk()).save(stateOf(7));
+            new StateFile(file, disk.asDisk()).save(stateAt(7));
             last = 7;
           } catch {
-            // Its signature never left.
+            // Its signature was never released.
           }
           disk.crash();
           const found = new StateFile(file, disk.asDisk());
-          expect(heightIn(found.loadPossiblyStale()) ?? 0).toBeGreaterThanOrEqual(last ?? 0);
-          if (last !== null) expect(heightIn(found.load()) ?? 0).toBeGreaterThanOrEqual(last);
+          expect(getHeight(found.loadPossiblyStale()) ?? 0).toBeGreaterThanOrEqual(last ?? 0);
+          if (last !== null) expect(getHeight(found.load()) ?? 0).toBeGreaterThanOrEqual(last);
         }
       }
     },

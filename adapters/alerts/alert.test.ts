@@ -12,45 +12,48 @@ describe('a notice', () => {
     ['answered', 'info', true],
     ['trouble', 'critical', false],
     ['ended', 'critical', false],
-  ] as const)('of kind %s about an execution is %s, over: %s', (kind, severity, over) => {
-    expect(
-      toAlert(
-        snsOf({ message: 'm' }, { kind, validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' }),
-        'baton',
-      ),
-    ).toEqual({
-      ...common,
-      kind,
-      over,
-      severity,
-      subject: 'Baton: hub-1 is halted',
-      text: 'm',
-      validator: 'hub-1',
-      execution: 'hub-1.t7.0a1b2c3d',
-      key: 'baton:execution:hub-1.t7.0a1b2c3d',
-      links: [
-        {
-          href: [
-            consoleUrl,
-            '/states/home#/v2/executions/details/',
-            'arn%3Aaws%3Astates%3Aeu-central-1%3A123456789012%3Aexecution%3Abaton-failover%3Ahub-1.t7.0a1b2c3d',
-          ].join(''),
-          text: 'The execution in the console',
-        },
-      ],
-    });
-  });
-  test('about a validator alone is kept together with all of that validator', () => {
+  ] as const)(
+    'of kind %s about an execution has severity %s and over: %s',
+    (kind, severity, over) => {
+      expect(
+        toAlert(
+          snsOf({ message: 'm' }, { kind, validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' }),
+          'baton',
+        ),
+      ).toEqual({
+        ...common,
+        kind,
+        over,
+        severity,
+        subject: 'Baton: hub-1 is halted',
+        text: 'm',
+        validator: 'hub-1',
+        execution: 'hub-1.t7.0a1b2c3d',
+        key: 'baton:execution:hub-1.t7.0a1b2c3d',
+        links: [
+          {
+            href: [
+              consoleUrl,
+              '/states/home#/v2/executions/details/',
+              'arn%3Aaws%3Astates%3Aeu-central-1%3A123456789012%3Aexecution%3Abaton-failover%3Ahub-1.t7.0a1b2c3d',
+            ].join(''),
+            text: 'The execution in the console',
+          },
+        ],
+      });
+    },
+  );
+  test('about only a validator is keyed by that validator', () => {
     const found = toAlert(snsOf({}, { kind: 'trouble', validator: 'hub-1' }), 'baton');
     expect([found.key, found.links]).toEqual(['baton:validator:hub-1', []]);
   });
-  test('about nothing stands for itself', () => {
+  test('without a subject is keyed by its message id', () => {
     expect(toAlert(snsOf({}, { kind: 'trouble' }), 'baton').key).toBe(`baton:message:${id}`);
   });
   test.each([
     [{ kind: 'test' }, `baton:test:${id}`],
     [{ kind: 'test', test: '0a1b2c3d4e5f6071', validator: 'hub-1' }, 'baton:test:0a1b2c3d4e5f6071'],
-  ])('of a test %j is apart from everything else', (attributes, key) => {
+  ])('for a test %j has its own key', (attributes, key) => {
     expect(toAlert(snsOf({}, attributes), 'baton')).toMatchObject({
       kind: 'test',
       severity: 'info',
@@ -58,7 +61,7 @@ describe('a notice', () => {
       key,
     });
   });
-  test('keeps no attribute that is too long to be what it says', () => {
+  test('drops an attribute that is too long', () => {
     const found = toAlert(
       snsOf({}, { kind: 'trouble', validator: 'v'.repeat(41), execution: 'e'.repeat(81) }),
       'baton',
@@ -72,7 +75,7 @@ describe('a notice', () => {
 });
 
 describe('an alarm', () => {
-  test('that rings', () => {
+  test('in state ALARM becomes an open alert', () => {
     expect(toAlert(alarmOf('baton-ValidatorNeedsHuman'), 'baton')).toEqual({
       ...common,
       kind: 'alarm',
@@ -90,14 +93,14 @@ describe('an alarm', () => {
       ],
     });
   });
-  test('that is green again is over, under the same key', () => {
-    const [rings, green] = [
+  test('that returns to OK is resolved under the same key', () => {
+    const [firing, recovered] = [
       alarmOf('baton-ValidatorNeedsHuman'),
       alarmOf('baton-ValidatorNeedsHuman', 'OK'),
     ].map((one) => toAlert(one, 'baton'));
-    expect([green?.over, green?.key, green?.subject]).toEqual([
+    expect([recovered?.over, recovered?.key, recovered?.subject]).toEqual([
       true,
-      rings?.key,
+      firing?.key,
       'OK: baton-ValidatorNeedsHuman',
     ]);
   });
@@ -109,10 +112,10 @@ describe('an alarm', () => {
   ])('%s is %s', (name, severity) => {
     expect(toAlert(alarmOf(name), 'baton')).toMatchObject({ alarm: name, severity });
   });
-  test('without data is not over', () => {
+  test('with insufficient data is not resolved', () => {
     expect(toAlert(alarmOf('baton-DeadLetters', 'INSUFFICIENT_DATA'), 'baton').over).toBe(false);
   });
-  test('is one also without a word of why', () => {
+  test('without a description or reason is still an alarm', () => {
     const message = JSON.stringify({
       AlarmName: 'a',
       NewStateValue: 'ALARM',
@@ -123,9 +126,9 @@ describe('an alarm', () => {
   });
 });
 
-describe('a message that is neither', () => {
+describe('a message that is neither a notice nor an alarm', () => {
   test.each(['Somebody typed this.', '{"AlarmName":"a"}', '[]', 'null', '{'])(
-    'is passed on as it is: %s',
+    'is forwarded unchanged: %s',
     (message) => {
       expect(toAlert(snsOf({ message }, { kind: 'shout' }), 'baton')).toMatchObject({
         kind: 'other',
@@ -140,18 +143,21 @@ describe('a message that is neither', () => {
     [null, 'First line\nsecond', 'First line'],
     ['  ', 'First line', 'First line'],
     [null, '  ', 'baton: a message without words'],
-  ])('with the subject %j has one all the same', (subject, message, shown) => {
+  ])('with the subject %j still gets a subject', (subject, message, shown) => {
     expect(toAlert(snsOf({ subject, message }), 'baton').subject).toBe(shown);
   });
-  test.each([{}, { kind: 'ended' }])('without words has those of its subject', (attributes) => {
-    expect(toAlert(snsOf({ subject: 'Look', message: ' ' }, attributes), 'baton').text).toBe(
-      'Look',
-    );
-  });
+  test.each([{}, { kind: 'ended' }])(
+    'with an empty body uses its subject as text',
+    (attributes) => {
+      expect(toAlert(snsOf({ subject: 'Look', message: ' ' }, attributes), 'baton').text).toBe(
+        'Look',
+      );
+    },
+  );
 });
 
 describe('lengths', () => {
-  test('are bounded, and no character is cut in two', () => {
+  test('are limited without splitting a character', () => {
     expect([
       truncate('abc', 3),
       truncate('abcd', 3),
@@ -162,7 +168,7 @@ describe('lengths', () => {
     const found = toAlert(snsOf({ message: '😀'.repeat(100_000) }, { kind: 'ended' }), 'baton');
     expect([found.text.length, found.text.isWellFormed()]).toEqual([5_999, true]);
   });
-  test('of keys are bounded, and two long ones stay apart', () => {
+  test('of keys are limited, and two long keys stay distinct', () => {
     const keys = ['a', 'b'].map((end) => toAlert(alarmOf('n'.repeat(254) + end), 'baton').key);
     expect(keys.map((key) => key.length)).toEqual([255, 255]);
     expect(keys[0]).not.toBe(keys[1]);

@@ -20,14 +20,14 @@ const answered = toAlert(
   snsOf({ subject: 'Approved', message: 'By alex.' }, { ...about, kind: 'answered' }),
   'baton',
 );
-const green = toAlert(alarmOf('baton-ValidatorNeedsHuman', 'OK'), 'baton');
+const recovered = toAlert(alarmOf('baton-ValidatorNeedsHuman', 'OK'), 'baton');
 const executionLink = [
   'https://eu-central-1.console.aws.amazon.com/states/home#/v2/executions/details/',
   'arn%3Aaws%3Astates%3Aeu-central-1%3A123456789012%3Aexecution%3Abaton-failover%3Ahub-1.t7.e',
 ].join('');
 const links = [{ href: executionLink, text: 'The execution in the console' }];
 
-const requestOf = (destination: Destination, alert: typeof waiting) => {
+const buildRequest = (destination: Destination, alert: typeof waiting) => {
   const { url, headers, body } = bindDestination(destination).buildRequest(alert, {
     hosts: publicHosts,
     nowSeconds,
@@ -45,8 +45,8 @@ const webhook = {
 } satisfies Destination;
 
 describe('pagerduty', () => {
-  test('triggers', () => {
-    expect(requestOf(pagerduty, waiting)).toEqual({
+  test('triggers an incident', () => {
+    expect(buildRequest(pagerduty, waiting)).toEqual({
       url: 'https://events.pagerduty.com/v2/enqueue',
       headers: { 'content-type': 'application/json' },
       body: {
@@ -70,16 +70,16 @@ describe('pagerduty', () => {
   });
   test.each([
     [answered, 'baton:execution:hub-1.t7.e'],
-    [green, 'baton:alarm:baton-ValidatorNeedsHuman'],
-  ])('resolves by the same key', (alert, key) => {
-    expect(requestOf(pagerduty, alert).body).toEqual({
+    [recovered, 'baton:alarm:baton-ValidatorNeedsHuman'],
+  ])('resolves it with the same key', (alert, key) => {
+    expect(buildRequest(pagerduty, alert).body).toEqual({
       routing_key: routingKey,
       event_action: 'resolve',
       dedup_key: key,
     });
   });
-  test('is in Europe too', () => {
-    expect(requestOf({ ...pagerduty, region: 'eu' }, waiting).url).toBe(
+  test('supports the EU region', () => {
+    expect(buildRequest({ ...pagerduty, region: 'eu' }, waiting).url).toBe(
       'https://events.eu.pagerduty.com/v2/enqueue',
     );
   });
@@ -87,8 +87,8 @@ describe('pagerduty', () => {
 
 describe('opsgenie', () => {
   const headers = { 'content-type': 'application/json', authorization: `GenieKey ${apiKey}` };
-  test('creates', () => {
-    expect(requestOf(opsgenie, waiting)).toEqual({
+  test('creates an alert', () => {
+    expect(buildRequest(opsgenie, waiting)).toEqual({
       url: 'https://api.opsgenie.com/v2/alerts',
       headers,
       body: {
@@ -103,8 +103,8 @@ describe('opsgenie', () => {
       },
     });
   });
-  test('closes by the same alias', () => {
-    expect(requestOf(opsgenie, answered)).toEqual({
+  test('closes it with the same alias', () => {
+    expect(buildRequest(opsgenie, answered)).toEqual({
       url: 'https://api.opsgenie.com/v2/alerts/baton%3Aexecution%3Ahub-1.t7.e/close?identifierType=alias',
       headers,
       body: { source: 'Baton', note: 'By alex.' },
@@ -113,21 +113,21 @@ describe('opsgenie', () => {
   test.each([
     ['eu', 'https://api.eu.opsgenie.com/v2/alerts'],
     ['jsm', 'https://api.atlassian.com/jsm/ops/integration/v2/alerts'],
-  ] as const)('is in %s too', (region, url) => {
-    expect(requestOf({ ...opsgenie, region }, waiting).url).toBe(url);
+  ] as const)('supports region %s', (region, url) => {
+    expect(buildRequest({ ...opsgenie, region }, waiting).url).toBe(url);
   });
   test.each([
     [toAlert(alarmOf('baton-TwoSignersSuspected'), 'baton'), 'P1'],
     [toAlert(alarmOf('baton-FleetNeedsCare'), 'baton'), 'P3'],
     [toAlert(snsOf({}, { kind: 'test' }), 'baton'), 'P5'],
-  ])('has priorities', (alert, priority) => {
-    expect(requestOf(opsgenie, alert).body).toMatchObject({ priority, entity: 'baton' });
+  ])('maps severities to priorities', (alert, priority) => {
+    expect(buildRequest(opsgenie, alert).body).toMatchObject({ priority, entity: 'baton' });
   });
 });
 
 describe('telegram', () => {
-  test('is told in escaped text', () => {
-    expect(requestOf(telegram, waiting)).toEqual({
+  test('sends escaped text', () => {
+    expect(buildRequest(telegram, waiting)).toEqual({
       url: `https://api.telegram.org/bot${botToken}/sendMessage`,
       headers: { 'content-type': 'application/json' },
       body: {
@@ -139,10 +139,10 @@ describe('telegram', () => {
       },
     });
   });
-  test('rings for nothing that is over, or a test', () => {
+  test('is silent for resolved alerts and tests', () => {
     expect(
-      [answered, green, toAlert(snsOf({}, { kind: 'test' }), 'baton')].map(
-        (one) => requestOf(telegram, one).body['disable_notification'],
+      [answered, recovered, toAlert(snsOf({}, { kind: 'test' }), 'baton')].map(
+        (one) => buildRequest(telegram, one).body['disable_notification'],
       ),
     ).toEqual([true, true, true]);
   });
@@ -152,15 +152,15 @@ describe('telegram', () => {
     [200, 'ok', false],
     [200, '', false],
     [500, '{"ok":true}', false],
-  ])('took it at status %i with %s: %s', (status, body, took) => {
-    expect(bindDestination(telegram).isAccepted({ status, body })).toBe(took);
+  ])('status %i with body %s is accepted: %s', (status, body, isAccepted) => {
+    expect(bindDestination(telegram).isAccepted({ status, body })).toBe(isAccepted);
   });
   test.each([
     ['{"ok":false,"parameters":{"retry_after":3}}', 3],
     ['{"ok":false,"parameters":{"retry_after":-3}}', undefined],
     ['{"ok":false}', undefined],
     ['<html>', undefined],
-  ])('asks to wait: %s', (body, seconds) => {
+  ])('reads the retry delay from %s', (body, seconds) => {
     expect(bindDestination(telegram).getRetryAfter({ status: 429, body })).toBe(seconds);
   });
 });
@@ -182,7 +182,7 @@ describe('webhook', () => {
     },
   };
   test('is signed', () => {
-    const found = requestOf(webhook, waiting);
+    const found = buildRequest(webhook, waiting);
     expect(found).toEqual({
       url: 'https://example.com/x',
       headers: {
@@ -195,29 +195,29 @@ describe('webhook', () => {
       body,
     });
   });
-  test('is signed twice while one secret replaces the other', () => {
+  test('is signed twice during a secret rotation', () => {
     const both =
-      requestOf({ ...webhook, secrets: [hookSecret, oldHookSecret] }, waiting).headers[
+      buildRequest({ ...webhook, secrets: [hookSecret, oldHookSecret] }, waiting).headers[
         'webhook-signature'
       ] ?? '';
     const each = [hookSecret, oldHookSecret].map(
-      (one) => requestOf({ ...webhook, secrets: [one] }, waiting).headers['webhook-signature'],
+      (one) => buildRequest({ ...webhook, secrets: [one] }, waiting).headers['webhook-signature'],
     );
     expect([both, new Set(each).size]).toEqual([each.join(' '), 2]);
   });
-  test('has the signature that the reference of Standard Webhooks makes', () => {
-    // From the project's own test vectors.
-    const of = {
+  test('matches the Standard Webhooks reference signature', () => {
+    // From the Standard Webhooks test vectors.
+    const message = {
       id: 'msg_p5jXN8AQM9LWM0D4loKWxJek',
       seconds: 1_614_265_330,
       body: '{"test": 2432232314}',
     };
-    expect(signWebhook('whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw', of)).toBe(
+    expect(signWebhook('whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw', message)).toBe(
       'v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=',
     );
   });
   test.each([199, 200, 204, 299, 300, 302, 410, 500])(
-    'took it at status %i only when that is 2xx',
+    'status %i is accepted only if it is 2xx',
     (status) => {
       expect(bindDestination(webhook).isAccepted({ status, body: '' })).toBe(
         [200, 204, 299].includes(status),
@@ -226,7 +226,7 @@ describe('webhook', () => {
   );
 });
 
-test.each([pagerduty, opsgenie])('$kind took it at 202 alone', (destination) => {
+test.each([pagerduty, opsgenie])('$kind accepts only status 202', (destination) => {
   expect(
     [200, 201, 202, 204, 400].map((status) =>
       bindDestination(destination).isAccepted({ status, body: '' }),
@@ -237,7 +237,7 @@ test.each([pagerduty, opsgenie])('$kind took it at 202 alone', (destination) => 
 describe('the parameter', () => {
   const read = (destinations: unknown, more: Record<string, unknown> = {}): boolean =>
     relaySettings('public').safeParse({ destinations, ...more }).success;
-  test('may hold one of each', () => {
+  test('may hold one destination of each kind', () => {
     expect(read([pagerduty, opsgenie, telegram, webhook])).toBe(true);
     expect(
       relaySettings('public').parse({
@@ -266,10 +266,10 @@ describe('the parameter', () => {
     ['a short secret', [{ ...webhook, secrets: [`whsec_${Buffer.alloc(23).toString('base64')}`] }]],
     ['a long secret', [{ ...webhook, secrets: [`whsec_${Buffer.alloc(65).toString('base64')}`] }]],
     ['a secret that is no base64', [{ ...webhook, secrets: [`${hookSecret}!`] }]],
-  ])('is refused with %s', (_, destinations) => {
+  ])('is rejected with %s', (_, destinations) => {
     expect(read(destinations)).toBe(false);
   });
-  test('is refused with one field more', () => {
+  test('is rejected with an unknown field', () => {
     expect([read(eleven.slice(1)), read(eleven.slice(1), { more: 1 })]).toEqual([true, false]);
   });
   test.each([
@@ -296,17 +296,17 @@ describe('the parameter', () => {
     ['https://10.0.0.1./', false],
     [`https://hooks.example.com/${'a'.repeat(1_000)}`, false],
     ['no address', false],
-  ])('may name %s: %s', (url, good) => {
-    expect(read([{ ...webhook, url }])).toBe(good);
+  ])('allows %s: %s', (url, isValid) => {
+    expect(read([{ ...webhook, url }])).toBe(isValid);
   });
   test.each([
     ['http://127.0.0.1:8080/x', true],
     ['https://hooks.example.com/a', false],
     ['http://127.0.0.1.example.com:80/', false],
     ['http://169.254.169.254:80/', false],
-  ])('of the local cloud may name %s: %s', (url, good) => {
+  ])('of the local cloud allows %s: %s', (url, isValid) => {
     expect(
       relaySettings('loopback').safeParse({ destinations: [{ ...webhook, url }] }).success,
-    ).toBe(good);
+    ).toBe(isValid);
   });
 });

@@ -8,14 +8,13 @@ import { post } from './post.ts';
 import { sendTo, type SendOutcome } from './send.ts';
 
 /**
- * The real client against stand-ins that hold to what the services document, also when they turn
- * hostile.
+ * The real client against fakes that follow each service's documentation, and can also misbehave.
  */
 
 let receivers: Receivers;
 let slept: number[] = [];
 let tryMs = 5_000;
-/** Real time for the network, none for pauses. */
+/** Real time for the network, and no delay between retries. */
 const clock: Clock = {
   epochMs: () => epochMs(1_764_302_400_999),
   steadyMs: () => steadyMs(0),
@@ -40,7 +39,7 @@ afterEach(async () => {
   await receivers.close();
 });
 
-const named = (kind: Destination['kind']): Destination =>
+const destinationFor = (kind: Destination['kind']): Destination =>
   receivers.settings().destinations.find((one) => one.kind === kind) as Destination;
 const send = async (
   destination: Destination,
@@ -66,7 +65,7 @@ const servicePath = {
 const script = (kind: (typeof kinds)[number], ...all: Script[]): void => {
   receivers.scripts[servicePath[kind]] = all;
 };
-const told = (): number[] => [
+const requestCounts = (): number[] => [
   receivers.pagerduty.size,
   receivers.opsgenie.size,
   receivers.telegram.length,
@@ -88,10 +87,10 @@ describe('each service', () => {
     toAlert(alarmOf('baton-FleetNeedsCare'), 'baton'),
     toAlert(snsOf({}, { kind: 'test', test: '0a1b2c3d' }), 'baton'),
   ];
-  test.each(kinds)('%s takes whatever an alert holds', async (kind) => {
+  test.each(kinds)('%s accepts any alert content', async (kind) => {
     for (const alert of monsters) {
-      expect(await send(named(kind), alert)).toEqual({
-        name: named(kind).name,
+      expect(await send(destinationFor(kind), alert)).toEqual({
+        name: destinationFor(kind).name,
         kind,
         taken: true,
         how: 'taken',
@@ -101,20 +100,20 @@ describe('each service', () => {
   test.each([
     ['pagerduty', (): number => receivers.pagerduty.size],
     ['opsgenie', (): number => receivers.opsgenie.size],
-  ] as const)('%s keeps one alert for one thing, and ends it', async (kind, open) => {
-    const [rings, green] = [
+  ] as const)('%s keeps one alert per key, and resolves it', async (kind, open) => {
+    const [firing, recovered] = [
       alarmOf('baton-ValidatorNeedsHuman'),
       alarmOf('baton-ValidatorNeedsHuman', 'OK'),
     ].map((one) => toAlert(one, 'baton')) as [Alert, Alert];
-    await send(named(kind), rings);
-    await send(named(kind), { ...rings, id: 'another-message' });
+    await send(destinationFor(kind), firing);
+    await send(destinationFor(kind), { ...firing, id: 'another-message' });
     expect(open()).toBe(1);
-    expect(await send(named(kind), green)).toMatchObject({ taken: true });
+    expect(await send(destinationFor(kind), recovered)).toMatchObject({ taken: true });
     expect(open()).toBe(0);
   });
-  test('webhook has the same id each time', async () => {
-    await send(named('webhook'));
-    await send(named('webhook'));
+  test('a webhook has the same id on every delivery', async () => {
+    await send(destinationFor('webhook'));
+    await send(destinationFor('webhook'));
     expect([...receivers.hooks.keys()]).toEqual(['msg_95df01b4-ee98-5cb9-9903-4c221d41eb5e']);
   });
   test.each<[Partial<Destination> & { kind: (typeof kinds)[number] }, string]>([
@@ -126,24 +125,27 @@ describe('each service', () => {
       { kind: 'webhook', secrets: [`whsec_${Buffer.alloc(32).toString('base64')}`] },
       'refused it (status 401)',
     ],
-  ])('refuses what is not its own %#, and is not asked again', async (wrong, how) => {
-    expect(await send({ ...named(wrong.kind), ...wrong } as Destination)).toMatchObject({
+  ])('rejects wrong credentials %#, and is not retried', async (wrong, reason) => {
+    expect(await send({ ...destinationFor(wrong.kind), ...wrong } as Destination)).toMatchObject({
       taken: false,
-      how,
+      how: reason,
     });
-    expect([receivers.received.length, slept, told()]).toEqual([1, [], [0, 0, 0, 0]]);
+    expect([receivers.received.length, slept, requestCounts()]).toEqual([1, [], [0, 0, 0, 0]]);
   });
 });
 
-describe('trouble that may pass', () => {
-  test.each(kinds)('%s: two tries fail, the third is taken', async (kind) => {
+describe('transient errors', () => {
+  test.each(kinds)('%s: two attempts fail, and the third is accepted', async (kind) => {
     script(kind, { status: 503 }, 'reset');
-    expect(await send(named(kind))).toMatchObject({ taken: true });
+    expect(await send(destinationFor(kind))).toMatchObject({ taken: true });
     expect([receivers.received.length, slept]).toEqual([3, [500, 2_000]]);
   });
-  test.each(kinds)('%s: three are enough', async (kind) => {
+  test.each(kinds)('%s: gives up after three attempts', async (kind) => {
     script(kind, { status: 500 }, { status: 502 }, { status: 504 }, { status: 504 });
-    expect(await send(named(kind))).toMatchObject({ taken: false, how: 'refused it (status 504)' });
+    expect(await send(destinationFor(kind))).toMatchObject({
+      taken: false,
+      how: 'refused it (status 504)',
+    });
     expect(receivers.received.length).toBe(3);
   });
   test.each([
@@ -152,74 +154,77 @@ describe('trouble that may pass', () => {
     [{ status: 429, headers: { 'retry-after': 'Wed, 21 Oct 2026 07:28:00 GMT' } }, [500]],
     [{ status: 429, body: '{"ok":false,"parameters":{"retry_after":4}}' }, [4_000]],
     [{ status: 408 }, [500]],
-  ])('waits as it is asked to: %j', async (answer, pauses) => {
-    script('telegram', answer);
-    expect(await send(named('telegram'))).toMatchObject({ taken: true });
+  ])('honours the requested retry delay: %j', async (response, pauses) => {
+    script('telegram', response);
+    expect(await send(destinationFor('telegram'))).toMatchObject({ taken: true });
     expect(slept).toEqual(pauses);
   });
-  test('who asks for longer is left to the next invocation', async () => {
+  test('a longer retry delay is left to the next invocation', async () => {
     script('pagerduty', { status: 429, headers: { 'retry-after': '6' } });
-    expect(await send(named('pagerduty'))).toMatchObject({
+    expect(await send(destinationFor('pagerduty'))).toMatchObject({
       taken: false,
       how: 'refused it (status 429)',
     });
     expect([receivers.received.length, slept]).toEqual([1, []]);
   });
-  test('a storm of 429 ends after three', async () => {
+  test('repeated 429s end after three attempts', async () => {
     script('opsgenie', ...Array.from({ length: 50 }, () => ({ status: 429 })));
-    expect(await send(named('opsgenie'))).toMatchObject({ taken: false });
+    expect(await send(destinationFor('opsgenie'))).toMatchObject({ taken: false });
     expect(receivers.received.length).toBe(3);
   });
 });
 
-describe('who answers with malice', () => {
+describe('a hostile server', () => {
   test.each([301, 302, 303, 307, 308])('a redirect %i is not followed', async (status) => {
     script('webhook', { status, headers: { location: `${receivers.url}/hook/elsewhere` } });
-    expect(await send(named('webhook'))).toMatchObject({
+    expect(await send(destinationFor('webhook'))).toMatchObject({
       taken: false,
       how: `answered with a redirect, which is not followed (status ${status})`,
     });
     expect(receivers.received.map(({ path }) => path)).toEqual(['/hook/hookpathSECRET']);
   });
-  test.each(['silent', 'drip'] as const)('who is %s is left when the time is over', async (how) => {
+  test.each(['silent', 'drip'] as const)('a %s server times out', async (how) => {
     tryMs = 60;
     script('telegram', how, how, how, how);
-    expect(await send(named('telegram'))).toMatchObject({ taken: false, how: 'no answer in time' });
+    expect(await send(destinationFor('telegram'))).toMatchObject({
+      taken: false,
+      how: 'no answer in time',
+    });
     expect(receivers.received.length).toBe(3);
   });
-  test('an answer without end is not read to its end, and proves nothing', async () => {
+  test('an endless response is cut off, and does not count as accepted', async () => {
     script('telegram', 'flood', 'flood', 'flood');
     const before = process.memoryUsage().arrayBuffers;
-    expect(await send(named('telegram'))).toMatchObject({
+    expect(await send(destinationFor('telegram'))).toMatchObject({
       taken: false,
       how: 'answered what it does not answer to a message that it takes (status 200)',
     });
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(8_000_000);
     expect(receivers.received.length).toBe(1);
   });
-  test('headers without end are refused', async () => {
+  test('endless headers are rejected', async () => {
     const headers = { 'x-long': 'a'.repeat(20_000) };
     script('webhook', { status: 200, headers }, { status: 200, headers }, { status: 200, headers });
-    expect(await send(named('webhook'))).toMatchObject({
+    expect(await send(destinationFor('webhook'))).toMatchObject({
       taken: false,
       how: 'HPE_HEADER_OVERFLOW',
     });
   });
-  test('a refusal that quotes the secret is told without its words', async () => {
+  test('a refusal that quotes the secret is reported without its body', async () => {
     script('pagerduty', {
       status: 400,
       body: everySecret.join(' '),
       headers: { 'x-quoted': everySecret.join(' ') },
     });
-    expect(await send(named('pagerduty'))).toEqual({
+    expect(await send(destinationFor('pagerduty'))).toEqual({
       name: 'on-call',
       kind: 'pagerduty',
       taken: false,
       how: 'refused it (status 400)',
     });
   });
-  test('nobody is asked when there is no time', async () => {
-    expect(await send(named('webhook'), waiting, AbortSignal.abort())).toMatchObject({
+  test('nothing is sent when no time is left', async () => {
+    expect(await send(destinationFor('webhook'), waiting, AbortSignal.abort())).toMatchObject({
       taken: false,
       how: 'no time was left',
     });
@@ -227,7 +232,7 @@ describe('who answers with malice', () => {
   });
 });
 
-describe('where it may go', () => {
+describe('allowed addresses', () => {
   const why = (url: string, reach: AlertScope): Promise<string> =>
     post({ url, headers: {}, body: '{}' }, { reach, signal: AbortSignal.timeout(5_000) }).then(
       ({ status }) => `status ${status}`,
@@ -241,7 +246,7 @@ describe('where it may go', () => {
     'https://localhost/',
     'http://93.184.215.14/',
     'http://example.com/',
-  ])('%s is called by nobody', async (url) => {
+  ])('%s is never called', async (url) => {
     expect(await why(url, 'public')).toBe('it leads to an address that is not public');
   });
   test.each([
@@ -252,9 +257,9 @@ describe('where it may go', () => {
   ])('the local cloud does not call %s', async (url) => {
     expect(await why(url, 'loopback')).toBe('it leads to an address that is not public');
   });
-  test('a name that leads inside is told by nothing but that', async () => {
+  test('a name that resolves to a private address is refused without revealing it', async () => {
     const destination = {
-      ...named('webhook'),
+      ...destinationFor('webhook'),
       url: 'https://localhost/hookpathSECRET',
     } as Destination;
     const outcome = await sendTo(

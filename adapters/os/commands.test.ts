@@ -6,7 +6,7 @@ import { cgroupsEmpty, getCgroupPaths } from './cgroup.ts';
 import { isUnitDown, parseProperties, runCommand } from './commands.ts';
 
 const unit = 'gaiad.service';
-const resting = {
+const stopped = {
   LoadState: 'loaded',
   ActiveState: 'inactive',
   SubState: 'dead',
@@ -15,17 +15,17 @@ const resting = {
   ControlGroup: '',
   Slice: 'system.slice',
 };
-const isDown = (of: Partial<Record<keyof typeof resting, string>>, empty = true): boolean =>
-  isUnitDown(unit, new Map(Object.entries({ ...resting, ...of })), () => empty);
+const isDown = (of: Partial<Record<keyof typeof stopped, string>>, empty = true): boolean =>
+  isUnitDown(unit, new Map(Object.entries({ ...stopped, ...of })), () => empty);
 
 describe('a program', () => {
-  test('gets its input whole, and then its end', async () => {
+  test('receives its whole input, then end of file', async () => {
     expect(await runCommand(['cat'], { timeoutMs: 5_000, input: Buffer.from('a secret') })).toEqual(
       { exitCode: 0, stdout: 'a secret' },
     );
     expect(await runCommand(['cat'], { timeoutMs: 5_000 })).toEqual({ exitCode: 0, stdout: '' });
   });
-  test('that does not read its input is judged by its exit code', async () => {
+  test('that does not read its input still returns its exit code', async () => {
     expect(
       await runCommand(['sh', '-c', 'exit 3'], {
         timeoutMs: 5_000,
@@ -36,13 +36,13 @@ describe('a program', () => {
       await runCommand(['/no/such/program'], { timeoutMs: 5_000, input: Buffer.from('x') }),
     ).toEqual({ exitCode: 127, stdout: '' });
   });
-  test('has an end also when it is given no time', async () => {
+  test('is killed even with a timeout of zero', async () => {
     expect((await runCommand(['sleep', '100'], { timeoutMs: 0 })).exitCode).toBe(127);
   });
 });
 
 describe('a unit is down', () => {
-  test.for<Partial<typeof resting>>([
+  test.for<Partial<typeof stopped>>([
     {},
     { ActiveState: 'failed', SubState: 'failed' },
     { LoadState: 'masked', Slice: '' },
@@ -53,7 +53,7 @@ describe('a unit is down', () => {
   ])('%j', (of) => {
     expect(isDown(of)).toBe(true);
   });
-  test.for<Partial<typeof resting>>([
+  test.for<Partial<typeof stopped>>([
     { ActiveState: 'active', SubState: 'running' },
     { ActiveState: 'activating', SubState: 'start-pre' },
     { ActiveState: 'activating', SubState: 'auto-restart' },
@@ -71,23 +71,23 @@ describe('a unit is down', () => {
   ])('not with %j', (of) => {
     expect(isDown(of)).toBe(false);
   });
-  test('not when systemd tells nothing, or only a part', () => {
+  test('not when systemd reports no properties, or only some', () => {
     expect(isUnitDown(unit, new Map(), () => true)).toBe(false);
-    for (const name of Object.keys(resting).filter(
+    for (const name of Object.keys(stopped).filter(
       (one) => one !== 'ControlGroup' && one !== 'Slice',
     )) {
-      const told = new Map(Object.entries(resting));
-      told.delete(name);
-      expect([name, isUnitDown(unit, told, () => true)]).toEqual([name, false]);
+      const properties = new Map(Object.entries(stopped));
+      properties.delete(name);
+      expect([name, isUnitDown(unit, properties, () => true)]).toEqual([name, false]);
     }
   });
-  test('not when tasks are not counted and a process of it is left', () => {
+  test('not when task accounting is off and a process remains', () => {
     expect(isDown({ TasksCurrent: '[not set]' }, false)).toBe(false);
     expect(isDown({ TasksCurrent: '18446744073709551615' }, false)).toBe(false);
   });
 });
 
-test('properties are read by their name, whatever their order', () => {
+test('properties are parsed by name, in any order', () => {
   expect([...parseProperties('SubState=dead\nExecStart=a=b\n\nJob=\n')]).toEqual([
     ['SubState', 'dead'],
     ['ExecStart', 'a=b'],
@@ -96,7 +96,7 @@ test('properties are read by their name, whatever their order', () => {
 });
 
 describe('the cgroups of a unit', () => {
-  test('are the one that systemd names, and those where it may be when it names none', () => {
+  test('include the one that systemd reports, and the default locations', () => {
     expect(getCgroupPaths(unit, { controlGroup: '', slice: 'system.slice' })).toEqual([
       '/system.slice/gaiad.service',
     ]);
@@ -115,9 +115,9 @@ describe('the cgroups of a unit', () => {
   });
 });
 
-describe('a tree of cgroups', () => {
+describe('a cgroup tree', () => {
   const made: string[] = [];
-  const treeOf = (files: Record<string, string>): string => {
+  const createTree = (files: Record<string, string>): string => {
     const root = mkdtempSync(join(tmpdir(), 'cg-'));
     made.push(root);
     for (const [path, text] of Object.entries(files)) {
@@ -130,39 +130,41 @@ describe('a tree of cgroups', () => {
     for (const root of made) rmSync(root, { recursive: true });
   });
   const at = '/system.slice/gaiad.service';
-  test('is empty without the unit, and with a folder of it that holds nothing', () => {
-    expect(cgroupsEmpty([at], [treeOf({ '.': '1\n' })])).toBe(true);
-    expect(cgroupsEmpty([at], [treeOf({ '.': '1\n', [at]: '', [`${at}/sub`]: '' })])).toBe(true);
+  test('is empty if the unit has no cgroup, or an empty one', () => {
+    expect(cgroupsEmpty([at], [createTree({ '.': '1\n' })])).toBe(true);
+    expect(cgroupsEmpty([at], [createTree({ '.': '1\n', [at]: '', [`${at}/sub`]: '' })])).toBe(
+      true,
+    );
   });
-  test('is not with a process in the unit, or in a cgroup that the unit made', () => {
-    expect(cgroupsEmpty([at], [treeOf({ '.': '1\n', [at]: '54\n' })])).toBe(false);
+  test('is not empty with a process in the unit or in a child cgroup', () => {
+    expect(cgroupsEmpty([at], [createTree({ '.': '1\n', [at]: '54\n' })])).toBe(false);
     expect(
       cgroupsEmpty(
         [at],
-        [treeOf({ '.': '1\n', [at]: '', [`${at}/sub/sub`]: '54\n', [`${at}/sub`]: '' })],
+        [createTree({ '.': '1\n', [at]: '', [`${at}/sub/sub`]: '54\n', [`${at}/sub`]: '' })],
       ),
     ).toBe(false);
   });
-  test('is looked at in every hierarchy that is there', () => {
-    expect(cgroupsEmpty([at], [treeOf({ '.': '1\n' }), treeOf({ '.': '1\n', [at]: '54\n' })])).toBe(
-      false,
-    );
+  test('is checked in every mounted hierarchy', () => {
+    expect(
+      cgroupsEmpty([at], [createTree({ '.': '1\n' }), createTree({ '.': '1\n', [at]: '54\n' })]),
+    ).toBe(false);
   });
-  test('that cannot be read, or has no end, is not empty', () => {
-    expect(cgroupsEmpty([at], [treeOf({})])).toBe(false);
+  test('is not empty if it is unreadable or too large', () => {
+    expect(cgroupsEmpty([at], [createTree({})])).toBe(false);
     expect(cgroupsEmpty([at], [])).toBe(false);
-    const root = treeOf({ '.': '1\n', [at]: '' });
+    const root = createTree({ '.': '1\n', [at]: '' });
     rmSync(join(root, at, 'cgroup.procs'));
     mkdirSync(join(root, at, 'cgroup.procs'));
     expect(cgroupsEmpty([at], [root])).toBe(false);
     const wide = Object.fromEntries(
       Array.from({ length: 1_000 }, (_, index) => [`${at}/${String(index)}`, '']),
     );
-    expect(cgroupsEmpty([at], [treeOf({ '.': '1\n', [at]: '', ...wide })])).toBe(false);
+    expect(cgroupsEmpty([at], [createTree({ '.': '1\n', [at]: '', ...wide })])).toBe(false);
   });
 });
 
-test('what the guard runs gets neither its watchdog nor its credentials', async () => {
+test('a child process inherits neither the watchdog nor the credentials of the guard', async () => {
   vi.stubEnv('NOTIFY_SOCKET', '/run/n');
   vi.stubEnv('WATCHDOG_PID', '7');
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');

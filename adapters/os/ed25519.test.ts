@@ -7,7 +7,7 @@ const seed = (): Buffer =>
   Buffer.from('9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60', 'hex');
 const raw = 'd75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a';
 
-test('the public half of a seed, and back', () => {
+test('derives the public key from a seed, and converts it back', () => {
   const key = toPrivateKey(seed());
   expect(rawPublicKeyOf(key).toString('hex')).toBe(raw);
   expect(rawPublicKeyOf(createPublicKey(key)).toString('hex')).toBe(raw);
@@ -21,7 +21,7 @@ test('the public half of a seed, and back', () => {
   ).toBe(true);
 });
 
-test('what is shorter is no key', () => {
+test('rejects a key that is too short', () => {
   for (const bytes of [0, 31]) {
     expect(() => toPrivateKey(Buffer.alloc(bytes))).toThrow(Error);
     expect(() => toPublicKey(Buffer.alloc(bytes))).toThrow(Error);

@@ -5,9 +5,9 @@ const settled = async (): Promise<void> => {
   for (let turn = 0; turn < 5; turn += 1) await Promise.resolve();
 };
 
-/** Takes turns in this order; notes who has one, and gives them back by name. */
-const rig = (most: { each: number; all: number }) => {
-  const turns = new FairLimiter(most);
+/** Acquires in the given order, records who is running, and releases by name. */
+const setUp = (limits: { each: number; all: number }) => {
+  const turns = new FairLimiter(limits);
   const began: string[] = [];
   const held = new Map<string, () => void>();
   return {
@@ -24,15 +24,15 @@ const rig = (most: { each: number; all: number }) => {
   };
 };
 
-test('so many for each, and so many in all', async () => {
-  const { began, take } = rig({ each: 2, all: 3 });
+test('limits concurrency per key and in total', async () => {
+  const { began, take } = setUp({ each: 2, all: 3 });
   for (const name of ['a1', 'a2', 'a3', 'b1', 'b2']) take(name);
   await settled();
   expect(began).toEqual(['a1', 'a2', 'b1']);
 });
 
-test('what is given back is the next one’s', async () => {
-  const { began, take, giveBack } = rig({ each: 1, all: 10 });
+test('a released slot goes to the next waiter', async () => {
+  const { began, take, giveBack } = setUp({ each: 1, all: 10 });
   for (const name of ['a1', 'a2', 'a3']) take(name);
   await settled();
   expect(began).toEqual(['a1']);
@@ -44,8 +44,8 @@ test('what is given back is the next one’s', async () => {
   expect(began).toEqual(['a1', 'a2', 'a3']);
 });
 
-test('one with many waiting does not delay the others: turns go round', async () => {
-  const { began, take, giveBack } = rig({ each: 5, all: 1 });
+test('keys are served round-robin, so a long queue does not delay the others', async () => {
+  const { began, take, giveBack } = setUp({ each: 5, all: 1 });
   for (const name of ['a1', 'a2', 'a3', 'b1', 'c1', 'b2']) take(name);
   for (let turn = 0; turn < 6; turn += 1) {
     await settled();
@@ -54,8 +54,8 @@ test('one with many waiting does not delay the others: turns go round', async ()
   expect(began).toEqual(['a1', 'a2', 'b1', 'c1', 'a3', 'b2']);
 });
 
-test('one that holds its turns for ever stops nobody else', async () => {
-  const { began, take, giveBack } = rig({ each: 1, all: 2 });
+test('a key that never releases does not block the others', async () => {
+  const { began, take, giveBack } = setUp({ each: 1, all: 2 });
   for (const name of ['a1', 'a2', 'b1', 'b2', 'b3']) take(name);
   await settled();
   expect(began).toEqual(['a1', 'b1']);

@@ -25,7 +25,7 @@ afterEach(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('a key is for its owner alone, and the bytes of the caller stay the caller’s', () => {
+test('a key file is readable only by its owner, and the caller’s buffer is left intact', () => {
   const key = Buffer.from('the key');
   writeNew(join(keys, 'key'), key);
   expect(statSync(join(keys, 'key')).mode & 0o777).toBe(0o400);
@@ -33,7 +33,7 @@ test('a key is for its owner alone, and the bytes of the caller stay the caller�
   expect(key.toString()).toBe('the key');
 });
 
-test('a file that is there already, or a link, is not written through', () => {
+test('an existing file or link is not written to', () => {
   symlinkSync(join(dir, 'elsewhere'), join(keys, 'key'));
   expect(() => {
     writeNew(join(keys, 'key'), 'the key');
@@ -41,12 +41,12 @@ test('a file that is there already, or a link, is not written through', () => {
   expect(readdirSync(dir)).toEqual(['keys']);
 });
 
-test('everything is overwritten and gone, also in folders and of any size', () => {
+test('wiping overwrites and deletes everything, including subfolders and large files', () => {
   mkdirSync(join(keys, 'store', 'deep'), { recursive: true });
   const [one, two] = [join(keys, 'key'), join(keys, 'store', 'deep', 'key')];
   writeFileSync(one, Buffer.alloc(200_000, 7), { mode: 0o400 });
   writeFileSync(two, 'secret');
-  // A second name of the same bytes shows what became of them.
+  // A hard link shows what happened to the bytes.
   linkSync(one, join(dir, 'seen-one'));
   linkSync(two, join(dir, 'seen-two'));
   wipe(keys);
@@ -55,7 +55,7 @@ test('everything is overwritten and gone, also in folders and of any size', () =
   expect(readFileSync(join(dir, 'seen-two')).equals(Buffer.alloc(6))).toBe(true);
 });
 
-test('what a link leads to is left as it is', () => {
+test('the target of a symbolic link is left unchanged', () => {
   writeFileSync(join(dir, 'other'), 'not a key');
   symlinkSync(join(dir, 'other'), join(keys, 'link'));
   wipe(keys);
@@ -63,7 +63,7 @@ test('what a link leads to is left as it is', () => {
   expect(readFileSync(join(dir, 'other'), 'utf8')).toBe('not a key');
 });
 
-test('a folder that is not there is no wiped one', () => {
+test('wiping a missing folder throws', () => {
   expect(() => {
     wipe(join(dir, 'nothing'));
   }).toThrow('ENOENT');

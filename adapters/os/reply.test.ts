@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tryParseJson, readBodyText } from './reply.ts';
 
-test('a reply is read whole, up to its limit in bytes', async () => {
+test('a body is read completely, up to its limit in bytes', async () => {
   expect(await readBodyText(new Response('é😀'), 6)).toBe('é😀');
   await expect(readBodyText(new Response('é😀x'), 6)).rejects.toThrow(
     'the answer is larger than 6 bytes',
@@ -9,7 +9,7 @@ test('a reply is read whole, up to its limit in bytes', async () => {
   expect(await readBodyText(new Response(null), 0)).toBe('');
 });
 
-test('pieces are put together before they become text', async () => {
+test('chunks are joined before they are decoded', async () => {
   const [first = 0, ...rest] = Buffer.from('é');
   const stream = new ReadableStream({
     start: (controller) => {
@@ -27,6 +27,6 @@ test.each<[string | undefined, unknown]>([
   ['', undefined],
   ['{', undefined],
   [undefined, undefined],
-])('the JSON in %j', (text, value) => {
+])('parses the JSON in %j', (text, value) => {
   expect(tryParseJson(text)).toEqual(value);
 });

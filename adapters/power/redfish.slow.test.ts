@@ -10,20 +10,20 @@ import { SeenOn } from '../../test/support/sightings.ts';
 import { Redfish } from './redfish.ts';
 import { redfishSecret, type RedfishSecret } from './redfish-session.ts';
 
-/** The real client against a real TLS server that speaks Redfish, also when it turns hostile. */
+/** The real client against a real TLS server that speaks Redfish, and can also misbehave. */
 
 const [system, sessions] = [
   '/redfish/v1/Systems/437XR1138R2',
   '/redfish/v1/SessionService/Sessions',
 ];
-const [look, order] = [`GET ${system}`, `POST ${system}/Actions/ComputerSystem.Reset`];
+const [getSystem, order] = [`GET ${system}`, `POST ${system}/Actions/ComputerSystem.Reset`];
 let bmc: Bmc;
 let nowMs = 0;
 let slept: number[] = [];
 let secret: Partial<RedfishSecret> | Error = {};
 let loopback = true;
 let onSleep: () => void = () => undefined;
-/** Real time for the network, none for pauses. */
+/** Real time for the network, and no delay for pauses. */
 const clock: Clock = {
   epochMs: () => epochMs(1_764_302_400_000),
   steadyMs: () => steadyMs(nowMs),
@@ -56,7 +56,7 @@ const client = (): Redfish =>
       return redfishSecret.parse({ user: bmc.user, password: bmc.password, ...secret });
     },
   });
-const askOf = (of: Partial<RedfishPower> = {}, term = 2) => ({
+const powerRequest = (of: Partial<RedfishPower> = {}, term = 2) => ({
   validator: v,
   node: cedar,
   term: t(term),
@@ -70,7 +70,7 @@ const silent = (what: string): AbortSignal => {
   };
   return gone.signal;
 };
-const noSecretIn = (text: string): void => {
+const expectNoSecret = (text: string): void => {
   for (const one of [
     bmc.password,
     'token-1',
@@ -80,20 +80,20 @@ const noSecretIn = (text: string): void => {
   }
 };
 
-describe('one fence', () => {
+describe('a fence', () => {
   const lease = fencing({ holder: cedar });
   const silent = reportOf({ node: cedar, floor: 1 });
-  const pass = async (redfish: Redfish, ask = askOf(), report = silent) => {
-    const ordered = await redfish.off(ask, never);
+  const pass = async (redfish: Redfish, request = powerRequest(), report = silent) => {
+    const ordered = await redfish.off(request, never);
     return provePoweredOff(lease, {
-      ask,
+      ask: request,
       ordered,
-      said: await redfish.state(ask, never),
+      said: await redfish.state(request, never),
       atMs: 5,
       report,
     });
   };
-  test('is ordered, goes through PoweringOff and is proof only when it is Off', async () => {
+  test('passes through PoweringOff, and is proof only at Off', async () => {
     const redfish = client();
     expect(await pass(redfish)).toEqual({
       outcome: 'none',
@@ -119,7 +119,7 @@ describe('one fence', () => {
     await redfish.end();
     expect(bmc.tokens.size).toBe(0);
   });
-  test('a controller that answers 204 and never turns off is never proof, and is ordered again each five seconds', async () => {
+  test('a controller that returns 204 but stays on gives no proof, and the order is repeated every five seconds', async () => {
     const redfish = client();
     bmc.afterOrder = ['On'];
     for (nowMs = 0; nowMs < 20_000; nowMs += 2_500) {
@@ -130,14 +130,14 @@ describe('one fence', () => {
     }
     expect(bmc.heard.filter((one) => one === order)).toHaveLength(4);
   });
-  test('202 is a task: its end is seen in the state', async () => {
+  test('202 starts a task, whose result shows in the state', async () => {
     const redfish = client();
     [bmc.resetStatus, bmc.afterOrder] = [202, ['On', 'On', 'PoweringOff', 'Off']];
     const outcomes = [];
     for (let count = 0; count < 4; count += 1) outcomes.push((await pass(redfish)).outcome);
     expect(outcomes).toEqual(['none', 'none', 'none', 'proof']);
   });
-  test('Off of a time before the order is no proof: it is ordered all the same', async () => {
+  test('Off from before the order is no proof, so the order is still sent', async () => {
     [bmc.states, bmc.afterOrder] = [['Off'], ['PoweringOn', 'On']];
     expect(await pass(client())).toEqual({
       outcome: 'none',
@@ -148,11 +148,11 @@ describe('one fence', () => {
   test.each([
     [409, 'Base.1.18.ResourceInUse'],
     [400, 'iLO.2.24.InvalidOperationForSystemState'],
-  ])('one that is off already may refuse the order with %d, %s', async (status, reason) => {
+  ])('a machine that is already off may refuse the order with %d, %s', async (status, reason) => {
     [bmc.states, bmc.resetStatus, bmc.resetReason] = [['Off'], status, reason];
     expect((await pass(client())).outcome).toBe('proof');
   });
-  test('400 is also the answer to an order that was not understood, and then it is no order', async () => {
+  test('400 for a malformed order does not count as accepted', async () => {
     for (const text of [undefined, 'Bad Request', '{"error":{}}']) {
       [bmc.states, bmc.resetStatus] = [['Off'], 400];
       if (text !== undefined) bmc.instead.set(order, { status: 400, text });
@@ -161,15 +161,15 @@ describe('one fence', () => {
       );
     }
   });
-  describe('of a machine that the controller called off before', () => {
+  describe('of a machine that the controller already reported off', () => {
     beforeEach(() => {
       [bmc.states, bmc.afterOrder] = [['Off'], ['Off']];
     });
-    test('is proof when its chassis has no power either and its guard is silent', async () => {
+    test('is proof if its chassis is off too and its guard is silent', async () => {
       expect((await pass(client())).outcome).toBe('proof');
       expect(bmc.heard).toContain(`GET ${chassisPath}`);
     });
-    test('is none while its chassis has power, whatever is answered to the order', async () => {
+    test('is no proof while its chassis has power, whatever the response to the order', async () => {
       bmc.chassis = 'On';
       for (const status of [204, 409]) {
         bmc.resetStatus = status;
@@ -179,8 +179,10 @@ describe('one fence', () => {
         });
       }
     });
-    test('is none while its guard reports', async () => {
-      expect(await pass(client(), askOf(), reportOf({ node: cedar, floor: 2 }))).toMatchObject({
+    test('is no proof while its guard reports', async () => {
+      expect(
+        await pass(client(), powerRequest(), reportOf({ node: cedar, floor: 2 })),
+      ).toMatchObject({
         outcome: 'none',
       });
     });
@@ -196,22 +198,22 @@ describe('one fence', () => {
         () => (bmc.system = { Links: { Chassis: [{ '@odata.id': 'https://evil.example/' }] } }),
       ],
       ['is not there', () => bmc.instead.set(`GET ${chassisPath}`, { status: 404 })],
-    ])('is none when the chassis %s', async (_, change) => {
+    ])('is no proof when the chassis %s', async (_, change) => {
       change();
       expect(await pass(client())).toEqual({
         outcome: 'none',
         reason: 'Redfish said Off before the power was cut, and its chassis is not known to be off',
       });
     });
-    test('is proof when its chassis goes off after the order, though its guard has reported', async () => {
+    test('is proof if its chassis goes off after the order, even though its guard has reported', async () => {
       const [redfish, report] = [client(), reportOf({ node: cedar, floor: 2 })];
       bmc.chassis = 'On';
-      expect((await pass(redfish, askOf(), report)).outcome).toBe('none');
+      expect((await pass(redfish, powerRequest(), report)).outcome).toBe('none');
       bmc.chassis = 'Off';
-      expect((await pass(redfish, askOf(), report)).outcome).toBe('proof');
-      expect((await pass(client(), askOf(), report)).outcome).toBe('proof');
+      expect((await pass(redfish, powerRequest(), report)).outcome).toBe('proof');
+      expect((await pass(client(), powerRequest(), report)).outcome).toBe('proof');
     });
-    test('is proof once it was seen on after the order, and has gone off', async () => {
+    test('is proof once it was seen on after the order, and then went off', async () => {
       const redfish = client();
       [bmc.chassis, bmc.afterOrder] = ['On', ['On', 'Off']];
       expect((await pass(redfish)).outcome).toBe('none');
@@ -219,7 +221,7 @@ describe('one fence', () => {
     });
   });
   test.each([400, 401, 403, 404, 409, 500, 503])(
-    'an order that is refused with %d while it is on throws',
+    'an order refused with %d throws while the machine is on',
     async (status) => {
       bmc.resetStatus = status;
       await expect(pass(client())).rejects.toThrow(
@@ -228,40 +230,40 @@ describe('one fence', () => {
     },
   );
   test.each([401, 403, 500, 503])(
-    'an order that is refused with %d is no order, also when it is off',
+    'an order refused with %d does not count, even if the machine is off',
     async (status) => {
       [bmc.states, bmc.resetStatus] = [['Off'], status];
       await expect(pass(client())).rejects.toThrow(BatonError);
     },
   );
-  test('what another function has seen on in this term has gone off, though its chassis tells nothing', async () => {
+  test('a machine that another function saw on in this term counts as gone off, even without a chassis state', async () => {
     [bmc.afterOrder, bmc.chassis] = [['Off'], null];
     expect((await pass(client())).outcome).toBe('proof');
-    expect((await pass(client(), askOf(), reportOf({ node: cedar, floor: 2 }))).outcome).toBe(
-      'proof',
-    );
+    expect(
+      (await pass(client(), powerRequest(), reportOf({ node: cedar, floor: 2 }))).outcome,
+    ).toBe('proof');
     sightings.broken = true;
     expect((await pass(client())).outcome).toBe('none');
   });
-  test('the orders of other failovers in between make none forgotten', async () => {
+  test('orders of other failovers in between do not evict this one', async () => {
     const redfish = client();
     bmc.afterOrder = ['Off'];
-    await redfish.off(askOf(), never);
+    await redfish.off(powerRequest(), never);
     bmc.states = ['On'];
-    await redfish.off({ ...askOf(), validator: 'hub-2' as typeof v }, never);
+    await redfish.off({ ...powerRequest(), validator: 'hub-2' as typeof v }, never);
     [bmc.chassis, nowMs] = ['On', 60_000];
     expect((await pass(redfish)).outcome).toBe('proof');
   });
-  test('an order of another term, or of another function, does not count', async () => {
+  test('an order from another term or another function does not count', async () => {
     const redfish = client();
     bmc.afterOrder = ['Off'];
-    await redfish.off(askOf({}, 1), never);
+    await redfish.off(powerRequest({}, 1), never);
     expect(bmc.heard.filter((one) => one === order)).toHaveLength(1);
-    await redfish.off(askOf(), never);
-    await client().off(askOf(), never);
+    await redfish.off(powerRequest(), never);
+    await client().off(powerRequest(), never);
     expect(bmc.heard.filter((one) => one === order)).toHaveLength(3);
   });
-  test('once it is off, nothing is ordered again', async () => {
+  test('once the machine is off, the order is not repeated', async () => {
     const redfish = client();
     bmc.afterOrder = ['Off'];
     await pass(redfish);
@@ -269,7 +271,7 @@ describe('one fence', () => {
     expect((await pass(redfish)).outcome).toBe('proof');
     expect(bmc.heard.filter((one) => one === order)).toHaveLength(1);
   });
-  test('Off is looked at twice, a second apart', async () => {
+  test('Off is read twice, a second apart', async () => {
     const redfish = client();
     bmc.afterOrder = ['Off', 'On'];
     expect(await pass(redfish)).toEqual({
@@ -280,8 +282,8 @@ describe('one fence', () => {
   });
 });
 
-describe('what is no state', () => {
-  const state = async (ask = askOf(), signal = never) => client().state(ask, signal);
+describe('the state is unknown', () => {
+  const state = async (request = powerRequest(), signal = never) => client().state(request, signal);
   test.each([
     ['another UUID', { UUID: '00000000-7742-3448-3784-823347823834' }],
     ['another Id', { Id: '1' }],
@@ -291,7 +293,7 @@ describe('what is no state', () => {
       kind: 'unknown',
       reason: `Redfish: the system there is another one than 437XR1138R2 with UUID ${uuid}`,
     });
-    await expect(client().off(askOf(), never)).rejects.toThrow('another one');
+    await expect(client().off(powerRequest(), never)).rejects.toThrow('another one');
     expect(bmc.heard).not.toContain(order);
   });
   test.each([
@@ -328,31 +330,34 @@ describe('what is no state', () => {
     ],
   ])('%s', async (_, reply, reason) => {
     bmc.states = ['Off'];
-    bmc.instead.set(look, reply);
-    const said = await state();
-    expect(said).toEqual({ kind: 'unknown', reason: expect.stringContaining(reason) as string });
+    bmc.instead.set(getSystem, reply);
+    const reported = await state();
+    expect(reported).toEqual({
+      kind: 'unknown',
+      reason: expect.stringContaining(reason) as string,
+    });
     expect(bmc.tokens.size).toBe(0);
   });
-  test('silence, at the login and at the look', async () => {
-    expect(await state(askOf(), silent(look))).toEqual({
+  test('after a timeout, at login or at the read', async () => {
+    expect(await state(powerRequest(), silent(getSystem))).toEqual({
       kind: 'unknown',
       reason: 'Redfish: the controller gives no answer: no answer in time',
     });
     bmc.instead.clear();
-    const said = await state(askOf(), silent(`POST ${sessions}`));
-    expect(said).toEqual({
+    const reported = await state(powerRequest(), silent(`POST ${sessions}`));
+    expect(reported).toEqual({
       kind: 'unknown',
       reason: 'Redfish: the controller gives no answer: no answer in time',
     });
   });
-  test('a connection that breaks', async () => {
-    bmc.instead.set(look, 'hang up');
+  test('after a broken connection', async () => {
+    bmc.instead.set(getSystem, 'hang up');
     expect(await state()).toEqual({
       kind: 'unknown',
       reason: expect.stringContaining('Redfish: the controller gives no answer: ') as string,
     });
   });
-  test('a login that is refused, and a controller whose sessions are all taken', async () => {
+  test('after a refused login, or when the controller has no free session', async () => {
     secret = { password: 'wrong password' };
     expect(await state()).toEqual({
       kind: 'unknown',
@@ -364,11 +369,11 @@ describe('what is no state', () => {
       reason: 'Redfish: the controller answers the login with status 503',
     });
   });
-  test('a login without a token', async () => {
+  test('after a login without a token', async () => {
     bmc.instead.set(`POST ${sessions}`, { status: 201, body: {} });
     expect(await state()).toEqual({ kind: 'unknown', reason: 'Redfish: the login gives no token' });
   });
-  test('a parameter that is not there', async () => {
+  test('if the parameter is missing', async () => {
     secret = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
     expect(await state()).toEqual({
       kind: 'unknown',
@@ -378,57 +383,58 @@ describe('what is no state', () => {
   });
 });
 
-describe('its sessions', () => {
-  const looks = async (redfish: Redfish, count = 6) => {
+describe('sessions', () => {
+  const pollStates = async (redfish: Redfish, count = 6) => {
     const states = [];
-    for (let look = 0; look < count; look += 1) states.push(await redfish.state(askOf(), never));
-    return states.map((said) => (said.kind === 'redfish' ? said.state : said));
+    for (let poll = 0; poll < count; poll += 1)
+      states.push(await redfish.state(powerRequest(), never));
+    return states.map((reported) => (reported.kind === 'redfish' ? reported.state : reported));
   };
   const logins = (): number => bmc.heard.filter((one) => one.startsWith('POST')).length;
   test.each(['own', 'foreign', 'body', 'none'] as const)(
-    'one serves all looks of a pass (it is told by: %s)',
+    'one session serves all polls of a pass (its path comes from: %s)',
     async (location) => {
       bmc.location = location;
       const redfish = client();
-      expect(await looks(redfish)).toEqual(Array.from({ length: 6 }, () => 'On'));
+      expect(await pollStates(redfish)).toEqual(Array.from({ length: 6 }, () => 'On'));
       expect([logins(), bmc.tokens.size]).toEqual([1, 1]);
       await redfish.end();
       expect(bmc.tokens.size).toBe(location === 'none' ? 1 : 0);
     },
   );
-  test('of twenty passes leave none behind', async () => {
+  test('twenty passes leave no session open', async () => {
     for (let pass = 0; pass < 20; pass += 1) {
       const redfish = client();
-      expect(await looks(redfish, 1)).toEqual(['On']);
+      expect(await pollStates(redfish, 1)).toEqual(['On']);
       await redfish.end();
     }
     expect(bmc.tokens.size).toBe(0);
   });
-  test('one that the controller has forgotten is replaced', async () => {
+  test('an expired session is replaced', async () => {
     const redfish = client();
-    await looks(redfish, 1);
+    await pollStates(redfish, 1);
     bmc.tokens.clear();
-    expect(await looks(redfish, 1)).toEqual(['On']);
+    expect(await pollStates(redfish, 1)).toEqual(['On']);
     expect(logins()).toBe(2);
   });
-  test('one is ended after an error, and after a look that was given up', async () => {
+  test('a session is logged out after an error, and after an abandoned poll', async () => {
     const redfish = client();
-    await looks(redfish, 1);
-    bmc.instead.set(look, { status: 500 });
-    await looks(redfish, 1);
+    await pollStates(redfish, 1);
+    bmc.instead.set(getSystem, { status: 500 });
+    await pollStates(redfish, 1);
     expect(bmc.tokens.size).toBe(0);
-    const given = redfish.state(askOf(), silent(look));
+    const given = redfish.state(powerRequest(), silent(getSystem));
     await redfish.end();
     expect([(await given).kind, bmc.tokens.size]).toEqual(['unknown', 0]);
   });
 });
 
 describe('a redirect', () => {
-  test('to the same path with a slash is followed, for the login and all else', async () => {
+  test('to the same path with a trailing slash is followed, for every request', async () => {
     bmc.slashes = true;
     const redfish = client();
-    expect(await redfish.off(askOf(), never)).toBe(true);
-    expect(await redfish.state(askOf(), never)).toMatchObject({ state: 'PoweringOff' });
+    expect(await redfish.off(powerRequest(), never)).toBe(true);
+    expect(await redfish.state(powerRequest(), never)).toMatchObject({ state: 'PoweringOff' });
     await redfish.end();
     expect(bmc.heard).toContain(`POST ${sessions}/`);
     expect(bmc.tokens.size).toBe(0);
@@ -439,10 +445,10 @@ describe('a redirect', () => {
     ['the same path and a question', 307, `${sessions}/?to=1`],
     ['nowhere', 301, ''],
     ['the same path with a slash, as an answer to read', 303, `${sessions}/`],
-  ])('to %s gets no password', async (_, status, location) => {
+  ])('to %s never receives the password', async (_, status, location) => {
     bmc.instead.set(`POST ${sessions}`, { status, headers: { location } });
-    const said = await client().state(askOf(), never);
-    expect(said).toEqual({
+    const reported = await client().state(powerRequest(), never);
+    expect(reported).toEqual({
       kind: 'unknown',
       reason: 'Redfish: the controller answers the login with a redirect, which is not followed',
     });
@@ -451,27 +457,30 @@ describe('a redirect', () => {
 });
 
 describe('the server', () => {
-  test('with another certificate gets no login', async () => {
-    const said = await client().state(askOf({ fingerprint: selfSigned().fingerprint }), never);
-    expect(said).toEqual({
+  test('with another certificate never receives the login', async () => {
+    const reported = await client().state(
+      powerRequest({ fingerprint: selfSigned().fingerprint }),
+      never,
+    );
+    expect(reported).toEqual({
       kind: 'unknown',
       reason:
         'Redfish: the controller gives no answer: it shows another certificate than the configured one',
     });
     expect(bmc.heard).toEqual([]);
   });
-  test('without a fingerprint must be vouched for by an authority', async () => {
-    const said = await client().state(askOf({ fingerprint: undefined }), never);
-    expect(said).toEqual({
+  test('without a fingerprint needs a certificate from a trusted CA', async () => {
+    const reported = await client().state(powerRequest({ fingerprint: undefined }), never);
+    expect(reported).toEqual({
       kind: 'unknown',
       reason: 'Redfish: the controller gives no answer: DEPTH_ZERO_SELF_SIGNED_CERT',
     });
     expect(bmc.heard).toEqual([]);
   });
-  test('of another address is not called', async () => {
+  test('at a disallowed address is not called', async () => {
     loopback = false;
     for (const power of [{}, { allowPrivate: true }]) {
-      expect(await client().state(askOf(power), never)).toEqual({
+      expect(await client().state(powerRequest(power), never)).toEqual({
         kind: 'unknown',
         reason:
           'Redfish: the controller gives no answer: it leads to an address that may not be called',
@@ -481,25 +490,25 @@ describe('the server', () => {
   });
 });
 
-describe('the test', () => {
-  const tested = async (ask = askOf(), signal = never) => {
-    const found = await client().test(ask, signal);
-    noSecretIn(JSON.stringify(found));
+describe('the fence test', () => {
+  const runTest = async (request = powerRequest(), signal = never) => {
+    const found = await client().test(request, signal);
+    expectNoSecret(JSON.stringify(found));
     expect(bmc.heard).not.toContain(order);
     return found;
   };
-  test('logs in, reads the state, finds ForceOff, logs out, and orders nothing', async () => {
-    expect(await tested()).toEqual({
+  test('logs in, reads the state, finds ForceOff and logs out, without sending an order', async () => {
+    expect(await runTest()).toEqual({
       works: true,
       code: 'works',
       how: 'Redfish shows system 437XR1138R2 as On and offers ForceOff.',
     });
-    expect(bmc.heard).toEqual([`POST ${sessions}`, look, `DELETE ${sessions}/1`]);
+    expect(bmc.heard).toEqual([`POST ${sessions}`, getSystem, `DELETE ${sessions}/1`]);
   });
-  test('by basic authentication where there are no sessions', async () => {
+  test('uses basic authentication if there are no sessions', async () => {
     [bmc.basic, secret] = [true, { auth: 'basic' }];
-    expect((await tested()).code).toBe('works');
-    expect(bmc.heard).toEqual([look]);
+    expect((await runTest()).code).toBe('works');
+    expect(bmc.heard).toEqual([getSystem]);
   });
   test('finds ForceOff in the ActionInfo', async () => {
     const info = '/redfish/v1/Systems/437XR1138R2/ResetActionInfo';
@@ -509,9 +518,9 @@ describe('the test', () => {
       body: { Parameters: [{ Name: 'ResetType', AllowableValues: values }] },
     });
     bmc.instead.set(`GET ${info}`, listing(['On', 'ForceOff']));
-    expect((await tested()).code).toBe('works');
+    expect((await runTest()).code).toBe('works');
     bmc.instead.set(`GET ${info}`, listing(['On']));
-    expect(await tested()).toEqual({
+    expect(await runTest()).toEqual({
       works: false,
       code: 'PowerUnusable',
       how: 'Redfish: it offers no ForceOff.',
@@ -533,12 +542,12 @@ describe('the test', () => {
       { '@Redfish.ActionInfo': 'https://evil.example/' },
       'it describes its reset elsewhere',
     ],
-  ])('%s does not work', async (_, reset, how) => {
+  ])('fails for %s', async (_, reset, message) => {
     bmc.reset = reset;
-    expect(await tested()).toEqual({
+    expect(await runTest()).toEqual({
       works: false,
       code: 'PowerUnusable',
-      how: `Redfish: ${how}.`,
+      how: `Redfish: ${message}.`,
     });
   });
   test.each<[string, Record<string, unknown>]>([
@@ -548,36 +557,36 @@ describe('the test', () => {
       'a list that is not there',
       { '@Redfish.ActionInfo': '/redfish/v1/Systems/437XR1138R2/ResetActionInfo' },
     ],
-  ])('%s of resets is none that speaks against ForceOff: it is tried', async (_, reset) => {
+  ])('%s of resets does not rule out ForceOff', async (_, reset) => {
     bmc.reset = reset;
-    expect(await tested()).toMatchObject({
+    expect(await runTest()).toMatchObject({
       works: true,
       how: expect.stringContaining('only a drill shows whether it takes ForceOff') as string,
     });
-    expect(await client().off(askOf(), never)).toBe(true);
+    expect(await client().off(powerRequest(), never)).toBe(true);
   });
-  test('a state that nobody knows does not work', async () => {
+  test('fails for an unknown power state', async () => {
     bmc.states = ['Hibernate'];
-    expect(await tested()).toEqual({
+    expect(await runTest()).toEqual({
       works: false,
       code: 'PowerUnusable',
       how: 'Redfish: it knows no state of its power.',
     });
   });
-  test('tells each trouble by its code', async () => {
+  test('reports each error with its code', async () => {
     bmc.system = { UUID: '00000000-7742-3448-3784-823347823834' };
-    expect((await tested()).code).toBe('PowerOtherMachine');
+    expect((await runTest()).code).toBe('PowerOtherMachine');
     [bmc.system, secret] = [{}, { password: 'wrong password' }];
-    expect((await tested()).code).toBe('PowerNotAllowed');
+    expect((await runTest()).code).toBe('PowerNotAllowed');
     secret = new BatonError('ConfigInvalid', 'is not there', { fix: 'Put it.' });
-    expect((await tested()).code).toBe('PowerSecretMissing');
+    expect((await runTest()).code).toBe('PowerSecretMissing');
     secret = {};
-    expect((await tested(askOf(), silent(look))).code).toBe('PowerUnreachable');
+    expect((await runTest(powerRequest(), silent(getSystem))).code).toBe('PowerUnreachable');
   });
-  test('warns of a machine that starts by itself', async () => {
+  test('warns about a machine that powers on automatically', async () => {
     bmc.system = { PowerRestorePolicy: 'AlwaysOn' };
-    expect((await tested()).how).toContain('Its PowerRestorePolicy is AlwaysOn');
+    expect((await runTest()).how).toContain('Its PowerRestorePolicy is AlwaysOn');
     bmc.system = { PowerRestorePolicy: 'AlwaysOff' };
-    expect((await tested()).how).not.toContain('PowerRestorePolicy');
+    expect((await runTest()).how).not.toContain('PowerRestorePolicy');
   });
 });

@@ -9,7 +9,8 @@ import { SeenOn } from '../../test/support/sightings.ts';
 import { parseResponse, WebhookSwitch } from './webhook.ts';
 
 /**
- * The real client against a real TLS server, also when it lies, repeats itself or is somebody else.
+ * The real client against a real TLS server, which can also lie, replay responses, or be an
+ * impostor.
  */
 
 let hook: PowerHook;
@@ -50,21 +51,21 @@ const client = (): WebhookSwitch =>
       return { secrets };
     },
   });
-const ask = () => ({ validator: v, node: cedar, term: t(2), power: hook.power() });
+const powerRequest = () => ({ validator: v, node: cedar, term: t(2), power: hook.power() });
 const lease = fencing({ holder: cedar });
-const pass = async (by = client(), report = reportOf({ node: cedar, floor: 2 })) => {
-  const ordered = await by.off(ask(), never);
+const pass = async (webhook = client(), report = reportOf({ node: cedar, floor: 2 })) => {
+  const ordered = await webhook.off(powerRequest(), never);
   return provePoweredOff(lease, {
-    ask: ask(),
+    ask: powerRequest(),
     ordered,
-    said: await by.state(ask(), never),
+    said: await webhook.state(powerRequest(), never),
     atMs: 5,
     report,
   });
 };
 
-describe('one fence', () => {
-  test('is ordered, and believed when a signed answer to a question of its own says off', async () => {
+describe('a fence', () => {
+  test('is proof when a signed response to a separate state request says off', async () => {
     expect(await pass()).toEqual({
       outcome: 'proof',
       evidence: {
@@ -87,20 +88,23 @@ describe('one fence', () => {
       at: '2025-11-28T04:00:00.999Z',
     });
   });
-  test('an order whose answer says off is no proof while the state says on', async () => {
-    hook.change = (answer, { type }) => ({ ...answer, state: type === 'fence.off' ? 'off' : 'on' });
+  test('off in the response to the order is no proof while the state is on', async () => {
+    hook.change = (response, { type }) => ({
+      ...response,
+      state: type === 'fence.off' ? 'off' : 'on',
+    });
     expect(await pass()).toEqual({
       outcome: 'none',
       reason: 'the webhook says on; only off counts',
     });
   });
   test.each(['on', 'unknown'])(
-    '%s is no proof, and it is ordered again each five seconds',
+    '%s is no proof, and the order is repeated every five seconds',
     async (state) => {
       hook.afterOrder = state;
-      const by = client();
+      const webhook = client();
       for (nowMs = 0; nowMs < 10_000; nowMs += 2_500) {
-        expect(await pass(by)).toEqual({
+        expect(await pass(webhook)).toEqual({
           outcome: 'none',
           reason: `the webhook says ${state}; only off counts`,
         });
@@ -108,7 +112,7 @@ describe('one fence', () => {
       expect(hook.heard.filter(({ type }) => type === 'fence.off')).toHaveLength(2);
     },
   );
-  test('a machine that was called off before the order is off only when its guard is silent', async () => {
+  test('a machine reported off before the order counts as off only if its guard is silent', async () => {
     hook.state = 'off';
     expect(await pass()).toEqual({
       outcome: 'none',
@@ -117,32 +121,32 @@ describe('one fence', () => {
     });
     expect((await pass(client(), reportOf({ node: cedar, floor: 1 }))).outcome).toBe('proof');
   });
-  test('a machine that was on when the power was cut is off when the answer says so', async () => {
-    const by = client();
-    expect((await pass(by)).outcome).toBe('proof');
+  test('a machine that was on at the order counts as off once it is reported off', async () => {
+    const webhook = client();
+    expect((await pass(webhook)).outcome).toBe('proof');
     nowMs = 6_000;
-    expect((await pass(by)).outcome).toBe('proof');
+    expect((await pass(webhook)).outcome).toBe('proof');
   });
-  test('a receiver that does not tell the state gets no order yet', async () => {
+  test('no order is sent until the receiver reports a state', async () => {
     hook.send = ({ type }) => (type === 'fence.state' ? { status: 500 } : {});
     await expect(pass()).rejects.toThrow('it does not tell the state of the power');
     expect(hook.heard.map(({ type }) => type)).toEqual(['fence.state']);
   });
-  test('an order that is not answered for this node throws', async () => {
-    hook.change = (answer) => ({ ...answer, node: 'i-0a11ce0000000001' });
+  test('an order throws if the response is about another node', async () => {
+    hook.change = (response) => ({ ...response, node: 'i-0a11ce0000000001' });
     await expect(pass()).rejects.toThrow(expect.objectContaining({ code: 'PowerFailed' }) as Error);
   });
 });
 
-describe('what is no state', () => {
+describe('the state is unknown', () => {
   const offWith = async (
     change: (typeof hook)['change'],
     send: (typeof hook)['send'] = () => ({}),
   ) => {
     hook.state = 'off';
     [hook.change, hook.send] = [change, send];
-    const said = await client().state(ask(), never);
-    return provePoweredOff(lease, { ask: ask(), ordered: true, said, atMs: 5 });
+    const reported = await client().state(powerRequest(), never);
+    return provePoweredOff(lease, { ask: powerRequest(), ordered: true, said: reported, atMs: 5 });
   };
   test.each([
     ['of another node', { node: 'i-0a11ce0000000001' }],
@@ -152,8 +156,8 @@ describe('what is no state', () => {
     ['with a word of its own', { state: 'OFF' }],
     ['that is a question', { type: 'fence.state' }],
     ['with more than it should have', { more: 1 }],
-  ])('an answer %s', async (_, change) => {
-    expect(await offWith((answer) => ({ ...answer, ...change }))).toMatchObject({
+  ])('for a response %s', async (_, change) => {
+    expect(await offWith((response) => ({ ...response, ...change }))).toMatchObject({
       outcome: 'none',
     });
   });
@@ -187,39 +191,41 @@ describe('what is no state', () => {
     ],
     ['that is not JSON', { text: 'off' }, 'its answer is not JSON'],
     ['without end', { text: ' '.repeat(5_000) }, 'it gives no answer: its answer is too long'],
-  ])('an answer %s', async (_, sent, reason) => {
+  ])('for a response %s', async (_, sent, reason) => {
     expect(
       await offWith(
-        (answer) => answer,
+        (response) => response,
         () => sent,
       ),
     ).toEqual({ outcome: 'none', reason: `the webhook: ${reason}` });
   });
-  test('an answer of before', async () => {
+  test('for a replayed response', async () => {
     hook.state = 'off';
-    await client().state(ask(), never);
+    await client().state(powerRequest(), never);
     const first = hook.heard[0];
-    hook.change = (answer) => ({ ...answer, nonce: first?.nonce });
-    const said = await client().state(ask(), never);
-    expect(provePoweredOff(lease, { ask: ask(), ordered: true, said, atMs: 5 })).toMatchObject({
+    hook.change = (response) => ({ ...response, nonce: first?.nonce });
+    const reported = await client().state(powerRequest(), never);
+    expect(
+      provePoweredOff(lease, { ask: powerRequest(), ordered: true, said: reported, atMs: 5 }),
+    ).toMatchObject({
       outcome: 'none',
     });
   });
-  test('a question that is refused, and a secret that is not there', async () => {
+  test('for a refused request, and for a missing secret', async () => {
     secrets = [secretTwo];
-    expect(await client().state(ask(), never)).toEqual({
+    expect(await client().state(powerRequest(), never)).toEqual({
       kind: 'unknown',
       reason: 'the webhook: it refuses the signature (status 401)',
     });
     broken = new BatonError('ConfigInvalid', '/baton/power/amber is not there', { fix: 'Put it.' });
-    expect(await client().state(ask(), never)).toEqual({
+    expect(await client().state(powerRequest(), never)).toEqual({
       kind: 'unknown',
       reason: 'the webhook: /baton/power/amber is not there',
     });
   });
-  test('nobody there', async () => {
+  test('if nothing is listening', async () => {
     await hook.close();
-    expect(await client().state(ask(), never)).toEqual({
+    expect(await client().state(powerRequest(), never)).toEqual({
       kind: 'unknown',
       reason: 'the webhook: it gives no answer: ECONNREFUSED',
     });
@@ -228,11 +234,11 @@ describe('what is no state', () => {
 });
 
 describe('secrets', () => {
-  test('two are used side by side while one replaces the other', async () => {
+  test('both are used during a rotation', async () => {
     secrets = [secretTwo, secretOne];
     expect((await pass()).outcome).toBe('proof');
   });
-  test('an answer counts only under the name of its own question', () => {
+  test('a response is valid only under the id of its own request', () => {
     const body = JSON.stringify({
       type: 'fence.answer',
       validator: 'hub-1',
@@ -254,9 +260,9 @@ describe('secrets', () => {
   });
 });
 
-describe('the test', () => {
-  const tested = () => client().test(ask(), never);
-  test('asks for the state and whether it could cut, and cuts nothing', async () => {
+describe('the fence test', () => {
+  const tested = () => client().test(powerRequest(), never);
+  test('queries the state and whether the power can be cut, without cutting it', async () => {
     expect(await tested()).toEqual({
       works: true,
       code: 'works',
@@ -265,7 +271,7 @@ describe('the test', () => {
     expect(hook.heard.map(({ type }) => type)).toEqual(['fence.test']);
     expect(hook.state).toBe('on');
   });
-  test('one that could not, or does not know, does not work', async () => {
+  test('fails if the receiver cannot cut the power or does not know the state', async () => {
     hook.able = false;
     expect(await tested()).toEqual({
       works: false,
@@ -278,11 +284,11 @@ describe('the test', () => {
       code: 'PowerUnusable',
       how: 'The webhook: it does not know the state of the power.',
     });
-    hook.change = ({ able: _, ...answer }) => ({ ...answer, state: 'on' });
+    hook.change = ({ able: _, ...response }) => ({ ...response, state: 'on' });
     expect((await tested()).works).toBe(false);
   });
-  test('tells each trouble by its code, without a secret', async () => {
-    hook.change = (answer) => ({ ...answer, node: 'i-0a11ce0000000001' });
+  test('reports each error with its code, and without a secret', async () => {
+    hook.change = (response) => ({ ...response, node: 'i-0a11ce0000000001' });
     expect((await tested()).code).toBe('PowerOtherMachine');
     hook.send = () => ({ secret: secretTwo });
     const refused = await tested();

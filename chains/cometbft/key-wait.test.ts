@@ -11,9 +11,14 @@ import { refusalCodes } from './privval/write.ts';
 
 useFolder();
 
-const floorAt = (height: number): Watermark => ({ kind: 'consensus', height, round: 0, step: 3 });
+const watermarkAt = (height: number): Watermark => ({
+  kind: 'consensus',
+  height,
+  round: 0,
+  step: 3,
+});
 
-/** A standby whose node has asked for a vote before each of these blocks; height 20 comes next. */
+/** A standby whose node has requested a vote before each of these blocks. Height 20 is next. */
 const standby = async (blocksMs = [600, 600, 600], maySign = true) => {
   const clock = new VirtualClock();
   const stop = new AbortController();
@@ -30,56 +35,56 @@ const standby = async (blocksMs = [600, 600, 600], maySign = true) => {
   });
   await driver.run(stop.signal);
   const { beforeDuty, signer } = await dialled.promise;
-  /** @returns how long the node waited, and what it got. */
-  const ask = async (height: number): Promise<[number, 'signed' | number]> => {
-    const askedMs = clock.steadyMs();
+  /** @returns how long the node waited, and the outcome. */
+  const requestVote = async (height: number): Promise<[number, 'signed' | number]> => {
+    const requestedMs = clock.steadyMs();
     await clock.run(beforeDuty?.(height) ?? Promise.resolve());
     const outcome = await signer.sign(vote({ height: BigInt(height) }), 'c');
-    return [clock.steadyMs() - askedMs, outcome.ok ? 'signed' : outcome.code];
+    return [clock.steadyMs() - requestedMs, outcome.ok ? 'signed' : outcome.code];
   };
   const after = (ms: number, act: () => unknown): void => {
     void clock.sleep(durationMs(ms)).then(act);
   };
   const open = (floor: number) =>
-    driver.activate({ key: Buffer.from(seed), floor: floorAt(floor) });
+    driver.activate({ key: Buffer.from(seed), floor: watermarkAt(floor) });
   for (const [index, blockMs] of blocksMs.entries()) {
-    await ask(20 - blocksMs.length + index);
+    await requestVote(20 - blocksMs.length + index);
     await clock.run(clock.sleep(durationMs(blockMs)));
   }
-  return { driver, ask, after, open, stop };
+  return { driver, ask: requestVote, after, open, stop };
 };
 
-test('the next holder signs a vote that its node asked for before the key arrived', async () => {
-  const { driver, ask, after, open } = await standby();
+test('the next holder signs a vote that its node requested before the key arrived', async () => {
+  const { driver, ask: requestVote, after, open } = await standby();
   driver.expectKey(7);
   after(250, () => open(19));
-  expect(await ask(20)).toEqual([250, 'signed']);
+  expect(await requestVote(20)).toEqual([250, 'signed']);
 });
 
-test('a vote that waited is refused when the holder before may have signed it', async () => {
-  const { driver, ask, after, open } = await standby();
+test('a delayed vote is refused if the previous holder may have signed it', async () => {
+  const { driver, ask: requestVote, after, open } = await standby();
   driver.expectKey(7);
   after(250, () => open(20));
-  expect(await ask(20)).toEqual([250, refusalCodes.watermark]);
+  expect(await requestVote(20)).toEqual([250, refusalCodes.watermark]);
 });
 
-test('a vote that waited is refused when the lease has run out meanwhile', async () => {
-  const { driver, ask, after, open } = await standby(undefined, false);
+test('a delayed vote is refused if the lease expired meanwhile', async () => {
+  const { driver, ask: requestVote, after, open } = await standby(undefined, false);
   driver.expectKey(7);
   after(250, () => open(19));
-  expect(await ask(20)).toEqual([250, refusalCodes.notHolder]);
+  expect(await requestVote(20)).toEqual([250, refusalCodes.notHolder]);
 });
 
-test('a standby that expects no key refuses at once', async () => {
-  const { ask } = await standby();
-  expect(await ask(20)).toEqual([0, refusalCodes.notHolder]);
+test('a standby that expects no key refuses immediately', async () => {
+  const { ask: requestVote } = await standby();
+  expect(await requestVote(20)).toEqual([0, refusalCodes.notHolder]);
 });
 
-test('the holder signs at once', async () => {
-  const { driver, ask, open } = await standby();
+test('the holder signs immediately', async () => {
+  const { driver, ask: requestVote, open } = await standby();
   driver.expectKey(7);
   await open(19);
-  expect(await ask(20)).toEqual([0, 'signed']);
+  expect(await requestVote(20)).toEqual([0, 'signed']);
 });
 
 test.each([
@@ -89,35 +94,35 @@ test.each([
   ['less than a node waits for its signer', [6_000, 6_000, 6_000], 3_000],
   ['no time where the pace of the chain is unknown', [], 0],
 ])('without the key, a vote waits for %s', async (_, blocksMs, waitedMs) => {
-  const { driver, ask } = await standby(blocksMs);
+  const { driver, ask: requestVote } = await standby(blocksMs);
   driver.expectKey(7);
-  expect(await ask(20)).toEqual([waitedMs, refusalCodes.notHolder]);
+  expect(await requestVote(20)).toEqual([waitedMs, refusalCodes.notHolder]);
 });
 
-test('a long fence stalls the node once, and the next step of the move once more', async () => {
-  const { driver, ask } = await standby();
+test('a long fence stalls the node once for each step of the move', async () => {
+  const { driver, ask: requestVote } = await standby();
   const waits: number[] = [];
   for (const version of [7, 7, 7, 8, 8]) {
     driver.expectKey(version);
-    waits.push((await ask(20))[0]);
+    waits.push((await requestVote(20))[0]);
   }
   expect(waits).toEqual([600, 0, 0, 600, 0]);
 });
 
 test('the wait ends when the lease names another node', async () => {
-  const { driver, ask, after } = await standby();
+  const { driver, ask: requestVote, after } = await standby();
   driver.expectKey(7);
   after(100, () => {
     driver.expectKey(null);
   });
-  expect(await ask(20)).toEqual([100, refusalCodes.notHolder]);
+  expect(await requestVote(20)).toEqual([100, refusalCodes.notHolder]);
 });
 
-test('the wait ends with the guard', async () => {
-  const { driver, ask, after, stop } = await standby();
+test('the wait ends when the guard stops', async () => {
+  const { driver, ask: requestVote, after, stop } = await standby();
   driver.expectKey(7);
   after(100, () => {
     stop.abort();
   });
-  expect(await ask(20)).toEqual([100, refusalCodes.notHolder]);
+  expect(await requestVote(20)).toEqual([100, refusalCodes.notHolder]);
 });

@@ -15,8 +15,8 @@ useFolder();
 const below: Watermark = { kind: 'consensus', height: 4, round: 0, step: 3 };
 const never = new AbortController().signal;
 
-/** A guard's driver on a disk of its own, and its node's way to it. */
-const nodeOf = (name: string) => {
+/** A driver with its own disk, and its node's connection to it. */
+const createNode = (name: string) => {
   let sign: (duty: Vote) => SignOutcome = () => {
     throw new Error('no node yet');
   };
@@ -44,80 +44,83 @@ const nodeOf = (name: string) => {
   return { driver, state, open, sign: (duty: Vote) => sign(duty) };
 };
 
-/** Amber signs one vote that nobody hears of, and gives up; birch begins at exactly that floor. */
-const moved = async () => {
-  const [amber, birch] = [nodeOf('amber'), nodeOf('birch')];
+/**
+ * Amber signs one vote that is never sent, and relinquishes. Birch starts at exactly that
+ * watermark.
+ */
+const handOver = async () => {
+  const [amber, birch] = [createNode('amber'), createNode('birch')];
   await amber.open(1, below);
-  const unheard = amber.sign(vote());
-  if (!unheard.ok) throw new Error(unheard.reason);
+  const unsent = amber.sign(vote());
+  if (!unsent.ok) throw new Error(unsent.reason);
   await amber.driver.demote();
   const [floor, handover] = [await amber.driver.watermark(), await amber.driver.handover()];
   if (floor === null || handover === null) throw new Error('amber knows its last vote');
-  return { birch, floor, handover, unheard };
+  return { birch, floor, handover, unheard: unsent };
 };
 
-describe('the last vote of the holder before, which never left its machine', () => {
-  test('is given again by the next holder, in the very same signature', async () => {
-    const { birch, floor, handover, unheard } = await moved();
+describe('the previous holder’s last vote, which never left its machine', () => {
+  test('is repeated by the next holder with the identical signature', async () => {
+    const { birch, floor, handover, unheard: unsent } = await handOver();
     expect(handover.term).toBe(1);
     await birch.open(2, floor, handover.bytes);
-    expect(birch.sign(vote({ timestamp: { seconds: 1_700_000_050n, nanos: 1 } }))).toEqual(unheard);
+    expect(birch.sign(vote({ timestamp: { seconds: 1_700_000_050n, nanos: 1 } }))).toEqual(unsent);
   });
-  test('is given in no other words', async () => {
-    const { birch, floor, handover } = await moved();
+  test('is not signed with different content', async () => {
+    const { birch, floor, handover } = await handOver();
     await birch.open(2, floor, handover.bytes);
     expect(birch.sign(vote({ blockId: block(7) }))).toMatchObject({ ok: false, code: 2 });
   });
-  test('is not given where it is unknown, and where the floor is another', async () => {
-    const { birch, floor, handover } = await moved();
+  test('is not repeated without a handover, or with another starting watermark', async () => {
+    const { birch, floor, handover } = await handOver();
     await birch.open(2, floor);
     expect(birch.sign(vote())).toMatchObject({ ok: false, code: 2 });
-    const cedar = nodeOf('cedar');
+    const cedar = createNode('cedar');
     await cedar.open(2, { ...below, height: 9 }, handover.bytes);
     expect(cedar.sign(vote())).toMatchObject({ ok: false, code: 2 });
   });
-  test('is given by nobody where this node has signed that duty in other words', async () => {
-    const { floor, handover } = await moved();
-    const dove = nodeOf('dove');
+  test('is not repeated if this node signed that duty with different content', async () => {
+    const { floor, handover } = await handOver();
+    const dove = createNode('dove');
     await dove.open(1, below);
     expect(dove.sign(vote({ blockId: block(7) })).ok).toBe(true);
     await dove.open(2, floor, handover.bytes);
     expect(dove.sign(vote())).toMatchObject({ ok: false, code: 2 });
     expect(dove.sign(vote({ blockId: block(7) }))).toMatchObject({ ok: false, code: 2 });
   });
-  test('is no reason to forget the same vote of this very node', async () => {
-    const { floor, handover, unheard } = await moved();
-    const dove = nodeOf('dove');
+  test('does not erase this node’s own record of the same vote', async () => {
+    const { floor, handover, unheard: unsent } = await handOver();
+    const dove = createNode('dove');
     await dove.open(1, below);
-    expect(dove.sign(vote())).toEqual(unheard);
+    expect(dove.sign(vote())).toEqual(unsent);
     await dove.open(2, floor, handover.bytes);
-    expect(dove.sign(vote())).toEqual(unheard);
+    expect(dove.sign(vote())).toEqual(unsent);
   });
   test.each(['', 'x', '{"kind":"slot","slot":5}\nnull\n'])(
-    'a handover that says %j is none',
+    'a handover of %j is ignored',
     async (text) => {
-      const { birch, floor } = await moved();
+      const { birch, floor } = await handOver();
       await birch.open(2, floor, Buffer.from(text));
       expect(birch.sign(vote())).toMatchObject({ ok: false, code: 2 });
       expect(birch.sign(vote({ height: 6n })).ok).toBe(true);
     },
   );
-  test('is handed over by a guard that has started again since', async () => {
-    const amber = nodeOf('amber');
+  test('is handed over even after a restart of the guard', async () => {
+    const amber = createNode('amber');
     await amber.open(3, below);
     expect(amber.sign(vote()).ok).toBe(true);
-    const again = nodeOf('amber');
+    const again = createNode('amber');
     expect((await again.driver.handover())?.term).toBe(3);
   });
   test('a node that signed nothing hands nothing over', async () => {
-    const { driver, open } = nodeOf('amber');
+    const { driver, open } = createNode('amber');
     expect(await driver.handover()).toBe(null);
     await open(1, below);
     expect(await driver.handover()).toBe(null);
   });
 });
 
-test('the driver opens for no key but that of its validator', async () => {
+test('the driver activates only with its own validator’s key', async () => {
   const activation = { key: Buffer.alloc(32, 200), floor: below, handover: null };
-  await expect(nodeOf('amber').driver.activate(activation)).rejects.toThrow('KeyInvalid');
+  await expect(createNode('amber').driver.activate(activation)).rejects.toThrow('KeyInvalid');
 });

@@ -15,10 +15,7 @@ useFolder();
 const status = { result: { sync_info: { latest_block_height: '7', catching_up: false } } };
 const never = new AbortController().signal;
 
-const driverOf = (
-  claim: () => Promise<UnknownOutcome>,
-  node: Partial<CometbftMemberOptions> = {},
-) => {
+const setUp = (claim: () => Promise<UnknownOutcome>, node: Partial<CometbftMemberOptions> = {}) => {
   const dialled: ConnectionOptions[] = [];
   const state = new StateFile(join(dir, 'w.json'));
   const driver = new CometbftMemberDriver({
@@ -49,8 +46,8 @@ const driverOf = (
 };
 const silent = async (): Promise<UnknownOutcome> => ({ outcome: 'unknown', cause: new Error('x') });
 
-test('dials the socket, signs while it is active, and tells when the arbiter is silent', async () => {
-  const { driver, dialled } = driverOf(silent);
+test('dials the socket, signs while active, and reports an unresponsive arbiter', async () => {
+  const { driver, dialled } = setUp(silent);
   await driver.run(never);
   expect(dialled[0]?.path).toBe('/run/x.sock');
   const sign = async (height: bigint) => dialled[0]?.signer.sign(vote({ height }), 'c');
@@ -64,8 +61,8 @@ test('dials the socket, signs while it is active, and tells when the arbiter is 
   expect(await sign(6n)).toMatchObject({ ok: false, code: 1 });
 });
 
-test('a disk that fails is told as a signer that has stopped, and opens anew', async () => {
-  const { driver, dialled, state } = driverOf(silent);
+test('a disk failure is reported as a stopped signer, which can be activated again', async () => {
+  const { driver, dialled, state } = setUp(silent);
   await driver.run(never);
   await driver.activate(Buffer.from(seed));
   const save = state.save.bind(state);
@@ -82,9 +79,9 @@ test('a disk that fails is told as a signer that has stopped, and opens anew', a
   expect((await driver.health(true, never)).stalled).toBe(undefined);
 });
 
-test('demoting waits for what is under way, and nothing of it leaves', async () => {
+test('demotion waits for a request in progress, which releases nothing', async () => {
   let release: () => void = () => undefined;
-  const { driver, dialled } = driverOf(
+  const { driver, dialled } = setUp(
     () =>
       new Promise((resolve) => {
         release = () => {
@@ -95,7 +92,7 @@ test('demoting waits for what is under way, and nothing of it leaves', async () 
   await driver.run(never);
   await driver.activate(Buffer.from(seed));
   let ended = false;
-  const asked = dialled[0]?.signer.sign(vote(), 'c');
+  const pending = dialled[0]?.signer.sign(vote(), 'c');
   await new Promise((resolve) => setImmediate(resolve));
   const demoted = driver.demote().then(() => (ended = true));
   await new Promise((resolve) => setImmediate(resolve));
@@ -104,13 +101,13 @@ test('demoting waits for what is under way, and nothing of it leaves', async () 
   await new Promise((resolve) => setImmediate(resolve));
   release();
   await demoted;
-  expect(await asked).toMatchObject({ ok: false });
+  expect(await pending).toMatchObject({ ok: false });
 });
 
-test('a vote that the arbiter did not decide is asked for again, when the chain waits for it', async () => {
+test('a vote that the arbiter did not decide is replayed when the chain waits for it', async () => {
   const clock = new VirtualClock();
   const starts: number[] = [];
-  const { driver } = driverOf(silent, {
+  const { driver } = setUp(silent, {
     clock,
     fetchJson: async (_, path) =>
       path === '/status'
@@ -120,19 +117,19 @@ test('a vote that the arbiter did not decide is asked for again, when the chain 
   });
   await driver.run(never);
   await driver.activate(Buffer.from(seed));
-  const look = async (): Promise<void> => {
+  const checkHealth = async (): Promise<void> => {
     while (clock.steadyMs() < 20_000) {
       await driver.health(true, never);
       await clock.sleep(durationMs(500));
     }
   };
-  await clock.run(look());
+  await clock.run(checkHealth());
   expect(starts).toEqual([6_000]);
 });
 
 test('refuses the key of another validator and signs nothing with it', async () => {
   let claims = 0;
-  const { driver, dialled } = driverOf(() => {
+  const { driver, dialled } = setUp(() => {
     claims += 1;
     return silent();
   });

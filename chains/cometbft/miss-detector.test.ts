@@ -2,27 +2,27 @@ import { expect, test } from 'vitest';
 import { steadyMs } from '../../core/safety/time.ts';
 import { MissDetector } from './miss-detector.ts';
 
-/** `s`: signed, `-`: missed, `e`: the node gives an error, `h`: signed an hour later. */
-const doubts = async (commits: string, step = 1): Promise<string> => {
+/** `s`: signed, `-`: missed, `e`: the node returns an error, `h`: signed an hour later. */
+const detect = async (commits: string, step = 1): Promise<string> => {
   let nowMs = 0;
-  const doubt = new MissDetector({
+  const detector = new MissDetector({
     clock: { steadyMs: () => steadyMs(nowMs) },
     rpc: '',
     address: 'A',
     fetchJson: async (_, path) => {
       const height = Number(path.split('=')[1]);
-      const mark = commits[height - 1];
-      if (mark === 'e') throw new Error('HTTP 500');
-      const signatures = [{ block_id_flag: mark === '-' ? 1 : 2, validator_address: 'A' }];
+      const commit = commits[height - 1];
+      if (commit === 'e') throw new Error('HTTP 500');
+      const signatures = [{ block_id_flag: commit === '-' ? 1 : 2, validator_address: 'A' }];
       return { signed_header: { header: { height: String(height) }, commit: { signatures } } };
     },
   });
-  let told = '';
+  let results = '';
   for (let final = 1; final <= commits.length; final += step) {
     if (commits[final - 1] === 'h') nowMs += 3_600_001;
-    told += (await doubt.check(final + 1, new AbortController().signal)) ? '!' : '.';
+    results += (await detector.check(final + 1, new AbortController().signal)) ? '!' : '.';
   }
-  return told;
+  return results;
 };
 
 test.each([
@@ -32,9 +32,9 @@ test.each([
   ['the bar falls after an hour', 's---sh---', '...!....!'],
   ['an error is no miss', 'seeee', '.....'],
 ])('%s', async (_, commits, expected) => {
-  expect(await doubts(commits)).toBe(expected);
+  expect(await detect(commits)).toBe(expected);
 });
 
-test('commits between two looks count', async () => {
-  expect(await doubts('s--s--s--s---', 4)).toBe('...!');
+test('commits between two checks count', async () => {
+  expect(await detect('s--s--s--s---', 4)).toBe('...!');
 });

@@ -22,8 +22,8 @@ const at = (height: number, round: number, step: number): Watermark => ({
   step,
 });
 /**
- * Above all that the holder before can have signed, and above the vote of height 5 that the chain
- * waits for.
+ * Above everything that the previous holder can have signed, and above the vote at height 5 that
+ * the chain is waiting for.
  */
 const high = at(7, 2_147_483_647, 3);
 const low = at(5, 0, 2);
@@ -59,8 +59,8 @@ const signer = () => {
 };
 const order = { term: 4, from: high, to: low };
 
-describe('a floor that two people lower', () => {
-  test('lets a node that signed nothing sign what the chain waits for', async () => {
+describe('a starting watermark that two approvers lower', () => {
+  test('lets a node that signed nothing sign the vote that the chain needs', async () => {
     const { open, signs } = signer();
     await open(2, high);
     expect(signs(vote())).toBe(false);
@@ -68,18 +68,18 @@ describe('a floor that two people lower', () => {
     expect(signs(vote())).toBe(true);
     expect(signs(vote({ blockId: block(7) }))).toBe(false);
   });
-  test('never falls below what this very node has signed', async () => {
+  test('never falls below what this node has signed', async () => {
     const { open, signs } = signer();
     await open(1, at(4, 0, 3));
     expect(signs(vote({ blockId: block(7) }))).toBe(true);
     await open(2, high);
     await open(4, low, order);
     expect(signs(vote())).toBe(false);
-    // It gives its own again, and goes on above it.
+    // It repeats its own vote, and continues above it.
     expect(signs(vote({ blockId: block(7) }))).toBe(true);
     expect(signs(vote({ height: 6n }))).toBe(true);
   });
-  test('falls once: a guard that starts again in the term keeps what was signed since', async () => {
+  test('falls only once: a guard that restarts in the term keeps what was signed since', async () => {
     const first = signer();
     await first.open(2, high);
     await first.open(4, low, order);
@@ -123,10 +123,10 @@ describe('a floor that two people lower', () => {
         );
       },
     ],
-  ])('does not fall where nobody knows what this node has signed: %s', async (_, happens) => {
+  ])('does not fall if this node’s last vote is unknown: %s', async (_, event) => {
     const { open, signs } = signer();
     await open(1, at(6, 0, 3));
-    happens();
+    event();
     await open(2, high);
     await open(4, low, order);
     expect(signs(vote())).toBe(false);

@@ -5,8 +5,8 @@ import { lacksVoteFrom, parseAwaitedRound } from './round.ts';
 const [east, west] = voterAddresses;
 const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
 
-describe('the round in progress', () => {
-  test('waits for prevotes: it tells which duty, and whose votes it has', () => {
+describe('the current round', () => {
+  test('waits for prevotes, and reports the duty and the votes received', () => {
     const waiting = parseAwaitedRound(
       consensusState({ height: 16, step: 4, prevotes: [east, west] }),
     );
@@ -21,7 +21,7 @@ describe('the round in progress', () => {
       false,
     ]);
   });
-  test('waits for precommits once two thirds have voted before', () => {
+  test('waits for precommits once two thirds have prevoted', () => {
     const waiting = parseAwaitedRound(
       consensusState({
         height: 16,
@@ -32,7 +32,7 @@ describe('the round in progress', () => {
       }),
     );
     if (!waiting) throw new Error('it waits');
-    // A quarter of the power may be the node's own side of a cut.
+    // A quarter of the power may be just the node's own side of a partition.
     expect(waiting).toMatchObject({ duty: { height: 16, round: 2, step: 3 }, othersVote: false });
     expect([own, east].map((address) => lacksVoteFrom(waiting, address))).toEqual([true, false]);
   });
@@ -57,7 +57,7 @@ describe('the round in progress', () => {
   test.each([
     [{}],
     [{ result: { round_state: { 'height/round/step': 'x', height_vote_set: [] } } }],
-  ])('%j is refused', (value) => {
+  ])('%j is rejected', (value) => {
     expect(() => parseAwaitedRound(value)).toThrow();
   });
 });

@@ -36,74 +36,78 @@ describe('a sign state becomes a watermark that is never too low', () => {
     '{"height":1.5}',
     '{"height":"99999999999999999999"}',
     '{"height":1,"round":"x"}',
-  ])('%s is none', (text) => {
+  ])('%s is rejected', (text) => {
     expect(() => fromSignState(text)).toThrow('the sign state');
   });
 });
 
-interface Asked {
+interface SignRequest {
   readonly height: number;
   readonly round: number;
   /** 1 propose, 2 prevote, 3 precommit. */
   readonly step: number;
-  /** Null is a vote for nil; a proposal always names a block. */
+  /** Null is a vote for nil. A proposal always names a block. */
   readonly block: string | null;
 }
 type State = Readonly<Record<string, unknown>>;
 
 /**
- * CheckHRS of CometBFT's privval, and the same of horcrux: what is not above the state needs its
- * stored bytes, and there are none.
+ * CheckHRS from CometBFT's privval and from horcrux. A request that is not above the state needs
+ * stored sign bytes, and there are none.
  */
-const checkHrs = (state: State, asked: Asked): boolean => {
+const checkHrs = (state: State, request: SignRequest): boolean => {
   const [height, round, step] = [state['height'], state['round'], state['step']].map(Number) as [
     number,
     number,
     number,
   ];
-  return (asked.height - height || asked.round - round || asked.step - step) > 0;
+  return (request.height - height || request.round - round || request.step - step) > 0;
 };
 
-/** State::update_consensus_state of tmkms: equal steps pass when both are for nil. */
-const updateOfTmkms = (state: State, asked: Asked): boolean => {
+/** State::update_consensus_state from tmkms. Equal steps pass if both are for nil. */
+const tmkmsUpdate = (state: State, request: SignRequest): boolean => {
   const [height, round, step] = [state['height'], state['round'], state['step']].map(Number) as [
     number,
     number,
     number,
   ];
-  const above = asked.height - height || asked.round - round;
+  const above = request.height - height || request.round - round;
   if (above !== 0) return above > 0;
-  const own = asked.step - 1;
+  const own = request.step - 1;
   if (own < step) return false;
   const before = state['block_id'] as string | null;
-  return before === asked.block || !((before !== null && asked.block !== null) || own === step);
+  return before === request.block || !((before !== null && request.block !== null) || own === step);
 };
 
-const readers: Readonly<Record<string, (state: State, asked: Asked) => boolean>> = {
+const readers: Readonly<Record<string, (state: State, request: SignRequest) => boolean>> = {
   cometbft: checkHrs,
   horcrux: checkHrs,
-  tmkms: updateOfTmkms,
+  tmkms: tmkmsUpdate,
 };
-const largest = 2_147_483_647;
+const maxRound = 2_147_483_647;
 
 describe('a watermark becomes a sign state', () => {
   test.each(Object.keys(signStateFormats))(
-    'of %s that lets nothing at or below the mark through, by its own rules',
+    'that makes %s refuse everything at or below the watermark, by its own rules',
     (format) => {
       const signs = readers[format];
       if (!signs) throw new Error(`no rules of ${format} are known`);
-      for (const round of [0, 4, largest]) {
+      for (const round of [0, 4, maxRound]) {
         for (const step of [0, 1, 2, 3]) {
-          const mark = { kind: 'consensus', height: 812, round, step } as const;
-          const state = signStateFormats[format]?.(mark) as State;
+          const watermark = { kind: 'consensus', height: 812, round, step } as const;
+          const state = signStateFormats[format]?.(watermark) as State;
           const passed: string[] = [];
           for (const height of [811, 812]) {
-            for (const asked of [0, 1, 3, 4, 5]) {
+            for (const requestedRound of [0, 1, 3, 4, 5]) {
               for (const at of [1, 2, 3]) {
                 for (const block of at === 1 ? ['x'] : ['x', null]) {
-                  const isAbove = (height - mark.height || asked - round || at - step) > 0;
-                  if (!isAbove && signs(state, { height, round: asked, step: at, block })) {
-                    passed.push(`${height}/${asked}/${at} ${block}`);
+                  const isAbove =
+                    (height - watermark.height || requestedRound - round || at - step) > 0;
+                  if (
+                    !isAbove &&
+                    signs(state, { height, round: requestedRound, step: at, block })
+                  ) {
+                    passed.push(`${height}/${requestedRound}/${at} ${block}`);
                   }
                 }
               }
@@ -113,8 +117,8 @@ describe('a watermark becomes a sign state', () => {
           // The next round, or the next height, is signed.
           expect(
             signs(state, {
-              height: round === largest ? 813 : 812,
-              round: round === largest ? 0 : round + 1,
+              height: round === maxRound ? 813 : 812,
+              round: round === maxRound ? 0 : round + 1,
               step: 2,
               block: 'x',
             }),
@@ -123,17 +127,17 @@ describe('a watermark becomes a sign state', () => {
       }
     },
   );
-  test.each(Object.keys(signStateFormats))('of %s that reads back as high, or higher', (format) => {
-    for (const round of [4, largest]) {
+  test.each(Object.keys(signStateFormats))('for %s that reads back at least as high', (format) => {
+    for (const round of [4, maxRound]) {
       for (const step of [0, 1, 2, 3]) {
-        const mark = { kind: 'consensus', height: 812, round, step } as const;
-        expect(covers(fromSignState(JSON.stringify(signStateFormats[format]?.(mark))), mark)).toBe(
-          true,
-        );
+        const watermark = { kind: 'consensus', height: 812, round, step } as const;
+        expect(
+          covers(fromSignState(JSON.stringify(signStateFormats[format]?.(watermark))), watermark),
+        ).toBe(true);
       }
     }
   });
-  test('of another kind there is none', () => {
+  test('only if it is of kind consensus', () => {
     expect(() => signStateFormats['tmkms']?.({ kind: 'slot', slot: 3 })).toThrow(
       new RangeError('a slot watermark is no sign state of CometBFT'),
     );

@@ -13,14 +13,14 @@ import { chains } from '../index.ts';
 import type { ProbeResult } from '../probe.ts';
 import { toAddress } from './probe.ts';
 
-/** A head that stands still, from a vantage that shows the round in progress. */
+/** A stalled head, as seen from a vantage that shows the current round. */
 
 const own = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const never = new AbortController().signal;
 let server: Server;
 let config: ValidatorConfig;
-let shown: RoundShown | null = null;
-let asked = 0;
+let servedRound: RoundShown | null = null;
+let requests = 0;
 let inSet = true;
 
 const status = {
@@ -41,9 +41,12 @@ beforeAll(async () => {
       );
       return;
     }
-    if (isRound) asked += 1;
-    if (isRound && shown === null) response.writeHead(404).end();
-    else response.end(JSON.stringify(isRound && shown !== null ? consensusState(shown) : status));
+    if (isRound) requests += 1;
+    if (isRound && servedRound === null) response.writeHead(404).end();
+    else
+      response.end(
+        JSON.stringify(isRound && servedRound !== null ? consensusState(servedRound) : status),
+      );
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   config = configOf((one) => {
@@ -58,58 +61,58 @@ afterAll(() => {
   server.close();
 });
 beforeEach(() => {
-  asked = 0;
+  requests = 0;
   inSet = true;
 });
 
-/** What a look tells after the head has stood so long; the validator signed the last block. */
-const afterStanding = async (stillMs: number, round: RoundShown | null): Promise<ProbeResult> => {
-  shown = round;
+/** The probe's result after the head has stalled this long. The validator signed the last block. */
+const probeAfterStall = async (stillMs: number, round: RoundShown | null): Promise<ProbeResult> => {
+  servedRound = round;
   const memory = { head: 15, lastSigned: 15, stillMs: 0, observation: 'signing' } as const;
   return (await chains.probe(config, 'east', { memory, agoMs: stillMs }, never)).result;
 };
 const waits = { height: 16, step: 4, prevotes: voterAddresses };
 
-describe('a head that stands still', () => {
-  test('while the round has the votes of others and waits for this one: the validator fails', async () => {
-    expect(await afterStanding(5_000, waits)).toMatchObject({
+describe('a stalled head', () => {
+  test('is failing if the round has other votes and lacks this validator’s', async () => {
+    expect(await probeAfterStall(5_000, waits)).toMatchObject({
       observation: 'failing',
       waitsFor: 'validator',
       sentence:
         "The head stands at 15 since 5 s: the round in progress waits for this validator's vote.",
     });
   });
-  test('is not looked into before any vote could be late', async () => {
-    expect(await afterStanding(4_999, waits)).toMatchObject({ observation: 'signing' });
-    expect(asked).toBe(0);
+  test('is not inspected before a vote could be late', async () => {
+    expect(await probeAfterStall(4_999, waits)).toMatchObject({ observation: 'signing' });
+    expect(requests).toBe(0);
   });
-  test('while the round has this vote: it waits for others, and is a halt after its time', async () => {
+  test('is waiting for others if the round has this vote, and becomes a halt after the timeout', async () => {
     const others = { ...waits, prevotes: [own] };
-    expect(await afterStanding(29_999, others)).toMatchObject({
+    expect(await probeAfterStall(29_999, others)).toMatchObject({
       observation: 'signing',
       waitsFor: 'others',
     });
-    expect(await afterStanding(30_000, others)).toMatchObject({
+    expect(await probeAfterStall(30_000, others)).toMatchObject({
       observation: 'halted',
       waitsFor: 'others',
     });
   });
-  test('while the validator is jailed or not bonded: nothing is awaited of it', async () => {
+  test('is not waiting for a jailed or unbonded validator', async () => {
     inSet = false;
-    expect((await afterStanding(30_000, waits)).observation).toBe('halted');
+    expect((await probeAfterStall(30_000, waits)).observation).toBe('halted');
     expect(await chains.findAwaitedDuty(config, never)).toBe(null);
   });
-  test('tells the duty that the round waits for', async () => {
-    shown = waits;
+  test('reports the duty that the round is waiting for', async () => {
+    servedRound = waits;
     expect(await chains.findAwaitedDuty(config, never)).toEqual({
       kind: 'consensus',
       height: 16,
       round: 0,
       step: 2,
     });
-    shown = { ...waits, height: 15 };
+    servedRound = { ...waits, height: 15 };
     expect(await chains.findAwaitedDuty(config, never)).toBe(null);
-    shown = null;
+    servedRound = null;
     expect(await chains.findAwaitedDuty(config, never)).toBe(null);
   });
   test.each<[string, RoundShown | null]>([
@@ -119,8 +122,8 @@ describe('a head that stands still', () => {
     ],
     ['does not tell the round', null],
     ['tells a round of another height', { ...waits, height: 15 }],
-  ])('is a halt and nothing more where the vantage %s', async (_, round) => {
-    const found = await afterStanding(30_000, round);
+  ])('is only a halt if the vantage %s', async (_, round) => {
+    const found = await probeAfterStall(30_000, round);
     expect(found.observation).toBe('halted');
     expect(found).not.toHaveProperty('waitsFor');
   });

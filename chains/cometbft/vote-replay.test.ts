@@ -22,10 +22,10 @@ const at = (height: number, round: number, step: number): Watermark => ({
 const prevote: RoundShown = { height: 16, step: 4, prevotes: voterAddresses };
 
 /**
- * Looks twice a second for as long, and tells when the node was started anew, and what was said
- * last.
+ * Checks twice a second for the given time. Returns when the node was restarted, and the last
+ * fault.
  */
-const watched = async (of: {
+const runChecks = async (of: {
   round: (atMs: number) => RoundShown | null;
   last?: Watermark | null;
   head?: (atMs: number) => number;
@@ -50,72 +50,72 @@ const watched = async (of: {
     },
     restart: async () => starts.push(clock.steadyMs()),
   });
-  let said: Distress | null = null;
+  let lastFault: Distress | null = null;
   const run = async (): Promise<void> => {
     while (clock.steadyMs() < (of.forMs ?? 30_000)) {
       reminder.recordHeight(of.head?.(clock.steadyMs()) ?? 15);
-      said = await reminder.check(of.last ?? at(15, 0, 3), never);
+      lastFault = await reminder.check(of.last ?? at(15, 0, 3), never);
       await clock.sleep(durationMs(500));
     }
   };
   await clock.run(run());
-  return { starts, said };
+  return { starts, said: lastFault };
 };
 
-describe('a node whose vote a standing round lacks', () => {
-  test('is started anew, once', async () => {
-    expect(await watched({ round: () => prevote })).toEqual({ starts: [6_000], said: null });
+describe('a node whose vote is missing from a stalled round', () => {
+  test('is restarted once', async () => {
+    expect(await runChecks({ round: () => prevote })).toEqual({ starts: [6_000], said: null });
   });
-  test('is started again when that brought nothing for two minutes', async () => {
-    expect((await watched({ round: () => prevote, forMs: 200_000 })).starts).toEqual([
+  test('is restarted again if that did not help within two minutes', async () => {
+    expect((await runChecks({ round: () => prevote, forMs: 200_000 })).starts).toEqual([
       6_000, 126_500,
     ]);
   });
-  test('is left alone while the chain moves, while it has voted, and while its round cannot be read', async () => {
+  test('is left alone while the chain advances, if it has voted, or if its round is unreadable', async () => {
     expect(
-      (await watched({ round: () => prevote, head: (atMs) => 15 + Math.floor(atMs / 4_000) }))
+      (await runChecks({ round: () => prevote, head: (atMs) => 15 + Math.floor(atMs / 4_000) }))
         .starts,
     ).toEqual([]);
     expect(
       (
-        await watched({
+        await runChecks({
           round: () => ({ ...prevote, prevotes: [...voterAddresses.slice(0, 1), own] }),
         })
       ).starts,
     ).toEqual([]);
-    expect((await watched({ round: () => null })).starts).toEqual([]);
-    expect((await watched({ round: () => ({ ...prevote, height: 15 }) })).starts).toEqual([]);
-    // It is jailed, or not bonded.
-    expect((await watched({ round: () => prevote, power: '0' })).starts).toEqual([]);
+    expect((await runChecks({ round: () => null })).starts).toEqual([]);
+    expect((await runChecks({ round: () => ({ ...prevote, height: 15 }) })).starts).toEqual([]);
+    // It is jailed or unbonded.
+    expect((await runChecks({ round: () => prevote, power: '0' })).starts).toEqual([]);
   });
-  test('is left alone when it is jailed and answers without the envelope', async () => {
-    expect((await watched({ round: () => prevote, power: '0', bare: true })).starts).toEqual([]);
+  test('is left alone if it is jailed and responds without the envelope', async () => {
+    expect((await runChecks({ round: () => prevote, power: '0', bare: true })).starts).toEqual([]);
   });
-  test('is left alone where the vote is late, and comes', async () => {
+  test('is left alone if the vote is only late', async () => {
     const late = (atMs: number): RoundShown =>
       atMs % 1_000 === 0 ? prevote : { ...prevote, prevotes: [own] };
-    expect((await watched({ round: late })).starts).toEqual([]);
+    expect((await runChecks({ round: late })).starts).toEqual([]);
   });
 });
 
-describe('a floor that forbids what the chain waits for', () => {
-  const sentence = (last: string): Distress => ({
+describe('a watermark that forbids the vote that the chain needs', () => {
+  const message = (last: string): Distress => ({
     code: 'FloorHolds',
     message: [
       "the chain waits for this validator's vote of height 16, round 0, step 2,",
       `and this node signs nothing up to ${last}. Next: baton status VALIDATOR`,
     ].join(' '),
   });
-  test('is told, and the node is left alone', async () => {
-    expect(await watched({ round: () => prevote, last: at(18, 2_147_483_647, 3) })).toEqual({
+  test('is reported, and the node is left alone', async () => {
+    expect(await runChecks({ round: () => prevote, last: at(18, 2_147_483_647, 3) })).toEqual({
       starts: [],
-      said: sentence('height 18, round 2147483647, step 3'),
+      said: message('height 18, round 2147483647, step 3'),
     });
   });
-  test('is told for the very last duty only when asking again brought nothing: it may be given once more', async () => {
-    expect(await watched({ round: () => prevote, last: at(16, 0, 2) })).toEqual({
+  test('is reported for the last duty itself only after a replay failed, because that duty can be repeated', async () => {
+    expect(await runChecks({ round: () => prevote, last: at(16, 0, 2) })).toEqual({
       starts: [6_000],
-      said: sentence('height 16, round 0, step 2'),
+      said: message('height 16, round 0, step 2'),
     });
   });
 });

@@ -21,8 +21,8 @@ import { KeymanagerDriver } from './driver-keymanager.ts';
 import type { EthereumWatermark } from './watermark.ts';
 
 /**
- * A client with its faults: demoted is told only when no key can come back, and no mark is told
- * that the client did not export.
+ * The driver against a faulty client. It reports a demotion only if no key can come back, and
+ * reports no watermark that the client did not export.
  */
 
 useEthereumFolder();
@@ -37,7 +37,7 @@ beforeEach(async () => {
 });
 afterEach(() => client.close());
 
-const driverOf = (
+const createDriver = (
   of: {
     beacon?: string;
     restartProves?: boolean;
@@ -73,14 +73,16 @@ const driverOf = (
     systemctl: client.unit,
   });
 
-const opened = async (of: Parameters<typeof driverOf>[0] = {}): Promise<KeymanagerDriver> => {
-  const driver = driverOf(of);
+const activatedDriver = async (
+  of: Parameters<typeof createDriver>[0] = {},
+): Promise<KeymanagerDriver> => {
+  const driver = createDriver(of);
   driver.prepare(floor);
   await driver.activate({ key: keyFile(), floor }, signal);
   return driver;
 };
 
-describe('what the keys carry with them', () => {
+describe('proposer settings', () => {
   const [usual, own] = ['ab', 'cd'].map((fill) => `0x${fill.repeat(20)}`);
   const proposers = {
     default: { feeRecipient: usual, gasLimit: 45_000_000 },
@@ -88,11 +90,11 @@ describe('what the keys carry with them', () => {
   };
   const distressAfterImport = async (): Promise<string | null> => {
     const beacon = await serveBeacon(beaconWorld());
-    const driver = await opened({ proposers, beacon: beacon.url });
+    const driver = await activatedDriver({ proposers, beacon: beacon.url });
     return formatDistress((await driver.health(true, signal).finally(beacon.close)).distress);
   };
 
-  test("is set after the import, a key's own value over the default", async () => {
+  test("are set after the import, and a key's own value overrides the default", async () => {
     expect(await distressAfterImport()).toBe(null);
     expect(Object.fromEntries(client.settings)).toEqual({
       [`${first}/feerecipient`]: { ethaddress: usual },
@@ -105,16 +107,19 @@ describe('what the keys carry with them', () => {
   test.each([
     ['noBuilder', `gasLimit of ${first} is not 45000000: the client answers HTTP 500`],
     ['forgetsSettings', `feeRecipient of ${first} is not ${usual}: the client tells another`],
-  ] as const)('calls a person, and the keys vote: %s', async (fault, why) => {
-    client.faults[fault] = true;
-    expect(await distressAfterImport()).toContain(`ProposerNotSet: ${why}`);
-    expect(client.signsWith).toEqual([...publicKeys]);
-  });
+  ] as const)(
+    'that fail alert an operator, and the keys keep voting: %s',
+    async (fault, reason) => {
+      client.faults[fault] = true;
+      expect(await distressAfterImport()).toContain(`ProposerNotSet: ${reason}`);
+      expect(client.signsWith).toEqual([...publicKeys]);
+    },
+  );
 });
 
-describe('a switch', () => {
-  test('imports the keys at their floor, and gives the exact mark when they go', async () => {
-    const driver = await opened();
+describe('a switchover', () => {
+  test('imports the keys at their starting watermark, and reports the exact watermark after deletion', async () => {
+    const driver = await activatedDriver();
     expect(client.signsWith).toEqual([...publicKeys]);
     expect(client.histories.get(first)).toEqual({
       block: { slot: 10, signingRoot: null },
@@ -125,13 +130,12 @@ describe('a switch', () => {
     await driver.demote();
     expect(await driver.watermark()).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 4 });
     expect(client.signsWith).toEqual([]);
-    // What it remembers, the import; the deletion, the restart that proves it, and the last word on
-    // what was signed.
+    // In order: read the history, import, delete, restart to verify, and export again.
     expect(client.log).toEqual(['start', 'DELETE', 'POST', 'DELETE', 'stop', 'start', 'DELETE']);
     expect(client.wrongUses).toEqual([]);
   });
-  test('back again on the same client', async () => {
-    const driver = await opened();
+  test('can return to the same client', async () => {
+    const driver = await activatedDriver();
     await driver.demote();
     driver.prepare({ ...floor, target: 9, source: 8 });
     expect(await driver.watermark()).toBe(null);
@@ -139,38 +143,38 @@ describe('a switch', () => {
     await driver.demote();
     expect(await driver.watermark()).toEqual({ kind: 'eip3076', slot: 10, source: 8, target: 9 });
   });
-  test('without the restart where the client is trusted to delete', async () => {
-    const driver = await opened({ restartProves: false });
+  test('skips the restart if the client is trusted to delete', async () => {
+    const driver = await activatedDriver({ restartProves: false });
     await driver.demote();
     expect(client.log).toEqual(['start', 'DELETE', 'POST', 'DELETE']);
   });
-  test('at its start a guard demotes a client that has nothing, and knows no mark', async () => {
+  test('a starting guard demotes an empty client, and has no watermark', async () => {
     await client.unit.start();
-    const driver = driverOf();
+    const driver = createDriver();
     await driver.demote();
     expect(await driver.watermark()).toBe(null);
     expect(client.log).toEqual(['start', 'DELETE']);
   });
-  test('a guard that was started anew takes the keys away, with their mark', async () => {
-    await opened();
+  test('a restarted guard deletes the keys, and reports their watermark', async () => {
+    await activatedDriver();
     client.sign(first, { slot: 40, source: 3, target: 5 });
-    const later = driverOf();
+    const later = createDriver();
     await later.demote();
     expect(await later.watermark()).toEqual({ kind: 'eip3076', slot: 40, source: 3, target: 5 });
     expect(client.signsWith).toEqual([]);
   });
 });
 
-describe('a floor in a client that held the keys before', () => {
+describe('a starting watermark in a client that held the keys before', () => {
   const high = { kind: 'eip3076', slot: 32_012, source: 1_000, target: 1_001 } as const;
   const taken = async (at: EthereumWatermark): Promise<KeymanagerDriver> => {
-    const driver = driverOf();
+    const driver = createDriver();
     driver.prepare(at);
     await driver.activate({ key: keyFile(), floor: at, again: false }, signal);
     return driver;
   };
-  /** Nothing up to the floor, and the next duty above it. */
-  const expectFloor = ({ slot, source, target }: EthereumWatermark): void => {
+  /** Expects the client to refuse everything up to the watermark, and to sign the next duty. */
+  const expectWatermark = ({ slot, source, target }: EthereumWatermark): void => {
     expect([...client.banned]).toEqual([]);
     for (const key of publicKeys) {
       for (const below of [slot, slot - 1, slot - 12]) {
@@ -190,22 +194,22 @@ describe('a floor in a client that held the keys before', () => {
       ]).toEqual([true, true]);
     }
   };
-  test('is one for each key, whatever the client compares with', async () => {
+  test('holds for each key, however the client compares', async () => {
     client.sign(first, { slot: 31_000, source: 979, target: 980 });
     client.sign(first, { slot: 31_007, source: 980, target: 981 });
     await taken(high);
-    expectFloor(high);
+    expectWatermark(high);
   });
-  test('given twice bans no key', async () => {
+  test('bans no key when imported twice', async () => {
     const driver = await taken(high);
     await driver.demote();
     await taken(high);
-    expectFloor(high);
+    expectWatermark(high);
   });
   test.each([
     ['of both keys', { source: 1_000, target: 1_001 }],
     ['with an older source than that of the other key', { source: 999, target: 1_001 }],
-  ])('that is its own last vote %s bans no key', async (_, vote) => {
+  ])('bans no key if it equals the client’s own last vote %s', async (_, vote) => {
     client.sign(first, { slot: high.slot, source: high.source, target: high.target });
     client.sign(second, { slot: high.slot - 3, ...vote });
     const driver = await taken(high);
@@ -217,26 +221,26 @@ describe('a floor in a client that held the keys before', () => {
     await driver.demote();
     expect(await driver.watermark()).toMatchObject({ kind: 'eip3076', slot: high.slot });
   });
-  test('after years is no import of millions of lines, and holds', async () => {
+  test('holds after years, without an import of millions of lines', async () => {
     client.sign(first, { slot: 10, source: 0, target: 1 });
     const late = { kind: 'eip3076', slot: 8_000_000, source: 999_999, target: 1_000_000 } as const;
     await taken(late);
     expect(client.imported).toBeLessThan(20_000);
-    expectFloor(late);
-    // Further back than is named: each such vote lies within one that is.
+    expectWatermark(late);
+    // Older than anything listed: each such vote is surrounded by a listed one.
     expect(client.wouldVote(first, 500_000, 500_001)).toBe(false);
   });
-  test('is one above it where the client does not tell what it remembers', async () => {
+  test('is raised by one if the client does not export its history', async () => {
     client.sign(first, { slot: high.slot, source: high.source, target: high.target });
     client.faults.emptyExport = 'null';
     await taken(high);
     expect([...client.banned]).toEqual([]);
     expect(client.wouldVote(first, high.source, high.target)).toBe(false);
   });
-  test('in the same term is what the client had signed when its guard was restarted', async () => {
+  test('in a resumed term is what the client had signed when its guard restarted', async () => {
     await taken(floor);
     client.sign(first, { slot: 33, source: 3, target: 4 });
-    const after = driverOf();
+    const after = createDriver();
     await after.demote();
     client.forget();
     after.prepare(floor);
@@ -249,24 +253,24 @@ describe('a floor in a client that held the keys before', () => {
       ]).toEqual([false, false, true]);
     }
   });
-  test('in the same term lies at the head after a power cut: the client may have lost its last signatures', async () => {
+  test('in a resumed term is at the head after a power cut, because the client may have lost its last signatures', async () => {
     const { url, close } = await serveBeacon({ ...beaconWorld(), head: 40 });
     await taken(floor);
     client.sign(first, { slot: 33, source: 3, target: 4 });
     await client.unit.kill();
     client.forget();
-    const silent = driverOf();
+    const silent = createDriver();
     await silent.demote();
     silent.prepare(floor);
     await expect(silent.activate({ key: keyFile(), floor, again: true }, signal)).rejects.toThrow(
       'nobody knows what the client signed in this term',
     );
-    const after = driverOf({ beacon: url });
+    const after = createDriver({ beacon: url });
     await after.demote();
     after.prepare(floor);
     await after.activate({ key: keyFile(), floor, again: true }, signal);
     await close();
-    // Slot 40 and two more, in epoch 5.
+    // Slot 40 plus two, in epoch 5.
     expect([client.wouldPropose(first, 42), client.wouldPropose(first, 43)]).toEqual([false, true]);
     expect([
       client.wouldVote(first, 4, 7),
@@ -276,7 +280,7 @@ describe('a floor in a client that held the keys before', () => {
   });
 });
 
-describe('a client that does not do as it says', () => {
+describe('a misbehaving client', () => {
   test.each([
     ['deletes in memory alone', { deletesInMemoryOnly: true }],
     ['exports null', { emptyExport: 'null' }],
@@ -289,10 +293,10 @@ describe('a client that does not do as it says', () => {
     ['hangs', { hangs: true }],
     ['does not start again', { doesNotStart: true }],
   ] as const)(
-    '%s: it is stopped, its keystores are wiped, and no mark is told',
+    '%s: it is stopped, its keystores are wiped, and no watermark is reported',
     async (_, faults) => {
-      await opened();
-      const driver = driverOf({ stopMs: 400 });
+      await activatedDriver();
+      const driver = createDriver({ stopMs: 400 });
       client.sign(first, { slot: 40, source: 3, target: 5 });
       Object.assign(client.faults, faults);
       await driver.demote();
@@ -305,8 +309,8 @@ describe('a client that does not do as it says', () => {
       expect(client.signsWith).toEqual([]);
     },
   );
-  test('goes on with the keys in memory: the restart ends it, and what it signed in between counts', async () => {
-    const driver = await opened();
+  test('that keeps the keys in memory is restarted, and what it signed meanwhile counts', async () => {
+    const driver = await activatedDriver();
     client.faults.keepsInMemory = true;
     const { stop } = client.unit;
     client.unit.stop = () => {
@@ -317,23 +321,23 @@ describe('a client that does not do as it says', () => {
     expect(await driver.watermark()).toEqual({ kind: 'eip3076', slot: 50, source: 5, target: 6 });
     expect(client.signsWith).toEqual([]);
   });
-  test('goes on with the keys in memory, and is trusted without a restart: it is not, for it lists them', async () => {
-    const driver = await opened({ restartProves: false });
+  test('that keeps the keys in memory is detected without a restart, because it lists them', async () => {
+    const driver = await activatedDriver({ restartProves: false });
     client.faults.keepsInMemory = true;
     await driver.demote();
     expect(client.up).toBe(false);
     expect(await driver.watermark()).toBe(null);
   });
-  test('a client that is dead is wiped too', async () => {
-    const driver = await opened();
+  test('that is dead is wiped too', async () => {
+    const driver = await activatedDriver();
     await client.unit.kill();
     await driver.demote();
     await client.unit.start();
     expect(client.signsWith).toEqual([]);
   });
-  test('a unit that does not stop is not demoted', async () => {
-    await opened();
-    const driver = driverOf({ stopMs: 100 });
+  test('whose unit does not stop is not demoted', async () => {
+    await activatedDriver();
+    const driver = createDriver({ stopMs: 100 });
     client.faults.hangs = true;
     Object.assign(client.unit, { isDown: async () => false });
     await expect(driver.demote()).rejects.toThrow('does not stop');
@@ -341,13 +345,13 @@ describe('a client that does not do as it says', () => {
   });
 });
 
-describe('an import that is not clear', () => {
+describe('an unconfirmed import', () => {
   test.each([
     ['is refused for a key', { status: 'error' }, 'imported not all keys: error'],
     ['was made before', { status: 'duplicate' }, 'imported not all keys: duplicate'],
     ['ends in silence', { diesAtImport: true }, ''],
   ] as const)('%s: nothing signs after the demotion that follows', async (_, faults, message) => {
-    const driver = driverOf();
+    const driver = createDriver();
     driver.prepare(floor);
     Object.assign(client.faults, faults);
     await expect(driver.activate({ key: keyFile(), floor }, signal)).rejects.toThrow(message);
@@ -356,23 +360,23 @@ describe('an import that is not clear', () => {
     await client.unit.start();
     expect(client.signsWith).toEqual([]);
   });
-  test('keys that somebody else put there are not taken over', async () => {
+  test('does not adopt keys that the guard did not import', async () => {
     await client.unit.start();
     client.plant(first);
-    const driver = driverOf();
+    const driver = createDriver();
     driver.prepare(floor);
     await expect(driver.activate({ key: keyFile(), floor }, signal)).rejects.toThrow('already');
   });
-  test('keys of another validator are not imported', async () => {
-    const driver = driverOf();
+  test('does not import another validator’s keys', async () => {
+    const driver = createDriver();
     driver.prepare(floor);
     await expect(driver.activate({ key: Buffer.from(secrets[0]), floor }, signal)).rejects.toThrow(
       'not those of this validator',
     );
     expect(client.log).toEqual([]);
   });
-  test('a closed gate ends it: the client is killed', async () => {
-    const driver = driverOf();
+  test('is aborted by closing the gate, which kills the client', async () => {
+    const driver = createDriver();
     driver.prepare(floor);
     const opening = driver.activate({ key: keyFile(), floor }, signal);
     driver.closeGate();
@@ -381,9 +385,9 @@ describe('an import that is not clear', () => {
     await client.unit.start();
     expect(client.signsWith).toEqual([]);
   });
-  test('a folder that the client does not fill is no folder of its keys', async () => {
+  test('fails if the client does not use the configured folder', async () => {
     mkdirSync(join(folder, 'elsewhere'));
-    const driver = driverOf({ keystoreDirs: [client.keystoreDir, join(folder, 'elsewhere')] });
+    const driver = createDriver({ keystoreDirs: [client.keystoreDir, join(folder, 'elsewhere')] });
     driver.prepare(floor);
     await expect(driver.activate({ key: keyFile(), floor }, signal)).rejects.toThrow(
       'not where the client keeps its keys',
@@ -397,21 +401,21 @@ describe('health', () => {
   test('keys on a standby stop its client', async () => {
     await client.unit.start();
     client.plant(first);
-    const health = await driverOf().health(false, signal);
+    const health = await createDriver().health(false, signal);
     expect(health.distress?.code).toBe('KeysPresent');
     expect(client.up).toBe(false);
   });
-  test('keys on a standby whose client does not stop are told as what they are', async () => {
+  test('reports keys on a standby whose client does not stop', async () => {
     await client.unit.start();
     client.plant(first);
     Object.assign(client.unit, { kill: async () => undefined });
-    const health = await driverOf().health(false, signal);
+    const health = await createDriver().health(false, signal);
     expect(formatDistress(health.distress)).toContain(
       'client.service does not stop, so it can sign',
     );
   });
-  test('a holder whose client is down says so', async () => {
-    const driver = await opened();
+  test('reports a holder whose client is down', async () => {
+    const driver = await activatedDriver();
     expect(formatDistress((await driver.health(true, signal)).distress)).toContain(
       'no answer from the beacon node',
     );

@@ -21,10 +21,7 @@ import type { Driver } from '../driver.ts';
 import { registry } from '../registry.ts';
 import { StateFile } from '../watermark-file.ts';
 
-/**
- * The guard as the signer, as a client on the node meets it: over HTTP, on active and standby
- * alike.
- */
+/** The guard as the signer, seen by a client on the node: over HTTP, on both holder and standby. */
 
 useEthereumFolder();
 
@@ -34,12 +31,12 @@ let port: number;
 let stop: AbortController;
 let running: Promise<void>;
 let driver: Driver;
-let mayNow: boolean;
+let maySign: boolean;
 let beaconUrl: string;
 let closeBeacon: () => Promise<void>;
 const world = beaconWorld();
 
-const made = async (chain: Record<string, unknown>): Promise<Driver> => {
+const createDriver = async (chain: Record<string, unknown>): Promise<Driver> => {
   const make = await registry['ethereum']?.driver();
   if (make === undefined) throw new Error('no driver');
   const base = {
@@ -59,12 +56,12 @@ const made = async (chain: Record<string, unknown>): Promise<Driver> => {
     state: new StateFile(join(folder, 's', 'watermark.json')),
     clock: systemClock,
     systemctl: undefined as never,
-    maySign: () => mayNow,
+    maySign: () => maySign,
   });
 };
 
-const up = async (more: object = {}): Promise<void> => {
-  driver = await made({ mode: 'signer', signerPort: port, ...more });
+const start = async (more: object = {}): Promise<void> => {
+  driver = await createDriver({ mode: 'signer', signerPort: port, ...more });
   stop = new AbortController();
   running = driver.run(stop.signal);
   await driver.demote(never);
@@ -74,8 +71,8 @@ beforeEach(async () => {
   ({ url: beaconUrl, close: closeBeacon } = await serveBeacon(world));
   Object.assign(world, beaconWorld());
   port = await freePort();
-  mayNow = true;
-  await up();
+  maySign = true;
+  await start();
 });
 afterEach(async () => {
   stop.abort();
@@ -97,7 +94,7 @@ const open = async (of = floor): Promise<void> => {
 };
 
 describe('the gate', () => {
-  test('a standby names its keys and signs nothing', async () => {
+  test('a standby lists its keys and signs nothing', async () => {
     expect(await (await fetch(`http://127.0.0.1:${port}/api/v1/eth2/publicKeys`)).json()).toEqual(
       publicKeys,
     );
@@ -106,7 +103,7 @@ describe('the gate', () => {
     }
     expect(await driver.watermark()).toBe(null);
   });
-  test('opens, closes at once, and tells the exact mark', async () => {
+  test('opens, closes immediately, and reports the exact watermark', async () => {
     await open();
     expect(await sign(voteOf(1, 3))).toBe(200);
     expect(await sign(blockOf(27))).toBe(200);
@@ -117,12 +114,12 @@ describe('the gate', () => {
     expect(await sign(selectionOf(30))).toBe(412);
     expect(await driver.watermark()).toEqual({ kind: 'eip3076', slot: 27, source: 1, target: 3 });
   });
-  test('is closed while the lease may have run out', async () => {
+  test('is closed while the lease may have expired', async () => {
     await open();
-    mayNow = false;
+    maySign = false;
     expect(await sign(voteOf(1, 3))).toBe(412);
   });
-  test('the floor of a later term holds, also after a restart of the guard', async () => {
+  test('a later term’s starting watermark holds, even after a restart of the guard', async () => {
     await open();
     expect(await sign(voteOf(1, 3))).toBe(200);
     await driver.demote(never);
@@ -130,7 +127,7 @@ describe('the gate', () => {
     expect(await sign(voteOf(4, 6))).toBe(412);
     stop.abort();
     await running;
-    await up();
+    await start();
     await open();
     expect(await sign(voteOf(4, 6))).toBe(412);
     world.head = 56;
@@ -138,22 +135,22 @@ describe('the gate', () => {
   });
 });
 
-describe('while the chain justifies nothing', () => {
+describe('while the chain justifies no epoch', () => {
   const declaring = async (): Promise<void> => {
     stop.abort();
     await running;
-    await up({ declareSource: true });
+    await start({ declareSource: true });
     await open();
     expect(await sign(voteOf(1, 4))).toBe(200);
   };
   const wantsReport = async (): Promise<unknown> => (await driver.health(true, never)).wantsReport;
 
-  test('nothing is declared unless the file says so', async () => {
+  test('nothing is declared unless configured', async () => {
     await open();
     expect(await sign(voteOf(1, 4))).toBe(200);
     expect(driver.declare?.(t(1)).word).toEqual({});
   });
-  test('a higher source is refused from the moment the ceiling is handed to a report', async () => {
+  test('a higher source is refused as soon as the ceiling is put in a report', async () => {
     await declaring();
     expect(driver.declare?.(t(1)).word).toEqual({ ceiling: { term: 1, source: 1 } });
     expect([await sign(voteOf(1, 5)), await sign(blockOf(41))]).toEqual([200, 200]);
@@ -170,28 +167,28 @@ describe('while the chain justifies nothing', () => {
   });
 });
 
-describe('a record that is lost', () => {
-  test('is told: the same term is not opened again', async () => {
+describe('a lost history', () => {
+  test('is reported, so the same term is not activated again', async () => {
     await open();
     expect(driver.lostWatermark()).toBe(false);
     rmSync(join(folder, 's', 'signed.jsonl'));
     expect(driver.lostWatermark()).toBe(true);
   });
-  test('also when only the mark is', async () => {
+  test('is also reported if only the watermark is lost', async () => {
     await open();
     rmSync(join(folder, 's', 'watermark.json'));
     expect(driver.lostWatermark()).toBe(true);
   });
 });
 
-test('the mark of another chain opens nothing', () => {
+test('a watermark of another kind activates nothing', () => {
   expect(() => {
     driver.prepare({ kind: 'slot', slot: 5 });
   }).toThrow();
 });
 
 describe('health', () => {
-  test('is that of the beacon node', async () => {
+  test('is the beacon node’s', async () => {
     expect(await driver.health(false, never)).toEqual({ synced: true, height: 40, distress: null });
     Object.assign(world, { health: 206 });
     expect((await driver.health(false, never)).synced).toBe(false);
@@ -208,7 +205,7 @@ describe('the configuration', () => {
   test.each([
     [{ mode: 'signer' }, 'chain.signerPort is not set: mode signer needs it'],
     [{ mode: 'keymanager' }, 'chain.keymanager is not set: mode keymanager needs it'],
-  ])('%o is not whole', async (chain, message) => {
-    await expect(made(chain)).rejects.toThrow(message);
+  ])('%o is incomplete', async (chain, message) => {
+    await expect(createDriver(chain)).rejects.toThrow(message);
   });
 });

@@ -14,9 +14,9 @@ import {
 } from './eip3076.ts';
 import type { EthereumWatermark } from './watermark.ts';
 
-const rootOf = (fill: number): string => `0x${fill.toString(16).padStart(64, '0')}`;
-const [one, two] = [rootOf(1), rootOf(2)];
-const mark = (slot: number, source: number, target: number): EthereumWatermark => ({
+const filledRoot = (fill: number): string => `0x${fill.toString(16).padStart(64, '0')}`;
+const [one, two] = [filledRoot(1), filledRoot(2)];
+const watermark = (slot: number, source: number, target: number): EthereumWatermark => ({
   kind: 'eip3076',
   slot,
   source,
@@ -69,7 +69,7 @@ describe('votes', () => {
 });
 
 describe('histories', () => {
-  test('the highest source and the highest target of two votes are no vote that could be repeated', () => {
+  test('merging the source and target of two different votes allows no repeat', () => {
     const a: KeyHistory = { block: null, vote: { source: 5, target: 6, signingRoot: one } };
     const b: KeyHistory = { block: null, vote: { source: 4, target: 9, signingRoot: one } };
     expect(mergeHistories(a, b).vote).toEqual({ source: 5, target: 9, signingRoot: null });
@@ -79,7 +79,7 @@ describe('histories', () => {
         ?.signingRoot,
     ).toBe(null);
   });
-  test('two blocks of one slot allow no repeat, and the higher one counts', () => {
+  test('two blocks in one slot allow no repeat, and the higher block counts', () => {
     const at = (slot: number, signingRoot: string): KeyHistory => ({
       block: { slot, signingRoot },
       vote: null,
@@ -89,34 +89,36 @@ describe('histories', () => {
     expect(mergeHistories(at(4, one), at(5, two)).block).toEqual({ slot: 5, signingRoot: two });
     expect(mergeHistories(noHistory, at(5, two)).block).toEqual({ slot: 5, signingRoot: two });
   });
-  test('a floor raises, never lowers, and leaves the last message repeatable where it is not above it', () => {
+  test('a watermark only raises a history, and keeps the last message repeatable unless it is above it', () => {
     const last: KeyHistory = {
       block: { slot: 4, signingRoot: one },
       vote: { source: 4, target: 6, signingRoot: one },
     };
-    expect(raiseHistory(last, mark(4, 4, 6))).toEqual(last);
-    expect(raiseHistory(last, mark(1, 1, 1))).toEqual(last);
-    expect(raiseHistory(last, mark(9, 4, 7))).toEqual({
+    expect(raiseHistory(last, watermark(4, 4, 6))).toEqual(last);
+    expect(raiseHistory(last, watermark(1, 1, 1))).toEqual(last);
+    expect(raiseHistory(last, watermark(9, 4, 7))).toEqual({
       block: { slot: 9, signingRoot: null },
       vote: { source: 4, target: 7, signingRoot: null },
     });
-    expect(raiseHistory(noHistory, mark(9, 4, 7))).toEqual(toHistory(mark(9, 4, 7)));
+    expect(raiseHistory(noHistory, watermark(9, 4, 7))).toEqual(toHistory(watermark(9, 4, 7)));
   });
-  test('the mark over keys is the highest of each, and none while one of them is unknown', () => {
-    expect(getCoveringWatermark([toHistory(mark(9, 4, 7)), toHistory(mark(8, 5, 6))])).toEqual(
-      mark(9, 5, 7),
-    );
-    expect(getCoveringWatermark([toHistory(mark(9, 4, 7)), noHistory])).toBe(null);
-    expect(getCoveringWatermark([{ ...toHistory(mark(9, 4, 7)), vote: null }])).toBe(null);
+  test('the watermark over several keys is the maximum of each field, and null if one is unknown', () => {
+    expect(
+      getCoveringWatermark([toHistory(watermark(9, 4, 7)), toHistory(watermark(8, 5, 6))]),
+    ).toEqual(watermark(9, 5, 7));
+    expect(getCoveringWatermark([toHistory(watermark(9, 4, 7)), noHistory])).toBe(null);
+    expect(getCoveringWatermark([{ ...toHistory(watermark(9, 4, 7)), vote: null }])).toBe(null);
     expect(getCoveringWatermark([])).toBe(null);
-    expect(covers(mark(9, 5, 7), mark(9, 5, 7))).toBe(true);
-    for (const higher of [mark(10, 5, 7), mark(9, 6, 7), mark(9, 5, 8)]) {
-      expect(covers(mark(9, 5, 7), higher)).toBe(false);
+    expect(covers(watermark(9, 5, 7), watermark(9, 5, 7))).toBe(true);
+    for (const higher of [watermark(10, 5, 7), watermark(9, 6, 7), watermark(9, 5, 8)]) {
+      expect(covers(watermark(9, 5, 7), higher)).toBe(false);
     }
   });
 });
 
-/** All that was ever signed, and the two definitions of the consensus specification. */
+/**
+ * Everything ever signed, checked by the two slashing conditions of the consensus specification.
+ */
 class Oracle {
   readonly blocks: { slot: number; signingRoot: string }[] = [];
   readonly votes: { source: number; target: number; signingRoot: string }[] = [];
@@ -133,17 +135,20 @@ class Oracle {
     );
     return blocks || votes;
   }
-  /** What a proof would carry of it. */
-  mark(): EthereumWatermark {
+  /** The watermark that a proof would carry. */
+  watermark(): EthereumWatermark {
     return this.votes.reduce(
-      (sum, { source, target }) => joinWatermarks(sum, mark(0, source, target)),
-      this.blocks.reduce((sum, { slot }) => joinWatermarks(sum, mark(slot, 0, 0)), mark(0, 0, 0)),
+      (sum, { source, target }) => joinWatermarks(sum, watermark(0, source, target)),
+      this.blocks.reduce(
+        (sum, { slot }) => joinWatermarks(sum, watermark(slot, 0, 0)),
+        watermark(0, 0, 0),
+      ),
     );
   }
 }
 
 const epoch = fc.integer({ min: 0, max: 8 });
-// Roots are hashes: they never agree for different contents.
+// Roots are hashes, so different contents never share one.
 const vote = fc.record({ source: epoch, target: epoch, fill: fc.integer({ min: 1, max: 2 }) });
 const request = fc.oneof(
   { weight: 6, arbitrary: fc.record({ vote }) },
@@ -159,40 +164,42 @@ const request = fc.oneof(
   },
 );
 
-describe('against all that was signed', () => {
-  test('nothing slashable is signed, by whichever node, whatever is asked, wherever the keys move', () => {
+describe('against the full history', () => {
+  test('no node signs anything slashable, under any requests and key moves', () => {
     fc.assert(
       fc.property(fc.array(request, { maxLength: 60 }), (requests) => {
         const oracle = new Oracle();
         const nodes: KeyHistory[] = [noHistory, noHistory, noHistory];
-        let active = 0;
+        let holder = 0;
         for (const step of requests) {
-          const own = nodes[active] ?? noHistory;
+          const own = nodes[holder] ?? noHistory;
           if ('vote' in step) {
             const { source, target, fill } = step.vote;
-            const asked = { source, target, signingRoot: `${source}/${target}/${fill}` };
-            const verdict = checkVote(own.vote, asked);
-            if (verdict === 'repeat') expect(oracle.votes).toContainEqual(asked);
+            const message = { source, target, signingRoot: `${source}/${target}/${fill}` };
+            const verdict = checkVote(own.vote, message);
+            if (verdict === 'repeat') expect(oracle.votes).toContainEqual(message);
             if (verdict === 'refuse') continue;
-            oracle.votes.push(asked);
-            nodes[active] = { ...own, vote: asked };
+            oracle.votes.push(message);
+            nodes[holder] = { ...own, vote: message };
           } else if ('block' in step) {
-            const asked = {
+            const message = {
               slot: step.block.slot,
               signingRoot: `${step.block.slot}/${step.block.fill}`,
             };
-            const verdict = checkBlock(own.block, asked);
-            if (verdict === 'repeat') expect(oracle.blocks).toContainEqual(asked);
+            const verdict = checkBlock(own.block, message);
+            if (verdict === 'repeat') expect(oracle.blocks).toContainEqual(message);
             if (verdict === 'refuse') continue;
-            oracle.blocks.push(asked);
-            nodes[active] = { ...own, block: asked };
+            oracle.blocks.push(message);
+            nodes[holder] = { ...own, block: message };
           } else {
-            active = step.moveTo;
-            const exact = oracle.mark();
-            // Where only a head is known: the target is above every vote's, and no vote's source
+            holder = step.moveTo;
+            const exact = oracle.watermark();
+            // If only the head is known, the target is above every vote's, and no vote's source
             // reaches its own target.
-            const floor = step.exact ? exact : mark(exact.slot + 1, exact.target, exact.target + 1);
-            nodes[active] = raiseHistory(nodes[active] ?? noHistory, floor);
+            const floor = step.exact
+              ? exact
+              : watermark(exact.slot + 1, exact.target, exact.target + 1);
+            nodes[holder] = raiseHistory(nodes[holder] ?? noHistory, floor);
           }
           expect(oracle.slashable()).toBe(false);
         }
@@ -215,9 +222,9 @@ describe('against all that was signed', () => {
           for (const { gap, behind } of list) {
             target += gap;
             source = Math.max(source, target - 1 - behind);
-            const asked = { source, target, signingRoot: one };
-            expect(checkVote(history.vote, asked)).toBe('sign');
-            history = { ...history, vote: asked };
+            const message = { source, target, signingRoot: one };
+            expect(checkVote(history.vote, message)).toBe('sign');
+            history = { ...history, vote: message };
           }
         },
       ),

@@ -14,7 +14,7 @@ const [first, second] = [`0x${'b8'.repeat(48)}`, `0x${'b9'.repeat(48)}`];
 const floor: EthereumWatermark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
 const root = `0x${'4f'.repeat(32)}`;
 
-/** The complete example of EIP-3076, with the chain and keys of this test. */
+/** The complete example from EIP-3076, with this test's chain and keys. */
 const example = {
   metadata: { interchange_format_version: '5', genesis_validators_root: chain },
   data: [
@@ -46,7 +46,7 @@ describe('an export is read', () => {
       ],
     ]);
   });
-  test('with a key that stands twice as one', () => {
+  test('with a duplicate key merged', () => {
     const text = withPart(({ data }) =>
       data.push({
         pubkey: first.toUpperCase().replace('0X', '0x'),
@@ -114,56 +114,56 @@ describe('an export is read', () => {
       ),
       'data.1.pubkey',
     ],
-  ])('%s is none', (_, text, message) => {
+  ])('but %s is rejected', (_, text, message) => {
     expect(() => readInterchange(text, chain)).toThrow(message);
   });
 });
 
-describe('what a client gives with keys it has given up', () => {
+describe('the watermark from a client’s export after deletion', () => {
   const of = (text: string, publicKeys = [first]): EthereumWatermark =>
     getExportWatermark({ text, publicKeys, genesisValidatorsRoot: chain, floor });
-  const given = (marks: Record<string, EthereumWatermark>): string =>
+  const exportFor = (watermarks: Record<string, EthereumWatermark>): string =>
     writeInterchange(
-      new Map(Object.entries(marks).map(([key, mark]) => [key, toHistory(mark)])),
+      new Map(Object.entries(watermarks).map(([key, watermark]) => [key, toHistory(watermark)])),
       chain,
     );
-  test('is the highest over all of its keys', () => {
-    const text = given({
+  test('is the highest over all keys', () => {
+    const text = exportFor({
       [first]: { ...floor, slot: 12, target: 7 },
       [second]: { ...floor, source: 6, target: 6 },
     });
     expect(of(text, [first, second])).toEqual({ kind: 'eip3076', slot: 12, source: 6, target: 7 });
   });
-  test('may be the floor itself, when nothing was signed since', () => {
-    expect(of(given({ [first]: floor }))).toEqual(floor);
+  test('may equal the starting watermark, if nothing was signed since', () => {
+    expect(of(exportFor({ [first]: floor }))).toEqual(floor);
   });
   test.each([
-    ['empty', given({}), 'says nothing whole'],
-    ['of one key of two', given({ [first]: floor }), `says nothing whole of ${second}`],
+    ['empty', exportFor({}), 'says nothing whole'],
+    ['of one key of two', exportFor({ [first]: floor }), `says nothing whole of ${second}`],
     [
       'below the floor',
-      given({ [first]: floor, [second]: { ...floor, target: 1 } }),
+      exportFor({ [first]: floor, [second]: { ...floor, target: 1 } }),
       'below the floor',
     ],
     ['null', 'null', 'has no valid content'],
-  ])('is a failure when it is %s', (_, text, message) => {
+  ])('fails if the export is %s', (_, text, message) => {
     expect(() => of(text, [first, second])).toThrow(message);
   });
   test.each(['signed_blocks', 'signed_attestations'] as const)(
-    'is a failure when a key has no %s: it was given some',
+    'fails if a key has no %s, because it was imported with some',
     (part) => {
-      const text = JSON.parse(given({ [first]: floor })) as typeof example;
+      const text = JSON.parse(exportFor({ [first]: floor })) as typeof example;
       (text.data[0] ?? { [part]: null })[part] = [];
       expect(() => of(JSON.stringify(text))).toThrow('says nothing whole');
     },
   );
-  test('for no key is a failure', () => {
-    expect(() => of(given({}), [])).toThrow('names no key');
+  test('fails without keys', () => {
+    expect(() => of(exportFor({}), [])).toThrow('names no key');
   });
 });
 
-describe('an export as a first floor', () => {
-  test('is the highest over all that it knows', () => {
+describe('an export as the first watermark', () => {
+  test('gives the highest over all of its keys', () => {
     expect(isInterchange(example)).toBe(true);
     expect(isInterchange({ height: '5' })).toBe(false);
     expect(getInterchangeWatermark(JSON.stringify(example))).toEqual({
@@ -173,7 +173,7 @@ describe('an export as a first floor', () => {
       target: 3008,
     });
   });
-  test('counts a key that never signed a block by its votes, and one that never voted not at all', () => {
+  test('includes a key that only voted, and ignores one that never voted', () => {
     const text = withPart(({ data }) => {
       data.push({
         pubkey: second,
@@ -193,7 +193,7 @@ describe('an export as a first floor', () => {
     ['nothing', '', 'is not JSON'],
     ['null', 'null', 'has no valid content'],
     ['no votes', withPart(({ data }) => data.splice(0)), 'knows of no vote'],
-  ])('%s is none', (_, text, message) => {
+  ])('%s is rejected', (_, text, message) => {
     expect(() => getInterchangeWatermark(text)).toThrow(message);
   });
 });

@@ -27,7 +27,7 @@ describe('a keymanager behind TLS', () => {
     );
   };
 
-  test('is asked when caFile holds its certificate', async () => {
+  test('is called if caFile holds its certificate', async () => {
     expect(await holds(own.cert)).toEqual([publicKeys[0]]);
   });
   test.each([
@@ -39,7 +39,7 @@ describe('a keymanager behind TLS', () => {
 });
 
 describe("the guard's file", () => {
-  const fileOf = (keymanager: object, more: object = {}) => ({
+  const guardConfig = (keymanager: object, more: object = {}) => ({
     kind: 'ethereum',
     mode: 'keymanager',
     publicKeys: [publicKeys[0]],
@@ -55,18 +55,18 @@ describe("the guard's file", () => {
     ...more,
   });
   const wrongIn = (keymanager: object, more: object = {}): string[] | undefined =>
-    node.safeParse(fileOf(keymanager, more)).error?.issues.map(({ path }) => path.join('.'));
+    node.safeParse(guardConfig(keymanager, more)).error?.issues.map(({ path }) => path.join('.'));
 
   test('gets a warning without proposers', () => {
-    expect(ethereum.getWarning?.(fileOf({}))).toContain('chain.keymanager.proposers');
-    expect(ethereum.getWarning?.(fileOf({ proposers: {} }))).toBe('');
+    expect(ethereum.getWarning?.(guardConfig({}))).toContain('chain.keymanager.proposers');
+    expect(ethereum.getWarning?.(guardConfig({ proposers: {} }))).toBe('');
   });
-  test('takes https with a caFile, on loopback only', () => {
+  test('accepts https with a caFile, on loopback only', () => {
     expect(wrongIn({ caFile: '/ca.pem' })).toBeUndefined();
     expect(wrongIn({ url: 'https://example.com' })).toEqual(['keymanager.url']);
     expect(wrongIn({ url: 'http://localhost', caFile: '/ca.pem' })).toEqual(['keymanager.caFile']);
   });
-  test('names no key of another validator', () => {
+  test('may not name another validator’s key', () => {
     expect(wrongIn({ proposers: { default: {}, [publicKeys[0]]: {} } })).toBeUndefined();
     expect(wrongIn({ proposers: { [publicKeys[1]]: {} } })).toEqual(['keymanager.proposers']);
     expect(wrongIn({}, { exitKeys: [publicKeys[1]] })).toEqual(['exitKeys']);

@@ -26,7 +26,7 @@ const put = (name: string, text: string): string => {
   writeFileSync(path, text);
   return path;
 };
-const made = async (
+const createKeystore = async (
   fill: number,
 ): Promise<{ publicKey: string; secret: string; keystore: string; password: string }> => {
   const secret = Buffer.alloc(32, fill);
@@ -37,15 +37,15 @@ const made = async (
     ...(await sealKeystore({ publicKey, secret })),
   };
 };
-const opened = (keystores = 'keys', passwords = 'password.txt') =>
+const decrypt = (keystores = 'keys', passwords = 'password.txt') =>
   decryptKeystores({ keystores: join(root, keystores), passwords: join(root, passwords) });
 
 describe('keystores', () => {
-  test('of staking-deposit-cli: a folder, one password for all, and the deposits beside them', async () => {
+  test('from staking-deposit-cli: one folder, a shared password, and the deposit data', async () => {
     put('keys/keystore-m_12381_3600_0_0_0-1700000000.json', standard());
     const deposits = put('keys/deposit_data-1700000000.json', '[{"pubkey":"00"}]');
     put('password.txt', `${vector.password}\n`);
-    const found = await opened();
+    const found = await decrypt();
     expect(found.plaintext.toString()).toBe(`${vector.secret}\n`);
     expect(found).toMatchObject({
       publicKeys: [vector.publicKey],
@@ -60,14 +60,14 @@ describe('keystores', () => {
     ],
     ['clients that name the key without 0x', ({ publicKey }) => publicKey.slice(2)],
     ['Teku: passwords named by keystore', ({ publicKey }) => `${publicKey}.txt`],
-  ])('of %s', async (_, nameOf) => {
-    const keys = await Promise.all([made(9), made(7)]);
+  ])('from %s', async (_, getFileName) => {
+    const keys = await Promise.all([createKeystore(9), createKeystore(7)]);
     for (const one of keys) {
       put(`keys/${one.publicKey}/${one.publicKey}.json`, one.keystore);
       put(`keys/${one.publicKey}/voting-keystore.json.lock`, '');
-      put(`secrets/${nameOf(one)}`, one.password);
+      put(`secrets/${getFileName(one)}`, one.password);
     }
-    const found = await opened('keys', 'secrets');
+    const found = await decrypt('keys', 'secrets');
     const inOrder = keys.toSorted((one, other) => (one.publicKey < other.publicKey ? -1 : 1));
     expect(found.publicKeys).toEqual(inOrder.map(({ publicKey }) => publicKey));
     expect(found.plaintext.toString()).toBe(inOrder.map(({ secret }) => `${secret}\n`).join(''));
@@ -75,11 +75,11 @@ describe('keystores', () => {
   test('a single file', async () => {
     put('keystore.json', standard());
     put('password.txt', vector.password);
-    expect((await opened('keystore.json')).publicKeys).toEqual([vector.publicKey]);
+    expect((await decrypt('keystore.json')).publicKeys).toEqual([vector.publicKey]);
   });
 });
 
-describe('nothing comes of', () => {
+describe('decryption fails for', () => {
   const refused = async (of: Promise<unknown>, code: string, message: string): Promise<void> => {
     const error = (await of.then(
       () => null,
@@ -108,59 +108,59 @@ describe('nothing comes of', () => {
   test.each(cases)('%s', async (_, text, code, message) => {
     put('keys/a.json', text);
     put('password.txt', 'hunter2');
-    await refused(opened(), code, message);
+    await refused(decrypt(), code, message);
   });
   test('one good keystore beside a bad one', async () => {
-    const one = await made(7);
+    const one = await createKeystore(7);
     put('keys/a.json', one.keystore);
     put('keys/b.json', standard());
     put('password.txt', one.password);
-    await refused(opened(), 'KeyInvalid', 'b.json does not open');
+    await refused(decrypt(), 'KeyInvalid', 'b.json does not open');
   });
-  test('a keystore that says that it is of another key', async () => {
-    const [one, other] = await Promise.all([made(7), made(9)]);
+  test('a keystore that states another public key', async () => {
+    const [one, other] = await Promise.all([createKeystore(7), createKeystore(9)]);
     put(
       'keys/a.json',
       JSON.stringify({ ...(JSON.parse(one.keystore) as object), pubkey: other.publicKey.slice(2) }),
     );
     put('password.txt', one.password);
     await refused(
-      opened(),
+      decrypt(),
       'KeyInvalid',
       `says that its key is ${other.publicKey}, and it is ${one.publicKey}`,
     );
   });
-  test('the zero key, which is none', async () => {
+  test('the invalid zero key', async () => {
     const none = await sealKeystore({ publicKey: vector.publicKey, secret: Buffer.alloc(32) });
     put('keys/a.json', none.keystore);
     put('password.txt', none.password);
-    await refused(opened(), 'KeyInvalid', 'and it is none');
+    await refused(decrypt(), 'KeyInvalid', 'and it is none');
   });
-  test('the same key twice', async () => {
+  test('a duplicate key', async () => {
     put('keys/a.json', standard());
     put(
       'keys/deep/b.json',
       standard({ pubkey: vector.publicKey.toUpperCase().replace('0X', '0x') }),
     );
     put('password.txt', vector.password);
-    await refused(opened(), 'KeyInvalid', 'are of one key');
+    await refused(decrypt(), 'KeyInvalid', 'are of one key');
   });
-  test('a key without a password, and of paths that are not there', async () => {
+  test('a key without a password, and missing paths', async () => {
     put('keys/a.json', standard());
     mkdirSync(join(root, 'secrets'));
     await refused(
-      opened('keys', 'secrets'),
+      decrypt('keys', 'secrets'),
       'InputInvalid',
       `expected ${vector.publicKey} or a.txt`,
     );
-    await refused(opened('keys', 'none'), 'InputInvalid', 'cannot read');
-    await refused(opened('none', 'secrets'), 'InputInvalid', 'cannot read');
+    await refused(decrypt('keys', 'none'), 'InputInvalid', 'cannot read');
+    await refused(decrypt('none', 'secrets'), 'InputInvalid', 'cannot read');
     put('secrets/a.txt', '');
-    await refused(opened('keys', 'secrets'), 'InputInvalid', 'cannot read');
+    await refused(decrypt('keys', 'secrets'), 'InputInvalid', 'cannot read');
   });
 });
 
-test('a set of keys has one name, whatever its order', () => {
+test('the hash of a key set does not depend on its order', () => {
   expect(hashKeySet(['0xb', '0xa'])).toBe(hashKeySet(['0xa', '0xb']));
   expect(hashKeySet(['0xa'])).toBe(
     'sha256:1f9b82d43fb80a5f06db605f015a5c461b3b364f56f73698993876e206e8bc4a',

@@ -12,23 +12,23 @@ describe('a keystore', () => {
   test.each([
     ['scrypt', scrypt],
     ['pbkdf2', pbkdf2],
-  ])('of the standard, by %s, is opened', async (_, keystore) => {
+  ])('from the standard, using %s, is decrypted', async (_, keystore) => {
     const opened = await openKeystore(JSON.stringify(keystore), password);
     expect(opened.secret.toString('hex')).toBe(secret);
     expect(opened.publicKey).toBe(publicKey);
   });
-  test('is not opened by another password', async () => {
+  test('is not decrypted with another password', async () => {
     await expect(openKeystore(JSON.stringify(pbkdf2), 'x')).rejects.toThrow(
       'not that of the keystore',
     );
   });
-  test('that is none is refused', async () => {
+  test('that is malformed is rejected', async () => {
     await expect(openKeystore('{}', password)).rejects.toThrow();
     await expect(
       openKeystore(JSON.stringify({ ...pbkdf2, version: 3 }), password),
     ).rejects.toThrow();
   });
-  test('is made anew each time, and holds what was put in', async () => {
+  test('is different each time it is created, and holds the secret', async () => {
     const of = { publicKey, secret: Buffer.from(secret, 'hex') };
     const [a, b] = [await sealKeystore(of), await sealKeystore(of)];
     expect(a.password).not.toBe(b.password);

@@ -37,10 +37,13 @@ const cedar = nodeId.parse('i-0cedaa0000000003');
 const never = new AbortController().signal;
 const floor = { kind: 'eip3076', slot: 10, source: 1, target: 2 } as const;
 
-/** The arbiter by its rule alone, with replies that can be lost and requests that never arrive. */
+/** An arbiter that follows the rules in core, and can lose responses and requests. */
 class TestArbiter {
   readonly items = new Map<string, Arbiter>();
-  /** What becomes of the next requests: `lost` is done and not answered, `silent` never arrives. */
+  /**
+   * The fate of the next requests: `lost` is applied without a response, and `silent` never
+   * arrives.
+   */
   readonly next: ('lost' | 'silent')[] = [];
 
   constructor() {
@@ -73,7 +76,7 @@ afterEach(async () => {
   arbiter = new TestArbiter();
 });
 
-const driverOf = (
+const createDriver = (
   node: NodeId,
   of: { maySign?: () => boolean; name?: string } = {},
 ): EthereumMemberDriver => {
@@ -99,15 +102,15 @@ const driverOf = (
   drivers.push(driver);
   return driver;
 };
-const opened = async (
+const activatedDriver = async (
   node: NodeId,
-  of: Parameters<typeof driverOf>[1] = {},
+  of: Parameters<typeof createDriver>[1] = {},
 ): Promise<EthereumMemberDriver> => {
-  const driver = driverOf(node, of);
+  const driver = createDriver(node, of);
   await driver.activate(keyFile());
   return driver;
 };
-const ask = async (
+const requestSignature = async (
   driver: EthereumMemberDriver,
   body: unknown,
   key: string = first,
@@ -123,38 +126,38 @@ describe('two signers with the same keys', () => {
     ['a vote that is surrounded', voteOf(1, 6), voteOf(2, 5)],
     ['a second block of a slot', blockOf(20), blockOf(20, '09')],
     ['a lower block', blockOf(20), blockOf(19)],
-  ])('%s of the other one is refused', async (_, mine, then) => {
-    const [one, other] = [await opened(amber), await opened(birch)];
-    expect(await ask(one, mine)).toBe(200);
-    expect(await ask(other, then)).toBe(412);
-    const third = await opened(cedar);
-    expect(await ask(third, mine)).toBe(200);
+  ])('%s from the other signer is refused', async (_, mine, then) => {
+    const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
+    expect(await requestSignature(one, mine)).toBe(200);
+    expect(await requestSignature(other, then)).toBe(412);
+    const third = await activatedDriver(cedar);
+    expect(await requestSignature(third, mine)).toBe(200);
     expect(await third.sign(first, mine)).toEqual(await one.sign(first, mine));
   });
-  test('keys, and blocks and votes, are apart', async () => {
-    const [one, other] = [await opened(amber), await opened(birch)];
-    expect(await ask(one, voteOf(5, 9))).toBe(200);
-    expect(await ask(other, voteOf(1, 4), second)).toBe(200);
-    expect(await ask(other, blockOf(11))).toBe(200);
+  test('each key has separate lanes for blocks and votes', async () => {
+    const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
+    expect(await requestSignature(one, voteOf(5, 9))).toBe(200);
+    expect(await requestSignature(other, voteOf(1, 4), second)).toBe(200);
+    expect(await requestSignature(other, blockOf(11))).toBe(200);
   });
-  test('the floors of the arbiter hold, whatever the disk knows', async () => {
-    const one = await opened(amber);
-    expect(await ask(one, blockOf(10))).toBe(412);
-    expect(await ask(one, voteOf(1, 2))).toBe(412);
-    expect(await ask(one, voteOf(0, 3))).toBe(412);
-    expect(await ask(one, blockOf(11))).toBe(200);
+  test('the arbiter’s starting watermarks hold, regardless of the disk', async () => {
+    const one = await activatedDriver(amber);
+    expect(await requestSignature(one, blockOf(10))).toBe(412);
+    expect(await requestSignature(one, voteOf(1, 2))).toBe(412);
+    expect(await requestSignature(one, voteOf(0, 3))).toBe(412);
+    expect(await requestSignature(one, blockOf(11))).toBe(200);
   });
-  test('what cannot be slashed is signed without asking, also while the arbiter is silent', async () => {
-    const one = await opened(amber);
+  test('a message that cannot be slashed is signed without a claim, even if the arbiter is down', async () => {
+    const one = await activatedDriver(amber);
     arbiter.next.push('silent', 'silent');
-    expect(await ask(one, selectionOf(20))).toBe(200);
+    expect(await requestSignature(one, selectionOf(20))).toBe(200);
     expect(arbiter.next).toHaveLength(2);
   });
 });
 
-describe('an arbiter that does not answer', () => {
-  test('nothing leaves, and the guard says so until it answers again', async () => {
-    const one = await opened(amber);
+describe('a failing arbiter', () => {
+  test('releases nothing, and the guard reports that until it responds again', async () => {
+    const one = await activatedDriver(amber);
     arbiter.next.push('silent', 'silent');
     expect(await one.sign(first, voteOf(1, 3))).toEqual({
       ok: false,
@@ -162,37 +165,37 @@ describe('an arbiter that does not answer', () => {
       reason: 'the arbiter does not answer',
     });
     expect((await one.health(true, never)).distress?.code).toBe('SignerDown');
-    expect(await ask(one, voteOf(1, 3))).toBe(200);
+    expect(await requestSignature(one, voteOf(1, 3))).toBe(200);
   });
-  test('a lost reply is found again by the same claim', async () => {
-    const one = await opened(amber);
+  test('a lost response is recovered by the same claim', async () => {
+    const one = await activatedDriver(amber);
     arbiter.next.push('lost');
-    expect(await ask(one, voteOf(1, 3))).toBe(200);
+    expect(await requestSignature(one, voteOf(1, 3))).toBe(200);
     expect(arbiter.items.get(`${first}vote`)?.version).toBe(2);
   });
-  test('a claim that was lost twice is the other one’s to repeat, and nobody’s to change', async () => {
-    const [one, other] = [await opened(amber), await opened(birch)];
+  test('a claim whose response was lost twice can be repeated by the other signer, but not changed', async () => {
+    const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
     arbiter.next.push('lost', 'lost');
-    expect(await ask(one, voteOf(1, 3))).toBe(500);
-    expect(await ask(other, voteOf(1, 3, '09'))).toBe(412);
-    expect(await ask(await opened(cedar), voteOf(1, 3))).toBe(200);
+    expect(await requestSignature(one, voteOf(1, 3))).toBe(500);
+    expect(await requestSignature(other, voteOf(1, 3, '09'))).toBe(412);
+    expect(await requestSignature(await activatedDriver(cedar), voteOf(1, 3))).toBe(200);
   });
-  test('a closed one ends it for all', async () => {
-    const one = await opened(amber);
+  test('a closed arbiter stops all signers', async () => {
+    const one = await activatedDriver(amber);
     for (const [lane, item] of arbiter.items) {
       const closed = applyClose(item, { validator: v, lane, attempt: attempt('close') });
       if (closed.outcome === 'done') arbiter.items.set(lane, closed.item);
     }
-    expect(await ask(one, blockOf(20))).toBe(412);
-    expect(await ask(one, selectionOf(20))).toBe(200);
+    expect(await requestSignature(one, blockOf(20))).toBe(412);
+    expect(await requestSignature(one, selectionOf(20))).toBe(200);
   });
-  test('a key without one signs nothing', async () => {
+  test('a key without an arbiter signs nothing', async () => {
     arbiter.items.clear();
-    expect(await ask(await opened(amber), blockOf(20))).toBe(412);
+    expect(await requestSignature(await activatedDriver(amber), blockOf(20))).toBe(412);
   });
-  test('a signature that is not of this message does not leave', async () => {
-    const [one, other] = [await opened(amber), await opened(birch)];
-    expect(await ask(one, blockOf(20))).toBe(200);
+  test('a signature that does not match the message is not released', async () => {
+    const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
+    expect(await requestSignature(one, blockOf(20))).toBe(200);
     const item = arbiter.items.get(`${first}block`);
     if (item?.claimed) {
       arbiter.items.set(`${first}block`, {
@@ -200,37 +203,37 @@ describe('an arbiter that does not answer', () => {
         claimed: { ...item.claimed, signature: 'QQ==' },
       });
     }
-    expect(await ask(other, blockOf(20))).toBe(500);
+    expect(await requestSignature(other, blockOf(20))).toBe(500);
   });
 });
 
 describe('membership', () => {
   test('without keys nothing is signed', async () => {
-    const one = driverOf(amber);
-    expect(await ask(one, selectionOf(20))).toBe(412);
+    const one = createDriver(amber);
+    expect(await requestSignature(one, selectionOf(20))).toBe(412);
     await one.activate(keyFile());
     await one.demote();
-    expect(await ask(one, blockOf(20))).toBe(412);
+    expect(await requestSignature(one, blockOf(20))).toBe(412);
   });
-  test('who is no member claims nothing', async () => {
-    const one = await opened(amber, { maySign: () => false });
-    expect(await ask(one, blockOf(20))).toBe(412);
+  test('a non-member claims nothing', async () => {
+    const one = await activatedDriver(amber, { maySign: () => false });
+    expect(await requestSignature(one, blockOf(20))).toBe(412);
     expect(arbiter.items.get(`${first}block`)?.version).toBe(1);
   });
-  test('a signature does not leave a node that ceased to be a member while it asked', async () => {
-    const one = await opened(amber);
-    const asking = one.sign(first, blockOf(20));
+  test('a signature is not released if the node lost its membership during the claim', async () => {
+    const one = await activatedDriver(amber);
+    const pending = one.sign(first, blockOf(20));
     one.closeGate();
-    expect(await asking).toEqual({
+    expect(await pending).toEqual({
       ok: false,
       status: 412,
       reason: 'this node ceased to be a member while the arbiter was asked',
     });
-    expect(await ask(await opened(birch), blockOf(20, '09'))).toBe(412);
+    expect(await requestSignature(await activatedDriver(birch), blockOf(20, '09'))).toBe(412);
   });
 });
 
-test('whatever three signers are asked, and whatever is lost, nothing that leaves conflicts', async () => {
+test('three signers release no conflicting signatures, under any requests and losses', async () => {
   const step = fc.record({
     by: fc.nat(2),
     key: fc.constantFrom(first, second),
@@ -246,17 +249,17 @@ test('whatever three signers are asked, and whatever is lost, nothing that leave
       arbiter = new TestArbiter();
       round += 1;
       const signers = [
-        await opened(amber, { name: `a${round}` }),
-        await opened(birch, { name: `b${round}` }),
-        await opened(amber, { name: `c${round}` }),
+        await activatedDriver(amber, { name: `a${round}` }),
+        await activatedDriver(birch, { name: `b${round}` }),
+        await activatedDriver(amber, { name: `c${round}` }),
       ];
       const votes: TestVote[] = [];
       const blocks = new Map<string, string>();
-      for (const { by, key, fate, source, ahead, block, fill } of steps) {
+      for (const { by: signerIndex, key, fate, source, ahead, block, fill } of steps) {
         if (fate !== 'well') arbiter.next.push(fate, fate);
         const [target, slot] = [source + ahead, 8 + source + ahead];
         const body = block ? blockOf(slot, fill) : voteOf(source, target, fill);
-        const left = (await signers[by]?.sign(key, body))?.ok === true;
+        const left = (await signers[signerIndex]?.sign(key, body))?.ok === true;
         arbiter.next.length = 0;
         if (left && block) {
           expect(blocks.get(`${key}/${slot}`) ?? fill).toBe(fill);

@@ -10,8 +10,8 @@ import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import recorded from './fixtures/prysm.json' with { type: 'json' };
 
 /**
- * A beacon node that can tell the truth, nothing, or nonsense. Two keys: 3 votes in slot 3 of each
- * epoch of 8, 6 in slot 6.
+ * A beacon node that can respond correctly, not at all, or with garbage. Epochs have 8 slots: key 3
+ * votes in slot 3, and key 6 in slot 6.
  */
 
 const world = beaconWorld();
@@ -43,124 +43,130 @@ beforeEach(() => {
     keys: new Map(publicKeys.map((key, at) => [at === 0 ? 3 : 6, key])),
   });
 });
-const look = (before: PreviousProbe | null = null): Promise<ProbeReading> =>
-  chains.probe(config, 'east', before, signal);
-const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: seen.memory,
+const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
+  chains.probe(config, 'east', previous, signal);
+const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: reading.memory,
   agoMs,
 });
-/** Looks at each of these heads, one after the other. */
-const looks = async (...heads: number[]): Promise<ProbeReading> => {
-  let seen: ProbeReading | null = null;
+/** Probes at each of these heads in turn. */
+const probeHeads = async (...heads: number[]): Promise<ProbeReading> => {
+  let reading: ProbeReading | null = null;
   for (const head of heads) {
     world.head = head;
-    seen = await look(seen === null ? null : after(seen));
+    reading = await probe(reading === null ? null : after(reading));
   }
-  if (seen === null) throw new Error('no look');
-  return seen;
+  if (reading === null) throw new Error('no look');
+  return reading;
 };
 
 describe('votes', () => {
-  test('that landed are signing', async () => {
+  test('that are included mean signing', async () => {
     world.voted.add(38);
-    expect((await looks(40)).result).toMatchObject({
+    expect((await probeHeads(40)).result).toMatchObject({
       observation: 'signing',
       head: 40,
       lastSigned: 38,
     });
   });
-  test('since Electra stand among those of the committees before', async () => {
+  test('are found after the earlier committees’ bits since Electra', async () => {
     world.electra = true;
-    expect((await looks(40)).result.observation).toBe('failing');
+    expect((await probeHeads(40)).result.observation).toBe('failing');
     world.voted.add(38);
-    expect((await looks(40)).result).toMatchObject({ observation: 'signing', lastSigned: 38 });
+    expect((await probeHeads(40)).result).toMatchObject({ observation: 'signing', lastSigned: 38 });
   });
-  test('of others are not theirs', async () => {
+  test('of other validators do not count', async () => {
     world.voted.add(37);
-    expect((await looks(40)).result).toMatchObject({ observation: 'failing', lastSigned: null });
+    expect((await probeHeads(40)).result).toMatchObject({
+      observation: 'failing',
+      lastSigned: null,
+    });
   });
-  test('are not owed in every slot: until the next it is as it was', async () => {
+  test('are not due in every slot, so the observation holds until the next one', async () => {
     world.voted.add(38);
-    expect((await looks(40, 41, 42)).result).toMatchObject({
+    expect((await probeHeads(40, 41, 42)).result).toMatchObject({
       observation: 'signing',
       lastSigned: 38,
     });
   });
-  test('that are missed twice are failing, once is not', async () => {
+  test('mean failing when missed twice, but not once', async () => {
     world.voted.add(38);
-    expect((await looks(40, 43, 45)).result).toMatchObject({
+    expect((await probeHeads(40, 43, 45)).result).toMatchObject({
       observation: 'unobservable',
       sentence: 'A vote was not seen in 1 slot; one may be missed by anybody.',
     });
-    expect((await looks(40, 43, 45, 47)).result.observation).toBe('unobservable');
-    expect((await looks(40, 43, 45, 47, 48)).result).toMatchObject({
+    expect((await probeHeads(40, 43, 45, 47)).result.observation).toBe('unobservable');
+    expect((await probeHeads(40, 43, 45, 47, 48)).result).toMatchObject({
       observation: 'failing',
       lastSigned: 38,
       sentence: 'No vote landed in 2 slots, head 48.',
     });
   });
-  test('that land again end it', async () => {
+  test('that are included again end the failure', async () => {
     world.voted.add(38).add(51);
-    expect((await looks(40, 45, 48, 50, 52)).result).toMatchObject({
+    expect((await probeHeads(40, 45, 48, 50, 52)).result).toMatchObject({
       observation: 'signing',
       lastSigned: 51,
     });
   });
-  test('that were never seen are missed in blocks that were read', async () => {
-    // 33 to 40 are read: the votes of 35 and 38 would stand there.
-    expect((await looks(40)).result).toMatchObject({ observation: 'failing', lastSigned: null });
-    // Of 34 to 41 that of 43 cannot be told yet.
+  test('that were never seen count as missed in the blocks that were read', async () => {
+    // Blocks 33 to 40 are read, which would include the votes for 35 and 38.
+    expect((await probeHeads(40)).result).toMatchObject({
+      observation: 'failing',
+      lastSigned: null,
+    });
+    // With blocks 34 to 41, the vote for 43 is not due yet.
     Object.assign(world, { keys: new Map([[3, publicKeys[0]]]) });
-    expect((await looks(41)).result.observation).toBe('unobservable');
-    expect((await looks(41, 44)).result.observation).toBe('unobservable');
-    expect((await looks(41, 44, 45)).result.observation).toBe('failing');
+    expect((await probeHeads(41)).result.observation).toBe('unobservable');
+    expect((await probeHeads(41, 44)).result.observation).toBe('unobservable');
+    expect((await probeHeads(41, 44, 45)).result.observation).toBe('failing');
   });
-  test('in blocks that nobody read are not missed', async () => {
+  test('in unread blocks do not count as missed', async () => {
     world.voted.add(38);
-    expect((await looks(40, 60)).result).toMatchObject({
+    expect((await probeHeads(40, 60)).result).toMatchObject({
       observation: 'unobservable',
       lastSigned: 38,
     });
   });
-  test('a block of theirs shows as well that they sign', async () => {
+  test('are not needed if the keys proposed a block', async () => {
     world.proposed.add(39);
-    expect((await looks(40)).result).toMatchObject({ observation: 'signing', lastSigned: 39 });
+    expect((await probeHeads(40)).result).toMatchObject({ observation: 'signing', lastSigned: 39 });
   });
 });
 
-describe('what speaks against a failure', () => {
-  const failing = async (): Promise<string> => (await looks(41, 45, 48)).result.observation;
-  test('the node has seen the keys at work', async () => {
+describe('evidence against a failure', () => {
+  const failing = async (): Promise<string> => (await probeHeads(41, 45, 48)).result.observation;
+  test('includes the node seeing the keys live', async () => {
     world.live = true;
     expect(await failing()).toBe('unobservable');
   });
-  test('but not that it does not tell', async () => {
+  test('does not include a failed liveness request', async () => {
     world.live = null;
     expect(await failing()).toBe('failing');
   });
-  test('nor what it saw before they stopped, in the same epoch', async () => {
+  test('does not include liveness from earlier in the same epoch', async () => {
     world.live = true;
     world.voted.add(43);
     Object.assign(world, { keys: new Map(publicKeys.map((key, at) => [at === 0 ? 3 : 5, key])) });
-    expect((await looks(41, 44, 47, 52)).result.observation).toBe('unobservable');
+    expect((await probeHeads(41, 44, 47, 52)).result.observation).toBe('unobservable');
   });
-  test('the chain does not finalise', async () => {
+  test('includes a chain that does not finalize', async () => {
     world.finalized = 1;
-    expect((await looks(41, 45, 48)).result).toMatchObject({
+    expect((await probeHeads(41, 45, 48)).result).toMatchObject({
       observation: 'unobservable',
       sentence: 'The chain has not finalised since epoch 1.',
     });
   });
-  test('the head stands still: a halt, after its time', async () => {
+  test('includes a stalled head, which is a halt after the timeout', async () => {
     world.voted.add(38);
-    const first = await looks(40);
-    const second = await look(after(first, 30_000));
+    const first = await probeHeads(40);
+    const second = await probe(after(first, 30_000));
     expect(second.result.observation).toBe('signing');
-    expect((await look(after(second, 200_000))).result.observation).toBe('halted');
+    expect((await probe(after(second, 200_000))).result.observation).toBe('halted');
   });
 });
 
-describe('what cannot be read is unobservable', () => {
+describe('an unreadable response is unobservable', () => {
   test.each([
     ['a node that syncs', { syncing: true }, 'it is syncing'],
     ['a node that does not know its chain is valid', { optimistic: true }, 'it is syncing'],
@@ -181,19 +187,19 @@ describe('what cannot be read is unobservable', () => {
     ['nonsense for a block', { broken: '/blocks/' }, 'ZodError'],
     ['nonsense for the duties', { broken: '/duties/' }, 'ZodError'],
     ['nonsense for the genesis', { broken: '/genesis' }, 'ZodError'],
-  ])('%s', async (_, change, sentence) => {
+  ])('%s', async (_, change, message) => {
     world.voted.add(38);
     Object.assign(world, change);
-    const { result } = await looks(40);
+    const { result } = await probeHeads(40);
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toContain(sentence);
+    expect(result.sentence).toContain(message);
   });
-  test('a node that is gone', async () => {
+  test('an unreachable node', async () => {
     expect((await chains.probe(config, 'gone', null, signal)).result.observation).toBe(
       'unobservable',
     );
   });
-  test('an answer without end', async () => {
+  test('an endless response', async () => {
     world.answer = (response) => {
       response.writeHead(200);
       const fill = (): void => {
@@ -202,57 +208,57 @@ describe('what cannot be read is unobservable', () => {
       response.on('drain', fill);
       fill();
     };
-    expect((await look()).result.observation).toBe('unobservable');
+    expect((await probe()).result.observation).toBe('unobservable');
   });
 });
 
-test('a slashed key is told, whatever else is seen', async () => {
+test('a slashed key is reported with any observation', async () => {
   world.slashed.add(3);
   world.voted.add(38);
-  expect((await looks(40)).result).toMatchObject({
+  expect((await probeHeads(40)).result).toMatchObject({
     observation: 'signing',
     slashed: `1 of 2 keys are slashed, first ${publicKeys[0]}.`,
   });
 });
 
-describe('what landed above a slot', () => {
+describe('finding a signature above a slot', () => {
   const landed = (above: number) => chains.findSignature(config, 'east', above, signal);
-  test('a vote for a later slot, seen in a block', async () => {
+  test('finds a vote for a later slot in a block', async () => {
     world.voted.add(38);
     expect(await landed(37)).toEqual({ signed: true, head: 40, whole: true });
     expect(await landed(38)).toEqual({ signed: false, head: 40, whole: true });
   });
-  test('an empty slot is passed over', async () => {
+  test('skips an empty slot', async () => {
     world.voted.add(38);
     world.empty.add(38);
     expect((await landed(35)).signed).toBe(true);
   });
-  test('what is too long ago was not looked at as a whole', async () => {
+  test('is incomplete if the slot is too far back', async () => {
     expect(await landed(31)).toEqual({ signed: false, head: 40, whole: false });
     expect((await landed(32)).whole).toBe(true);
     expect(await landed(2)).toEqual({ signed: false, head: 40, whole: false });
   });
-  test('nothing lies above the head', async () => {
+  test('finds nothing above the head', async () => {
     expect(await landed(50)).toEqual({ signed: false, head: 40, whole: true });
   });
-  test('what cannot be read is not known', async () => {
+  test('is unknown if the response is unreadable', async () => {
     world.syncing = true;
     expect(await landed(37)).toEqual({ signed: false, head: null, whole: false });
   });
 });
 
 describe('the head', () => {
-  test('is the slot of now, with or without a block', async () => {
+  test('is the current slot, with or without a block', async () => {
     world.behind = 3;
     expect(await chains.getHead(config, signal)).toBe(43);
   });
-  test('of a node that syncs is none', async () => {
+  test('of a syncing node is null', async () => {
     world.syncing = true;
     expect(await chains.getHead(config, signal)).toBe(null);
   });
 });
 
-describe('replies that Prysm gave', () => {
+describe('responses recorded from Prysm', () => {
   const { replies } = recorded as { replies: Record<string, { status: number; body: unknown }> };
   const genesis = replies['GET /eth/v1/beacon/genesis']?.body as {
     data: { genesis_validators_root: string };

@@ -10,8 +10,8 @@ import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { NearDriver } from './driver.ts';
 
 /**
- * A neard that takes minutes to start, and answers nothing until then. What it does when it
- * answers: test/system/chains/near.slow.test.ts.
+ * A neard that takes minutes to start, and is unresponsive until then. For a responsive one, see
+ * test/system/chains/near.slow.test.ts.
  */
 
 let home = '';
@@ -33,7 +33,7 @@ afterEach(() => {
   rmSync(home, { recursive: true, force: true });
 });
 
-test('one that was started without its key is not started again by the next demotion', async () => {
+test('a neard started without its key is not restarted by the next demotion', async () => {
   const clock = new VirtualClock();
   const did: string[] = [];
   let up = true;

@@ -10,7 +10,7 @@ import { config } from './config.ts';
 import { nearProbe } from './probe.ts';
 import { fetchMaintenanceWindows } from './windows.ts';
 
-/** NEAR's probe against the documented replies, and against endpoints that tell nothing. */
+/** NEAR's probe against the documented responses, and against broken endpoints. */
 
 interface Validator {
   account_id: string;
@@ -30,7 +30,7 @@ interface Replies {
   chunk: unknown;
 }
 const account = 'amber.poolv1.near';
-const of = {
+const probeConfig = {
   ...configOf(),
   chain: config.parse({ kind: 'near', chainId: 'testnet', accountId: account }),
 };
@@ -49,7 +49,7 @@ beforeEach(() => {
   ) as Replies;
   Object.assign(world, { answers: replies, bad: null });
 });
-const mine = (): Validator => {
+const ownValidator = (): Validator => {
   const found = replies.validators.current_validators.find((one) => one.account_id === account);
   if (!found) throw new Error('not there');
   return found;
@@ -57,16 +57,16 @@ const mine = (): Validator => {
 const step = (blocks: number): void => {
   replies.status.sync_info.latest_block_height += blocks;
 };
-const look = (before: PreviousProbe | null = null): Promise<ProbeReading> =>
-  nearProbe.observe(of, createEndpoint(world.url, signal), before);
-const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: seen.memory,
+const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
+  nearProbe.observe(probeConfig, createEndpoint(world.url, signal), previous);
+const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: reading.memory,
   agoMs,
 });
 
-describe('a look', () => {
-  test('work of the epoch that was done is signing', async () => {
-    const { result, memory } = await look();
+describe('a probe', () => {
+  test('reports signing if the epoch’s work was done', async () => {
+    const { result, memory } = await probe();
     expect(result).toEqual({
       observation: 'signing',
       head: top,
@@ -75,50 +75,50 @@ describe('a look', () => {
     });
     expect(memory.counts).toEqual({ epochStart: 187_443_633, expected: 9_441, produced: 9_429 });
   });
-  test('what was expected since the look before and was not done is failing; half of it is enough to be signing', async () => {
-    const first = await look();
+  test('reports failing if work expected since the previous probe was not done, but half is enough for signing', async () => {
+    const first = await probe();
     step(5);
-    mine().num_expected_endorsements += 5;
-    const second = await look(after(first));
+    ownValidator().num_expected_endorsements += 5;
+    const second = await probe(after(first));
     expect(second.result).toMatchObject({
       observation: 'failing',
       lastSigned: top,
       sentence: `0 of 5 blocks, chunks and endorsements, head ${top + 5}.`,
     });
     step(4);
-    mine().num_expected_endorsements += 4;
-    mine().num_produced_endorsements += 2;
-    expect((await look(after(second))).result).toMatchObject({
+    ownValidator().num_expected_endorsements += 4;
+    ownValidator().num_produced_endorsements += 2;
+    expect((await probe(after(second))).result).toMatchObject({
       observation: 'signing',
       lastSigned: top + 9,
     });
-    mine().num_produced_endorsements -= 1;
-    expect((await look(after(second))).result).toMatchObject({
+    ownValidator().num_produced_endorsements -= 1;
+    expect((await probe(after(second))).result).toMatchObject({
       observation: 'failing',
       lastSigned: top,
     });
   });
-  test('where nothing was due, what was seen before holds, and is not counted twice as a failure', async () => {
-    const first = await look();
+  test('keeps signing if nothing was due, and does not count a failure twice', async () => {
+    const first = await probe();
     step(1);
-    const second = await look(after(first));
+    const second = await probe(after(first));
     expect(second.result).toMatchObject({
       observation: 'signing',
       lastSigned: top,
       sentence: `Nothing was due up to ${top + 1}.`,
     });
     step(1);
-    mine().num_expected_blocks += 1;
-    const third = await look(after(second));
+    ownValidator().num_expected_blocks += 1;
+    const third = await probe(after(second));
     expect(third.result.observation).toBe('failing');
     step(1);
-    expect((await look(after(third))).result.observation).toBe('unobservable');
+    expect((await probe(after(third))).result.observation).toBe('unobservable');
   });
-  test('counters begin anew with an epoch', async () => {
-    const first = await look();
+  test('handles counters that reset with the epoch', async () => {
+    const first = await probe();
     step(10);
     replies.validators.epoch_start_height = top + 2;
-    Object.assign(mine(), {
+    Object.assign(ownValidator(), {
       num_produced_blocks: 0,
       num_expected_blocks: 0,
       num_produced_chunks: 0,
@@ -126,31 +126,33 @@ describe('a look', () => {
       num_produced_endorsements: 0,
       num_expected_endorsements: 1,
     });
-    expect((await look(after(first))).result).toMatchObject({
+    expect((await probe(after(first))).result).toMatchObject({
       observation: 'failing',
       sentence: `0 of 3 blocks, chunks and endorsements, head ${top + 10}.`,
     });
   });
-  test('a halt needs its time', async () => {
-    const first = await look();
-    const second = await look(after(first, 59_999));
+  test('reports a halt only after the timeout', async () => {
+    const first = await probe();
+    const second = await probe(after(first, 59_999));
     expect(second.result.observation).toBe('signing');
-    expect((await look(after(second, 1))).result.observation).toBe('halted');
+    expect((await probe(after(second, 1))).result.observation).toBe('halted');
   });
-  test('a mark of slashing is told', async () => {
-    expect((await look()).result).not.toHaveProperty('slashed');
-    mine().is_slashed = true;
-    expect((await look()).result).toMatchObject({ slashed: 'The validator is marked as slashed.' });
+  test('reports the slashed flag', async () => {
+    expect((await probe()).result).not.toHaveProperty('slashed');
+    ownValidator().is_slashed = true;
+    expect((await probe()).result).toMatchObject({
+      slashed: 'The validator is marked as slashed.',
+    });
   });
   test.each<[unknown, string, string | undefined]>([
     [{ NotEnoughChunks: { produced: 10, expected: 100 } }, 'NotEnoughChunks', undefined],
     ['Unstaked', 'Unstaked', undefined],
     ['Slashed', 'Slashed', 'Kicked out: Slashed.'],
     ['_UnusedSlashed', '_UnusedSlashed', 'Kicked out: _UnusedSlashed.'],
-  ])('one that was kicked out for %j is told with the reason', async (reason, name, slashed) => {
+  ])('reports a kick-out for %j with its reason', async (reason, name, slashed) => {
     replies.validators.current_validators.pop();
     Object.assign(replies.validators, { prev_epoch_kickout: [{ account_id: account, reason }] });
-    const { result } = await look();
+    const { result } = await probe();
     expect(result).toMatchObject({
       observation: 'unobservable',
       sentence: `amber.poolv1.near was kicked out in the last epoch: ${name}.`,
@@ -167,15 +169,15 @@ describe('a look', () => {
     ],
     [
       'with the account twice',
-      () => replies.validators.current_validators.push(mine()),
+      () => replies.validators.current_validators.push(ownValidator()),
       'is named 2 times',
     ],
     [
       'with more done than expected',
-      () => (mine().num_produced_blocks = 1_000),
+      () => (ownValidator().num_produced_blocks = 1_000),
       'It says that 10354 of 9441 was done.',
     ],
-    ['with a count that is none', () => (mine().num_produced_blocks = -1), 'ZodError'],
+    ['with a count that is none', () => (ownValidator().num_produced_blocks = -1), 'ZodError'],
     [
       'with a height as text',
       () => Object.assign(replies.status.sync_info, { latest_block_height: '5' }),
@@ -186,75 +188,75 @@ describe('a look', () => {
       () => Object.assign(replies, { validators: refusal(-32_000, 'Server error') }),
       '-32000: Server error',
     ],
-  ])('a vantage %s is unobservable', async (_, change, sentence) => {
+  ])('a vantage %s is unobservable', async (_, change, message) => {
     change();
-    const { result } = await look();
+    const { result } = await probe();
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toContain(sentence);
+    expect(result.sentence).toContain(message);
   });
-  test('counters that fall within an epoch tell nothing', async () => {
-    const first = await look();
+  test('ignores counters that fall within an epoch', async () => {
+    const first = await probe();
     step(1);
-    mine().num_produced_endorsements -= 5;
-    expect((await look(after(first))).result.observation).toBe('unobservable');
+    ownValidator().num_produced_endorsements -= 5;
+    expect((await probe(after(first))).result.observation).toBe('unobservable');
   });
   test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
     world.bad = way;
-    expect((await look()).result.observation).toBe('unobservable');
-    expect(await nearProbe.findSignature(of, world.url, 1, signal)).toEqual({
+    expect((await probe()).result.observation).toBe('unobservable');
+    expect(await nearProbe.findSignature(probeConfig, world.url, 1, signal)).toEqual({
       signed: false,
       head: null,
       whole: false,
     });
-    expect(await nearProbe.getHead(of, world.url, signal)).toBe(null);
+    expect(await nearProbe.getHead(probeConfig, world.url, signal)).toBe(null);
   });
 });
 
-describe('landed', () => {
-  test('a new chunk, or a block, of the validator', async () => {
-    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
+describe('finding a signature', () => {
+  test('finds a new chunk or block by the validator', async () => {
+    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
       signed: true,
       head: top,
       whole: true,
     });
     replies.chunk = { author: 'node3' };
-    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
       signed: false,
       head: top,
       whole: true,
     });
     Object.assign(replies.block as object, { author: account });
-    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
       signed: true,
       head: top,
       whole: true,
     });
   });
-  test('only above, and whole only when every author was told', async () => {
-    expect(await nearProbe.findSignature(of, world.url, top, signal)).toEqual({
+  test('searches only above the height, and is complete only if every author was read', async () => {
+    expect(await nearProbe.findSignature(probeConfig, world.url, top, signal)).toEqual({
       signed: false,
       head: top,
       whole: true,
     });
     replies.chunk = refusal(-32_000, 'UNKNOWN_CHUNK');
-    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
       signed: false,
       head: top,
       whole: false,
     });
     replies.block = refusal(-32_000, 'UNKNOWN_BLOCK');
-    expect(await nearProbe.findSignature(of, world.url, top - 1, signal)).toEqual({
+    expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
       signed: false,
       head: top,
       whole: false,
     });
   });
-  test('a block of another height is none', async () => {
-    expect(await nearProbe.findSignature(of, world.url, top - 2, signal)).toMatchObject({
+  test('rejects a block of another height', async () => {
+    expect(await nearProbe.findSignature(probeConfig, world.url, top - 2, signal)).toMatchObject({
       signed: true,
     });
     replies.chunk = { author: 'node3' };
-    expect(await nearProbe.findSignature(of, world.url, top - 2, signal)).toEqual({
+    expect(await nearProbe.findSignature(probeConfig, world.url, top - 2, signal)).toEqual({
       signed: false,
       head: null,
       whole: false,
@@ -285,9 +287,9 @@ describe('windows', () => {
   });
 });
 
-describe('when nothing is due', () => {
+describe('the delay until a quiet window', () => {
   const quietIn = (within = 600_000): Promise<number | null> | undefined =>
-    nearProbe.getQuietDelay?.(of, world.url, durationMs(within), signal);
+    nearProbe.getQuietDelay?.(probeConfig, world.url, durationMs(within), signal);
   const setWindows = (...windows: [number, number][]): void => {
     replies.maintenance_windows = windows.map(([from, to]) => [top + from, top + to]);
   };
@@ -315,7 +317,7 @@ describe('when nothing is due', () => {
     setWindows(...windows);
     expect(await quietIn()).toBe(expected);
   });
-  test('nobody knows, from an endpoint of another chain, or one that tells nothing', async () => {
+  test('is unknown from an endpoint that is broken or on another chain', async () => {
     setWindows([-5, 300]);
     replies.status.chain_id = 'mainnet';
     expect(await quietIn()).toBe(null);

@@ -8,8 +8,8 @@ import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { PolkadotDriver } from './driver.ts';
 
 /**
- * A node with keys of its own that is down, so that nobody can ask it: what its guard starts, and
- * when.
+ * A node with its own keys that is down and cannot be queried: whether and when its guard starts
+ * it.
  */
 
 let root = '';
@@ -23,7 +23,7 @@ afterEach(() => {
 const hash = `0x${'12'.repeat(32)}`;
 const never = new AbortController().signal;
 
-const lifeOf = (): { driver: PolkadotDriver; units: NodeUnits; clock: VirtualClock } => {
+const startGuard = (): { driver: PolkadotDriver; units: NodeUnits; clock: VirtualClock } => {
   const clock = new VirtualClock();
   const machine = {
     up: false,
@@ -58,8 +58,8 @@ const lifeOf = (): { driver: PolkadotDriver; units: NodeUnits; clock: VirtualClo
   return { driver, units, clock };
 };
 
-test('a guard that was never opened does not start it', async () => {
-  const { driver, units, clock } = lifeOf();
+test('a guard that was never activated does not start it', async () => {
+  const { driver, units, clock } = startGuard();
   await clock.run(driver.demote(never));
   const ending = new AbortController();
   const running = driver.run(ending.signal);
@@ -72,19 +72,22 @@ test('a guard that was never opened does not start it', async () => {
 test.each([
   [true, 0],
   [false, 1],
-])('opened again in a term: %s; started within half a minute %i times', async (again, starts) => {
-  const { driver, units, clock } = lifeOf();
+])('resumed term: %s; starts within half a minute: %i', async (isResumed, starts) => {
+  const { driver, units, clock } = startGuard();
   await clock.run(driver.demote(never));
   await expect(
     clock.run(
-      driver.activate({ key: Buffer.from('{}'), floor: { kind: 'slot', slot: 0 }, again }, never),
+      driver.activate(
+        { key: Buffer.from('{}'), floor: { kind: 'slot', slot: 0 }, again: isResumed },
+        never,
+      ),
     ),
   ).rejects.toThrow();
   expect(units.starts).toBe(starts);
 });
 
-test('a new term does not start it below the floor', async () => {
-  const { driver, units, clock } = lifeOf();
+test('a new term does not start it below the starting watermark', async () => {
+  const { driver, units, clock } = startGuard();
   await clock.run(driver.demote(never));
   const floor = { kind: 'slot', slot: 50 } as const;
   await expect(

@@ -11,8 +11,8 @@ import { polkadotProbe } from './probe.ts';
 import { disabledValidators, sessionValidators } from './storage.ts';
 
 /**
- * Polkadot's probe against the documented replies with a chain behind them, and against endpoints
- * that tell nothing.
+ * Polkadot's probe against the documented responses over a fake chain, and against broken
+ * endpoints.
  */
 
 interface Replies {
@@ -25,23 +25,23 @@ const read = (): Replies =>
     readFileSync(join(import.meta.dirname, 'fixtures', 'replies.json'), 'utf8'),
   ) as Replies;
 const account = (index: number): string => index.toString(16).padStart(64, '0');
-const me = 109;
-/** The real block is of an authority of this index. */
+const ownIndex = 109;
+/** Large enough for the authority index in the recorded block. */
 const size = 297;
 const patience = 3;
 const chain = config.parse({
   kind: 'polkadot',
   genesisHash: read().chain_getBlockHash,
-  stash: `0x${account(me)}`,
+  stash: `0x${account(ownIndex)}`,
   patience,
 });
-const of = { ...configOf(), chain };
+const validator = { ...configOf(), chain };
 const signal = new AbortController().signal;
 const real = 789_629;
 const babe = (index: number): string =>
   `0x06424142453402${Buffer.from([index % 256, index >> 8, 0, 0]).toString('hex')}0100000000000000`;
-const hashOf = (height: number): string => `0x${height.toString(16).padStart(64, 'f')}`;
-const heightOf = (hash: string): number => Number.parseInt(hash.replace(/^0xf*/, ''), 16);
+const blockHash = (height: number): string => `0x${height.toString(16).padStart(64, 'f')}`;
+const blockHeight = (hash: string): number => Number.parseInt(hash.replace(/^0xf*/, ''), 16);
 
 const world = {
   head: real,
@@ -56,10 +56,10 @@ const bad = new RpcWorld();
 beforeAll(async () => {
   endpoint = await serveRpc((method, params) => {
     const [first] = params as string[];
-    if (method === 'chain_getFinalizedHead') return hashOf(world.head);
+    if (method === 'chain_getFinalizedHead') return blockHash(world.head);
     if (method === 'state_getStorage' && first === sessionValidators) {
       const all = Array.from({ length: size }, (_, index) =>
-        account(index === me && !world.listed ? 9_999 : index),
+        account(index === ownIndex && !world.listed ? 9_999 : index),
       );
       return `0x${((size << 2) | 1)
         .toString(16)
@@ -68,15 +68,15 @@ beforeAll(async () => {
     }
     if (method === 'state_getStorage' && first === disabledValidators) return world.disabled;
     if (method === 'chain_getHeader') {
-      const height = heightOf(String(first));
-      const parentHash = hashOf(world.broken ? height - 2 : height - 1);
+      const height = blockHeight(String(first));
+      const parentHash = blockHash(world.broken ? height - 2 : height - 1);
       if (height === real && world.mine.has(real)) {
         return { ...world.replies.chain_getHeader, parentHash };
       }
       return {
         number: `0x${height.toString(16)}`,
         parentHash,
-        digest: { logs: [babe(world.mine.has(height) ? me : 5)] },
+        digest: { logs: [babe(world.mine.has(height) ? ownIndex : 5)] },
       };
     }
     if (!Object.hasOwn(world.replies, method)) throw new RpcError(-32601, 'Method not found');
@@ -98,17 +98,17 @@ beforeEach(() => {
     disabled: null,
   });
 });
-const look = (before: PreviousProbe | null = null): Promise<ProbeReading> =>
-  polkadotProbe.observe(of, createEndpoint(endpoint.url, signal), before);
-const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: seen.memory,
+const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
+  polkadotProbe.observe(validator, createEndpoint(endpoint.url, signal), previous);
+const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: reading.memory,
   agoMs,
 });
 
-describe('a look', () => {
-  test('a final block of its own is signing', async () => {
+describe('a probe', () => {
+  test('reports signing for a finalized block by the validator', async () => {
     world.mine.add(real);
-    const { result, memory } = await look();
+    const { result, memory } = await probe();
     expect(result).toEqual({
       observation: 'signing',
       head: real,
@@ -117,74 +117,74 @@ describe('a look', () => {
     });
     expect(memory.counts).toEqual({ since: real });
   });
-  test('eight blocks back are looked at, not more', async () => {
+  test('reads at most eight blocks', async () => {
     world.mine.add(real - 7);
-    expect((await look()).result).toMatchObject({ observation: 'signing', lastSigned: real - 7 });
+    expect((await probe()).result).toMatchObject({ observation: 'signing', lastSigned: real - 7 });
     world.mine = new Set([real - 8]);
-    expect((await look()).result.observation).toBe('unobservable');
+    expect((await probe()).result.observation).toBe('unobservable');
   });
-  test('silence tells nothing until it is more than chance', async () => {
+  test('treats silence as inconclusive until it is too long to be chance', async () => {
     world.mine.add(real);
-    let seen = await look();
+    let reading = await probe();
     const due = patience * size;
     const step = async (to: number): Promise<void> => {
       while (world.head < to) {
         world.head = Math.min(to, world.head + 8);
-        seen = await look(after(seen));
+        reading = await probe(after(reading));
       }
     };
     await step(real + due - 1);
-    expect(seen.result).toMatchObject({
+    expect(reading.result).toMatchObject({
       observation: 'unobservable',
       sentence: `No block of its own since ${real}: nothing can be told before ${real + due}.`,
     });
     await step(real + due);
-    expect(seen.result).toMatchObject({
+    expect(reading.result).toMatchObject({
       observation: 'failing',
       lastSigned: real,
       sentence: `No block of its own from ${real} to ${real + due}; ${due} are more than chance.`,
     });
     world.mine.add(real + due + 1);
     world.head += 1;
-    expect((await look(after(seen))).result).toMatchObject({
+    expect((await probe(after(reading))).result).toMatchObject({
       observation: 'signing',
       lastSigned: real + due + 1,
     });
   });
-  test('blocks that were not looked at may have been its own: the count begins anew', async () => {
-    const first = await look();
+  test('restarts the count after unread blocks, which the validator may have authored', async () => {
+    const first = await probe();
     world.head = real + 5_000;
-    const second = await look(after(first));
+    const second = await probe(after(first));
     expect(second.result).toMatchObject({ observation: 'unobservable' });
     expect(second.memory.counts).toEqual({ since: real + 5_000 - 7 });
   });
-  test('an offence of its own is told, whatever else is; of another it is none', async () => {
+  test('reports the validator’s own offence with any observation, and ignores others’', async () => {
     world.mine.add(real);
     world.disabled = '0x046d000000a0860100';
     const slashed =
       'Disabled in this era for an offence (two signatures, or a vote for what is invalid) of severity 0.01 %.';
-    expect((await look()).result).toMatchObject({ observation: 'signing', slashed });
+    expect((await probe()).result).toMatchObject({ observation: 'signing', slashed });
     world.mine.clear();
-    expect((await look()).result).toMatchObject({ observation: 'unobservable', slashed });
+    expect((await probe()).result).toMatchObject({ observation: 'unobservable', slashed });
     world.disabled = '0x046e000000a0860100';
-    expect((await look()).result.slashed).toBe(undefined);
+    expect((await probe()).result.slashed).toBe(undefined);
     world.listed = false;
     world.disabled = '0x04ffffffffa0860100';
-    expect((await look()).result.slashed).toBe(undefined);
+    expect((await probe()).result.slashed).toBe(undefined);
   });
-  test('outside the active set nothing can be told', async () => {
+  test('reports unobservable outside the active set', async () => {
     world.listed = false;
-    expect((await look()).result).toMatchObject({
+    expect((await probe()).result).toMatchObject({
       observation: 'unobservable',
-      sentence: `0x${account(me)} is not in the active set.`,
+      sentence: `0x${account(ownIndex)} is not in the active set.`,
     });
   });
-  test('finality that stands still is a halt only after its time', async () => {
+  test('reports stalled finality as a halt only after the timeout', async () => {
     world.mine.add(real);
-    const first = await look();
-    const second = await look(after(first, 59_999));
+    const first = await probe();
+    const second = await probe(after(first, 59_999));
     expect(second.result.observation).toBe('signing');
-    expect((await look(after(second, 1))).result.observation).toBe('halted');
+    expect((await probe(after(second, 1))).result.observation).toBe('halted');
   });
   test.each<[string, () => void, string]>([
     [
@@ -208,54 +208,55 @@ describe('a look', () => {
       () => (world.mine.add(real), (world.replies.chain_getHeader.number = '789629')),
       'ZodError',
     ],
-  ])('a vantage %s is unobservable', async (_, change, sentence) => {
+  ])('a vantage %s is unobservable', async (_, change, message) => {
     change();
-    const { result } = await look();
+    const { result } = await probe();
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toContain(sentence);
+    expect(result.sentence).toContain(message);
     expect(result.sentence.length).toBeLessThanOrEqual(300);
   });
   test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
     bad.bad = way;
     expect(
-      (await polkadotProbe.observe(of, createEndpoint(bad.url, signal), null)).result.observation,
+      (await polkadotProbe.observe(validator, createEndpoint(bad.url, signal), null)).result
+        .observation,
     ).toBe('unobservable');
-    expect(await polkadotProbe.findSignature(of, bad.url, 1, signal)).toEqual({
+    expect(await polkadotProbe.findSignature(validator, bad.url, 1, signal)).toEqual({
       signed: false,
       head: null,
       whole: false,
     });
-    expect(await polkadotProbe.getHead(of, bad.url, signal)).toBe(null);
+    expect(await polkadotProbe.getHead(validator, bad.url, signal)).toBe(null);
   });
 });
 
-test('landed is a final block of its own above, and whole only when all were looked at', async () => {
+test('a signature is a finalized block above the height, and the search is complete only if every block was read', async () => {
   world.mine.add(real - 3);
-  expect(await polkadotProbe.findSignature(of, endpoint.url, real - 4, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(validator, endpoint.url, real - 4, signal)).toEqual({
     signed: true,
     head: real,
     whole: true,
   });
-  expect(await polkadotProbe.findSignature(of, endpoint.url, real - 3, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(validator, endpoint.url, real - 3, signal)).toEqual({
     signed: false,
     head: real,
     whole: true,
   });
-  expect(await polkadotProbe.findSignature(of, endpoint.url, real, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(validator, endpoint.url, real, signal)).toEqual({
     signed: false,
     head: real,
     whole: true,
   });
   world.mine.clear();
-  expect(await polkadotProbe.findSignature(of, endpoint.url, real - 8, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(validator, endpoint.url, real - 8, signal)).toEqual({
     signed: false,
     head: real,
     whole: true,
   });
-  expect(await polkadotProbe.findSignature(of, endpoint.url, real - 9, signal)).toEqual({
+  expect(await polkadotProbe.findSignature(validator, endpoint.url, real - 9, signal)).toEqual({
     signed: false,
     head: real,
     whole: false,
   });
-  expect(await polkadotProbe.getHead(of, endpoint.url, signal)).toBe(real);
+  expect(await polkadotProbe.getHead(validator, endpoint.url, signal)).toBe(real);
 });

@@ -9,7 +9,7 @@ const [stash, other, babe, unrelated] = ['aa', 'bb', '22', '33'].map(bytes32);
 const sessionKeys = `${bytes32('11')}${babe}`;
 const weight = '0100000000000000';
 
-/** A chain with two validators, on which nobody has these keys. */
+/** A chain with two validators, neither of which has these keys. */
 const unassigned: Record<string, string> = {
   [queuedKeys]: `0x04${other}${unrelated}${unrelated}`,
   [babeAuthorities]: `0x08${unrelated}${weight}${unrelated}${weight}`,
@@ -17,7 +17,7 @@ const unassigned: Record<string, string> = {
 };
 
 const validate = (storage: Record<string, string | null>): Promise<void> => {
-  const ask: RpcCall = async (_, { params }) =>
+  const call: RpcCall = async (_, { params }) =>
     ({ ...unassigned, ...storage })[(params as string[])[0] ?? ''] ?? null;
   const node = parseNode({
     kind: 'polkadot',
@@ -27,7 +27,7 @@ const validate = (storage: Record<string, string | null>): Promise<void> => {
     rpc: 'http://127.0.0.1:9',
   });
   const keys = [{ type: 'babe', suri: '//one', public: `0x${babe}` }];
-  return requireOwnSessionKeys(ask, node, keys, new AbortController().signal);
+  return requireOwnSessionKeys(call, node, keys, new AbortController().signal);
 };
 
 test.each<[string, (owner?: string) => Record<string, string>]>([

@@ -54,7 +54,7 @@ describe('what is stored', () => {
     `0x03${one}`,
     '0xfeffffff',
     '0x01',
-  ])('%.20s is none', (hex) => {
+  ])('%.20s is rejected', (hex) => {
     expect(() => decodeAccounts(hex)).toThrow();
   });
   test.each<[string, number, number | null]>([
@@ -95,7 +95,7 @@ describe('what is stored', () => {
     '0x064241424530020700000001000000000000',
     '0x0642414245',
     '0x6',
-  ])('the digest %s cannot be read', (log) => {
+  ])('the digest %s is rejected', (log) => {
     expect(() => findAuthorIndex([log])).toThrow();
   });
 });

@@ -7,34 +7,36 @@ import { t } from '../../test/support/core.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
 import { isValidVotesFile } from './saved-votes.ts';
 
-const me = pairOf();
-const historyOf = (slots: number): Buffer => voteHistoryOf(me, 450_000_000, slots);
+const identity = pairOf();
+const createHistory = (slots: number): Buffer => voteHistoryOf(identity, 450_000_000, slots);
 /** What the next holder finds in the report. */
 const arrived = async (votes: Buffer): Promise<Buffer | null> => {
   const driver = { handover: async () => ({ term: t(1), bytes: packVotes(votes) }) };
-  const told = await readHandover(driver, { lostRecord: false });
-  return told && unpackVotes(Buffer.from(told.bytes, 'base64'), me.address, 'alpenglow');
+  const handover = await readHandover(driver, { lostRecord: false });
+  return (
+    handover && unpackVotes(Buffer.from(handover.bytes, 'base64'), identity.address, 'alpenglow')
+  );
 };
 
 test.each([3, 89, 90, 300])('a history of %i slots above its root arrives', async (slots) => {
-  expect(await arrived(historyOf(slots))).toEqual(historyOf(slots));
+  expect(await arrived(createHistory(slots))).toEqual(createHistory(slots));
 });
 
-test('one of 400 slots does not fit, and none arrives', async () => {
-  expect(await arrived(historyOf(400))).toBeNull();
+test('a history of 400 slots does not fit, and is not handed over', async () => {
+  expect(await arrived(createHistory(400))).toBeNull();
 });
 
-test('an older guard reads what fits as it is, and takes nothing that is packed', () => {
-  expect(packVotes(towerOf(me, 5))).toEqual(towerOf(me, 5));
-  expect(isValidVotesFile(packVotes(historyOf(89)), me.address, 'alpenglow')).toBe(true);
-  expect(isValidVotesFile(packVotes(historyOf(90)), me.address, 'alpenglow')).toBe(false);
+test('an older guard reads votes that fit uncompressed, and rejects compressed ones', () => {
+  expect(packVotes(towerOf(identity, 5))).toEqual(towerOf(identity, 5));
+  expect(isValidVotesFile(packVotes(createHistory(89)), identity.address, 'alpenglow')).toBe(true);
+  expect(isValidVotesFile(packVotes(createHistory(90)), identity.address, 'alpenglow')).toBe(false);
 });
 
 test.each<[string, () => Buffer]>([
-  ['is cut off', () => packVotes(historyOf(200)).subarray(0, -1)],
+  ['is cut off', () => packVotes(createHistory(200)).subarray(0, -1)],
   ['is of another identity', () => packVotes(voteHistoryOf(pairOf(), 5_000, 200))],
-  ['is a tower', () => brotliCompressSync(towerOf(me, 5))],
+  ['is a tower', () => brotliCompressSync(towerOf(identity, 5))],
   ['is empty', () => Buffer.alloc(0)],
-])('what %s is no history', (_, handed) => {
-  expect(unpackVotes(handed(), me.address, 'alpenglow')).toBeNull();
+])('data that %s is rejected', (_, packed) => {
+  expect(unpackVotes(packed(), identity.address, 'alpenglow')).toBeNull();
 });

@@ -11,7 +11,7 @@ import { config } from './config.ts';
 import { fetchIdentity } from './node-rpc.ts';
 import { solanaProbe } from './probe.ts';
 
-/** Solana's probe against the documented replies, and against endpoints that tell nothing. */
+/** Solana's probe against the documented responses, and against broken endpoints. */
 
 interface Account {
   lastVote: number;
@@ -37,7 +37,7 @@ const chain = config.parse({
   voteAccount: vote,
   identity,
 });
-const of = { ...configOf(), chain };
+const validator = { ...configOf(), chain };
 const signal = new AbortController().signal;
 const world = new RpcWorld();
 let replies: Replies;
@@ -58,16 +58,16 @@ const account = (): Account => {
 const becomeDelinquent = (): void => {
   replies.getVoteAccounts = { current: [], delinquent: [account()] };
 };
-const look = (before: PreviousProbe | null = null): Promise<ProbeReading> =>
-  solanaProbe.observe(of, createEndpoint(world.url, signal), before);
-const after = (seen: ProbeReading, agoMs = 5_000): PreviousProbe => ({
-  memory: seen.memory,
+const probe = (previous: PreviousProbe | null = null): Promise<ProbeReading> =>
+  solanaProbe.observe(validator, createEndpoint(world.url, signal), previous);
+const after = (reading: ProbeReading, agoMs = 5_000): PreviousProbe => ({
+  memory: reading.memory,
   agoMs,
 });
 
-describe('a look', () => {
-  test('a fresh vote is signing; the account is asked for alone, and kept when it has no stake', async () => {
-    const { result, memory } = await look();
+describe('a probe', () => {
+  test('reports signing for a fresh vote, and requests only its own account, even if unstaked', async () => {
+    const { result, memory } = await probe();
     expect(result).toEqual({
       observation: 'signing',
       head: 148,
@@ -83,20 +83,20 @@ describe('a look', () => {
   test.each([
     [179, 'signing'],
     [180, 'failing'],
-  ])('at first, a head of %i with a vote on 147 is %s', async (head, observation) => {
+  ])('on the first probe, a head of %i with a vote on 147 is %s', async (head, observation) => {
     replies.getSlot = head;
-    expect((await look()).result.observation).toBe(observation);
+    expect((await probe()).result.observation).toBe(observation);
   });
-  test('a vote that does not rise while the head does is failing, after eight slots', async () => {
-    const first = await look();
+  test('reports failing after eight slots if the head advances and the vote does not', async () => {
+    const first = await probe();
     replies.getSlot = 155;
-    const second = await look(after(first));
+    const second = await probe(after(first));
     expect(second.result).toMatchObject({
       observation: 'unobservable',
       sentence: 'Only 7 slots since 148.',
     });
     replies.getSlot = 156;
-    const third = await look(after(second));
+    const third = await probe(after(second));
     expect(third.result).toMatchObject({
       observation: 'failing',
       lastSigned: 147,
@@ -104,41 +104,41 @@ describe('a look', () => {
     });
     Object.assign(account(), { lastVote: 170 });
     replies.getSlot = 171;
-    expect((await look(after(third))).result.observation).toBe('signing');
+    expect((await probe(after(third))).result.observation).toBe('signing');
   });
-  test('late votes of a delinquent that earn nothing are failing; ones that earn are signing', async () => {
+  test('reports failing for a delinquent’s late votes unless they earn credits', async () => {
     Object.assign(account(), { lastVote: 147 });
     replies.getSlot = 400;
     becomeDelinquent();
-    const first = await look();
+    const first = await probe();
     expect(first.result).toMatchObject({
       observation: 'failing',
       sentence: 'No vote since 147, head 400 (delinquent).',
     });
     Object.assign(account(), { lastVote: 200 });
     replies.getSlot = 450;
-    const second = await look(after(first));
+    const second = await probe(after(first));
     expect(second.result.observation).toBe('failing');
     Object.assign(account(), { lastVote: 300, epochCredits: [[2, 193, 64]] });
     replies.getSlot = 500;
-    expect((await look(after(second))).result.observation).toBe('signing');
+    expect((await probe(after(second))).result.observation).toBe('signing');
   });
-  test('an identity without money is told, and is no failure that a failover cures', async () => {
+  test('reports an identity without funds, which a failover cannot fix', async () => {
     replies.getSlot = 400;
     replies.getBalance.value = 4_999;
-    expect((await look()).result).toMatchObject({
+    expect((await probe()).result).toMatchObject({
       observation: 'unobservable',
       sentence: `LowBalance: ${identity} has 4999 lamports left to pay for votes; send it some, a failover cures nothing.`,
     });
     expect(world.asked.at(-2)?.params).toEqual([identity, { commitment: 'confirmed' }]);
     replies.getBalance.value = 20_000_000;
-    expect((await look()).result.observation).toBe('failing');
+    expect((await probe()).result.observation).toBe('failing');
   });
-  test('a head that stands still is a halt only after its time', async () => {
-    const first = await look();
-    const second = await look(after(first, 59_999));
+  test('reports a stalled head as a halt only after the timeout', async () => {
+    const first = await probe();
+    const second = await probe(after(first, 59_999));
     expect(second.result.observation).toBe('signing');
-    expect((await look(after(second, 1))).result.observation).toBe('halted');
+    expect((await probe(after(second, 1))).result.observation).toBe('halted');
   });
   test.each<[string, () => void, string]>([
     [
@@ -177,49 +177,49 @@ describe('a look', () => {
     ['with a slot that is none', () => (replies.getSlot = -1), 'ZodError'],
     ['with a slot as text', () => Object.assign(replies, { getSlot: '148' }), 'ZodError'],
     ['with a vote that is none', () => (account().lastVote = 1.5), 'ZodError'],
-  ])('a vantage %s is unobservable', async (_, change, sentence) => {
+  ])('a vantage %s is unobservable', async (_, change, message) => {
     change();
-    const { result } = await look();
+    const { result } = await probe();
     expect(result.observation).toBe('unobservable');
-    expect(result.sentence).toContain(sentence);
+    expect(result.sentence).toContain(message);
     expect(result.sentence.length).toBeLessThanOrEqual(300);
   });
   test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
     world.bad = way;
-    expect((await look()).result.observation).toBe('unobservable');
-    expect(await solanaProbe.findSignature(of, world.url, 1, signal)).toEqual({
+    expect((await probe()).result.observation).toBe('unobservable');
+    expect(await solanaProbe.findSignature(validator, world.url, 1, signal)).toEqual({
       signed: false,
       head: null,
       whole: false,
     });
-    expect(await solanaProbe.getHead(of, world.url, signal)).toBe(null);
+    expect(await solanaProbe.getHead(validator, world.url, signal)).toBe(null);
   });
-  test('one that is gone is unobservable', async () => {
+  test('an unreachable vantage is unobservable', async () => {
     expect(
-      (await solanaProbe.observe(of, createEndpoint('http://127.0.0.1:9', signal), null)).result
-        .observation,
+      (await solanaProbe.observe(validator, createEndpoint('http://127.0.0.1:9', signal), null))
+        .result.observation,
     ).toBe('unobservable');
   });
 });
 
-test('landed is a vote above; an account that is not there tells nothing', async () => {
-  expect(await solanaProbe.findSignature(of, world.url, 146, signal)).toEqual({
+test('findSignature finds a vote above the slot, and is inconclusive for a missing account', async () => {
+  expect(await solanaProbe.findSignature(validator, world.url, 146, signal)).toEqual({
     signed: true,
     head: 148,
     whole: true,
   });
-  expect(await solanaProbe.findSignature(of, world.url, 147, signal)).toEqual({
+  expect(await solanaProbe.findSignature(validator, world.url, 147, signal)).toEqual({
     signed: false,
     head: 148,
     whole: true,
   });
   replies.getVoteAccounts.current = [];
-  expect(await solanaProbe.findSignature(of, world.url, 147, signal)).toEqual({
+  expect(await solanaProbe.findSignature(validator, world.url, 147, signal)).toEqual({
     signed: false,
     head: null,
     whole: false,
   });
-  expect(await solanaProbe.getHead(of, world.url, signal)).toBe(148);
+  expect(await solanaProbe.getHead(validator, world.url, signal)).toBe(148);
 });
 test('the identity of a node', async () => {
   expect(await fetchIdentity(callRpc, world.url, signal)).toBe(
@@ -227,7 +227,7 @@ test('the identity of a node', async () => {
   );
 });
 
-describe('when no leader slot is near', () => {
+describe('the delay until a window without leader slots', () => {
   const start = 1_000_000;
   const plan = (of: { head: number; slots: number[]; slotsInEpoch?: number }): void => {
     const { head, slots, slotsInEpoch = 432_000 } = of;
@@ -245,7 +245,7 @@ describe('when no leader slot is near', () => {
     });
   };
   const quietIn = (within = 600_000): Promise<number | null> | undefined =>
-    solanaProbe.getQuietDelay?.(of, world.url, durationMs(within), signal);
+    solanaProbe.getQuietDelay?.(validator, world.url, durationMs(within), signal);
   test.each<[string, number[], number | null]>([
     ['now, where two minutes lie before the next', [0, 1, 2, 3, 400, 401, 402, 403], 0],
     ['after the last one of many', [110, 111, 112, 113, 150, 151, 152, 153], 21_600],
@@ -266,7 +266,7 @@ describe('when no leader slot is near', () => {
       params: [start, { commitment: 'confirmed', identity }],
     });
   });
-  test('looks into the next epoch, where that is near', async () => {
+  test('includes the next epoch if it is near', async () => {
     plan({ head: start + 900, slots: [10, 950], slotsInEpoch: 1_000 });
     expect(await quietIn()).toBe(44_400);
     expect(world.asked.at(-1)).toEqual({
@@ -274,7 +274,7 @@ describe('when no leader slot is near', () => {
       params: [start + 1_000, { commitment: 'confirmed', identity }],
     });
   });
-  test('nobody knows, of an epoch that is not planned, on another cluster, or from an endpoint that tells nothing', async () => {
+  test('is unknown for an unscheduled epoch, another cluster, or a broken endpoint', async () => {
     plan({ head: start + 100, slots: [] });
     Object.assign(replies, { getLeaderSchedule: null });
     expect(await quietIn()).toBe(null);
@@ -289,38 +289,38 @@ describe('when no leader slot is near', () => {
 });
 
 describe('after the migration to Alpenglow', () => {
-  const seen = async () =>
-    (await solanaProbe.observe(of, createEndpoint(world.url, signal), null)).result;
+  const reading = async () =>
+    (await solanaProbe.observe(validator, createEndpoint(world.url, signal), null)).result;
   test('the marker among the credits changes nothing', async () => {
-    const before = await seen();
+    const previous = await reading();
     account().epochCredits.push([2 ** 64, 2 ** 64, 2 ** 64]);
-    expect(await seen()).toEqual({ ...before, observation: 'signing' });
+    expect(await reading()).toEqual({ ...previous, observation: 'signing' });
   });
-  test('an empty identity is no excuse for missing votes', async () => {
+  test('an identity without funds does not excuse missed votes', async () => {
     replies.getSlot += 100;
     replies.getBalance.value = 0;
-    expect((await seen()).sentence).toMatch(/^LowBalance/);
+    expect((await reading()).sentence).toMatch(/^LowBalance/);
     Object.assign(replies, { getAgGenesisCert: { block: {} } });
-    expect((await seen()).observation).toBe('failing');
+    expect((await reading()).observation).toBe('failing');
   });
-  test('a vote account that may not pay its next ticket is told, and still is signing', async () => {
+  test('a vote account that may not afford its next ticket gets a warning, and is still signing', async () => {
     replies.getBalance.value = 1_627_074_399;
-    expect((await seen()).sentence).not.toContain('LowTicket');
+    expect((await reading()).sentence).not.toContain('LowTicket');
     Object.assign(replies, { getAgGenesisCert: { block: {} } });
-    expect(await seen()).toMatchObject({
+    expect(await reading()).toMatchObject({
       observation: 'signing',
       sentence: expect.stringContaining('LowTicket: the vote account has 1627074399') as unknown,
     });
     expect(world.asked.at(-1)?.params).toEqual([vote, { commitment: 'confirmed' }]);
     replies.getBalance.value += 1;
-    expect((await seen()).sentence).not.toContain('LowTicket');
+    expect((await reading()).sentence).not.toContain('LowTicket');
     Object.assign(replies, { getBalance: refusal(-32603, 'Internal error') });
-    expect((await seen()).observation).toBe('signing');
+    expect((await reading()).observation).toBe('signing');
   });
-  test('a vote account that this epoch has not admitted is no failure that a failover cures', async () => {
+  test('a vote account that is not admitted in this epoch does not count as failing', async () => {
     replies.getSlot += 100;
     Object.assign(account(), { epochVoteAccount: false });
-    expect(await seen()).toMatchObject({
+    expect(await reading()).toMatchObject({
       observation: 'unobservable',
       sentence: expect.stringMatching(/^NotAdmitted/) as unknown,
     });
@@ -331,8 +331,8 @@ describe('after the migration to Alpenglow', () => {
       getLeaderSchedule: { [identity]: [1_400] },
       getRecentPerformanceSamples: [{ numSlots: 300, samplePeriodSecs: 60 }],
     });
-    expect(await solanaProbe.getQuietDelay?.(of, world.url, durationMs(600_000), signal)).toBe(
-      401 * 200,
-    );
+    expect(
+      await solanaProbe.getQuietDelay?.(validator, world.url, durationMs(600_000), signal),
+    ).toBe(401 * 200);
   });
 });

@@ -14,9 +14,9 @@ import {
   writeVotes,
 } from './saved-votes.ts';
 
-const me = pairOf();
+const identity = pairOf();
 const other = pairOf();
-const tower = towerOf(me, 5);
+const tower = towerOf(identity, 5);
 let ledger = '';
 beforeEach(() => {
   ledger = mkdtempSync(join(tmpdir(), 'tower-'));
@@ -30,8 +30,8 @@ const changed = (change: (bytes: Buffer) => void): Buffer => {
   return bytes;
 };
 
-test('a tower that the identity signed holds', () => {
-  expect(isValidVotesFile(tower, me.address, 'tower')).toBe(true);
+test('a tower that the identity signed is valid', () => {
+  expect(isValidVotesFile(tower, identity.address, 'tower')).toBe(true);
 });
 test.each<[string, Buffer]>([
   ['of another identity', towerOf(other, 5)],
@@ -47,31 +47,31 @@ test.each<[string, Buffer]>([
   ['with more behind it', Buffer.concat([tower, Buffer.alloc(1)])],
   ['too large', Buffer.concat([tower, Buffer.alloc(16_384)])],
   ['empty', Buffer.alloc(0)],
-])('one %s does not', (_, bytes) => {
-  expect(isValidVotesFile(bytes, me.address, 'tower')).toBe(false);
-  writeFileSync(votesFile(ledger, me.address, 'tower'), bytes);
-  expect(readVotes(ledger, me.address, 'tower')).toBe(null);
+])('a tower %s is invalid', (_, bytes) => {
+  expect(isValidVotesFile(bytes, identity.address, 'tower')).toBe(false);
+  writeFileSync(votesFile(ledger, identity.address, 'tower'), bytes);
+  expect(readVotes(ledger, identity.address, 'tower')).toBe(null);
 });
-test('is written whole for the owner alone, read back, and set aside', () => {
-  expect(readVotes(ledger, me.address, 'tower')).toBe(null);
-  archiveVotes(ledger, me.address);
-  writeVotes(ledger, me.address, tower, 'tower');
-  expect(statSync(votesFile(ledger, me.address, 'tower')).mode & 0o777).toBe(0o600);
-  expect(readVotes(ledger, me.address, 'tower')).toEqual(tower);
-  archiveVotes(ledger, me.address);
-  expect(hasVotes(ledger, me.address)).toBe(false);
-  expect(readFileSync(`${votesFile(ledger, me.address, 'tower')}.old`)).toEqual(tower);
+test('a tower is written for its owner only, read back, and archived', () => {
+  expect(readVotes(ledger, identity.address, 'tower')).toBe(null);
+  archiveVotes(ledger, identity.address);
+  writeVotes(ledger, identity.address, tower, 'tower');
+  expect(statSync(votesFile(ledger, identity.address, 'tower')).mode & 0o777).toBe(0o600);
+  expect(readVotes(ledger, identity.address, 'tower')).toEqual(tower);
+  archiveVotes(ledger, identity.address);
+  expect(hasVotes(ledger, identity.address)).toBe(false);
+  expect(readFileSync(`${votesFile(ledger, identity.address, 'tower')}.old`)).toEqual(tower);
 });
 
-test('keys: one for both, or one for each; wiped when dropped', () => {
-  const one = keysOf(Buffer.from(me.text));
+test('identity and voter may share a key or have one each, and are wiped when dropped', () => {
+  const one = keysOf(Buffer.from(identity.text));
   expect([one.identity, one.identityText.toString(), one.voterText.toString()]).toEqual([
-    me.address,
-    me.text,
-    me.text,
+    identity.address,
+    identity.text,
+    identity.text,
   ]);
-  const two = keysOf(Buffer.from(`{"identity":${me.text},"voter":${other.text}}`));
-  expect([two.identity, two.voterText.toString()]).toEqual([me.address, other.text]);
+  const two = keysOf(Buffer.from(`{"identity":${identity.text},"voter":${other.text}}`));
+  expect([two.identity, two.voterText.toString()]).toEqual([identity.address, other.text]);
   two.drop();
   expect([
     two.identityText.every((byte) => byte === 0),
@@ -79,12 +79,12 @@ test('keys: one for both, or one for each; wiped when dropped', () => {
   ]).toEqual([true, true]);
 });
 
-test('a link in the ledger makes root write no other file', () => {
+test('a link in the ledger does not make root write another file', () => {
   const other = join(ledger, 'of-root');
   writeFileSync(other, 'kept');
-  symlinkSync(other, `${votesFile(ledger, me.address, 'tower')}.baton`);
-  writeVotes(ledger, me.address, tower, 'tower');
-  expect([readFileSync(other, 'utf8'), readVotes(ledger, me.address, 'tower')]).toEqual([
+  symlinkSync(other, `${votesFile(ledger, identity.address, 'tower')}.baton`);
+  writeVotes(ledger, identity.address, tower, 'tower');
+  expect([readFileSync(other, 'utf8'), readVotes(ledger, identity.address, 'tower')]).toEqual([
     'kept',
     tower,
   ]);

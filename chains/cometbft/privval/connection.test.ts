@@ -32,7 +32,10 @@ const signVote = (height: number, fill: number): Buffer =>
     writer.join().tag(2, WireType.LengthDelimited).string('c');
   });
 
-/** The node's side: listens, accepts the signer, asks, and reads one answer's field numbers. */
+/**
+ * The node's side: accepts the signer, sends a request, and reads the field numbers of the
+ * response.
+ */
 class Node {
   readonly #server: Server;
   readonly #sockets: Socket[] = [];
@@ -43,13 +46,13 @@ class Node {
     while (this.#sockets.length <= index) await once(this.#server, 'connection');
     return this.#sockets[index] as Socket;
   }
-  async ask(socket: Socket, frame: Buffer): Promise<{ field: number; inner: number[] }> {
+  async request(socket: Socket, frame: Buffer): Promise<{ field: number; inner: number[] }> {
     const reader = new FrameReader();
     socket.write(frame);
     for (;;) {
       const [chunk] = (await once(socket, 'data')) as [Buffer];
-      const [answer] = reader.push(chunk);
-      if (answer) return this.#fields(answer);
+      const [response] = reader.push(chunk);
+      if (response) return this.#fields(response);
     }
   }
   #fields(bytes: Uint8Array): { field: number; inner: number[] } {
@@ -105,37 +108,37 @@ describe('over the socket', () => {
       await running;
     }
   };
-  test('a standby answers its public key and ping, and refuses to sign in words', async () => {
+  test('a standby responds to public key and ping requests, and refuses to sign with a reason', async () => {
     await talk(
       () => false,
       async (node) => {
         const socket = await node.socket(0);
         expect(
-          await node.ask(
+          await node.request(
             socket,
             request(1, (writer) => writer.tag(1, WireType.LengthDelimited).string('c')),
           ),
         ).toEqual({ field: 2, inner: [1, 3, 4] });
         expect(
-          await node.ask(
+          await node.request(
             socket,
             request(7, () => undefined),
           ),
         ).toEqual({ field: 8, inner: [] });
-        expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1, 2] });
+        expect(await node.request(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1, 2] });
       },
     );
   });
-  test('a vote far above the head is refused, and bars no honest one', async () => {
+  test('a vote far above the head is refused, and blocks no honest vote', async () => {
     await talk(
       () => true,
       async (node) => {
         const socket = await node.socket(0);
-        expect(await node.ask(socket, signVote(Number.MAX_SAFE_INTEGER, 1))).toEqual({
+        expect(await node.request(socket, signVote(Number.MAX_SAFE_INTEGER, 1))).toEqual({
           field: 4,
           inner: [1, 2],
         });
-        expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
+        expect(await node.request(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
       },
     );
   });
@@ -144,19 +147,19 @@ describe('over the socket', () => {
       () => true,
       async (node) => {
         const socket = await node.socket(0);
-        expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
-        expect(await node.ask(socket, signVote(5, 2))).toEqual({ field: 4, inner: [1, 2] });
+        expect(await node.request(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
+        expect(await node.request(socket, signVote(5, 2))).toEqual({ field: 4, inner: [1, 2] });
       },
     );
   });
-  test('a vote that is held back is judged by the gate as it is afterwards', async () => {
+  test('a delayed vote is checked against the gate after the delay', async () => {
     let isOpen = false;
     await talk(
       () => isOpen,
       async (node) => {
         const socket = await node.socket(0);
-        expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
-        expect(await node.ask(socket, signVote(6, 1))).toEqual({ field: 4, inner: [1, 2] });
+        expect(await node.request(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
+        expect(await node.request(socket, signVote(6, 1))).toEqual({ field: 4, inner: [1, 2] });
       },
       async (height) => {
         await setImmediate();
@@ -164,18 +167,18 @@ describe('over the socket', () => {
       },
     );
   });
-  test('a request for raw bytes gets an error, and the same connection signs on', async () => {
+  test('a request for raw bytes gets an error, and the connection keeps signing', async () => {
     await talk(
       () => true,
       async (node) => {
         const socket = await node.socket(0);
         const raw = request(9, (writer) => writer.tag(1, WireType.LengthDelimited).string('x'));
-        expect(await node.ask(socket, raw)).toEqual({ field: 10, inner: [2] });
-        expect(await node.ask(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
+        expect(await node.request(socket, raw)).toEqual({ field: 10, inner: [2] });
+        expect(await node.request(socket, signVote(5, 1))).toEqual({ field: 4, inner: [1] });
       },
     );
   });
-  test('garbage ends the connection, and the signer dials again', async () => {
+  test('garbage ends the connection, and the signer redials', async () => {
     await talk(
       () => true,
       async (node) => {
@@ -183,7 +186,7 @@ describe('over the socket', () => {
         first.write(Buffer.from([0xff, 0xff, 0xff, 0xff, 0xff]));
         const second = await node.socket(1);
         expect(
-          await node.ask(
+          await node.request(
             second,
             request(7, () => undefined),
           ),

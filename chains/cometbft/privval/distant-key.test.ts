@@ -18,8 +18,8 @@ import { MemberSigner } from './member-signer.ts';
 import { extensionBytes, signBytes } from './write.ts';
 
 /**
- * A member's signer with a key that lies elsewhere: signed first, claimed then, and nothing at all
- * when the key does not sign.
+ * A member's signer with a remote key. It signs first and claims afterwards, and does nothing if
+ * the key fails.
  */
 
 useFolder();
@@ -39,7 +39,7 @@ class Key {
   }
 }
 
-const bench = () => {
+const setUp = () => {
   let item: Arbiter | undefined;
   const opened = applyOpen(undefined, { validator: v, floor, attempt: attempt('open') });
   if (opened.outcome === 'done') item = opened.item;
@@ -73,8 +73,8 @@ const bench = () => {
   return { signer, key, claims, open, file, limits };
 };
 
-test('signs the duty and its extension there, each within 1.5 s, and then claims', async () => {
-  const { signer, key, claims, limits } = bench();
+test('signs the duty and its extension remotely, each within 1.5 s, and then claims', async () => {
+  const { signer, key, claims, limits } = setUp();
   const duty = vote({ extension: Buffer.from('e') });
   const outcome = await signer.sign(duty, 'c');
   if (!outcome.ok) throw new Error(outcome.reason);
@@ -93,8 +93,8 @@ test('signs the duty and its extension there, each within 1.5 s, and then claims
   expect(limits).toEqual([1_500, 1_500, 400]);
 });
 
-test('asks for no signature of what it has signed, and none of a duty that it refuses', async () => {
-  const { signer, key } = bench();
+test('requests no signature for a duty that it already signed or refuses', async () => {
+  const { signer, key } = setUp();
   await signer.sign(vote({ type: 1 }), 'c');
   expect((await signer.sign(vote({ type: 1 }), 'c')).ok).toBe(true);
   expect(key.asked.length).toBe(1);
@@ -106,9 +106,9 @@ test('asks for no signature of what it has signed, and none of a duty that it re
   expect(key.asked.length).toBe(1);
 });
 
-describe('a key that does not sign', () => {
-  test('lets nothing leave: nothing is kept, nothing is claimed, and it says so until the next signature', async () => {
-    const { signer, key, claims, file } = bench();
+describe('a failing key', () => {
+  test('releases, saves and claims nothing, and is reported until the next signature', async () => {
+    const { signer, key, claims, file } = setUp();
     key.meanwhile = () => Promise.reject(failed);
     expect(await signer.sign(vote(), 'c')).toEqual({
       ok: false,
@@ -126,8 +126,8 @@ describe('a key that does not sign', () => {
     expect((await signer.sign(vote({ blockId: block(2) }), 'c')).ok).toBe(true);
     expect(signer.fault).toBe(null);
   });
-  test('for the extension alone keeps the vote back too', async () => {
-    const { signer, key, claims } = bench();
+  test('withholds the vote even if only the extension fails', async () => {
+    const { signer, key, claims } = setUp();
     key.meanwhile = () => (key.asked.length === 2 ? Promise.reject(new TypeError('x')) : undefined);
     expect(await signer.sign(vote(), 'c')).toMatchObject({ ok: false, code: 6 });
     expect(signer.fault).toEqual({
@@ -138,13 +138,13 @@ describe('a key that does not sign', () => {
   });
 });
 
-describe('while KMS signs', () => {
-  test.each<[string, (of: ReturnType<typeof bench>) => void]>([
+describe('while KMS is signing', () => {
+  test.each<[string, (of: ReturnType<typeof setUp>) => void]>([
     ['the key was taken away', ({ signer }) => signer.unload()],
     ['it was given anew', ({ signer, key }) => (signer.unload(), signer.load(key))],
     ['the gate was closed', ({ open }) => (open.now = false)],
-  ])('nothing is kept or claimed when %s', async (_, act) => {
-    const of = bench();
+  ])('nothing is saved or claimed when %s', async (_, act) => {
+    const of = setUp();
     of.key.meanwhile = () => act(of);
     expect(await of.signer.sign(vote(), 'c')).toEqual({
       ok: false,
@@ -154,8 +154,8 @@ describe('while KMS signs', () => {
     expect(of.claims).toEqual([]);
     expect(existsSync(of.file)).toBe(false);
   });
-  test('no second duty is begun', async () => {
-    const of = bench();
+  test('no second duty starts', async () => {
+    const of = setUp();
     let release: () => void = () => undefined;
     of.key.meanwhile = () =>
       of.key.asked.length > 1 ? undefined : new Promise((resolve) => (release = resolve));

@@ -19,7 +19,7 @@ import { StateFile } from '../../watermark-file.ts';
 import { MemberSigner } from './member-signer.ts';
 import type { Vote } from './read.ts';
 
-/** A signer that was not first leaves the others a moment, and takes what they have claimed. */
+/** A signer that lost the last race waits briefly, and adopts what the others have claimed. */
 
 const pair = generateKeyPairSync('ed25519');
 const publicKey = rawPublicKeyOf(pair.publicKey);
@@ -46,7 +46,7 @@ const vote = (height: bigint, hash = 7, type: 1 | 2 = 1): Vote => ({
 
 let item: Arbiter | undefined;
 let counts = { claims: 0, looks: 0, signs: 0 };
-let lookFails = false;
+let readFails = false;
 beforeEach(() => {
   const opened = applyOpen(undefined, {
     validator: v,
@@ -55,7 +55,7 @@ beforeEach(() => {
   });
   item = opened.outcome === 'done' ? opened.item : undefined;
   counts = { claims: 0, looks: 0, signs: 0 };
-  lookFails = false;
+  readFails = false;
 });
 const claim = async (one: DutyClaim): Promise<ClaimOutcome> => {
   counts.claims += 1;
@@ -63,15 +63,15 @@ const claim = async (one: DutyClaim): Promise<ClaimOutcome> => {
   if (outcome.outcome === 'won') item = outcome.item;
   return outcome;
 };
-const look = async (): Promise<Arbiter | undefined> => {
+const readArbiter = async (): Promise<Arbiter | undefined> => {
   counts.looks += 1;
-  if (lookFails) throw new Error('no answer');
+  if (readFails) throw new Error('no answer');
   return item;
 };
 
-let made = 0;
+let signerCount = 0;
 const signerOn = (node: NodeId, key?: MemberKey) => {
-  const file = join(dir, `${(made += 1)}.json`);
+  const file = join(dir, `${(signerCount += 1)}.json`);
   const load = (): MemberSigner => {
     const clock = { timeout: () => new AbortController().signal, sleep: async () => undefined };
     const signer = new MemberSigner({
@@ -82,7 +82,7 @@ const signerOn = (node: NodeId, key?: MemberKey) => {
       state: new StateFile(file),
       isOpen: () => true,
       claim,
-      look,
+      look: readArbiter,
       clock,
     });
     signer.load(key ?? Buffer.from(seed));
@@ -90,7 +90,7 @@ const signerOn = (node: NodeId, key?: MemberKey) => {
   };
   return { signer: load(), again: load };
 };
-const signatureOf = async (signer: MemberSigner, duty: Vote): Promise<string> => {
+const signVote = async (signer: MemberSigner, duty: Vote): Promise<string> => {
   const outcome = await signer.sign(duty, 'c');
   return outcome.ok ? Buffer.from(outcome.signed.signature).toString('hex') : outcome.reason;
 };
@@ -98,96 +98,96 @@ const lastClaimed = (): string =>
   Buffer.from(item?.claimed?.signature ?? '', 'base64').toString('hex');
 
 /** birch loses the first race. */
-const raced = async (key?: MemberKey) => {
+const loseFirstRace = async (key?: MemberKey) => {
   const [first, second] = [signerOn(amber), signerOn(birch, key)];
-  await signatureOf(first.signer, vote(5n));
-  await signatureOf(second.signer, vote(5n));
+  await signVote(first.signer, vote(5n));
+  await signVote(second.signer, vote(5n));
   return { first: first.signer, second: second.signer, again: second.again };
 };
 
-describe('who was not first', () => {
-  test('takes what is claimed, by one read and no write', async () => {
-    const { first, second } = await raced();
+describe('a follower', () => {
+  test('adopts the claimed signature with one read and no write', async () => {
+    const { first, second } = await loseFirstRace();
     expect(counts).toMatchObject({ claims: 2, looks: 0 });
     for (const height of [6n, 7n, 8n]) {
-      const led = await signatureOf(first, vote(height));
-      expect(await signatureOf(second, vote(height))).toBe(led);
+      const led = await signVote(first, vote(height));
+      expect(await signVote(second, vote(height))).toBe(led);
     }
     expect(counts).toMatchObject({ claims: 5, looks: 3 });
   });
-  test('keeps it as its own: nothing else of that duty is signed by it, were the arbiter to come back from an earlier time', async () => {
-    const { first, second, again } = await raced();
+  test('saves it as its own, so it signs nothing else for that duty even after a restore of the arbiter', async () => {
+    const { first, second, again } = await loseFirstRace();
     const early = item;
-    await signatureOf(first, vote(6n));
-    await signatureOf(second, vote(6n));
+    await signVote(first, vote(6n));
+    await signVote(second, vote(6n));
     item = early;
-    expect(await signatureOf(again(), vote(6n, 8))).toBe(
+    expect(await signVote(again(), vote(6n, 8))).toBe(
       'a duty at or above height 6, round 0, step 2 may have been signed',
     );
   });
-  test('signs nothing with its key', async () => {
+  test('does not use its key', async () => {
     const key = {
       sign: async (message: Uint8Array): Promise<Buffer> => {
         counts.signs += 1;
         return sign(null, message, pair.privateKey);
       },
     };
-    const { first, second } = await raced(key);
+    const { first, second } = await loseFirstRace(key);
     expect(counts.signs).toBe(1);
-    await signatureOf(first, vote(6n));
-    expect(await signatureOf(second, vote(6n))).toBe(lastClaimed());
+    await signVote(first, vote(6n));
+    expect(await signVote(second, vote(6n))).toBe(lastClaimed());
     expect(counts).toEqual({ claims: 3, looks: 1, signs: 1 });
   });
-  test('claims when nobody has, and leads from then on', async () => {
-    const { first, second } = await raced();
-    expect(await signatureOf(second, vote(6n))).toBe(lastClaimed());
+  test('claims an unclaimed duty, and leads from then on', async () => {
+    const { first, second } = await loseFirstRace();
+    expect(await signVote(second, vote(6n))).toBe(lastClaimed());
     expect(counts).toMatchObject({ claims: 3, looks: 2 });
-    await signatureOf(second, vote(7n));
+    await signVote(second, vote(7n));
     expect(counts).toMatchObject({ claims: 4, looks: 2 });
-    // And who led before learns it by its next claim.
-    await signatureOf(first, vote(7n));
+    // The previous leader finds out through its next claim.
+    await signVote(first, vote(7n));
     expect(counts).toMatchObject({ claims: 5, looks: 2 });
-    await signatureOf(second, vote(8n));
-    await signatureOf(first, vote(8n));
+    await signVote(second, vote(8n));
+    await signVote(first, vote(8n));
     expect(counts).toMatchObject({ claims: 6, looks: 3 });
   });
-  test('is refused by a look as by a claim, and signs nothing for it', async () => {
-    const { first, second } = await raced();
-    await signatureOf(first, vote(6n));
-    expect(await signatureOf(second, vote(6n, 9))).toBe(
+  test('is refused by a read just as by a claim, and signs nothing', async () => {
+    const { first, second } = await loseFirstRace();
+    await signVote(first, vote(6n));
+    expect(await signVote(second, vote(6n, 9))).toBe(
       'the arbiter refuses height 6, round 0, step 2: i-0a11ce0000000001 claimed height 6, round 0, step 2',
     );
     expect(counts).toMatchObject({ claims: 3, looks: 1 });
-    // Its disk bars that height now; nothing of it can be given.
+    // Its disk now blocks that height, so nothing can be repeated for it.
     expect(second.watermark()).toMatchObject({ height: 6 });
   });
-  test('claims when it cannot look', async () => {
-    const { first, second } = await raced();
-    lookFails = true;
-    await signatureOf(first, vote(6n));
-    expect(await signatureOf(second, vote(6n))).toBe(lastClaimed());
+  test('claims if the read fails', async () => {
+    const { first, second } = await loseFirstRace();
+    readFails = true;
+    await signVote(first, vote(6n));
+    expect(await signVote(second, vote(6n))).toBe(lastClaimed());
     expect(counts).toMatchObject({ claims: 4, looks: 2 });
   });
-  test('says that the arbiter is closed', async () => {
-    const { second } = await raced();
+  test('reports a closed arbiter', async () => {
+    const { second } = await loseFirstRace();
     const ended = applyClose(item, { validator: v, attempt: attempt('close') });
     if (ended.outcome === 'done') item = ended.item;
-    expect(await signatureOf(second, vote(6n))).toBe('the arbiter of this validator is closed');
+    expect(await signVote(second, vote(6n))).toBe('the arbiter of this validator is closed');
     expect(second.fault).toEqual({
       code: 'ArbiterClosed',
       message: 'the arbiter of this validator is closed.',
     });
   });
-  test('lets no signature leave that is none of this message', async () => {
-    const { first, second } = await raced();
-    await signatureOf(first, vote(6n));
+  test('releases no signature that does not match the message', async () => {
+    const { first, second } = await loseFirstRace();
+    await signVote(first, vote(6n));
     if (item?.claimed) {
       item = {
         ...item,
         claimed: { ...item.claimed, signature: Buffer.alloc(64, 1).toString('base64') },
       };
     }
-    expect(await signatureOf(second, vote(6n))).toBe(
+    expect(await signVote(second, vote(6n))).toBe(
       'what the arbiter holds is no signature of this message',
     );
     expect(second.watermark()).toMatchObject({ height: 5 });

@@ -37,12 +37,12 @@ useFolder();
 const unknown: UnknownOutcome = { outcome: 'unknown', cause: new TypeError('no answer') };
 const floor = { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 } as const;
 
-/** An arbiter by the rules of core, whose answers a test may lose or change. */
+/** An arbiter that follows the rules in core, and whose responses a test can drop or change. */
 class Table {
   item: Arbiter | undefined;
   readonly asked: DutyClaim[] = [];
-  /** What becomes of an answer: as it is when it gives none. */
-  bend: (
+  /** Changes a response. Without a result, the response is unchanged. */
+  tamper: (
     outcome: ClaimOutcome,
     index: number,
   ) => ClaimOutcome | UnknownOutcome | Promise<ClaimOutcome | UnknownOutcome> = (outcome) =>
@@ -59,7 +59,7 @@ class Table {
     this.asked.push(claim);
     const outcome = applyClaim(this.item, claim);
     if (outcome.outcome === 'won') this.item = outcome.item;
-    return this.bend(outcome, this.asked.length - 1);
+    return this.tamper(outcome, this.asked.length - 1);
   };
 }
 
@@ -87,7 +87,7 @@ const signerOn = (
   return signer;
 };
 const later = { seconds: 1_700_000_009n, nanos: 1 };
-const must = (outcome: SignOutcome) => {
+const requireSigned = (outcome: SignOutcome) => {
   if (!outcome.ok) throw new Error(outcome.reason);
   return outcome.signed;
 };
@@ -100,8 +100,8 @@ const refused = async (
   return outcome.ok ? null : [outcome.code, outcome.reason];
 };
 
-describe('what leaves', () => {
-  test('is what won: a proposal, votes, and a precommit with its extension', async () => {
+describe('the released signature', () => {
+  test('is the one that won: a proposal, votes, and a precommit with its extension', async () => {
     const signer = signerOn(new Table());
     for (const duty of [
       proposal(),
@@ -109,7 +109,7 @@ describe('what leaves', () => {
       vote({ extension: Buffer.from('e') }),
       vote({ height: 6n, blockId: nil }),
     ]) {
-      const signed = must(await signer.sign(duty, 'c'));
+      const signed = requireSigned(await signer.sign(duty, 'c'));
       expect(verify(null, signBytes(duty, 'c'), toPublicKey(publicKey), signed.signature)).toBe(
         true,
       );
@@ -127,19 +127,19 @@ describe('what leaves', () => {
       }
     }
   });
-  test('is the stored signature with its time, when another signer claimed the same message', async () => {
+  test('is the stored one with its timestamp, if another signer claimed the same message', async () => {
     const table = new Table();
-    const first = must(await signerOn(table).sign(vote(), 'c'));
-    const other = must(
+    const first = requireSigned(await signerOn(table).sign(vote(), 'c'));
+    const other = requireSigned(
       await signerOn(table, { node: birch }).sign(vote({ timestamp: later }), 'c'),
     );
     expect(hex(other.signature)).toBe(hex(first.signature));
     expect(other.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
     expect(table.item?.version).toBe(2);
   });
-  test('is nothing, when another signer claimed another message, or a later duty', async () => {
+  test('is withheld if another signer claimed another message or a later duty', async () => {
     const table = new Table();
-    must(await signerOn(table).sign(vote(), 'c'));
+    requireSigned(await signerOn(table).sign(vote(), 'c'));
     const other = signerOn(table, { node: birch });
     expect(await refused(other, vote({ blockId: block(2) }))).toEqual([
       2,
@@ -148,14 +148,14 @@ describe('what leaves', () => {
     const third = signerOn(table, { node: 'mi-0ceda00000000003' as NodeId });
     expect((await refused(third, vote({ height: 4n })))?.[0]).toBe(2);
   });
-  test('is nothing at the floor, without an arbiter, and after it was closed', async () => {
+  test('is withheld at the starting watermark, without an arbiter, and after it is closed', async () => {
     const table = new Table();
     expect(await refused(signerOn(table), vote({ height: 3n }))).toEqual([
       2,
       'the arbiter refuses height 3, round 0, step 3: it was opened with height 3, round 2147483647, step 3',
     ]);
     const signer = signerOn(table);
-    must(await signer.sign(vote(), 'c'));
+    requireSigned(await signer.sign(vote(), 'c'));
     expect(signer.fault).toBe(null);
     table.close();
     expect(await refused(signer, vote())).toEqual([5, 'the arbiter of this validator is closed']);
@@ -201,17 +201,17 @@ describe('what leaves', () => {
         return one.outcome === 'won' ? { ...one, claimed: { ...one.claimed, signature } } : one;
       },
     ],
-  ])('is nothing, when the arbiter gives %s', async (_, bend) => {
+  ])('is withheld if the arbiter returns %s', async (_, tamper) => {
     const table = new Table();
-    table.bend = bend;
+    table.tamper = tamper;
     expect((await refused(signerOn(table), vote()))?.[0]).toBe(5);
   });
 });
 
-describe('without an answer', () => {
-  test('it asks twice, refuses in words, and says so', async () => {
+describe('without a response from the arbiter', () => {
+  test('it tries twice, refuses with a reason, and reports the fault', async () => {
     const table = new Table();
-    table.bend = () => unknown;
+    table.tamper = () => unknown;
     const signals: number[] = [];
     const signer = signerOn(table, {
       clock: {
@@ -229,40 +229,40 @@ describe('without an answer', () => {
       message:
         'no answer to the claim of height 5, round 0, step 3 (TypeError), so nothing is signed.',
     });
-    table.bend = (one) => one;
-    must(await signer.sign(vote({ height: 6n }), 'c'));
+    table.tamper = (one) => one;
+    requireSigned(await signer.sign(vote({ height: 6n }), 'c'));
     expect(signer.fault).toBe(null);
   });
-  test('a lost reply is read back: the same claim again, and the one signature that was made', async () => {
+  test('a lost response is recovered by repeating the claim with the same signature', async () => {
     const table = new Table();
-    table.bend = (one, index) => (index === 0 ? unknown : one);
-    const signed = must(await signerOn(table).sign(vote(), 'c'));
+    table.tamper = (one, index) => (index === 0 ? unknown : one);
+    const signed = requireSigned(await signerOn(table).sign(vote(), 'c'));
     expect(table.asked.length).toBe(2);
     expect(table.asked[1]).toEqual(table.asked[0]);
     expect(Buffer.from(signed.signature).toString('base64')).toBe(
       table.asked[0]?.claimed.signature,
     );
   });
-  test('a duty that is asked for again later, at another time, is claimed with what was signed first', async () => {
+  test('a duty requested again with another timestamp is claimed with the first signature', async () => {
     const table = new Table();
-    table.bend = (one, index) => (index < 2 ? unknown : one);
+    table.tamper = (one, index) => (index < 2 ? unknown : one);
     const signer = signerOn(table);
     expect((await refused(signer, vote()))?.[0]).toBe(5);
-    const signed = must(await signer.sign(vote({ timestamp: later }), 'c'));
+    const signed = requireSigned(await signer.sign(vote({ timestamp: later }), 'c'));
     expect(signed.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
     expect(new Set(table.asked.map((one) => JSON.stringify(one))).size).toBe(1);
   });
-  test('also after a restart, from the disk', async () => {
+  test('the first signature survives a restart', async () => {
     const table = new Table();
-    table.bend = () => unknown;
+    table.tamper = () => unknown;
     expect((await refused(signerOn(table), vote()))?.[0]).toBe(5);
-    table.bend = (one) => one;
-    const signed = must(await signerOn(table).sign(vote({ timestamp: later }), 'c'));
+    table.tamper = (one) => one;
+    const signed = requireSigned(await signerOn(table).sign(vote({ timestamp: later }), 'c'));
     expect(signed.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
   });
-  test('another message for that duty is refused without asking', async () => {
+  test('another message for that duty is refused without a claim', async () => {
     const table = new Table();
-    table.bend = () => unknown;
+    table.tamper = () => unknown;
     const signer = signerOn(table);
     await signer.sign(vote(), 'c');
     expect(await refused(signer, vote({ blockId: block(2) }))).toEqual([
@@ -274,17 +274,17 @@ describe('without an answer', () => {
   });
 });
 
-describe('what is never asked', () => {
+describe('requests that never reach the arbiter', () => {
   test.each<[string, Vote, string, () => boolean, [number, string]]>([
     ['closed', vote(), 'c', () => false, [1, 'this node is no member of the validator']],
     ['another chain', vote(), 'd', () => true, [3, 'this signer is for chain c']],
     ['no such type', vote({ type: 7 }), 'c', () => true, [3, 'not a duty that can be signed']],
-  ])('%s', async (_, duty, chainId, isOpen, told) => {
+  ])('%s', async (_, duty, chainId, isOpen, expected) => {
     const table = new Table();
-    expect(await refused(signerOn(table, { isOpen }), duty, chainId)).toEqual(told);
+    expect(await refused(signerOn(table, { isOpen }), duty, chainId)).toEqual(expected);
     expect(table.asked).toEqual([]);
   });
-  test('without its key it signs nothing, and a key of another length is none', async () => {
+  test('it signs nothing without its key, and rejects a key of another length', async () => {
     const table = new Table();
     const signer = signerOn(table);
     expect(signer.loaded).toBe(true);
@@ -297,7 +297,7 @@ describe('what is never asked', () => {
   });
 });
 
-describe('while the arbiter is asked', () => {
+describe('during a claim', () => {
   test.each<[string, (signer: MemberSigner, open: { now: boolean }) => void]>([
     ['the key was taken away', (signer) => signer.unload()],
     [
@@ -305,11 +305,11 @@ describe('while the arbiter is asked', () => {
       (signer) => (signer.unload(), signer.load(Buffer.from(seed))),
     ],
     ['the gate was closed', (_, open) => (open.now = false)],
-  ])('nothing leaves when %s', async (_, meanwhile) => {
+  ])('nothing is released when %s', async (_, meanwhile) => {
     const table = new Table();
     const open = { now: true };
     const signer = signerOn(table, { isOpen: () => open.now });
-    table.bend = (one) => {
+    table.tamper = (one) => {
       meanwhile(signer, open);
       return one;
     };
@@ -319,10 +319,10 @@ describe('while the arbiter is asked', () => {
     ]);
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });
-  test('the next duty waits for its turn', async () => {
+  test('the next duty waits', async () => {
     const table = new Table();
     let release: () => void = () => undefined;
-    table.bend = (one, index) =>
+    table.tamper = (one, index) =>
       index > 0 ? one : new Promise((resolve) => (release = () => resolve(one)));
     const signer = signerOn(table);
     const order: string[] = [];
@@ -334,16 +334,16 @@ describe('while the arbiter is asked', () => {
     expect(order).toEqual(['prevote', 'precommit']);
     expect(table.asked.map(({ duty }) => duty.kind === 'consensus' && duty.step)).toEqual([2, 3]);
   });
-  test('the signature is on the disk before anybody is asked, and a disk that fails stops it for good', async () => {
+  test('the signature is on disk before the claim, and a disk failure stops the signer', async () => {
     const table = new Table();
     const file = join(dir, 'w.json');
     const state = new StateFile(file);
-    table.bend = (one) => {
+    table.tamper = (one) => {
       expect(readFileSync(file, 'utf8')).toContain(table.asked[0]?.claimed.signature);
       return one;
     };
     const signer = signerOn(table, { state });
-    must(await signer.sign(vote(), 'c'));
+    requireSigned(await signer.sign(vote(), 'c'));
     state.save = () => {
       throw new Error('ENOSPC');
     };
@@ -357,7 +357,7 @@ describe('while the arbiter is asked', () => {
 });
 
 let runs = 0;
-test('three signers, asked anything in any order, with lost answers and restarts: one signature for a duty', async () => {
+test('three signers release one signature per duty, under any requests, lost responses and restarts', async () => {
   const nodes = [amber, birch, 'mi-0ceda00000000003' as NodeId];
   const step = fc.record({
     node: fc.integer({ min: 0, max: 2 }),
@@ -379,7 +379,7 @@ test('three signers, asked anything in any order, with lost answers and restarts
       for (const { node, height, type, fill, seconds, lost, restart } of steps) {
         if (restart) signers[node] = on(nodes[node] as NodeId);
         const before = table.asked.length;
-        table.bend = (one, index) => (index - before < lost ? unknown : one);
+        table.tamper = (one, index) => (index - before < lost ? unknown : one);
         const outcome = await signers[node]?.sign(
           vote({ height, type, blockId: block(fill), timestamp: { seconds, nanos: 0 } }),
           'c',

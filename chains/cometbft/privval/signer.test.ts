@@ -55,7 +55,7 @@ describe('the signer', () => {
       }
     }
   });
-  test('gives the same signature and timestamp for the same message at another time', () => {
+  test('repeats the signature and timestamp for the same message with another timestamp', () => {
     const signer = signerOf();
     const first = signer.sign(vote(), 'c');
     const again = signer.sign(vote({ timestamp: { seconds: 1_700_000_009n, nanos: 1 } }), 'c');
@@ -78,7 +78,7 @@ describe('the signer', () => {
     expect(refusal(signer, vote())).toBe(null);
     expect(refusal(signer, duty)).toBe(2);
   });
-  test('refuses at and below the floor of the lease', () => {
+  test('refuses at and below the lease’s starting watermark', () => {
     expect(refusal(signerOf(), vote({ height: 3n }))).toBe(2);
     expect(refusal(signerOf(), vote({ height: 2n }))).toBe(2);
   });
@@ -91,14 +91,14 @@ describe('the signer', () => {
   ])('refuses when %s', (_, duty, chainId, isOpen, code) => {
     expect(refusal(signerOf(isOpen), duty, chainId)).toBe(code);
   });
-  test('without its key it signs nothing', () => {
+  test('signs nothing without its key', () => {
     const signer = signerOf();
     signer.unload();
     expect(refusal(signer, vote())).toBe(1);
   });
-  test('a signature that was made as the lease ran out does not leave', () => {
-    let asked = 0;
-    const signer = signerOf(() => (asked += 1) === 1);
+  test('does not release a signature made as the lease expired', () => {
+    let checks = 0;
+    const signer = signerOf(() => (checks += 1) === 1);
     expect(signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 1,
@@ -106,7 +106,7 @@ describe('the signer', () => {
     });
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });
-  test('remembers across a restart what it signed', () => {
+  test('remembers what it signed across a restart', () => {
     const first = signerOf().sign(vote(), 'c');
     const later = signerOf();
     const again = later.sign(vote(), 'c');
@@ -114,7 +114,7 @@ describe('the signer', () => {
     expect(hex(again.signed.signature)).toBe(hex(first.signed.signature));
     expect(refusal(later, vote({ blockId: block(4) }))).toBe(2);
   });
-  test('the watermark is on the disk before a signature exists outside, and a disk that fails stops it for good', () => {
+  test('saves the watermark before releasing a signature, and stops after a disk failure', () => {
     let broken = false;
     const file = new StateFile(join(dir, 'watermark.json'));
     const save = file.save.bind(file);
@@ -135,7 +135,7 @@ describe('the signer', () => {
     broken = false;
     expect(refusal(signer, vote({ height: 7n }))).toBe(1);
   });
-  test('never signs two contents for one duty, whatever is asked in whatever order', () => {
+  test('never signs two contents for one duty, under any sequence of requests', () => {
     const duty = fc.record({
       height: fc.bigInt({ min: 4n, max: 6n }),
       round: fc.integer({ min: 0, max: 1 }),

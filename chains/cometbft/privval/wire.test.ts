@@ -5,7 +5,7 @@ import { FrameReader, maxFrameBytes } from './frames.ts';
 import { readRequest, type Vote } from './read.ts';
 import { delimited, extensionBytes, signBytes } from './write.ts';
 
-describe('signed bytes are CometBFT’s own (types/vote_test.go, v0.38)', () => {
+describe('sign bytes match CometBFT’s (types/vote_test.go, v0.38)', () => {
   const time = '2a0b088092b8c398feffffff01';
   const heightRound = '110100000000000000190100000000000000';
   const empty = { blockId: nil, timestamp: goZero };
@@ -67,7 +67,7 @@ describe('signed bytes are CometBFT’s own (types/vote_test.go, v0.38)', () => 
 });
 
 describe('frames', () => {
-  test('are put together from any pieces', () => {
+  test('are reassembled from any chunks', () => {
     const frames = [Buffer.from('a'), Buffer.alloc(300, 7), Buffer.alloc(0)];
     const stream = Buffer.concat(frames.map((frame) => delimited(frame)));
     fc.assert(
@@ -91,7 +91,7 @@ describe('frames', () => {
       `a frame of more than ${maxFrameBytes} bytes`,
     );
   });
-  test('a number of more than ten bytes is refused, also in a field that is not known', () => {
+  test('a varint of more than ten bytes is rejected, even in an unknown field', () => {
     const ping = '3a00';
     expect(readRequest(Buffer.from(`a801${'ff'.repeat(9)}01${ping}`, 'hex'))).toEqual({
       kind: 'ping',
@@ -100,7 +100,7 @@ describe('frames', () => {
       'varint',
     );
   });
-  test('garbage is refused or read, never a crash of another kind', () => {
+  test('garbage is either rejected or parsed, and never causes another kind of error', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {

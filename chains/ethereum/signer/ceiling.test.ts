@@ -14,7 +14,7 @@ const vote = (source: number, target: number): EthereumWatermark => ({
   target,
 });
 
-/** A holder, its reports on their way, and the table. A report never replaces a later one. */
+/** A holder, its in-flight reports, and the table. A report never replaces a later one. */
 class Holder {
   signed = vote(0, 0);
   ceiling = this.#started();
@@ -27,20 +27,20 @@ class Holder {
     return ceiling;
   }
 
-  sign(mark: EthereumWatermark): void {
-    if (this.ceiling.allows(mark)) this.signed = joinWatermarks(this.signed, mark);
-    else this.ceiling.request(mark);
+  sign(watermark: EthereumWatermark): void {
+    if (this.ceiling.allows(watermark)) this.signed = joinWatermarks(this.signed, watermark);
+    else this.ceiling.request(watermark);
   }
 
   send(): void {
     this.#sent.push(this.ceiling.declare(t(1)));
   }
 
-  land(which: number, isAnswered: boolean): void {
+  land(which: number, isAcknowledged: boolean): void {
     const report = this.#sent.splice(0, which + 1).at(-1);
     if (report === undefined) return;
     this.table = report.word;
-    if (isAnswered) report.acknowledged();
+    if (isAcknowledged) report.acknowledged();
   }
 
   report(): void {
@@ -48,7 +48,7 @@ class Holder {
     this.land(this.#sent.length, true);
   }
 
-  /** A new guard opens only after a report of its own. */
+  /** A new guard activates only after its own report. */
   restart(): void {
     this.ceiling = this.#started();
     this.report();
@@ -63,15 +63,15 @@ const step = fc.oneof(
   fc.constant((holder: Holder) => {
     holder.send();
   }),
-  fc.tuple(fc.nat(2), fc.boolean()).map(([which, isAnswered]) => (holder: Holder) => {
-    holder.land(which, isAnswered);
+  fc.tuple(fc.nat(2), fc.boolean()).map(([which, isAcknowledged]) => (holder: Holder) => {
+    holder.land(which, isAcknowledged);
   }),
   fc.constant((holder: Holder) => {
     holder.restart();
   }),
 );
 
-test('whenever the holder dies, the next floor covers every source that it signed', () => {
+test('whenever the holder dies, the next starting watermark covers every source that it signed', () => {
   let lowered = 0;
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
@@ -117,7 +117,7 @@ describe('a ceiling', () => {
   test.each([
     ['raised', vote(4, 9), { ceiling: { term: 1, source: 4 } }],
     ['withdrawn', vote(8, 9), {}],
-  ])('is %s for a higher source, which waits for the answer', (_, higher, word) => {
+  ])('is %s for a higher source, which waits for the acknowledgement', (_, higher, declared) => {
     const holder = lagging();
     expect(holder.table).toEqual({ ceiling: { term: 1, source: 3 } });
     holder.sign(higher);
@@ -126,10 +126,10 @@ describe('a ceiling', () => {
     expect([holder.ceiling.allows(higher), holder.ceiling.wantsReport]).toEqual([false, true]);
     holder.report();
     expect([holder.ceiling.allows(higher), holder.ceiling.wantsReport]).toEqual([true, false]);
-    expect(holder.table).toEqual(word);
+    expect(holder.table).toEqual(declared);
   });
 
-  test('leaves the report once a later term is released', () => {
+  test('is dropped from the report once a later term is released', () => {
     expect(lagging().ceiling.declare(t(2)).word).toEqual({});
   });
 });

@@ -5,41 +5,41 @@ import { bitlistRoot, toHex, merkleize, uint64Root, vectorRoot } from './ssz.ts'
 
 /** Roots as @lodestar/types and @chainsafe/ssz compute them. */
 
-const of = (fill: string, bytes = 32): string => `0x${fill.repeat(bytes)}`;
-const chain = of('0a');
+const filled = (fill: string, bytes = 32): string => `0x${fill.repeat(bytes)}`;
+const chain = filled('0a');
 const fork = {
   fork: { previous_version: '0x01000001', current_version: '0x02000001', epoch: '1' },
   genesis_validators_root: chain,
 };
-const epochOf = (slot: number): number => Math.floor(slot / 8);
+const toEpoch = (slot: number): number => Math.floor(slot / 8);
 const vote = {
   slot: '19',
   index: '3',
-  beacon_block_root: of('01'),
-  source: { epoch: '1', root: of('02') },
-  target: { epoch: '2', root: of('03') },
+  beacon_block_root: filled('01'),
+  source: { epoch: '1', root: filled('02') },
+  target: { epoch: '2', root: filled('03') },
 };
 const header = {
   slot: '19',
   proposer_index: '7',
-  parent_root: of('01'),
-  state_root: of('02'),
-  body_root: of('03'),
+  parent_root: filled('01'),
+  state_root: filled('02'),
+  body_root: filled('03'),
 };
-const aggregate = { aggregation_bits: '0x8d05', data: vote, signature: of('04', 96) };
+const aggregate = { aggregation_bits: '0x8d05', data: vote, signature: filled('04', 96) };
 const contribution = {
   slot: '19',
-  beacon_block_root: of('01'),
+  beacon_block_root: filled('01'),
   subcommittee_index: '2',
   aggregation_bits: '0x8d',
-  signature: of('04', 96),
+  signature: filled('04', 96),
 };
 
-const rootOf = (body: unknown): string => {
+const signingRootFor = (body: unknown): string => {
   const request = signRequest.parse(body);
   return toHex(
     computeSigningRoot({
-      duty: hashDuty(request, epochOf),
+      duty: hashDuty(request, toEpoch),
       fork: request.fork_info,
       genesisForkVersion: '0x00000000',
       capellaForkVersion: '0x03000001',
@@ -61,7 +61,13 @@ describe('the signing root of', () => {
     ],
     [
       'AGGREGATE_AND_PROOF',
-      { aggregate_and_proof: { aggregator_index: '5', aggregate, selection_proof: of('05', 96) } },
+      {
+        aggregate_and_proof: {
+          aggregator_index: '5',
+          aggregate,
+          selection_proof: filled('05', 96),
+        },
+      },
       '0xcae979f38b2c5d07119f0f5d811a960be62d718d8393b1439ef6696acfc45665',
     ],
     [
@@ -70,7 +76,7 @@ describe('the signing root of', () => {
         contribution_and_proof: {
           aggregator_index: '5',
           contribution,
-          selection_proof: of('05', 96),
+          selection_proof: filled('05', 96),
         },
       },
       '0x12e27574ec2f57f499404e61a2c3484d83688254b92b9341db2f3f7581b08465',
@@ -79,10 +85,10 @@ describe('the signing root of', () => {
       'VALIDATOR_REGISTRATION',
       {
         validator_registration: {
-          fee_recipient: of('06', 20),
+          fee_recipient: filled('06', 20),
           gas_limit: '30000000',
           timestamp: '1700000000',
-          pubkey: of('07', 48),
+          pubkey: filled('07', 48),
         },
       },
       '0xa4121d8dd46702f901ea2ed0bd521ed4ca9d31f3f0879200edfe95cf99c2bf67',
@@ -104,33 +110,33 @@ describe('the signing root of', () => {
     ],
     [
       'SYNC_COMMITTEE_MESSAGE',
-      { sync_committee_message: { beacon_block_root: of('01'), slot: '19' } },
+      { sync_committee_message: { beacon_block_root: filled('01'), slot: '19' } },
       '0xfed2d3c8775cb2e4e4be7d1b263c0156c5e734ca22bdafa5fb1674af96141849',
     ],
   ])('%s', (type, body, root) => {
-    expect(rootOf({ type, fork_info: fork, ...body })).toBe(root);
+    expect(signingRootFor({ type, fork_info: fork, ...body })).toBe(root);
   });
-  test('an aggregate since Electra, by the types of the specification in @chainsafe/ssz', () => {
+  test('an aggregate since Electra, using the specification’s types in @chainsafe/ssz', () => {
     const electra = {
       aggregation_bits: `0x${'499224'.repeat(12)}4912`,
       data: { ...vote, index: '0' },
-      signature: of('04', 96),
+      signature: filled('04', 96),
       committee_bits: '0x2000000000000000',
     };
-    const data = { aggregator_index: '5', aggregate: electra, selection_proof: of('05', 96) };
+    const data = { aggregator_index: '5', aggregate: electra, selection_proof: filled('05', 96) };
     const root = '0x999682986a10c0228900a7e916af86b3098e3ff814f1bf3e66dbc142507b2700';
     expect(
-      rootOf({
+      signingRootFor({
         type: 'AGGREGATE_AND_PROOF_V2',
         fork_info: fork,
         aggregate_and_proof: { version: 'ELECTRA', data },
       }),
     ).toBe(root);
   });
-  test.each(oracle.cases)('$request.type, of Gloas or an exit', ({ request, root }) => {
-    expect(rootOf({ ...request, fork_info: fork })).toBe(root);
+  test.each(oracle.cases)('$request.type, for Gloas or an exit', ({ request, root }) => {
+    expect(signingRootFor({ ...request, fork_info: fork })).toBe(root);
   });
-  test('a vote before the fork has the version before it', () => {
+  test('a vote before the fork uses the previous version', () => {
     const before = {
       ...fork,
       fork: {
@@ -141,11 +147,13 @@ describe('the signing root of', () => {
       },
     };
     const root = '0xd4c5f7b2e1aba52d2f24a4e1c02d5bccc027abbc0e7dede7fb46896d3d188ef2';
-    expect(rootOf({ type: 'ATTESTATION', attestation: vote, fork_info: before })).toBe(root);
+    expect(signingRootFor({ type: 'ATTESTATION', attestation: vote, fork_info: before })).toBe(
+      root,
+    );
   });
 });
 
-describe('what cannot be verified is no request', () => {
+describe('a request that cannot be verified is rejected', () => {
   test.each([
     ['an unknown type', { type: 'BLOCK' }],
     [
@@ -166,12 +174,12 @@ describe('what cannot be verified is no request', () => {
       'an epoch that no machine counts to',
       {
         type: 'ATTESTATION',
-        attestation: { ...vote, target: { epoch: '18446744073709551615', root: of('03') } },
+        attestation: { ...vote, target: { epoch: '18446744073709551615', root: filled('03') } },
       },
     ],
     [
       'a root that is too short',
-      { type: 'ATTESTATION', attestation: { ...vote, beacon_block_root: of('01', 31) } },
+      { type: 'ATTESTATION', attestation: { ...vote, beacon_block_root: filled('01', 31) } },
     ],
     [
       'an index above 64 bits',
@@ -183,12 +191,12 @@ describe('what cannot be verified is no request', () => {
 });
 
 describe('roots', () => {
-  test('a bit list without its end, or longer than it may be, has none', () => {
+  test('a bit list is rejected without its end bit, or if it is too long', () => {
     expect(() => bitlistRoot('0x0100', 2048)).toThrow('without its end');
     expect(() => bitlistRoot('0x0101', 7)).toThrow('8 bits');
     expect(() => merkleize([Buffer.alloc(32), Buffer.alloc(32)], 1)).toThrow('do not fit');
   });
-  test('an empty bit list has the root of nothing with its length', () => {
+  test('an empty bit list has the zero root mixed with its length', () => {
     // sha256 of the root of 8 zero chunks and of zero.
     expect(toHex(bitlistRoot('0x01', 2048))).toBe(
       toHex(merkleize([merkleize([], 8), uint64Root(0)])),

@@ -26,10 +26,10 @@ import { SignerDriver } from '../driver-signer.ts';
 import { EthereumMemberDriver } from '../member-driver.ts';
 import { hashDuty, computeSigningRoot, signRequest } from './duties.ts';
 
-/** What a user of the node gets from the signer, while the beacon node is at slot 40. */
+/** What each user of the node gets from the signer, while the beacon node is at slot 40. */
 
 useEthereumFolder();
-const me = process.getuid?.() ?? 0;
+const ownUid = process.getuid?.() ?? 0;
 const ours = `0x${'Ab'.repeat(20)}`;
 const registration = (recipient: string) => ({
   type: 'VALIDATOR_REGISTRATION',
@@ -49,7 +49,7 @@ const withRoot = (type: string): object => {
 describe.each(['release', 'gate'])('custody %s', (custody) => {
   const opened = async (
     more: object = {},
-    unit: { uid: number; container?: number | null } = { uid: me },
+    unit: { uid: number; container?: number | null } = { uid: ownUid },
   ) => {
     const beacon = await serveBeacon(beaconWorld());
     const signerPort = await freePort();
@@ -92,7 +92,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     };
   };
 
-  test('duties far ahead are refused, and bar no honest one', async () => {
+  test('duties far ahead are refused, and block no honest duty', async () => {
     const { sign } = await opened();
     expect([
       await sign(voteOf(4, 10 ** 12)),
@@ -110,12 +110,12 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     ]).toEqual([200, 412]);
   });
 
-  test('a registration is signed for the network of the beacon node, unless the file names one', async () => {
+  test('a registration is signed for the beacon node’s network, unless one is configured', async () => {
     const duty = hashDuty(signRequest.parse(registration(ours)), () => 0);
     const root = computeSigningRoot({ duty, fork: undefined, genesisForkVersion: '0x00000001' });
-    const asked = { ...registration(ours), signingRoot: `0x${root.toString('hex')}` };
-    expect(await (await opened()).sign(asked)).toBe(200);
-    expect(await (await opened({ genesisForkVersion: '0x00000000' })).sign(asked)).toBe(400);
+    const request = { ...registration(ours), signingRoot: `0x${root.toString('hex')}` };
+    expect(await (await opened()).sign(request)).toBe(200);
+    expect(await (await opened({ genesisForkVersion: '0x00000000' })).sign(request)).toBe(400);
   });
 
   test("a proposer's preferences are signed for a listed fee recipient only", async () => {
@@ -132,30 +132,30 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     expect(await (await opened({ exitKeys: [publicKeys[0]] })).sign(exit)).toBe(200);
   });
 
-  test('another user than the unit’s gets nothing, and the node says so until its client has come', async () => {
-    const unit = { uid: me + 1 };
+  test('a user other than the unit’s is refused, which is reported until the client has called', async () => {
+    const unit = { uid: ownUid + 1 };
     const { sign, distress } = await opened({}, unit);
     expect([await sign(voteOf(4, 5)), await sign(registration(ours))]).toEqual([403, 403]);
     expect(await distress()).toMatch(/^CallerRefused: .* set chain.clientUid/);
-    unit.uid = me;
+    unit.uid = ownUid;
     expect([await sign(voteOf(4, 5)), await distress()]).toEqual([200, null]);
   });
 
   test("the user of the unit's container gets signatures", async () => {
-    const { sign, distress } = await opened({}, { uid: me + 1, container: me });
+    const { sign, distress } = await opened({}, { uid: ownUid + 1, container: ownUid });
     expect([await distress(), await sign(voteOf(4, 5))]).toEqual([null, 200]);
   });
 
   test("a container's user that cannot be found makes the node not ready, unless clientUid is set", async () => {
-    const unit = { uid: me + 1, container: null };
+    const unit = { uid: ownUid + 1, container: null };
     const { distress } = await opened({}, unit);
     await expect.poll(distress).toMatch(/^ClientUnknown: .* set chain.clientUid/);
-    const configured = await opened({ clientUid: me }, unit);
+    const configured = await opened({ clientUid: ownUid }, unit);
     expect([await configured.distress(), await configured.sign(voteOf(4, 5))]).toEqual([null, 200]);
   });
 
-  test.runIf(me === 0)(
-    'the kernel tells the user, and clientUid counts before the unit',
+  test.runIf(ownUid === 0)(
+    'the kernel identifies the user, and clientUid takes precedence over the unit',
     async () => {
       const { signerPort } = await opened({ clientUid: 1_234 });
       const body = JSON.stringify(registration(ours));
@@ -168,7 +168,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
   );
 });
 
-test('a socket that was closed after its request is not root’s', () => {
+test('a socket closed after its request is not mistaken for root’s', () => {
   const row = (state: string, uid: number, inode: number) =>
     `  1: 0100007F:8000 0100007F:2328 ${state} 0:0 00:0 0 ${uid} 0 ${inode} 1`;
   expect(

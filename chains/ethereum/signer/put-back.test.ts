@@ -18,17 +18,17 @@ import { loadBls } from './bls.ts';
 import { SignerHost } from './host.ts';
 
 /**
- * What the signer keeps is put back from a copy of some seconds ago, and it starts again in the
- * same term: no key signs a message twice.
+ * The signer's files are restored from a copy made seconds ago, and it restarts in the same term.
+ * No key may sign a duty twice.
  */
 
 useEthereumFolder();
 
 const [first, second] = publicKeys;
 const stateDir = (): string => join(folder, 'state');
-const copyOf = (): string => join(folder, 'copy');
+const copyDir = (): string => join(folder, 'copy');
 
-const hostOf = (): { host: SignerHost; state: StateFile } => {
+const createHost = (): { host: SignerHost; state: StateFile } => {
   const state = new StateFile(join(stateDir(), 'watermark.json'));
   const chain = node.parse({
     kind: 'ethereum',
@@ -50,65 +50,68 @@ const hostOf = (): { host: SignerHost; state: StateFile } => {
   };
 };
 
-const putBack = (...names: string[]): void => {
+const restore = (...names: string[]): void => {
   for (const name of names) {
     rmSync(join(stateDir(), name), { recursive: true, force: true });
-    cpSync(join(copyOf(), name), join(stateDir(), name), { recursive: true });
+    cpSync(join(copyDir(), name), join(stateDir(), name), { recursive: true });
   }
 };
 
 /**
- * Both vote in epoch 3, the second one after the copy was made, when the mark over both had risen
- * already.
+ * Both keys vote in epoch 3. The second votes after the copy is made, when the overall watermark
+ * has already risen.
  */
-const signed = async (): Promise<void> => {
-  const { host } = hostOf();
+const signVotes = async (): Promise<void> => {
+  const { host } = createHost();
   host.signer.load(keyFile(), floor, await loadBls());
   expect(host.signer.sign(first, voteOf(1, 3)).ok).toBe(true);
-  cpSync(stateDir(), copyOf(), { recursive: true });
+  cpSync(stateDir(), copyDir(), { recursive: true });
   expect(host.signer.sign(second, voteOf(1, 3)).ok).toBe(true);
   expect(host.signer.sign(second, blockOf(30)).ok).toBe(true);
 };
 
 test.each<[string, () => void, 'exact' | 'raised']>([
   ['nothing', () => undefined, 'exact'],
-  ['the record of the keys', () => putBack('signed.jsonl'), 'raised'],
-  ['the one mark', () => putBack('watermark.json'), 'exact'],
-  ['both files', () => putBack('signed.jsonl', 'watermark.json'), 'raised'],
+  ['the record of the keys', () => restore('signed.jsonl'), 'raised'],
+  ['the one mark', () => restore('watermark.json'), 'exact'],
+  ['both files', () => restore('signed.jsonl', 'watermark.json'), 'raised'],
   [
     'all of it, over what is there,',
-    () => cpSync(copyOf(), stateDir(), { recursive: true }),
+    () => cpSync(copyDir(), stateDir(), { recursive: true }),
     'raised',
   ],
-])('%s put back: nothing is signed twice, and the next epoch is', async (_, putThemBack, then) => {
-  await signed();
-  putThemBack();
-  const { host, state } = hostOf();
-  expect([state.load() === null, host.store.load() === null]).toEqual([false, false]);
-  host.signer.load(keyFile(), floor, await loadBls());
-  for (const key of publicKeys) expect(host.signer.sign(key, voteOf(1, 3, '07')).ok).toBe(false);
-  expect(host.signer.sign(second, blockOf(30, '07')).ok).toBe(false);
-  // What is known exactly costs nobody a duty.
-  expect(host.signer.sign(first, blockOf(29)).ok).toBe(then === 'exact');
-  for (const key of publicKeys) expect(host.signer.sign(key, voteOf(1, 4)).ok).toBe(true);
-  host.signer.unload();
-});
+])(
+  '%s restored: nothing is signed twice, and the next epoch is signed',
+  async (_, restoreFiles, then) => {
+    await signVotes();
+    restoreFiles();
+    const { host, state } = createHost();
+    expect([state.load() === null, host.store.load() === null]).toEqual([false, false]);
+    host.signer.load(keyFile(), floor, await loadBls());
+    for (const key of publicKeys) expect(host.signer.sign(key, voteOf(1, 3, '07')).ok).toBe(false);
+    expect(host.signer.sign(second, blockOf(30, '07')).ok).toBe(false);
+    // An exact history costs no duty.
+    expect(host.signer.sign(first, blockOf(29)).ok).toBe(then === 'exact');
+    for (const key of publicKeys) expect(host.signer.sign(key, voteOf(1, 4)).ok).toBe(true);
+    host.signer.unload();
+  },
+);
 
-test('the whole folder put back is no record of the last duty', async () => {
-  await signed();
+test('a fully restored folder does not count as the record of the last duty', async () => {
+  await signVotes();
   rmSync(stateDir(), { recursive: true });
-  cpSync(copyOf(), stateDir(), { recursive: true });
-  expect(hostOf().state.load()).toBe(null);
+  cpSync(copyDir(), stateDir(), { recursive: true });
+  expect(createHost().state.load()).toBe(null);
 });
 
-test('a folder of an earlier guard is taken over with what each key has signed', async () => {
-  await signed();
+test('an older guard’s folder is adopted with the history of each key', async () => {
+  await signVotes();
   for (const name of readdirSync(stateDir()).filter((one) => one.includes('@'))) {
     rmSync(join(stateDir(), name), { recursive: true });
   }
   const record = join(stateDir(), 'signed.jsonl');
   writeFileSync(record, readFileSync(record, 'utf8').replace(' \n', '\n'));
-  const { host } = hostOf();
+  const { host } = createHost();
   host.signer.load(keyFile(), floor, await loadBls());
   expect(host.signer.sign(first, blockOf(29)).ok).toBe(true);
   expect(host.signer.sign(second, blockOf(30, '07')).ok).toBe(false);

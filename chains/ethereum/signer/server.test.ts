@@ -34,8 +34,8 @@ const post = (url: string, key: string, body: string): Promise<Response> =>
     body,
   });
 
-describe('the API of Web3Signer', () => {
-  test('signs, refuses with 412, knows its keys, and says that it is up', async () => {
+describe('the Web3Signer API', () => {
+  test('signs, refuses with 412, lists its keys, and responds to the upcheck', async () => {
     await withServer(async (url) => {
       expect(await (await fetch(`${url}/upcheck`)).json()).toEqual({ status: 'OK' });
       expect(await (await fetch(`${url}/api/v1/eth2/publicKeys`)).json()).toEqual(publicKeys);
@@ -70,7 +70,7 @@ describe('the API of Web3Signer', () => {
       expect((await fetch(`${url}/reload`, { method: 'POST' })).status).toBe(404);
     });
   });
-  test('is not for a page that calls it by another name', async () => {
+  test('rejects a request with another host name', async () => {
     await withServer(async (url) => {
       const status = await new Promise<number | undefined>((resolve, reject) => {
         httpRequest(`${url}/upcheck`, { headers: { host: 'evil.example' } }, (response) => {

@@ -27,12 +27,12 @@ import type { EthereumSigner, BlsOutcome } from './signer.ts';
 useEthereumFolder();
 
 const [first, second] = publicKeys;
-const statusOf = (outcome: BlsOutcome): number => (outcome.ok ? 200 : outcome.status);
-const ask = (signer: EthereumSigner, body: unknown, key: string = first): number =>
-  statusOf(signer.sign(key, body));
+const toStatus = (outcome: BlsOutcome): number => (outcome.ok ? 200 : outcome.status);
+const trySign = (signer: EthereumSigner, body: unknown, key: string = first): number =>
+  toStatus(signer.sign(key, body));
 
 describe('the signer', () => {
-  test('signs what verifies under its key, and the same message again with the same signature', async () => {
+  test('makes valid signatures, and repeats the same one for the same message', async () => {
     const signer = await loadedSigner();
     const outcome = signer.sign(first, { ...voteOf(1, 3), signingRoot: undefined });
     if (!outcome.ok) throw new Error(outcome.reason);
@@ -59,31 +59,31 @@ describe('the signer', () => {
     ['a vote at the floor', voteOf(1, 3), voteOf(1, 2)],
   ])('refuses %s', async (_, before, then) => {
     const signer = await loadedSigner();
-    expect(ask(signer, before)).toBe(200);
-    expect(ask(signer, then)).toBe(412);
+    expect(trySign(signer, before)).toBe(200);
+    expect(trySign(signer, then)).toBe(412);
   });
-  test('refuses at the floor, and each key has its own record', async () => {
+  test('refuses at the starting watermark, and keeps a history for each key', async () => {
     const signer = await loadedSigner();
-    expect(ask(signer, blockOf(10))).toBe(412);
-    expect(ask(signer, voteOf(0, 3))).toBe(412);
-    expect(ask(signer, voteOf(1, 5))).toBe(200);
-    expect(ask(signer, voteOf(1, 4), second)).toBe(200);
-    expect(ask(signer, voteOf(1, 4, '09'), second)).toBe(412);
+    expect(trySign(signer, blockOf(10))).toBe(412);
+    expect(trySign(signer, voteOf(0, 3))).toBe(412);
+    expect(trySign(signer, voteOf(1, 5))).toBe(200);
+    expect(trySign(signer, voteOf(1, 4), second)).toBe(200);
+    expect(trySign(signer, voteOf(1, 4, '09'), second)).toBe(412);
   });
-  test('with the gate closed it answers what cannot be slashed, and nothing else', async () => {
+  test('with the gate closed, signs only what cannot be slashed', async () => {
     const signer = await loadedSigner({ isOpen: () => false });
-    expect(ask(signer, voteOf(1, 3))).toBe(412);
-    expect(ask(signer, blockOf(20))).toBe(412);
-    expect(ask(signer, selectionOf(20))).toBe(200);
+    expect(trySign(signer, voteOf(1, 3))).toBe(412);
+    expect(trySign(signer, blockOf(20))).toBe(412);
+    expect(trySign(signer, selectionOf(20))).toBe(200);
     expect(
-      ask(signer, { type: 'RANDAO_REVEAL', fork_info: fork, randao_reveal: { epoch: '3' } }),
+      trySign(signer, { type: 'RANDAO_REVEAL', fork_info: fork, randao_reveal: { epoch: '3' } }),
     ).toBe(200);
   });
-  test('without keys it signs nothing, and still names them', async () => {
+  test('without keys, signs nothing but still lists them', async () => {
     const signer = await loadedSigner();
     signer.unload();
     for (const body of [voteOf(1, 3), blockOf(20), selectionOf(20)]) {
-      expect(ask(signer, body)).toBe(412);
+      expect(trySign(signer, body)).toBe(412);
     }
     expect(signer.publicKeys).toEqual(publicKeys);
     expect(signer.loaded).toBe(false);
@@ -125,34 +125,38 @@ describe('the signer', () => {
     ],
     [
       'an aggregate that is no bit list',
-      { type: 'AGGREGATE_AND_PROOF', fork_info: fork, aggregate_and_proof: aggregateOf('0x00') },
+      {
+        type: 'AGGREGATE_AND_PROOF',
+        fork_info: fork,
+        aggregate_and_proof: aggregateRequest('0x00'),
+      },
       first,
       400,
     ],
   ])('refuses %s', async (_, body, key, status) => {
-    expect(ask(await loadedSigner(), body, key)).toBe(status);
+    expect(trySign(await loadedSigner(), body, key)).toBe(status);
   });
-  test('a signature that was made as the lease ran out does not leave, and its message counts as signed', async () => {
-    let asked = 0;
-    const signer = await loadedSigner({ isOpen: () => (asked += 1) === 1 || asked > 2 });
+  test('does not release a signature made as the lease expired, and counts its message as signed', async () => {
+    let checks = 0;
+    const signer = await loadedSigner({ isOpen: () => (checks += 1) === 1 || checks > 2 });
     expect(signer.sign(first, voteOf(1, 3))).toEqual({
       ok: false,
       status: 412,
       reason: 'the lease ran out while signing',
     });
-    expect(ask(signer, voteOf(1, 3, '09'))).toBe(412);
+    expect(trySign(signer, voteOf(1, 3, '09'))).toBe(412);
     expect(signer.watermark()).toEqual({ kind: 'eip3076', slot: 10, source: 1, target: 3 });
   });
-  test('the mark is the highest over all keys', async () => {
-    const mark = new TestMark();
-    const signer = await loadedSigner({ mark });
-    expect(mark.mark).toEqual(floor);
-    ask(signer, voteOf(2, 5));
-    ask(signer, voteOf(3, 4), second);
-    ask(signer, blockOf(33), second);
+  test('keeps the watermark at the highest over all keys', async () => {
+    const watermarkFile = new TestMark();
+    const signer = await loadedSigner({ mark: watermarkFile });
+    expect(watermarkFile.mark).toEqual(floor);
+    trySign(signer, voteOf(2, 5));
+    trySign(signer, voteOf(3, 4), second);
+    trySign(signer, blockOf(33), second);
     expect(signer.watermark()).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 5 });
-    expect(mark.mark).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 5 });
-    expect(signerOf({ mark }).watermark()).toEqual({
+    expect(watermarkFile.mark).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 5 });
+    expect(signerOf({ mark: watermarkFile }).watermark()).toEqual({
       kind: 'eip3076',
       slot: 33,
       source: 3,
@@ -160,21 +164,21 @@ describe('the signer', () => {
     });
     expect(signerOf().watermark()).toBe(null);
   });
-  test('remembers across a restart what it signed', async () => {
-    const mark = new TestMark();
-    const signature = (await loadedSigner({ mark })).sign(first, voteOf(1, 3));
-    const later = await loadedSigner({ mark });
+  test('remembers what it signed across a restart', async () => {
+    const watermarkFile = new TestMark();
+    const signature = (await loadedSigner({ mark: watermarkFile })).sign(first, voteOf(1, 3));
+    const later = await loadedSigner({ mark: watermarkFile });
     expect(later.sign(first, voteOf(1, 3))).toEqual(signature);
-    expect(ask(later, voteOf(1, 3, '09'))).toBe(412);
+    expect(trySign(later, voteOf(1, 3, '09'))).toBe(412);
   });
-  test('a record that is gone is made up from the mark', async () => {
-    const mark = new TestMark();
-    expect(ask(await loadedSigner({ mark }), voteOf(2, 5))).toBe(200);
+  test('rebuilds a lost history from the watermark', async () => {
+    const watermarkFile = new TestMark();
+    expect(trySign(await loadedSigner({ mark: watermarkFile }), voteOf(2, 5))).toBe(200);
     rmSync(join(folder, 'signed.jsonl'));
-    const later = await loadedSigner({ mark });
-    expect(ask(later, voteOf(2, 5))).toBe(412);
-    expect(ask(later, voteOf(1, 4), second)).toBe(412);
-    expect(ask(later, voteOf(2, 6), second)).toBe(200);
+    const later = await loadedSigner({ mark: watermarkFile });
+    expect(trySign(later, voteOf(2, 5))).toBe(412);
+    expect(trySign(later, voteOf(1, 4), second)).toBe(412);
+    expect(trySign(later, voteOf(2, 6), second)).toBe(200);
   });
 });
 
@@ -207,7 +211,7 @@ describe('the library', () => {
       .filter((one) => one.endsWith('.node'))
       .map((one) => join(built, name, one)),
   );
-  test('is taken from beside the guard, where there is one', () => {
+  test('is loaded from beside the guard, if it is there', () => {
     expect(findBundledBlst([undefined, join(folder, 'guard.mjs')])).toBe(null);
     copyFileSync(file, join(folder, 'blst.node'));
     expect(findBundledBlst([undefined, join(folder, 'guard.mjs')])).toBe(join(folder, 'blst.node'));
@@ -219,8 +223,8 @@ describe('the library', () => {
   });
 });
 
-describe('whatever is asked in whatever order', () => {
-  test('no two messages that conflict are signed, over loads, floors and losses of the record', async () => {
+describe('under any sequence of requests', () => {
+  test('no conflicting messages are signed, across loads, starting watermarks and lost histories', async () => {
     const bls = await loadBls();
     const small = fc.integer({ min: 2, max: 7 });
     const step = fc.oneof(
@@ -246,8 +250,8 @@ describe('whatever is asked in whatever order', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         rmSync(join(folder, 'signed.jsonl'), { force: true });
-        const mark = new TestMark();
-        let signer = signerOf({ mark });
+        const watermarkFile = new TestMark();
+        let signer = signerOf({ mark: watermarkFile });
         signer.load(keyFile(), floor, bls);
         const votes: TestVote[] = [];
         const blocks = new Map<string, string>();
@@ -255,7 +259,7 @@ describe('whatever is asked in whatever order', () => {
           if ('lose' in one) {
             signer.unload();
             if (one.lose) rmSync(join(folder, 'signed.jsonl'), { force: true });
-            signer = signerOf({ mark });
+            signer = signerOf({ mark: watermarkFile });
             signer.load(keyFile(), floor, bls);
           } else if ('slot' in one) {
             if (!signer.sign(one.key, blockOf(one.slot, one.fill)).ok) continue;
@@ -273,7 +277,7 @@ describe('whatever is asked in whatever order', () => {
   });
 });
 
-function aggregateOf(bits: string): unknown {
+function aggregateRequest(bits: string): unknown {
   const aggregate = {
     aggregation_bits: bits,
     data: voteOf(1, 3)['attestation'],

@@ -14,16 +14,13 @@ import {
 } from '../../../test/support/ethereum.ts';
 import { HistoryStore, parseHistories, storeDisk as real, type StoreDisk } from './store.ts';
 
-/**
- * The record on the disk: what is called in which order, what a crash leaves, and what stops the
- * signer.
- */
+/** The history on disk: the order of calls, what a crash leaves, and what stops the signer. */
 
 useEthereumFolder();
 
 const [first] = publicKeys;
-const fileOf = (): string => join(folder, 'signed.jsonl');
-const watched = (called: string[]): StoreDisk =>
+const storePath = (): string => join(folder, 'signed.jsonl');
+const recordingDisk = (called: string[]): StoreDisk =>
   new Proxy(real, {
     get: (calls, name: keyof StoreDisk) => {
       called.push(name);
@@ -32,17 +29,17 @@ const watched = (called: string[]): StoreDisk =>
   });
 
 describe('the order of calls', () => {
-  test('a message is on the disk before its signature leaves, the one mark before both', async () => {
+  test('the watermark is saved first, then the message, and then the signature is released', async () => {
     const called: string[] = [];
-    const mark = new TestMark();
-    let asked = 0;
+    const watermarkFile = new TestMark();
+    let checks = 0;
     const isOpen = (): boolean => {
-      asked += 1;
-      called.push(asked % 2 === 1 ? 'gate' : 'gate before it leaves');
+      checks += 1;
+      called.push(checks % 2 === 1 ? 'gate' : 'gate before it leaves');
       return true;
     };
-    const signer = await loadedSigner({ disk: watched(called), mark, isOpen });
-    mark.onSave = () => called.push('mark');
+    const signer = await loadedSigner({ disk: recordingDisk(called), mark: watermarkFile, isOpen });
+    watermarkFile.onSave = () => called.push('mark');
     called.length = 0;
     expect(signer.sign(first, voteOf(1, 3)).ok).toBe(true);
     expect(called).toEqual([
@@ -54,8 +51,7 @@ describe('the order of calls', () => {
       'gate before it leaves',
     ]);
     called.length = 0;
-    // What is below the mark of another key moves only its own record; what is signed again,
-    // nothing.
+    // A message below another key's watermark writes only its own history. A repeat writes nothing.
     expect(signer.sign(publicKeys[1], voteOf(1, 3)).ok).toBe(true);
     expect(called).toEqual([
       'gate',
@@ -68,9 +64,13 @@ describe('the order of calls', () => {
     expect(signer.sign(first, voteOf(1, 3)).ok).toBe(true);
     expect(called).toEqual(['gate', 'gate before it leaves']);
   });
-  test('the whole record is on the disk before it takes the place of the old one', () => {
+  test('the new file is fully on disk before it replaces the old one', () => {
     const called: string[] = [];
-    const store = new HistoryStore({ file: fileOf(), chain: chainRoot, disk: watched(called) });
+    const store = new HistoryStore({
+      file: storePath(),
+      chain: chainRoot,
+      disk: recordingDisk(called),
+    });
     store.open({ keys: publicKeys, floor, unknown: floor });
     called.length = 0;
     store.open({ keys: publicKeys, floor: { ...floor, slot: 11 }, unknown: floor });
@@ -97,19 +97,19 @@ describe('the order of calls', () => {
   });
 });
 
-describe('a disk that fails', () => {
+describe('a disk failure', () => {
   test.each(['writeSync', 'fsyncSync'] as const)(
-    'in %s: no signature, and none after it',
+    'in %s prevents this signature and all later ones',
     async (name) => {
       let fails = false;
       const disk: StoreDisk = new Proxy(real, {
-        get: (calls, asked: keyof StoreDisk) => {
-          if (fails && asked === name) {
+        get: (calls, method: keyof StoreDisk) => {
+          if (fails && method === name) {
             return () => {
               throw new Error('EIO');
             };
           }
-          return calls[asked];
+          return calls[method];
         },
       });
       const signer = await loadedSigner({ disk });
@@ -120,7 +120,7 @@ describe('a disk that fails', () => {
       expect(signer.loaded).toBe(false);
     },
   );
-  test('that takes only a part is one that fails', async () => {
+  test('includes a partial write', async () => {
     let short = false;
     const disk: StoreDisk = {
       ...real,
@@ -130,35 +130,35 @@ describe('a disk that fails', () => {
     short = true;
     expect(signer.sign(first, blockOf(20))).toMatchObject({ ok: false, status: 500 });
   });
-  test('for the one mark is one that fails', async () => {
-    const mark = new TestMark();
-    const signer = await loadedSigner({ mark });
-    mark.onSave = () => {
+  test('includes a failed write of the watermark', async () => {
+    const watermarkFile = new TestMark();
+    const signer = await loadedSigner({ mark: watermarkFile });
+    watermarkFile.onSave = () => {
       throw new Error('ENOSPC');
     };
     expect(signer.sign(first, blockOf(20))).toMatchObject({ ok: false, status: 500 });
-    expect(readFileSync(fileOf(), 'utf8')).not.toContain('"slot":20');
+    expect(readFileSync(storePath(), 'utf8')).not.toContain('"slot":20');
   });
 });
 
 describe('after a crash', () => {
-  test('what was signed is refused in another form, wherever the crash fell', async () => {
+  test('a conflicting message is refused, wherever the crash happened', async () => {
     const signer = await loadedSigner();
     expect(signer.sign(first, voteOf(1, 3)).ok).toBe(true);
-    const whole = readFileSync(fileOf(), 'utf8');
-    // A write that was cut at any byte: its signature never left, so nothing of it must be known.
-    const torn = whole.split('\n').at(-2) ?? '';
+    const content = readFileSync(storePath(), 'utf8');
+    // A write torn at any byte never released its signature, so it need not be remembered.
+    const torn = content.split('\n').at(-2) ?? '';
     for (let cut = 1; cut < torn.length; cut += 37) {
-      writeFileSync(fileOf(), whole + torn.slice(0, cut));
-      const store = new HistoryStore({ file: fileOf(), chain: chainRoot });
+      writeFileSync(storePath(), content + torn.slice(0, cut));
+      const store = new HistoryStore({ file: storePath(), chain: chainRoot });
       store.open({ keys: publicKeys, floor, unknown: floor });
       expect(store.get(first)?.vote).toMatchObject({ source: 1, target: 3 });
       store.close();
-      expect(readFileSync(fileOf(), 'utf8').endsWith('}\n')).toBe(true);
+      expect(readFileSync(storePath(), 'utf8').endsWith('}\n')).toBe(true);
     }
   });
-  test('a record that was cut at any line is never above what was signed, and reads', () => {
-    const store = new HistoryStore({ file: fileOf(), chain: chainRoot });
+  test('a history truncated at any line is readable, and never above what was signed', () => {
+    const store = new HistoryStore({ file: storePath(), chain: chainRoot });
     store.open({ keys: publicKeys, floor, unknown: floor });
     store.advance(first, {
       block: { slot: 40, signingRoot: chainRoot },
@@ -166,7 +166,7 @@ describe('after a crash', () => {
     });
     store.close();
     expect(
-      parseHistories(readFileSync(fileOf(), 'utf8'), { file: 'f', chain: chainRoot }).get(first),
+      parseHistories(readFileSync(storePath(), 'utf8'), { file: 'f', chain: chainRoot }).get(first),
     ).toEqual({
       block: { slot: 40, signingRoot: chainRoot },
       vote: { source: 1, target: 5, signingRoot: chainRoot },
@@ -174,7 +174,7 @@ describe('after a crash', () => {
   });
 });
 
-describe('a record that is not as it was written stops the signer', () => {
+describe('a corrupt history stops the signer', () => {
   test.each([
     ['empty', ''],
     ['of another chain', `{"baton":"eip3076","chain":"0x${'0b'.repeat(32)}"}\n`],
@@ -185,28 +185,28 @@ describe('a record that is not as it was written stops the signer', () => {
       `{"baton":"eip3076","chain":"${chainRoot}"}\n\n{"key":"${first}","block":null,"vote":null}\n`,
     ],
   ])('%s', (_, text) => {
-    writeFileSync(fileOf(), text);
-    const store = new HistoryStore({ file: fileOf(), chain: chainRoot });
+    writeFileSync(storePath(), text);
+    const store = new HistoryStore({ file: storePath(), chain: chainRoot });
     expect(() => store.load()).toThrow('cannot be read');
     expect(() => {
       store.open({ keys: publicKeys, floor, unknown: floor });
     }).toThrow('cannot be read');
     expect(store.get(first)).toBe(undefined);
   });
-  test('that cannot be read is not the same as none', () => {
-    const store = new HistoryStore({ file: fileOf(), chain: chainRoot });
+  test('an unreadable file is not treated as a missing one', () => {
+    const store = new HistoryStore({ file: storePath(), chain: chainRoot });
     expect(store.load()).toBe(null);
-    mkdirSync(fileOf());
+    mkdirSync(storePath());
     expect(() => store.load()).toThrow('cannot be read');
   });
-  test('a closed one takes nothing', () => {
-    const store = new HistoryStore({ file: fileOf(), chain: chainRoot });
+  test('a closed store accepts no write', () => {
+    const store = new HistoryStore({ file: storePath(), chain: chainRoot });
     expect(() => {
       store.advance(first, { block: null, vote: null });
     }).toThrow('is closed');
     store.open({ keys: publicKeys, floor, unknown: floor });
     store.close();
-    appendFileSync(fileOf(), '');
+    appendFileSync(storePath(), '');
     expect(store.get(first)).toBe(undefined);
   });
 });
