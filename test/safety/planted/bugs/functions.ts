@@ -446,7 +446,7 @@ export const functionBugs: readonly Bug[] = [
     story:
       'A missing vote counts against the validator, even if the vantage sees no other votes either.',
     edits: [edit('chains/cometbft/probe.ts', '!waiting.othersVote || ', '')],
-    catchers: [test('chains/cometbft/standing.test.ts')],
+    catchers: [test('chains/cometbft/stalled-head.test.ts')],
   },
   {
     name: 'halt-forgotten-with-its-watcher',

@@ -83,6 +83,6 @@ export const gateBugs: readonly Bug[] = [
         '',
       ),
     ],
-    catchers: [test('chains/cometbft/privval/distant-key.test.ts')],
+    catchers: [test('chains/cometbft/privval/remote-key.test.ts')],
   },
 ];

@@ -121,7 +121,7 @@ export const watermarkBugs: readonly Bug[] = [
         'const isKnown = (isLast || text !== null) && kept.has(key);',
       ),
     ],
-    catchers: [test('chains/ethereum/signer/put-back.test.ts')],
+    catchers: [test('chains/ethereum/signer/restore.test.ts')],
   },
   {
     name: 'tmkms-at-the-watermark',
@@ -198,7 +198,7 @@ export const watermarkBugs: readonly Bug[] = [
     story:
       'Each retry reads the head again and waits for a later one, so the validator never signs.',
     edits: [edit('chains/node.ts', 'if (this.#found === null || this.#found.term !== term) ', '')],
-    catchers: [test('chains/earlier-life.test.ts')],
+    catchers: [test('chains/restart-watermark.test.ts')],
   },
   {
     name: 'refused-message-may-win-later',
@@ -211,7 +211,7 @@ export const watermarkBugs: readonly Bug[] = [
         "outcome.found?.phase === 'closed') { this.#keep",
       ),
     ],
-    catchers: [test('chains/arbiter-back.test.ts')],
+    catchers: [test('chains/arbiter-restore.test.ts')],
   },
   {
     name: 'arbiter-count-only-in-memory',
@@ -223,7 +223,7 @@ export const watermarkBugs: readonly Bug[] = [
         'this.#loaded ??= new Map();',
       ),
     ],
-    catchers: [test('chains/arbiter-back.test.ts')],
+    catchers: [test('chains/arbiter-restore.test.ts')],
   },
   {
     name: 'node-that-is-down-is-a-standby',
