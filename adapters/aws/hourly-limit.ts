@@ -95,7 +95,7 @@ export class Limits extends StartsSeen {
       this.#next.delete(chain);
       return this.#count(chain, { executions: [...executions], nowMs }, signal);
     });
-    const batch = { wanted: executions, counted };
+    const batch = { executions, counted };
     this.#next.set(chain, batch);
     this.#last.set(
       chain,
