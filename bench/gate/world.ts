@@ -10,7 +10,7 @@ import { seal } from '../../cli/seal/seal.ts';
 import type { Context } from '../../cli/context.ts';
 import { nodeId, validatorId, type NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import { deployedHere } from '../../infra/build/artifacts.ts';
+import { loadLocalDeployment } from '../../infra/build/artifacts.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { LocalSigning } from '../../local/aws/kms-signing.ts';
 import { startAwsServer } from '../../local/aws/server.ts';
@@ -245,7 +245,7 @@ export const startWorld = async (
     ends.push(() => net.close());
     // As it is installed: a guard that starts must not take the processor from the others.
     await bundleGuard({ outdir: join(dir, 'guard') });
-    const deployment = deployedHere();
+    const deployment = loadLocalDeployment();
     const services = await startServices(clock, deployment, signMs ?? 0);
     ends.push(() => services.close());
     const recorder = new Recorder(clock);

@@ -7,7 +7,7 @@ import type { NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { programFile } from '../../adapters/os/installation.ts';
-import { buildHere, builtBySam } from '../../infra/build/artifacts.ts';
+import { buildArtifacts, loadSamBuild } from '../../infra/build/artifacts.ts';
 import type { OnCall } from '../../local/aws/server.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
 import type { Deployment } from '../../local/deployment.ts';
@@ -174,8 +174,8 @@ export const makeWorld = async (options: WorldOptions): Promise<World> => {
       machines: { get: (id) => sandboxes.get(id) },
       artifacts:
         options.built === null
-          ? await buildHere({ slack: options.withSlack })
-          : builtBySam(options.built, { slack: options.withSlack }),
+          ? await buildArtifacts({ slack: options.withSlack })
+          : loadSamBuild(options.built, { slack: options.withSlack }),
       ...(slack ? { slack: { url: slack.server.url, parameter: slack.parameter } } : {}),
       ...(options.onCall ? { onCall: options.onCall } : {}),
     });

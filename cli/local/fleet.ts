@@ -8,7 +8,7 @@ import { seal } from '../seal/seal.ts';
 import type { Context } from '../context.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
-import { buildHere } from '../../infra/build/artifacts.ts';
+import { buildArtifacts } from '../../infra/build/artifacts.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../../local/cloud.ts';
 import type { DrillChain } from '../drill/chain.ts';
 import { cometbftChain } from '../drill/chain-cometbft.ts';
@@ -135,7 +135,7 @@ export const startFleet = async (
     dir,
     clock,
     machines,
-    artifacts: await buildHere({ slack: true }),
+    artifacts: await buildArtifacts({ slack: true }),
     slack: { url: slack.server.url, parameter: slack.parameter },
     onPublish: ({ subject, message }) => progress(`\n${subject}\n${message}`),
   });

@@ -2,45 +2,53 @@ import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isPackage, root } from '../../adapters/os/installation.ts';
 import { deploymentOf, type Artifacts, type Deployment } from '../../local/deployment.ts';
-import { bundlesIn, templateFile } from './built.ts';
+import { findBundles, templateFile } from './built.ts';
 
 /**
- * A drill moves the right to sign, and no test of alerts stands among what it tells; everything
- * else is as the template comes, unless it is asked for.
+ * The stack parameters for a local run. A drill must really move the right to sign, and must not
+ * see an alert test among its notifications. Everything else keeps the template's default unless an
+ * option changes it.
  */
-const parametersOf = (of: { readonly slack?: boolean; readonly unasked?: boolean }) => ({
+const toStackParameters = (options: { readonly slack?: boolean; readonly unasked?: boolean }) => ({
   DryRun: 'false',
   AlertTestEvery: 'never',
-  ...(of.slack === true ? { SlackEnabled: 'true' } : {}),
-  ...(of.unasked === true ? { ApprovalRequired: 'false' } : {}),
+  ...(options.slack === true ? { SlackEnabled: 'true' } : {}),
+  ...(options.unasked === true ? { ApprovalRequired: 'false' } : {}),
 });
 
-/** What the template makes of this working tree; nothing is built. */
-export const deployedHere = (): Deployment => deploymentOf(templateFile, parametersOf({}));
+/** Resolves the working tree's template without building anything. */
+export const loadLocalDeployment = (): Deployment =>
+  deploymentOf(templateFile, toStackParameters({}));
 
 /**
- * The working tree, built as the template says; in the package, the stack that `baton eject`
- * writes.
+ * Bundles the working tree's functions. In the installed package, loads the prebuilt stack that
+ * `baton eject` writes.
  */
-export const buildHere = async (of: { readonly slack?: boolean } = {}): Promise<Artifacts> => {
-  if (isPackage) return builtBySam(join(root, 'stack', 'template.yaml'), of);
+export const buildArtifacts = async (
+  options: { readonly slack?: boolean } = {},
+): Promise<Artifacts> => {
+  if (isPackage) return loadSamBuild(join(root, 'stack', 'template.yaml'), options);
   const { bundleFunctions } = await import('./bundle.ts');
-  const deployment = deploymentOf(templateFile, parametersOf(of));
+  const deployment = deploymentOf(templateFile, toStackParameters(options));
   return { deployment, bundles: await bundleFunctions(deployment.functions) };
 };
 
 /**
- * What `buildHere` has built before: several worlds at once must not write the same files.
- * @param of.unasked a stack that asks nobody where the validator's own policy does not.
+ * Loads the bundles of an earlier `buildArtifacts`, so that parallel runs do not write the same
+ * files.
+ * @param options.unasked Require no approval unless the validator's own policy does.
  */
-export const builtHere = (of: { readonly unasked?: boolean } = {}): Artifacts => {
-  const deployment = deploymentOf(templateFile, parametersOf(of));
-  return { deployment, bundles: bundlesIn(deployment.functions) };
+export const loadBuiltArtifacts = (options: { readonly unasked?: boolean } = {}): Artifacts => {
+  const deployment = deploymentOf(templateFile, toStackParameters(options));
+  return { deployment, bundles: findBundles(deployment.functions) };
 };
 
-/** @param file the template that `sam build` wrote; what it built lies beside it. */
-export const builtBySam = (file: string, of: { readonly slack?: boolean } = {}): Artifacts => {
-  const deployment = deploymentOf(resolve(file), parametersOf(of));
+/** @param file The template that `sam build` wrote. The bundles are next to it. */
+export const loadSamBuild = (
+  file: string,
+  options: { readonly slack?: boolean } = {},
+): Artifacts => {
+  const deployment = deploymentOf(resolve(file), toStackParameters(options));
   const bundles = deployment.functions.map(({ name, codeUri, handler: [stem] }) => {
     const module = join(codeUri, `${stem}.mjs`);
     return { name, file: module, bytes: statSync(module).size };

@@ -8,7 +8,7 @@ import { bundleFunctions } from './bundle.ts';
 import { bundleGuard } from './bundle-guard.ts';
 
 /**
- * Writes a folder that `sam deploy` takes as it is: the template points at built functions, so it
+ * Writes a folder that is ready for `sam deploy`. Its template points at prebuilt bundles, so it
  * needs no `sam build`.
  */
 export const buildStack = async (folder: string): Promise<void> => {
@@ -21,7 +21,7 @@ export const buildStack = async (folder: string): Promise<void> => {
   });
   // Source maps would make the package five times as large.
   await bundleFunctions(
-    functions.map((one) => ({ ...one, build: { ...one.build, Sourcemap: false } })),
+    functions.map((deployed) => ({ ...deployed, build: { ...deployed.build, Sourcemap: false } })),
     join(folder, 'functions'),
   );
   template.deleteIn(['Globals', 'Function', 'CodeUri']);

@@ -5,7 +5,7 @@ import { canonicalJson } from '../../core/canonical.ts';
 import { root } from '../../adapters/os/installation.ts';
 import type { Bundle, DeployedFunction } from '../../local/deployment.ts';
 
-/** How the template has its functions built, and where the built modules lie. */
+/** The template's build settings, and the location of the built bundles. */
 
 export const templateFile = join(root, 'template.yaml');
 
@@ -17,31 +17,38 @@ export interface BuildProperties {
   readonly MainFields: string;
   readonly Minify: boolean;
   readonly Sourcemap: boolean;
-  /** What the guard alone loads. */
+  /** Modules that only the guard loads. */
   readonly External: readonly string[];
   readonly Banner: readonly [string];
 }
 
 /**
- * All functions are built alike, so one run of esbuild builds them all.
- * @throws Error when one of them is not.
+ * All functions share their build settings, so a single esbuild run builds them all.
+ * @throws Error if one function's settings differ.
  */
-export const commonOf = (functions: readonly DeployedFunction[]): BuildProperties => {
-  const [first, ...rest] = functions.map(({ build: { EntryPoints: _entry, ...of } }) => of);
-  const other = rest.find((one) => canonicalJson(one) !== canonicalJson(first));
+export const getSharedBuildProperties = (
+  functions: readonly DeployedFunction[],
+): BuildProperties => {
+  const [first, ...rest] = functions.map(
+    ({ build: { EntryPoints: _entry, ...properties } }) => properties,
+  );
+  const other = rest.find((candidate) => canonicalJson(candidate) !== canonicalJson(first));
   if (!first || other) throw new Error('the functions of the template are not all built alike');
   return first as unknown as BuildProperties;
 };
 
-export const extensionOf = ({ OutExtension: [extension] }: BuildProperties): string =>
+export const getBundleExtension = ({ OutExtension: [extension] }: BuildProperties): string =>
   extension.split('=')[1] ?? '.js';
 
-/** What `bundleFunctions` has built before. @throws Error when one of them is not there. */
-export const bundlesIn = (
+/**
+ * Lists the output of an earlier `bundleFunctions`.
+ * @throws Error if a bundle is missing.
+ */
+export const findBundles = (
   functions: readonly DeployedFunction[],
   outdir = join(root, '.cache', 'bundles'),
 ): Bundle[] => {
-  const extension = extensionOf(commonOf(functions));
+  const extension = getBundleExtension(getSharedBuildProperties(functions));
   return functions.map(({ name, handler: [stem] }) => {
     const file = join(outdir, stem, `${stem}${extension}`);
     return { name, file, bytes: statSync(file).size };

@@ -3,14 +3,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { bundleGuard, versionText } from './bundle-guard.ts';
-import { withNote } from './elf-note.ts';
+import { bundleGuard, formatVersion } from './bundle-guard.ts';
+import { addNote } from './elf-note.ts';
 
-/** What goes to the nodes: twice the same bytes, all of them in SHA256SUMS. */
+/** The guard's build is reproducible, and SHA256SUMS covers every file. */
 
 const node = join(import.meta.dirname, '..', '..', 'node_modules', 'node', 'bin', 'node');
 const elf = process.platform === 'linux' && existsSync(node);
-const why = 'the single executable is made of a Linux build of Node';
+const skipReason = 'the single executable is made of a Linux build of Node';
 let dir = '';
 beforeAll(() => {
   dir = mkdtempSync(join(tmpdir(), 'guard-'));
@@ -19,7 +19,7 @@ afterAll(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('two builds give the same bytes, and the sums hold', async () => {
+test('two builds produce the same bytes, and the checksums match', async () => {
   const [one, two] = [join(dir, 'one'), join(dir, 'two')];
   expect(await bundleGuard({ outdir: one })).toBe(await bundleGuard({ outdir: two }));
   expect(
@@ -43,18 +43,18 @@ test('two builds give the same bytes, and the sums hold', async () => {
   );
   expect(
     execFileSync(process.execPath, [join(two, 'guard.mjs'), '--version'], { encoding: 'utf8' }),
-  ).toBe(`${versionText()}\n`);
+  ).toBe(`${formatVersion()}\n`);
 }, 60_000);
 
-test('the executable answers without a Node beside it, takes no options of Node from outside, and is the same twice', async ({
+test('the executable runs without Node, ignores NODE_OPTIONS, and is reproducible', async ({
   skip,
 }) => {
-  if (!elf) skip(why);
+  if (!elf) skip(skipReason);
   const [one, two] = [join(dir, 'three'), join(dir, 'four')];
   expect(await bundleGuard({ outdir: one, node })).toBe(await bundleGuard({ outdir: two, node }));
   const env = { PATH: '/nonexistent', NODE_OPTIONS: '--require=/nonexistent.cjs' };
   expect(execFileSync(join(one, 'baton-guard'), ['--version'], { encoding: 'utf8', env })).toBe(
-    `${versionText()}\n`,
+    `${formatVersion()}\n`,
   );
   expect(() =>
     execFileSync(join(one, 'baton-guard'), ['--check-config', '/nonexistent'], {
@@ -64,13 +64,13 @@ test('the executable answers without a Node beside it, takes no options of Node 
   ).toThrow('Command failed');
 }, 120_000);
 
-test('what is no ELF program is refused', () => {
+test('a file that is not an ELF executable is rejected', () => {
   expect(() =>
-    withNote(Buffer.from('#!/bin/sh\n'), { name: 'N', content: Buffer.alloc(1) }),
+    addNote(Buffer.from('#!/bin/sh\n'), { name: 'N', content: Buffer.alloc(1) }),
   ).toThrow('expected an ELF program');
 });
 
-test('a Node without a published sum is refused before it runs or anything is written', async () => {
+test('a Node binary without a published checksum is rejected before it runs or anything is written', async () => {
   const outdir = join(tmpdir(), `unpublished-${process.pid}`);
   await expect(bundleGuard({ outdir, node: '/bin/true' })).rejects.toThrow(
     'node-sums.txt does not list',

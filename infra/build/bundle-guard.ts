@@ -16,11 +16,11 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { stateFormat } from '../../guard/version.ts';
-import { withNote } from './elf-note.ts';
+import { addNote } from './elf-note.ts';
 
 /**
- * Builds what a node needs for its guard into dist/guard/: one file of JavaScript, or one
- * executable, with installer, units and checksums.
+ * Builds the guard into dist/guard/: a single JavaScript file or a single executable, with the
+ * installer, systemd units and checksums.
  */
 
 const root = join(import.meta.dirname, '..', '..');
@@ -28,7 +28,7 @@ const fuse = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
 export interface GuardBuild {
   readonly outdir: string;
-  /** A Node to make the single executable of; none is made without. */
+  /** The Node binary to build a single executable from. Without it, no executable is built. */
   readonly node?: string | undefined;
 }
 
@@ -45,10 +45,10 @@ const git = (...args: readonly string[]): string | null => {
 };
 
 /**
- * The version of package.json, and the commit when there is one; a tree that differs from it says
- * so.
+ * The version from package.json, then the commit if there is one, with `+changes` if the working
+ * tree differs from it.
  */
-export const versionText = (): string => {
+export const formatVersion = (): string => {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     version: string;
   };
@@ -64,7 +64,8 @@ const sha256 = (file: string): string =>
   createHash('sha256').update(readFileSync(file)).digest('hex');
 
 /**
- * The package `node` fetches its binary while it is installed, past the lockfile and its hashes.
+ * The npm package `node` downloads its binary during installation, so the lockfile's hashes do not
+ * cover it.
  */
 const requirePublished = (node: string): void => {
   const sums = join('infra', 'build', 'node-sums.txt');
@@ -97,14 +98,14 @@ const bundle = async (outfile: string, format: 'esm' | 'cjs', version: string): 
 };
 
 /**
- * BLS in native code, of the kind of machine that builds: an Ethereum signer loads it from beside
- * the guard.
+ * The native BLS library for the build machine's platform. An Ethereum signer loads it from the
+ * guard's folder.
  */
-const blst = (): string => {
+const findBlstBinary = (): string => {
   const folder = join(root, 'node_modules', '@chainsafe');
   const [found] = readdirSync(folder)
     .filter((name) => name.startsWith(`blst-${process.platform}-${process.arch}`))
-    .flatMap((name) => filesOf(join(folder, name)).map((file) => join(folder, name, file)))
+    .flatMap((name) => listFiles(join(folder, name)).map((file) => join(folder, name, file)))
     .filter((file) => file.endsWith('.node'));
   if (found === undefined) {
     throw new Error(`there is no blst for ${process.platform}-${process.arch}: npm ci`);
@@ -113,14 +114,15 @@ const blst = (): string => {
 };
 
 /**
- * Node with the guard inside. Options of Node from the environment are not taken: the guard holds
- * keys.
+ * Builds a Node single executable that contains the guard. It ignores NODE_OPTIONS, because the
+ * guard holds keys.
  */
-const executable = async (outfile: string, node: string, version: string): Promise<void> => {
+const buildExecutable = async (outfile: string, node: string, version: string): Promise<void> => {
   const dir = mkdtempSync(join(tmpdir(), 'sea-'));
   try {
     await bundle(join(dir, 'guard.cjs'), 'cjs', version);
-    // Relative paths: they are written into what is made, and two builds must give the same bytes.
+    // The paths are embedded in the output, so they must be relative for the build to be
+    // reproducible.
     const config = {
       main: 'guard.cjs',
       output: 'guard.blob',
@@ -132,37 +134,37 @@ const executable = async (outfile: string, node: string, version: string): Promi
       cwd: dir,
       stdio: ['ignore', 'ignore', 'inherit'],
     });
-    const made = withNote(readFileSync(node), {
+    const binary = addNote(readFileSync(node), {
       name: 'NODE_SEA_BLOB',
       content: readFileSync(join(dir, 'guard.blob')),
     });
-    const at = made.indexOf(`${fuse}:0`);
-    if (at < 0 || made.indexOf(`${fuse}:`, at + 1) >= 0) {
+    const fuseOffset = binary.indexOf(`${fuse}:0`);
+    if (fuseOffset < 0 || binary.indexOf(`${fuse}:`, fuseOffset + 1) >= 0) {
       throw new Error(`${node} is no Node that takes a program inside, or has one already`);
     }
-    made.write('1', at + fuse.length + 1);
-    writeFileSync(outfile, made);
+    binary.write('1', fuseOffset + fuse.length + 1);
+    writeFileSync(outfile, binary);
     chmodSync(outfile, 0o755);
   } finally {
     rmSync(dir, { recursive: true, force: true });
   }
 };
 
-const filesOf = (folder: string): string[] =>
+const listFiles = (folder: string): string[] =>
   readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
     .sort();
 
-/** @returns the sha256 of SHA256SUMS, which stands for everything. */
+/** @returns the SHA-256 of SHA256SUMS, which identifies the whole build. */
 export const bundleGuard = async ({ outdir, node }: GuardBuild): Promise<string> => {
   if (node !== undefined) requirePublished(node);
   rmSync(outdir, { recursive: true, force: true });
   mkdirSync(outdir, { recursive: true });
-  const version = versionText();
+  const version = formatVersion();
   await bundle(join(outdir, 'guard.mjs'), 'esm', version);
-  if (node !== undefined) await executable(join(outdir, 'baton-guard'), node, version);
-  cpSync(blst(), join(outdir, 'blst.node'));
+  if (node !== undefined) await buildExecutable(join(outdir, 'baton-guard'), node, version);
+  cpSync(findBlstBinary(), join(outdir, 'blst.node'));
   cpSync(join(root, 'guard', 'install.sh'), join(outdir, 'install.sh'));
   cpSync(join(root, 'guard', 'systemd'), join(outdir, 'systemd'), { recursive: true });
   const lines = [
@@ -174,7 +176,7 @@ export const bundleGuard = async ({ outdir, node }: GuardBuild): Promise<string>
     lines.push(`executable=${sha256(join(outdir, 'baton-guard'))}`, `node=${sha256(node)}`);
   }
   writeFileSync(join(outdir, 'VERSION'), `${lines.join('\n')}\n`);
-  const sums = filesOf(outdir).map((name) => `${sha256(join(outdir, name))}  ${name}\n`);
+  const sums = listFiles(outdir).map((name) => `${sha256(join(outdir, name))}  ${name}\n`);
   writeFileSync(join(outdir, 'SHA256SUMS'), sums.join(''));
   return sha256(join(outdir, 'SHA256SUMS'));
 };
@@ -186,7 +188,7 @@ if (import.meta.main) {
   const node = values.node ?? join(root, 'node_modules', 'node', 'bin', 'node');
   const outdir = join(root, 'dist', 'guard');
   const sum = await bundleGuard({ outdir, node: values.executable === true ? node : undefined });
-  for (const name of filesOf(outdir)) {
+  for (const name of listFiles(outdir)) {
     process.stdout.write(
       `dist/guard/${name} ${(statSync(join(outdir, name)).size / 1_024).toFixed(0)} KiB\n`,
     );

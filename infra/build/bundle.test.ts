@@ -6,11 +6,11 @@ import { deploymentOf, type Bundle } from '../../local/deployment.ts';
 import { templateFile } from './built.ts';
 import { bundleFunctions } from './bundle.ts';
 
-/** What is not in a function's bundle it cannot do, whatever its role may. */
+/** A function cannot run code that is not in its bundle, whatever its role allows. */
 
 let dir = '';
 let bundles: Bundle[] = [];
-const holding = (text: string): string[] =>
+const bundlesContaining = (text: string): string[] =>
   bundles.filter(({ file }) => readFileSync(file, 'utf8').includes(text)).map(({ name }) => name);
 
 beforeAll(async () => {
@@ -21,16 +21,16 @@ afterAll(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('no bundle holds the messages of zod in other languages: zod is imported as a namespace, so that what is not used is left out', () => {
-  const sourcesOf = ({ file }: Bundle): readonly string[] =>
+test("no bundle contains zod's other locales, because a namespace import lets esbuild drop unused code", () => {
+  const listSources = ({ file }: Bundle): readonly string[] =>
     (JSON.parse(readFileSync(`${file}.map`, 'utf8')) as { sources: string[] }).sources;
   expect(
     bundles.flatMap((one) =>
-      sourcesOf(one).filter((source) => /zod\/v4\/locales\/(?!en\.|index\.)/.test(source)),
+      listSources(one).filter((source) => /zod\/v4\/locales\/(?!en\.|index\.)/.test(source)),
     ),
   ).toEqual([]);
 });
 
-test('only the function that counts answers can wake an execution', () => {
-  expect(holding('SendTaskSuccess')).toEqual(['baton-answer']);
+test('only the function that records decisions can resume an execution', () => {
+  expect(bundlesContaining('SendTaskSuccess')).toEqual(['baton-answer']);
 });

@@ -2,40 +2,49 @@ import { build } from 'esbuild';
 import { join } from 'node:path';
 import { root } from '../../adapters/os/installation.ts';
 import { deploymentOf, type Bundle, type DeployedFunction } from '../../local/deployment.ts';
-import { templateFile, type BuildProperties, commonOf, extensionOf, bundlesIn } from './built.ts';
+import {
+  templateFile,
+  type BuildProperties,
+  getSharedBuildProperties,
+  getBundleExtension,
+  findBundles,
+} from './built.ts';
 
-/** Builds each function as the template says: one ESM bundle for Node 24 with its source map. */
+/**
+ * Builds each function with the template's settings: one ESM bundle for Node 24, with its source
+ * map.
+ */
 
-const pairOf = (text: string): Record<string, string> => {
-  const at = text.indexOf('=');
-  return { [text.slice(0, at)]: text.slice(at + 1) };
+const parseAssignment = (text: string): Record<string, string> => {
+  const separator = text.indexOf('=');
+  return { [text.slice(0, separator)]: text.slice(separator + 1) };
 };
 
 export const bundleFunctions = async (
   functions: readonly DeployedFunction[],
   outdir = join(root, '.cache', 'bundles'),
 ): Promise<Bundle[]> => {
-  const of = commonOf(functions);
-  const extension = extensionOf(of);
+  const settings = getSharedBuildProperties(functions);
+  const extension = getBundleExtension(settings);
   await build({
-    entryPoints: functions.map(({ codeUri, handler: [stem], build: own }) => ({
-      in: join(codeUri, (own as unknown as BuildProperties).EntryPoints[0]),
+    entryPoints: functions.map(({ codeUri, handler: [stem], build: ownSettings }) => ({
+      in: join(codeUri, (ownSettings as unknown as BuildProperties).EntryPoints[0]),
       out: `${stem}/${stem}`,
     })),
     outdir,
     outExtension: { '.js': extension },
     bundle: true,
     platform: 'node',
-    target: of.Target,
-    format: of.Format,
-    sourcemap: of.Sourcemap,
-    external: [...of.External],
-    minify: of.Minify,
-    mainFields: of.MainFields.split(','),
-    banner: pairOf(of.Banner[0]),
+    target: settings.Target,
+    format: settings.Format,
+    sourcemap: settings.Sourcemap,
+    external: [...settings.External],
+    minify: settings.Minify,
+    mainFields: settings.MainFields.split(','),
+    banner: parseAssignment(settings.Banner[0]),
     logLevel: 'warning',
   });
-  return bundlesIn(functions, outdir);
+  return findBundles(functions, outdir);
 };
 
 if (import.meta.main) {

@@ -1,15 +1,16 @@
 /**
- * Puts a note into an ELF program, where Node looks for the program inside of it: a table of
- * segments at the end, one more loaded segment that holds this table and the note, and one more
- * that names the note. What is not loaded (symbols) is left out. 64 bits, little-endian.
+ * Adds a note to a 64-bit little-endian ELF executable, which is where Node looks for an embedded
+ * application. It appends a new program header table with two more segments: a loadable one that
+ * contains the table and the note, and one that describes the note. Anything that is not loaded,
+ * such as symbols, is dropped.
  */
 
 const headerBytes = 64;
 const entryBytes = 56;
-const load = 1;
-const note = 4;
-const table = 6;
-/** The largest page of any machine that Node has a build for. */
+const loadSegment = 1;
+const noteSegment = 4;
+const headerTableSegment = 6;
+/** The largest page size of any platform that Node is built for. */
 const pageBytes = 65_536;
 
 interface Segment {
@@ -24,42 +25,47 @@ interface Segment {
 
 const roundUp = (value: number, step: number): number => Math.ceil(value / step) * step;
 
-const readSegment = (elf: Buffer, at: number): Segment => ({
-  type: elf.readUInt32LE(at),
-  flags: elf.readUInt32LE(at + 4),
-  offset: Number(elf.readBigUInt64LE(at + 8)),
-  address: Number(elf.readBigUInt64LE(at + 16)),
-  fileBytes: Number(elf.readBigUInt64LE(at + 32)),
-  memoryBytes: Number(elf.readBigUInt64LE(at + 40)),
-  align: Number(elf.readBigUInt64LE(at + 48)),
+const readSegment = (elf: Buffer, position: number): Segment => ({
+  type: elf.readUInt32LE(position),
+  flags: elf.readUInt32LE(position + 4),
+  offset: Number(elf.readBigUInt64LE(position + 8)),
+  address: Number(elf.readBigUInt64LE(position + 16)),
+  fileBytes: Number(elf.readBigUInt64LE(position + 32)),
+  memoryBytes: Number(elf.readBigUInt64LE(position + 40)),
+  align: Number(elf.readBigUInt64LE(position + 48)),
 });
 
-const writeSegment = (to: Buffer, at: number, of: Segment): void => {
-  to.writeUInt32LE(of.type, at);
-  to.writeUInt32LE(of.flags, at + 4);
-  [of.offset, of.address, of.address, of.fileBytes, of.memoryBytes, of.align].forEach(
-    (value, index) => {
-      to.writeBigUInt64LE(BigInt(value), at + 8 + index * 8);
-    },
-  );
+const writeSegment = (target: Buffer, position: number, segment: Segment): void => {
+  target.writeUInt32LE(segment.type, position);
+  target.writeUInt32LE(segment.flags, position + 4);
+  [
+    segment.offset,
+    segment.address,
+    segment.address,
+    segment.fileBytes,
+    segment.memoryBytes,
+    segment.align,
+  ].forEach((value, index) => {
+    target.writeBigUInt64LE(BigInt(value), position + 8 + index * 8);
+  });
 };
 
-const noteOf = (name: string, content: Buffer): Buffer => {
-  const named = Buffer.alloc(roundUp(name.length + 1, 4));
-  named.write(name);
-  const head = Buffer.alloc(12);
-  head.writeUInt32LE(name.length + 1, 0);
-  head.writeUInt32LE(content.length, 4);
+const encodeNote = (name: string, content: Buffer): Buffer => {
+  const paddedName = Buffer.alloc(roundUp(name.length + 1, 4));
+  paddedName.write(name);
+  const header = Buffer.alloc(12);
+  header.writeUInt32LE(name.length + 1, 0);
+  header.writeUInt32LE(content.length, 4);
   return Buffer.concat([
-    head,
-    named,
+    header,
+    paddedName,
     content,
     Buffer.alloc(roundUp(content.length, 4) - content.length),
   ]);
 };
 
-/** @throws Error when it is no such program. */
-export const withNote = (
+/** @throws Error if the file is not a complete 64-bit little-endian ELF executable. */
+export const addNote = (
   elf: Buffer,
   { name, content }: { readonly name: string; readonly content: Buffer },
 ): Buffer => {
@@ -71,57 +77,61 @@ export const withNote = (
   ) {
     throw new Error('expected an ELF program of 64 bits, little-endian');
   }
-  const from = Number(elf.readBigUInt64LE(32));
+  const tableOffset = Number(elf.readBigUInt64LE(32));
   const segments = Array.from({ length: elf.readUInt16LE(56) }, (_, index) =>
-    readSegment(elf, from + index * entryBytes),
+    readSegment(elf, tableOffset + index * entryBytes),
   );
-  const loads = segments.filter(({ type }) => type === load);
+  const loads = segments.filter(({ type }) => type === loadSegment);
   const [first] = loads;
   if (!first || loads.some(({ offset, fileBytes }) => offset + fileBytes > elf.length)) {
     throw new Error('the ELF program is cut off');
   }
-  // Older kernels tell a program where its table is by the distance of the first segment alone, so
-  // the new one keeps to it.
+  // Older kernels compute the address of the program header table from the first segment's
+  // difference between address and file offset, so the new segment keeps the same difference.
   const base = first.address - first.offset;
   const endOfFile = Math.max(...loads.map(({ offset, fileBytes }) => offset + fileBytes));
   const endOfMemory =
     Math.max(...loads.map(({ address, memoryBytes }) => address + memoryBytes)) - base;
   const offset = roundUp(Math.max(endOfFile, endOfMemory), pageBytes);
   const tableBytes = (segments.length + 2) * entryBytes;
-  const noteAt = roundUp(tableBytes, 16);
-  const body = noteOf(name, content);
-  const made = Buffer.alloc(offset + noteAt + body.length);
-  elf.copy(made, 0, 0, endOfFile);
-  body.copy(made, offset + noteAt);
-  const placed = (type: number, at: number, bytes: number, align: number): Segment => ({
+  const noteOffset = roundUp(tableBytes, 16);
+  const body = encodeNote(name, content);
+  const result = Buffer.alloc(offset + noteOffset + body.length);
+  elf.copy(result, 0, 0, endOfFile);
+  body.copy(result, offset + noteOffset);
+  const newSegment = (type: number, position: number, bytes: number, align: number): Segment => ({
     ...{
       type,
       flags: 4,
-      offset: offset + at,
-      address: base + offset + at,
+      offset: offset + position,
+      address: base + offset + position,
       fileBytes: bytes,
       memoryBytes: bytes,
       align,
     },
   });
-  // Loaded segments stand in the order of their addresses, and the table's own entry before them.
-  const last = segments.findLastIndex(({ type }) => type === load);
-  const all = [
+  // Loadable segments must be sorted by address, and the table's own entry must precede them.
+  const last = segments.findLastIndex(({ type }) => type === loadSegment);
+  const allSegments = [
     ...segments
       .slice(0, last + 1)
-      .map((one) => (one.type === table ? placed(table, 0, tableBytes, 8) : one)),
-    placed(load, 0, noteAt + body.length, pageBytes),
+      .map((segment) =>
+        segment.type === headerTableSegment
+          ? newSegment(headerTableSegment, 0, tableBytes, 8)
+          : segment,
+      ),
+    newSegment(loadSegment, 0, noteOffset + body.length, pageBytes),
     ...segments.slice(last + 1),
-    placed(note, noteAt, body.length, 4),
+    newSegment(noteSegment, noteOffset, body.length, 4),
   ];
-  all.forEach((one, index) => {
-    writeSegment(made, offset + index * entryBytes, one);
+  allSegments.forEach((segment, index) => {
+    writeSegment(result, offset + index * entryBytes, segment);
   });
-  made.writeBigUInt64LE(BigInt(offset), 32);
-  made.writeUInt16LE(all.length, 56);
-  // No sections: they lay behind what is loaded.
-  made.writeBigUInt64LE(0n, 40);
-  made.writeUInt16LE(0, 60);
-  made.writeUInt16LE(0, 62);
-  return made;
+  result.writeBigUInt64LE(BigInt(offset), 32);
+  result.writeUInt16LE(allSegments.length, 56);
+  // Clear the section headers, which were in the part of the file that was dropped.
+  result.writeBigUInt64LE(0n, 40);
+  result.writeUInt16LE(0, 60);
+  result.writeUInt16LE(0, 62);
+  return result;
 };

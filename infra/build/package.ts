@@ -6,8 +6,8 @@ import { root, version } from '../../adapters/os/installation.ts';
 import { buildStack } from './build-stack.ts';
 
 /**
- * Builds dist/package: every module that the command reaches, as JavaScript in the same tree, with
- * the files that they read.
+ * Builds dist/package: every module that the command line imports, compiled to JavaScript in the
+ * same folder layout, plus the files that those modules read.
  */
 
 const out = join(root, 'dist', 'package');
@@ -17,7 +17,7 @@ const programs = [
   'local/node/supervisor.ts',
   'local/ticker/tickd.ts',
 ];
-/** These need esbuild. The package holds what they build, and never loads them. */
+/** These modules need esbuild. The package contains their output and never loads them. */
 const checkoutOnly = ['infra/build/bundle.ts', 'infra/build/build-stack.ts'];
 const assets = [
   'template.yaml',
@@ -43,7 +43,8 @@ const write = (path: string, text: string): void => {
 const compileModules = async (): Promise<void> => {
   const dependencies = Object.keys(readJson('package.json')['dependencies'] ?? {});
   const isInstalled = (name: string): boolean =>
-    name.startsWith('node:') || dependencies.some((one) => `${name}/`.startsWith(`${one}/`));
+    name.startsWith('node:') ||
+    dependencies.some((dependency) => `${name}/`.startsWith(`${dependency}/`));
   const reached = new Set(programs);
   for (const file of reached) {
     const { code } = await transform(readFileSync(join(root, file), 'utf8'), {

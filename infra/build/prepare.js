@@ -1,7 +1,7 @@
 // npm runs this after `npm ci`, before `npm pack`, and when it installs Baton from a git URL.
 import { execFileSync } from 'node:child_process';
 
-// `npm install -g GIT-URL` hands its -g on to the install that prepares the clone. That install
+// `npm install -g GIT-URL` passes its -g on to the install that prepares the clone. That install
 // brings no build tools, and it replaces the folder into which npm is still unpacking.
 if (process.env.npm_config_global === 'true' && process.cwd().includes('git-clone')) {
   process.stderr.write(

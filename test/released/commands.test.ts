@@ -6,7 +6,7 @@ import { startStack, type StoredKeys } from './stack.ts';
 import { restoreItems, sample, sampleFile } from './stored.ts';
 import { releases, type Release } from './tree.ts';
 
-/** Today's commands go on from what a release has stored. */
+/** The current commands work on what a release stored. */
 
 useCli();
 
@@ -42,20 +42,23 @@ test.each([
   ['0f1f427', 'changed'],
   ['0f1f427', 'retired'],
   ['0f1f427', 'carried'],
-] as const)('the key that %s stored for %s enrols under no second id', async (release, name) => {
-  const { baton, context } = await openStack(release);
-  const id = validatorId.parse(name);
-  const stored = (await records().readConfig(id)) ?? (await records().past.retirement(id));
-  const renamed = { ...stored?.config, id: validatorId.parse('renamed') };
-  const path = file('validators.yaml', stringify({ version: 1, validators: [renamed] }));
-  const { plain } = sample<StoredKeys>(release, 'keys.json');
-  const key = file('key', Buffer.from(plain[name] ?? '', 'base64'));
-  expect(await baton('seal', renamed.id, '--key-file', key, '--file', path)).toEqual(succeeded);
-  const { text } = await baton('apply', path, '--yes', '--attest', statement);
-  expect(text).toMatch(new RegExp(`KeyInUse.*${name}`));
-  expect(await records().readConfig(renamed.id)).toBeUndefined();
-  expect(await context.lease.read(renamed.id)).toBeUndefined();
-});
+] as const)(
+  'the key that %s stored for %s cannot be enrolled under a second id',
+  async (release, name) => {
+    const { baton, context } = await openStack(release);
+    const id = validatorId.parse(name);
+    const stored = (await records().readConfig(id)) ?? (await records().past.retirement(id));
+    const renamed = { ...stored?.config, id: validatorId.parse('renamed') };
+    const path = file('validators.yaml', stringify({ version: 1, validators: [renamed] }));
+    const { plain } = sample<StoredKeys>(release, 'keys.json');
+    const key = file('key', Buffer.from(plain[name] ?? '', 'base64'));
+    expect(await baton('seal', renamed.id, '--key-file', key, '--file', path)).toEqual(succeeded);
+    const { text } = await baton('apply', path, '--yes', '--attest', statement);
+    expect(text).toMatch(new RegExp(`KeyInUse.*${name}`));
+    expect(await records().readConfig(renamed.id)).toBeUndefined();
+    expect(await context.lease.read(renamed.id)).toBeUndefined();
+  },
+);
 
 describe('what 0f1f427 added', () => {
   const release = '0f1f427';

@@ -22,8 +22,8 @@ import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.t
 import { releases } from './tree.ts';
 
 /**
- * `/var/lib/baton/VALIDATOR` as guards of the release left it: whoever goes on from there signs no
- * duty twice.
+ * `/var/lib/baton/VALIDATOR` as a release's guards left it. A current guard that continues from it
+ * must sign no duty twice.
  */
 
 describe.each(releases)('%s', (release) => {
@@ -37,9 +37,9 @@ describe.each(releases)('%s', (release) => {
   afterAll(() => {
     rmSync(dir, { recursive: true, force: true });
   });
-  const stateOf = (name: string): StateFile => new StateFile(join(at(name), 'watermark.json'));
+  const openState = (name: string): StateFile => new StateFile(join(at(name), 'watermark.json'));
 
-  test('there is one of every chain and custody', () => {
+  test('there is a sample for every chain and custody', () => {
     expect(Object.keys(folders).sort()).toEqual([
       'cometbft',
       'cometbft-gate',
@@ -54,13 +54,13 @@ describe.each(releases)('%s', (release) => {
     ]);
   });
 
-  test.each(Object.keys(folders))('%s: who wrote last is known', (name) => {
+  test.each(Object.keys(folders))('%s: the last writer is known', (name) => {
     const written = JSON.parse(folders[name]?.['writer.json'] ?? '{}') as object;
     expect(new WriterFile({ stateDir: at(name), place: null }).last).toMatchObject(written);
   });
 
   test.each(Object.keys(folders).filter((name) => folders[name]?.['term'] !== undefined))(
-    '%s: a term that is over is refused',
+    '%s: a past term is refused',
     (name) => {
       const seen = Number(folders[name]?.['term']?.split(' ')[0]);
       expect(seen).toBeGreaterThan(0);
@@ -80,8 +80,8 @@ describe.each(releases)('%s', (release) => {
       ['cometbft-gate', { kind: 'consensus', height: 5, round: 1, step: 3 }],
       ['ethereum', floor],
       ['ethereum-gate', floor],
-    ])('of %s is what was signed last', (name, mark) => {
-      expect(stateOf(name).load()?.watermark).toEqual(mark);
+    ])('of %s is the last signed duty', (name, watermark) => {
+      expect(openState(name).load()?.watermark).toEqual(watermark);
     });
 
     const hash = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
@@ -97,9 +97,13 @@ describe.each(releases)('%s', (release) => {
       extension: new Uint8Array(0),
       ...of,
     });
-    test('lets CometBFT repeat the very message, and no other of that height', () => {
+    test('lets CometBFT repeat the same message, but no other at that height', () => {
       const { plain } = sample<{ plain: Record<string, string> }>(release, 'keys.json');
-      const signer = new Signer({ chainId: 'hub', state: stateOf('cometbft'), isOpen: () => true });
+      const signer = new Signer({
+        chainId: 'hub',
+        state: openState('cometbft'),
+        isOpen: () => true,
+      });
       signer.load(Buffer.from(plain['hub'] ?? '', 'base64'), {
         kind: 'consensus',
         height: 3,
@@ -122,7 +126,7 @@ describe.each(releases)('%s', (release) => {
     });
   });
 
-  test.each(['ethereum', 'ethereum-gate'])('%s: the record of each key is whole', (name) => {
+  test.each(['ethereum', 'ethereum-gate'])('%s: the record of each key is complete', (name) => {
     const root = `0x${'3'.repeat(64)}`;
     const store = new HistoryStore({
       file: join(at(name), 'signed.jsonl'),
@@ -133,18 +137,18 @@ describe.each(releases)('%s', (release) => {
     ]);
   });
 
-  test('a client that has the keys is known by the floor that it was given', () => {
+  test('a client that has the keys is identified by the starting watermark that it was given', () => {
     const given = JSON.parse(
       readFileSync(join(at('ethereum-keymanager'), 'given-floor.json'), 'utf8'),
     ) as Watermark;
     expect(given).toEqual({ kind: 'eip3076', slot: 64, source: 1, target: 2 });
   });
 
-  test('Solana’s own record is of the term in which it was opened', () => {
+  test("Solana's own record belongs to the term in which it was opened", () => {
     expect(new TermRecordFile(at('solana')).load()).toEqual({ term: 2, exact: true });
   });
 
-  test('the configuration of a guard is taken, with all that it says', () => {
+  test("a guard's configuration is accepted, with all its settings", () => {
     const text = readFileSync(sampleFile(release, 'guard.json'), 'utf8');
     expect(parseGuardConfig(text, 'drill.json')).toMatchObject(JSON.parse(text) as object);
   });
@@ -176,7 +180,7 @@ describe('the files that 0f1f427 added', () => {
     expect([memory.advance('', 11), memory.advance('', 12)]).toEqual([false, true]);
   });
 
-  test("a lowered floor stops at the node's own last vote", () => {
+  test("a lowered starting watermark stops at the node's own last vote", () => {
     const stateDir = restore('cometbft');
     const state = new StateFile(join(stateDir, 'watermark.json'));
     const signed = state.load();
@@ -187,7 +191,7 @@ describe('the files that 0f1f427 added', () => {
     expect(state.load()).toEqual(signed);
   });
 
-  test('a Polkadot standby knows when the chain last named none of its keys', () => {
+  test('a Polkadot standby remembers when the chain last listed none of its keys', () => {
     const clock = { epochMs: () => epochMs(Number(folders['polkadot']?.['unnamed']) + 1_000) };
     expect(new UnregisteredCache({ stateDir: restore('polkadot'), clock }).isValid).toBe(true);
   });

@@ -22,10 +22,10 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { restoreItems, sample } from './stored.ts';
 import { releases } from './tree.ts';
 
-/** The table of the release, item by item, opened by the code of today; and its sealed keys. */
+/** The current code reads every item of a release's table, and opens its sealed keys. */
 
 type Item = Record<string, AttributeValue>;
-const keyOf = (item: Item): string => item['pk']?.S ?? '';
+const getKey = (item: Item): string => item['pk']?.S ?? '';
 
 let dynamo: LocalDynamo;
 let table: Table;
@@ -42,7 +42,10 @@ const records = (): Records => createRecords(table);
 const slack = (): SlackThreads =>
   new SlackThreads({ table, randomHex: (bytes) => '0'.repeat(2 * bytes) });
 
-/** How each kind is read today, and what of it must be told. Undefined: all that is stored. */
+/**
+ * How the current code reads each kind of item, and what it must return. Undefined means everything
+ * that is stored.
+ */
 const firstReaders: Readonly<Record<string, Read>> = {
   lease: ([validator]) => new LeaseStore(table).read(v(validator)),
   node: ([validator, node]) => records().readReport(v(validator), n(node)),
@@ -113,8 +116,8 @@ const readers: Readonly<Record<string, Read>> = {
   table: () => new TableCheck(table).adoption(),
 };
 
-const kindOf = (item: Item): string => {
-  const [prefix = '', , ...rest] = keyOf(item).split('#');
+const getKind = (item: Item): string => {
+  const [prefix = '', , ...rest] = getKey(item).split('#');
   const variants = [...rest, ...('retired' in item ? ['retired'] : [])];
   return (
     variants.map((variant) => `${prefix} ${variant}`).find((kind) => kind in readers) ?? prefix
@@ -137,20 +140,20 @@ describe.each(releases)('%s', (release) => {
   });
 
   test('there is an item of every kind', () => {
-    expect(new Set(items.map(kindOf))).toEqual(
+    expect(new Set(items.map(getKind))).toEqual(
       new Set(Object.keys(release === '37763fa' ? firstReaders : readers)),
     );
   });
 
-  describe('an item of the release says what it said', () => {
-    test.each(items.map((item) => [keyOf(item), item] as const))('%s', async (pk, item) => {
-      const { pk: _, ...said } = unmarshall(item);
+  describe('an item of the release keeps its meaning', () => {
+    test.each(items.map((item) => [getKey(item), item] as const))('%s', async (pk, item) => {
+      const { pk: _, ...stored } = unmarshall(item);
       const [, first = '', second = '', third = ''] = pk.split('#');
-      expect(await readers[kindOf(item)]?.([first, second, third], said)).toMatchObject(said);
+      expect(await readers[getKind(item)]?.([first, second, third], stored)).toMatchObject(stored);
     });
   });
 
-  describe('a key that the release has sealed', () => {
+  describe('a key that the release sealed', () => {
     const { keyId, master, plain } = sample<{
       keyId: string;
       master: string;

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { releasedTree, releases } from './tree.ts';
 
 /**
- * `node test/released/make.ts COMMIT` runs that release and stores a sample of each thing that it
- * leaves behind, in the folder of its name. That folder must hold a validators.yaml.
+ * `node test/released/make.ts COMMIT` runs that release and stores a sample of everything that it
+ * persists, in the folder named COMMIT. That folder must contain a validators.yaml.
  */
 
 const release = releases.find((commit) => commit === process.argv[2]);

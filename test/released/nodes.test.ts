@@ -7,10 +7,10 @@ import { formOf, payloadOf, submissionOf } from '../support/slack.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
 import { releases } from './tree.ts';
 
-/** Nodes and messages are older than the stack that comes upon them. */
+/** Nodes and Slack messages can be older than the stack that handles them. */
 
 describe.each(releases)('%s', (release) => {
-  describe('a node that the release has set up', () => {
+  describe('a node that the release set up', () => {
     let node: FakeNode;
     beforeEach(() => {
       node = new FakeNode();
@@ -24,7 +24,7 @@ describe.each(releases)('%s', (release) => {
     afterEach(() => {
       node.remove();
     });
-    test('is fenced by the document of today, which tells its last duty', () => {
+    test('is fenced by the current document, which reports its last duty', () => {
       const { code, last } = node.run('fence', { SSM_Term: '3' });
       expect([code, last]).toMatchObject([
         0,
@@ -55,7 +55,7 @@ describe.each(releases)('%s', (release) => {
         ...about,
       });
     });
-    test('has a dialog that is taken', () => {
+    test('has a dialog that is accepted', () => {
       const sent = submissionOf({});
       const view = {
         ...(sent['view'] as object),

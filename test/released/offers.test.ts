@@ -16,7 +16,9 @@ import { sample, sampleFile } from './stored.ts';
 import { releases } from './tree.ts';
 import type { Shape } from './wider.ts';
 
-/** What people, scripts and other stacks rest on since the release. */
+/**
+ * The public interfaces that operators, scripts and other stacks have relied on since each release.
+ */
 
 const root = join(import.meta.dirname, '..', '..');
 
@@ -40,19 +42,20 @@ interface Cli {
   readonly json: Readonly<Record<string, readonly string[]>>;
 }
 
-/** What somebody types: what a value is called does not count. */
-const typed = (flags: string): string => flags.replace(/<[^>]+>/, '<>').replace(/\[[^\]]+\]/, '[]');
+/** Drops the placeholder's name, which users do not type. */
+const normalizeFlags = (flags: string): string =>
+  flags.replace(/<[^>]+>/, '<>').replace(/\[[^\]]+\]/, '[]');
 
-const fieldsOf = (
+const listFields = (
   { properties = {}, items, anyOf = [], oneOf = [] }: Shape,
   path = '',
 ): string[] => [
   ...Object.entries(properties).flatMap(([name, inner]) => [
     `${path}${name}`,
-    ...fieldsOf(inner, `${path}${name}.`),
+    ...listFields(inner, `${path}${name}.`),
   ]),
-  ...(items === undefined ? [] : fieldsOf(items, `${path}[].`)),
-  ...[...anyOf, ...oneOf].flatMap((one) => fieldsOf(one, path)),
+  ...(items === undefined ? [] : listFields(items, `${path}[].`)),
+  ...[...anyOf, ...oneOf].flatMap((one) => listFields(one, path)),
 ];
 
 describe.each(releases)('%s', (release) => {
@@ -62,42 +65,48 @@ describe.each(releases)('%s', (release) => {
 
     const taken = (command: CommandUnknownOpts | undefined, options: readonly Option[]): void => {
       for (const { flags, choices } of options) {
-        const now = command?.options.find((one) => typed(one.flags) === typed(flags));
+        const now = command?.options.find(
+          (one) => normalizeFlags(one.flags) === normalizeFlags(flags),
+        );
         expect(now, flags).toBeDefined();
         if (now?.argChoices) {
           expect(now.argChoices, flags).toEqual(expect.arrayContaining([...choices]));
         }
       }
       const needed =
-        command?.options.filter(({ mandatory }) => mandatory).map(({ flags }) => typed(flags)) ??
-        [];
+        command?.options
+          .filter(({ mandatory }) => mandatory)
+          .map(({ flags }) => normalizeFlags(flags)) ?? [];
       expect(
-        options.filter(({ mandatory }) => mandatory).map(({ flags }) => typed(flags)),
+        options.filter(({ mandatory }) => mandatory).map(({ flags }) => normalizeFlags(flags)),
         'what must be given',
       ).toEqual(expect.arrayContaining(needed));
     };
-    test.each(Object.keys(then.commands))('baton %s takes what it took', (name) => {
-      const command = program.commands.find((one) => one.name() === name);
-      const before = then.commands[name];
-      taken(command, before?.options ?? []);
-      for (const [index, argument] of (command?.registeredArguments ?? []).entries()) {
-        const was = before?.arguments[index];
-        expect(
-          argument.required && was?.required !== true,
-          `argument ${index + 1} must be given`,
-        ).toBe(false);
-        if (argument.argChoices) {
-          expect(argument.argChoices).toEqual(expect.arrayContaining([...(was?.choices ?? [])]));
+    test.each(Object.keys(then.commands))(
+      'baton %s still accepts its options and arguments',
+      (name) => {
+        const command = program.commands.find((one) => one.name() === name);
+        const before = then.commands[name];
+        taken(command, before?.options ?? []);
+        for (const [index, argument] of (command?.registeredArguments ?? []).entries()) {
+          const was = before?.arguments[index];
+          expect(
+            argument.required && was?.required !== true,
+            `argument ${index + 1} must be given`,
+          ).toBe(false);
+          if (argument.argChoices) {
+            expect(argument.argChoices).toEqual(expect.arrayContaining([...(was?.choices ?? [])]));
+          }
         }
-      }
-      expect(command?.registeredArguments.length).toBeGreaterThanOrEqual(
-        before?.arguments.length ?? 0,
-      );
-    });
-    test('every command takes what all took', () => {
+        expect(command?.registeredArguments.length).toBeGreaterThanOrEqual(
+          before?.arguments.length ?? 0,
+        );
+      },
+    );
+    test('the global options still exist', () => {
       taken(program, then.options);
     });
-    test('an exit code means what it meant, for each failure', () => {
+    test('each failure keeps its exit code', () => {
       expect(exitCodes).toMatchObject(then.exitCodes);
       expect(
         Object.fromEntries(
@@ -105,12 +114,12 @@ describe.each(releases)('%s', (release) => {
         ),
       ).toEqual(then.errors);
     });
-    test('--json prints every field that it printed', () => {
+    test('--json still prints every field', () => {
       const { properties = {} } = JSON.parse(
         readFileSync(join(root, 'docs', 'cli.schema.json'), 'utf8'),
       ) as Shape;
       const gone = Object.entries(then.json).flatMap(([command, fields]) => {
-        const now = new Set(fieldsOf(properties[command] ?? {}));
+        const now = new Set(listFields(properties[command] ?? {}));
         return fields.filter((field) => !now.has(field)).map((field) => `${command}: ${field}`);
       });
       expect(gone).toEqual([]);
@@ -119,30 +128,30 @@ describe.each(releases)('%s', (release) => {
 
   describe('validators.yaml', () => {
     const value = parse(readFileSync(sampleFile(release, 'validators.yaml'), 'utf8')) as unknown;
-    const saidIn = (of: unknown, path = ''): string[] => {
-      if (Array.isArray(of)) return of.flatMap((one: unknown) => saidIn(one, `${path}[].`));
+    const listPaths = (of: unknown, path = ''): string[] => {
+      if (Array.isArray(of)) return of.flatMap((one: unknown) => listPaths(one, `${path}[].`));
       if (of === null || typeof of !== 'object') return [];
       return Object.entries(of).flatMap(([name, inner]) => [
         `${path}${name}`,
-        ...saidIn(inner, `${path}${name}.`),
+        ...listPaths(inner, `${path}${name}.`),
       ]);
     };
-    test('has every field that there was', () => {
-      const all = fieldsOf(
+    test('still has every field', () => {
+      const all = listFields(
         sample<Record<string, Shape>>(release, 'schemas.json')['validatorsFile'] ?? {},
       );
       expect(all.length).toBeGreaterThan(50);
-      const said = saidIn(value);
-      expect(all.filter((field) => !said.includes(field))).toEqual([]);
+      const paths = listPaths(value);
+      expect(all.filter((field) => !paths.includes(field))).toEqual([]);
     });
-    test('means what it meant, also where it says nothing', () => {
+    test('keeps its meaning, including its defaults', () => {
       expect(parseValidatorsFile(value, registry)).toMatchObject(
         sample<object>(release, 'validators.json'),
       );
     });
   });
 
-  test('a bundle is sound, and claims what it claimed', () => {
+  test('a bundle still verifies, with the same claims', () => {
     const dir = mkdtempSync(join(tmpdir(), 'released-'));
     try {
       const file = join(dir, 'bundle.jsonl');
@@ -184,7 +193,7 @@ describe.each(releases)('%s', (release) => {
       Outputs: object;
       Resources: Record<string, Kept>;
     };
-    test('takes every parameter of a deployed stack, and asks for no new one', () => {
+    test('accepts every parameter of a deployed stack, and requires no new one', () => {
       for (const [name, { Type, Default, AllowedValues = [] }] of Object.entries(then.parameters)) {
         const found = now.Parameters[name];
         expect(found, name).toMatchObject({ Type, ...(Default === undefined ? {} : { Default }) });
@@ -192,17 +201,19 @@ describe.each(releases)('%s', (release) => {
           expect(found.AllowedValues, name).toEqual(expect.arrayContaining([...AllowedValues]));
         }
       }
-      const asked = Object.entries(now.Parameters).filter(
+      const newlyRequired = Object.entries(now.Parameters).filter(
         ([name, { Default }]) =>
           Default === undefined && then.parameters[name]?.Default === undefined,
       );
-      expect(asked.map(([name]) => name).filter((name) => !(name in then.parameters))).toEqual([]);
+      expect(
+        newlyRequired.map(([name]) => name).filter((name) => !(name in then.parameters)),
+      ).toEqual([]);
     });
-    test('gives every output', () => {
+    test('still has every output', () => {
       expect(Object.keys(now.Outputs)).toEqual(expect.arrayContaining(then.outputs));
     });
     test.each(Object.keys(then.resources))(
-      '%s is the same thing: an update replaces nothing',
+      '%s keeps its identity, so an update does not replace it',
       (id) => {
         const [before, after] = [then.resources[id], now.Resources[id]];
         expect(after).toMatchObject({

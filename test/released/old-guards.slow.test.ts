@@ -14,11 +14,13 @@ import { guardMain, guardUnit, makeWorld, type World } from '../../cli/drill/wor
 import { systemClock } from '../../adapters/os/clock.ts';
 import { releasedTree, releases } from './tree.ts';
 
-/** Guards of each release, out of the history, under the functions and the workflow of today. */
+/** Runs each release's guards, from the git history, with the current functions and workflow. */
 
 const id = validatorId.parse(validator);
 
-/** As `install.sh` does it: the validator stops with its guard, and comes up with the new one. */
+/**
+ * Upgrades as `install.sh` does: the validator stops with its guard, and starts with the new one.
+ */
 const upgrade = async (
   { records }: ReturnType<World['contextOf']>,
   { id: node, sandbox }: DrillNode,
@@ -54,16 +56,16 @@ describe.each(releases)('guards of %s', (release) => {
     guardMain: join(releasedTree(release), 'guard', 'main.ts'),
   } as const;
 
-  test('a crash is over, and nobody signs twice', async () => {
-    const told: string[] = [];
-    const tell = (sentence: string): void => {
-      told.push(sentence);
+  test('a crash fails over without a double signature', async () => {
+    const messages: string[] = [];
+    const log = (message: string): void => {
+      messages.push(message);
     };
     const result = await runDrill(
-      { ...usual, scenario: 'crash', ask: null, tell },
+      { ...usual, scenario: 'crash', ask: null, tell: log },
       () => undefined,
     );
-    expect(result, told.join('\n')).toMatchObject({
+    expect(result, messages.join('\n')).toMatchObject({
       ok: true,
       end: 'SUCCEEDED',
       findings: { doubleSigned: 0, late: 0 },
@@ -71,9 +73,10 @@ describe.each(releases)('guards of %s', (release) => {
   });
 
   /**
-   * The stack is new; then the standby, a switchover, and the node that held before: docs/upgrade.md.
+   * Follows docs/upgrade.md: first the stack, then the standby, a switchover, and the former
+   * holder.
    */
-  test('an upgrade node by node: somebody signs all the time, and nobody twice', async () => {
+  test('a node-by-node upgrade keeps signing, without a double signature', async () => {
     const world = await makeWorld({
       ...usual,
       scenario: scenarios.switchover,
@@ -94,13 +97,13 @@ describe.each(releases)('guards of %s', (release) => {
       const from = await chain.head();
       await upgrade(context, birch);
       await signsOn();
-      const asked = {
+      const request = {
         kind: 'switchover',
         to: 'birch',
         reason: 'the upgrade',
         wait: false,
       } as const;
-      await failover(context, validator, asked);
+      await failover(context, validator, request);
       const ended = await until(systemClock, 60_000, 'the end of the switchover', async () => {
         const waits = await context.approvals.waiting(id);
         if (waits?.state === 'pending') {

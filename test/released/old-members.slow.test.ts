@@ -22,8 +22,8 @@ import { restoreItems, sample } from './stored.ts';
 import { releasedTree, releases } from './tree.ts';
 
 /**
- * Active-active during an upgrade: a release's guard, with the membership that the release stored,
- * beside a guard of today that today's command line adds.
+ * Active-active signing during an upgrade. A release's guard, with the membership that the release
+ * stored, runs next to a current guard that the current command line adds.
  */
 
 useCli();
@@ -55,7 +55,10 @@ const isSigned = (response: Uint8Array): boolean => {
   return true;
 };
 
-/** Starts a guard, and takes the part of its CometBFT node. @returns whether it signs a precommit. */
+/**
+ * Starts a guard, and plays the role of its CometBFT node.
+ * @returns whether the guard signs a precommit.
+ */
 const startMember = async (
   node: NodeId,
   { main, aws, keyId, rpc }: { main: string; aws: AwsServer; keyId: string; rpc: string },
@@ -104,7 +107,7 @@ const startMember = async (
   });
   await sandbox.systemctl('start', guardUnitOf(hub));
 
-  // The guard dials again when its node has been quiet for long.
+  // The guard reconnects when its node has been idle for a long time.
   let [socket] = await connected;
   server.on('connection', (next) => (socket = next));
   return async (height, block) => {
@@ -124,7 +127,7 @@ const waitForSigning = (node: NodeId, signing: boolean): Promise<unknown> =>
   });
 
 test.each(releases)(
-  'a member of %s keeps signing, and never against a new one',
+  'a member of %s keeps signing, and never conflicts with a new one',
   async (release) => {
     const keys = sample<StoredKeys>(release, 'keys.json');
     await restoreItems(client, release);
@@ -138,8 +141,8 @@ test.each(releases)(
       startMember(ids.birch, { ...shared, main: join(releasedTree(release), 'guard', 'main.ts') }),
       startMember(ids.amber, { ...shared, main: guardMain }),
     ]);
-    const gate = async (verb: string, node: string): Promise<void> => {
-      const { exitCode, text } = await baton('gate', verb, hub, node, '--yes');
+    const gate = async (subcommand: string, node: string): Promise<void> => {
+      const { exitCode, text } = await baton('gate', subcommand, hub, node, '--yes');
       expect(exitCode, text).toBe(0);
     };
 
@@ -153,7 +156,7 @@ test.each(releases)(
     expect([await newSigns(head - 2, 1), await oldSigns(head - 2, 2)]).toEqual([true, false]);
     expect([await newSigns(head - 1, 1), await oldSigns(head - 1, 1)]).toEqual([true, true]);
 
-    // It also reads the memberships that today's command line writes.
+    // It also reads the memberships that the current command line writes.
     await gate('remove', 'birch');
     await waitForSigning(ids.birch, false);
     expect(await oldSigns(head, 1)).toBe(false);

@@ -10,19 +10,19 @@ import { nodeReport } from '../../core/safety/report.ts';
 import { guardConfig } from '../../guard/config.ts';
 import { sample } from './stored.ts';
 import { releases } from './tree.ts';
-import { wider, type Shape } from './wider.ts';
+import { findWidenings, type Shape } from './wider.ts';
 
 /**
- * Guards and command lines of the release refuse what they do not know: nothing that they read may
- * become more than it was then.
+ * A release's guards and command line reject anything that they do not know, so no schema that they
+ * read may become wider.
  */
 
-const now = (schema: z.ZodType): Shape =>
+const toShape = (schema: z.ZodType): Shape =>
   z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as Shape;
 
-const stops = (what: string, found: readonly string[]): string =>
+const explainIncompatibility = (subject: string, found: readonly string[]): string =>
   [
-    `${what} would stop guards of the release, which go on under a newer stack until they are upgraded.`,
+    `${subject} would stop guards of the release, which go on under a newer stack until they are upgraded.`,
     `Keep new facts in an item of their own. What they do not know: ${found.join('; ')}`,
   ].join(' ');
 
@@ -38,19 +38,22 @@ describe.each(releases)('%s', (release) => {
       ['a question of another guard', promiseRequest, 'question'],
       ['the answer of another guard', promiseResponse, 'answer'],
       ['the answer to a person’s command line', decisionResponse, 'answerReply'],
-    ])('%s has no field and no word that they do not know', (what, schema, name) => {
-      const found = wider(now(schema), released(name));
-      expect(found, stops(what, found)).toEqual([]);
+    ])('%s has no field or value that they do not know', (subject, schema, name) => {
+      const found = findWidenings(toShape(schema), released(name));
+      expect(found, explainIncompatibility(subject, found)).toEqual([]);
     });
-    // Guards write their own report: its readers are functions, which are upgraded first. New fields
-    // are theirs to add.
-    test('a report has no other word and no wider limit in a field that they know', () => {
-      const found = wider(now(nodeReport), { ...released('node'), additionalProperties: true });
-      expect(found, stops('the report of a node', found)).toEqual([]);
+    // Guards write their own reports, so they may add fields. Only functions read a report, and
+    // those are upgraded first.
+    test('a report has no new value and no wider limit in a field that they know', () => {
+      const found = findWidenings(toShape(nodeReport), {
+        ...released('node'),
+        additionalProperties: true,
+      });
+      expect(found, explainIncompatibility('the report of a node', found)).toEqual([]);
     });
   });
 
-  describe('what the release wrote is taken still', () => {
+  describe('what the release wrote is still accepted', () => {
     test.each<[string, z.ZodType, string]>([
       ['a lease', lease, 'lease'],
       ['a report of a guard', nodeReport, 'node'],
@@ -62,13 +65,13 @@ describe.each(releases)('%s', (release) => {
       ['the configuration of a guard', guardConfig, 'guardConfig'],
       ['validators.yaml', validatorsFile, 'validatorsFile'],
     ])('%s', (_, schema, name) => {
-      expect(wider(released(name), now(schema))).toEqual([]);
+      expect(findWidenings(released(name), toShape(schema))).toEqual([]);
     });
   });
 });
 
 describe('the comparison', () => {
-  const shape = now(
+  const shape = toShape(
     z.strictObject({
       term: z.int().min(1).max(9),
       kind: z.enum(['a', 'b']),
@@ -77,7 +80,7 @@ describe('the comparison', () => {
     }),
   );
   const of = (more: object): Shape =>
-    now(
+    toShape(
       z.strictObject({
         term: z.int().min(1).max(9),
         kind: z.enum(['a', 'b']),
@@ -112,18 +115,20 @@ describe('the comparison', () => {
     ],
     ['one word less', { kind: z.literal('a') }, []],
   ])('finds %s', (_, more, expected) => {
-    const found = wider(of(more), shape);
+    const found = findWidenings(of(more), shape);
     expect(found).toEqual(expect.arrayContaining(expected));
     expect(found.length > 0).toBe(expected.length > 0);
   });
-  test('finds a field that is gone, and a shape that is new', () => {
+  test('finds a removed field and a new shape', () => {
     const kinds = (...names: string[]): Shape => ({
-      oneOf: names.map((kind) => now(z.strictObject({ kind: z.literal(kind), [kind]: z.int() }))),
+      oneOf: names.map((kind) =>
+        toShape(z.strictObject({ kind: z.literal(kind), [kind]: z.int() })),
+      ),
     });
-    expect(wider(now(z.strictObject({})), now(z.strictObject({ a: z.int() })))).toEqual([
-      'a: it is not written',
-    ]);
-    expect(wider(kinds('slot', 'era'), kinds('slot', 'other'))).not.toEqual([]);
-    expect(wider(kinds('slot'), kinds('slot', 'other'))).toEqual([]);
+    expect(
+      findWidenings(toShape(z.strictObject({})), toShape(z.strictObject({ a: z.int() }))),
+    ).toEqual(['a: it is not written']);
+    expect(findWidenings(kinds('slot', 'era'), kinds('slot', 'other'))).not.toEqual([]);
+    expect(findWidenings(kinds('slot'), kinds('slot', 'other'))).toEqual([]);
   });
 });

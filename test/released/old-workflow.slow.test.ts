@@ -10,8 +10,8 @@ import { sampleFile } from './stored.ts';
 import { releases } from './tree.ts';
 
 /**
- * An execution keeps the definition that it began with: here that of each release calls the
- * functions of today, in the simulator.
+ * An execution keeps the definition that it started with. In the simulator, each release's
+ * definition calls the current functions.
  */
 
 const running = vi.hoisted(() => ({ definition: undefined as Definition | undefined }));
@@ -30,7 +30,7 @@ const arns = functionNames.map(
     [`${name}FunctionArn`, `arn:aws:lambda:us-east-1:123456789012:function:${name}`] as const,
 );
 
-describe.each(releases)('an execution that %s began ends as it must', (release) => {
+describe.each(releases)('an execution that %s started ends correctly', (release) => {
   const released = loadDefinition(readFileSync(sampleFile(release, 'failover.asl.json'), 'utf8'), {
     TopicArn: topic,
     CanaryValidators: 'none',
@@ -40,7 +40,7 @@ describe.each(releases)('an execution that %s began ends as it must', (release) 
     running.definition = released;
   });
 
-  test('what runs here is the definition of the release', () => {
+  test("the test runs the release's definition", () => {
     expect(definition.States).toBe(released.States);
     expect(Object.keys(definition.States).length).toBeGreaterThan(30);
   });

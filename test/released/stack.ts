@@ -9,7 +9,7 @@ import { rootArn, startAwsServer, type AwsServer } from '../../local/aws/server.
 import { systemClock } from '../../adapters/os/clock.ts';
 import { contextFor } from '../support/cli-bench.ts';
 
-/** Today's command line, on the table of `useCli` and with a custody key from the samples. */
+/** The current command line, on the table of `useCli` and with a custody key from the samples. */
 
 interface CustodyKey {
   readonly keyId: string;

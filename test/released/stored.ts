@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { tagDisk } from '../../adapters/os/tag.ts';
 import type { Release } from './tree.ts';
 
-/** What a release left behind, as `make.ts` took it. */
+/** Loads the samples that `make.ts` captured from a release. */
 
 export const sampleFile = (release: Release, name: string): string =>
   join(import.meta.dirname, release, name);
@@ -21,7 +21,10 @@ export const restoreItems = async (client: DynamoDBClient, release: Release): Pr
 /** The text of each file of a guard's state folder. Null is a tag (adapters/os/tag.ts). */
 export type StoredFolder = Readonly<Record<string, string | null>>;
 
-/** A tag's name ends in the time at which it was made: with the stored one it would be a copy. */
+/**
+ * A tag's name ends in its creation time. With the stored name, the tag would be detected as a
+ * copy.
+ */
 export const restoreFolder = (folder: string, files: StoredFolder): void => {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   for (const [name, text] of Object.entries(files)) {

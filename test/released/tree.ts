@@ -3,15 +3,15 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } f
 import { dirname, join } from 'node:path';
 
 /**
- * The tree of a release, out of the history of this clone, to be run as it was. It takes the
- * packages of this tree.
+ * Checks out a release from this clone's history, so that it can be run. It uses the current
+ * node_modules.
  */
 
 const root = join(import.meta.dirname, '..', '..');
 
 /**
- * The released commits, oldest first. Everything that was stored with one, and that uses one, goes
- * on working.
+ * The released commits, oldest first. Whatever one of them stored, and whatever uses one of them,
+ * must keep working.
  */
 export const releases = ['37763fa', '0f1f427'] as const;
 export type Release = (typeof releases)[number];
@@ -19,7 +19,10 @@ export type Release = (typeof releases)[number];
 /** The first release. */
 export const [released] = releases;
 
-/** @returns its folder. @throws Error when the history does not reach that far. */
+/**
+ * @returns the release's folder.
+ * @throws Error if the history does not include the commit.
+ */
 export const releasedTree = (commit: Release = released): string => {
   const folder = join(root, '.cache', 'released', commit);
   if (existsSync(folder)) return folder;
@@ -39,14 +42,14 @@ export const releasedTree = (commit: Release = released): string => {
     );
   }
   mkdirSync(dirname(folder), { recursive: true });
-  // Whole or not at all: others may ask for it at the same time.
-  const half = mkdtempSync(`${folder}.`);
-  execFileSync('tar', ['-x', '-C', half], { input: archive });
-  symlinkSync(join(root, 'node_modules'), join(half, 'node_modules'));
+  // Create the folder atomically, because other tests may request it concurrently.
+  const staging = mkdtempSync(`${folder}.`);
+  execFileSync('tar', ['-x', '-C', staging], { input: archive });
+  symlinkSync(join(root, 'node_modules'), join(staging, 'node_modules'));
   try {
-    renameSync(half, folder);
+    renameSync(staging, folder);
   } catch {
-    rmSync(half, { recursive: true, force: true });
+    rmSync(staging, { recursive: true, force: true });
   }
   return folder;
 };

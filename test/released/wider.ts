@@ -1,7 +1,4 @@
-/**
- * Compares two descriptions of one thing, as JSON Schema: what one build may write, and what
- * another one takes.
- */
+/** Compares two JSON Schemas: what one build may write, and what another build accepts. */
 
 export interface Shape {
   readonly type?: string | readonly string[];
@@ -17,75 +14,84 @@ export interface Shape {
   readonly [limit: string]: unknown;
 }
 
-const highest = ['maximum', 'maxLength', 'maxItems'] as const;
-const lowest = ['minimum', 'minLength', 'minItems'] as const;
+const upperLimits = ['maximum', 'maxLength', 'maxItems'] as const;
+const lowerLimits = ['minimum', 'minLength', 'minItems'] as const;
 
-const waysOf = ({ oneOf, anyOf }: Shape): readonly Shape[] | undefined => oneOf ?? anyOf;
-const wordsOf = (of: Shape): readonly unknown[] | undefined =>
+const getAlternatives = ({ oneOf, anyOf }: Shape): readonly Shape[] | undefined => oneOf ?? anyOf;
+const getEnumValues = (of: Shape): readonly unknown[] | undefined =>
   of.enum ?? ('const' in of ? [of.const] : undefined);
 
-const limits = (written: Shape, taken: Shape): string[] => {
+const limits = (written: Shape, accepted: Shape): string[] => {
   const number = (of: Shape, limit: string, without: number): number =>
     typeof of[limit] === 'number' ? of[limit] : without;
   return [
-    ...highest.filter((limit) => number(written, limit, Infinity) > number(taken, limit, Infinity)),
-    ...lowest.filter(
-      (limit) => number(written, limit, -Infinity) < number(taken, limit, -Infinity),
+    ...upperLimits.filter(
+      (limit) => number(written, limit, Infinity) > number(accepted, limit, Infinity),
     ),
-    ...(taken.pattern !== undefined &&
-    written.pattern !== taken.pattern &&
-    wordsOf(written) === undefined
+    ...lowerLimits.filter(
+      (limit) => number(written, limit, -Infinity) < number(accepted, limit, -Infinity),
+    ),
+    ...(accepted.pattern !== undefined &&
+    written.pattern !== accepted.pattern &&
+    getEnumValues(written) === undefined
       ? ['pattern']
       : []),
-    ...(taken.type !== undefined &&
-    wordsOf(written) === undefined &&
-    String(written.type) !== String(taken.type)
+    ...(accepted.type !== undefined &&
+    getEnumValues(written) === undefined &&
+    String(written.type) !== String(accepted.type)
       ? ['type']
       : []),
   ];
 };
 
-const fields = (written: Shape, taken: Shape, at: string): string[] => {
-  const known = taken.properties ?? {};
+const fields = (written: Shape, accepted: Shape, at: string): string[] => {
+  const known = accepted.properties ?? {};
   return Object.entries(written.properties ?? {}).flatMap(([name, one]) => {
     const field = at === '' ? name : `${at}.${name}`;
     const other = known[name];
     if (other === undefined) {
-      return taken.additionalProperties === false ? [`${field}: the field`] : [];
+      return accepted.additionalProperties === false ? [`${field}: the field`] : [];
     }
     const missing =
-      taken.required?.includes(name) === true && written.required?.includes(name) !== true;
-    return [...(missing ? [`${field}: it may be missing`] : []), ...wider(one, other, field)];
+      accepted.required?.includes(name) === true && written.required?.includes(name) !== true;
+    return [
+      ...(missing ? [`${field}: it may be missing`] : []),
+      ...findWidenings(one, other, field),
+    ];
   });
 };
 
-/** Everything that `written` allows and `taken` does not, each by its place. */
-export const wider = (written: Shape, taken: Shape, at = ''): string[] => {
-  const ways = waysOf(written);
-  if (ways) return ways.flatMap((way) => wider(way, taken, at));
-  const others = waysOf(taken);
+/** Lists everything that `written` allows and `accepted` does not, each with its path. */
+export const findWidenings = (written: Shape, accepted: Shape, at = ''): string[] => {
+  const ways = getAlternatives(written);
+  if (ways) return ways.flatMap((way) => findWidenings(way, accepted, at));
+  const others = getAlternatives(accepted);
   if (others) {
     const [closest = []] = others
-      .map((other) => wider(written, other, at))
+      .map((other) => findWidenings(written, other, at))
       .sort((a, b) => a.length - b.length);
     return closest;
   }
-  const known = wordsOf(taken);
-  const words = wordsOf(written);
-  const strange =
-    known === undefined ? [] : (words ?? ['any word']).filter((word) => !known.includes(word));
-  const gone = (taken.required ?? []).filter(
+  const known = getEnumValues(accepted);
+  const values = getEnumValues(written);
+  const unknownValues =
+    known === undefined ? [] : (values ?? ['any word']).filter((value) => !known.includes(value));
+  const gone = (accepted.required ?? []).filter(
     (name) => written.properties !== undefined && !(name in written.properties),
   );
   return [
-    ...strange.map((word) => `${at}: the word ${String(word)}`),
-    ...(strange.length > 0 ? [] : limits(written, taken).map((limit) => `${at}: ${limit}`)),
+    ...unknownValues.map((value) => `${at}: the word ${String(value)}`),
+    ...(unknownValues.length > 0
+      ? []
+      : limits(written, accepted).map((limit) => `${at}: ${limit}`)),
     ...gone.map((name) => `${at === '' ? '' : `${at}.`}${name}: it is not written`),
-    ...fields(written, taken, at),
-    ...(written.items && taken.items ? wider(written.items, taken.items, `${at}[]`) : []),
+    ...fields(written, accepted, at),
+    ...(written.items && accepted.items
+      ? findWidenings(written.items, accepted.items, `${at}[]`)
+      : []),
     ...(typeof written.additionalProperties === 'object' &&
-    typeof taken.additionalProperties === 'object'
-      ? wider(written.additionalProperties, taken.additionalProperties, `${at}.*`)
+    typeof accepted.additionalProperties === 'object'
+      ? findWidenings(written.additionalProperties, accepted.additionalProperties, `${at}.*`)
       : []),
   ];
 };

@@ -9,7 +9,7 @@ import { shortLease } from '../../../core/config/short-lease.ts';
 import { alertMs } from '../../../core/guard/pace.ts';
 import { executionName } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
-import { builtHere } from '../../../infra/build/artifacts.ts';
+import { loadBuiltArtifacts } from '../../../infra/build/artifacts.ts';
 import { people, startCloud, type Cloud } from '../../../local/cloud.ts';
 import { drillTiming, enrol, ids, silent, validator } from '../../../cli/drill/enrol.ts';
 import { untilStandbyReady, untilWatched } from '../../../cli/drill/ready.ts';
@@ -142,7 +142,7 @@ const tool = (variant: Variant): Tool => ({
       dir,
       clock,
       machines: { get: (node) => machines.get(node) },
-      artifacts: builtHere({ unasked: true }),
+      artifacts: loadBuiltArtifacts({ unasked: true }),
       pace: paceOf(profile),
       onCall: delayOf(profile, clock),
     });

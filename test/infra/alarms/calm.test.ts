@@ -8,15 +8,18 @@ import {
 } from '../../../functions/middleware/metrics.ts';
 import { measuring } from '../../support/measure.ts';
 import { documented, play } from './evaluator.ts';
-import { feedOf, lettersOf, openWays } from './run.ts';
-import { alarmIn, alarmsOf, home } from './stack.ts';
+import { toFeed, formatStates, allAssumptions } from './run.ts';
+import { getAlarm, listAlarms, home } from './stack.ts';
 import type { Datum } from './statistics.ts';
 
-/** What is calm tells no zeros while all is well. Its alarms must not notice. */
+/**
+ * Calm metrics omit their zeros while all is well. That must not change the behaviour of their
+ * alarms.
+ */
 
 const isCalm = (name: string): name is PlainMetric =>
   Object.hasOwn(metricTable, name) && 'calm' in metricTable[name as MetricName];
-const alarms = [...alarmsOf(home)].flatMap(([id, alarm]) =>
+const alarms = [...listAlarms(home)].flatMap(([id, alarm]) =>
   alarm.kind === 'metric'
     ? alarm.metrics
         .filter(({ name }) => isCalm(name))
@@ -24,7 +27,7 @@ const alarms = [...alarmsOf(home)].flatMap(([id, alarm]) =>
     : [],
 );
 
-const toldOf = (name: PlainMetric, data: readonly (number | null)[]): Datum[] => {
+const emittedValues = (name: PlainMetric, data: readonly (number | null)[]): Datum[] => {
   const measured = measuring();
   const measure = suppressZeros(measured);
   return data.map((value) => {
@@ -35,9 +38,9 @@ const toldOf = (name: PlainMetric, data: readonly (number | null)[]): Datum[] =>
   });
 };
 
-test('zeros are left out, but for the first ones and those after something else', () => {
+test('zeros are omitted, except at the start and after a non-zero value', () => {
   const zeros = [0, 0, 0, 0, 0];
-  expect(toldOf('GuardsSilent', [...zeros, 0, 0, 2, ...zeros, 0])).toEqual([
+  expect(emittedValues('GuardsSilent', [...zeros, 0, 0, 2, ...zeros, 0])).toEqual([
     ...zeros,
     null,
     null,
@@ -45,11 +48,11 @@ test('zeros are left out, but for the first ones and those after something else'
     ...zeros,
     null,
   ]);
-  expect(toldOf('GuardsSilent', [3, 3, 3, 3, 3, 3, 3])).toEqual([3, 3, 3, 3, 3, 3, 3]);
-  expect(toldOf('SurveyDone', [...zeros, ...zeros])).toEqual([...zeros, ...zeros]);
+  expect(emittedValues('GuardsSilent', [3, 3, 3, 3, 3, 3, 3])).toEqual([3, 3, 3, 3, 3, 3, 3]);
+  expect(emittedValues('SurveyDone', [...zeros, ...zeros])).toEqual([...zeros, ...zeros]);
 });
 
-test('each validator has zeros of its own, and what is left out of one is told of another', () => {
+test('zeros are tracked for each validator separately', () => {
   const measured = measuring();
   const measure = suppressZeros(measured);
   for (let minute = 0; minute < 7; minute += 1) measure.split('Verdict', 'hub-1', 0);
@@ -62,7 +65,7 @@ test('each validator has zeros of its own, and what is left out of one is told o
   ]);
 });
 
-describe('alarms of what is calm', () => {
+describe('alarms on calm metrics', () => {
   test('are these', () => {
     expect(alarms.map(([id]) => id).toSorted()).toEqual([
       'ApprovalWaiting',
@@ -75,7 +78,8 @@ describe('alarms of what is calm', () => {
       'TwoSignersSuspected',
     ]);
   });
-  // Long enough to be forgotten, and too short to be; a survey that fails in between.
+  // Runs of zeros that are long enough to be omitted and runs that are not, with failed surveys in
+  // between.
   const run = fc.tuple(
     fc.constantFrom<number | null>(0, 0, 0, 1, 1_000, null),
     fc.integer({ min: 1, max: 18 }),
@@ -86,24 +90,24 @@ describe('alarms of what is calm', () => {
       0,
       ...runs.flatMap(([value, times]) => Array.from({ length: times }, () => value)),
     ]);
-  test('would notice zeros that are never told', () => {
+  test('would behave differently if zeros were never emitted', () => {
     const silent = (data: readonly (number | null)[]): Datum[] =>
       data.map((value) => (value === 0 ? null : value));
-    const alarm = alarmIn(home, 'GuardSilent');
+    const alarm = getAlarm(home, 'GuardSilent');
     const states = (feed: readonly Datum[]): string =>
-      lettersOf(play([alarm], feedOf(home, { GuardsSilent: feed }), feed.length), alarm);
+      formatStates(play([alarm], toFeed(home, { GuardsSilent: feed }), feed.length), alarm);
     expect(states([0, 1, 1, 1, 0, 0])).toBe('OOOAOO');
     expect(states(silent([0, 1, 1, 1, 0, 0]))).not.toBe('OOOAOO');
   });
   test.each(alarms)(
-    '%s is in the same state in each minute, whether zeros of %s are told or not',
+    '%s has the same state in every minute, whether or not zeros of %s are emitted',
     (id, name) => {
-      const alarm = alarmIn(home, id);
+      const alarm = getAlarm(home, id);
       fc.assert(
-        fc.property(history, fc.constantFrom(documented, ...openWays), (data, open) => {
+        fc.property(history, fc.constantFrom(documented, ...allAssumptions), (data, open) => {
           const states = (feed: readonly Datum[]): string =>
-            lettersOf(play([alarm], feedOf(home, { [name]: feed }), data.length, open), alarm);
-          expect(states(toldOf(name, data))).toBe(states(data));
+            formatStates(play([alarm], toFeed(home, { [name]: feed }), data.length, open), alarm);
+          expect(states(emittedValues(name, data))).toBe(states(data));
         }),
         { numRuns: 300 },
       );

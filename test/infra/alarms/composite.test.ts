@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { State } from './metric-state.ts';
-import { childrenOf, holds, parseRule } from './rule.ts';
+import { listChildren, evaluateRule, parseRule } from './rule.ts';
 import { UnknownToEvaluator } from './statistics.ts';
 import { suppress, unsuppressed, type Suppression } from './suppression.ts';
 
@@ -18,7 +18,7 @@ describe('rules of composite alarms', () => {
     new: 'INSUFFICIENT_DATA',
     'a b': 'ALARM',
   };
-  const stateOf = (name: string): State => {
+  const getState = (name: string): State => {
     const state = states[name];
     if (!state) throw new UnknownToEvaluator(name);
     return state;
@@ -36,10 +36,10 @@ describe('rules of composite alarms', () => {
     ['TRUE', true],
     ['FALSE OR\n  false', false],
   ])('%s', (text, expected) => {
-    expect(holds(parseRule(text), stateOf)).toBe(expected);
+    expect(evaluateRule(parseRule(text), getState)).toBe(expected);
   });
-  test('what a rule looks at', () => {
-    expect(childrenOf(parseRule('ALARM("a") OR (OK(b) AND NOT ALARM(c)) OR TRUE'))).toEqual([
+  test('lists the children of a rule', () => {
+    expect(listChildren(parseRule('ALARM("a") OR (OK(b) AND NOT ALARM(c)) OR TRUE'))).toEqual([
       'a',
       'b',
       'c',
@@ -57,20 +57,20 @@ describe('rules of composite alarms', () => {
     'AND ALARM(a)',
     '(ALARM(a)',
     'ALARM(a) ; TRUE',
-  ])('no rule: %j', (text) => {
+  ])('rejects %j', (text) => {
     expect(() => parseRule(text)).toThrow(UnknownToEvaluator);
   });
-  test('a hundred children, not more', () => {
+  test('accepts at most a hundred children', () => {
     const rule = (count: number): string =>
       Array.from({ length: count }, (_, at) => `ALARM(a${at})`).join(' OR ');
-    expect(childrenOf(parseRule(rule(100)))).toHaveLength(100);
+    expect(listChildren(parseRule(rule(100)))).toHaveLength(100);
     expect(() => parseRule(rule(101))).toThrow(unknown('size'));
   });
 });
 
 /**
- * Letters of composite and suppressor at t0, t1, …; the times at which actions are taken, with the
- * state. Wait 2, extension 3.
+ * Takes the states of the composite and its suppressor at t0, t1, … as letters, and returns when
+ * actions are taken and in which state. The wait period is 2 and the extension period is 3.
  */
 const actionsTaken = (composite: string, suppressor: string): string[] => {
   let state: Suppression = {
@@ -78,18 +78,18 @@ const actionsTaken = (composite: string, suppressor: string): string[] => {
     last: { seconds: -1, composite: letters[composite[0] as string] as State, suppressor: 'OK' },
   };
   return [...composite].flatMap((letter, seconds) => {
-    const look = {
+    const observation = {
       seconds,
       composite: letters[letter] as State,
       suppressor: letters[suppressor[seconds] as string] as State,
     };
-    const { after, act } = suppress(state, look, { waitSeconds: 2, extensionSeconds: 3 });
+    const { after, act } = suppress(state, observation, { waitSeconds: 2, extensionSeconds: 3 });
     state = after;
-    return act ? [`t${seconds} ${look.composite}`] : [];
+    return act ? [`t${seconds} ${observation.composite}`] : [];
   });
 };
 
-describe('suppression, as the six examples of AWS have it', () => {
+describe('suppression follows the six examples in the AWS documentation', () => {
   test.each([
     ['1: not suppressed after the wait', 'OOAAAAA', 'OOOOOOO', ['t4 ALARM']],
     ['2: suppressed before the wait ends', 'OOAAAAAA', 'OOOAAAAA', []],
@@ -100,7 +100,7 @@ describe('suppression, as the six examples of AWS have it', () => {
   ])('%s', (_about, composite, suppressor, expected) => {
     expect(actionsTaken(composite, suppressor)).toEqual(expected);
   });
-  test('a state that was told before the suppression is not told anew after it', () => {
+  test('a state that was notified before the suppression is not notified again after it', () => {
     expect(actionsTaken('OAAAAAAAAAAA', 'OOOOOAAOOOOO')).toEqual(['t3 ALARM']);
   });
 });

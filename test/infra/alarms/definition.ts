@@ -1,9 +1,9 @@
-import type { Judge, Missing } from './metric-state.ts';
+import type { Criteria, Missing } from './metric-state.ts';
 import { parseRule, type Rule } from './rule.ts';
 import { UnknownToEvaluator } from './statistics.ts';
 import type { Periods } from './suppression.ts';
 
-/** Alarms as a resolved template gives them, with the limits that CloudWatch puts on them. */
+/** Parses the alarms of a resolved template, and enforces CloudWatch's limits on them. */
 
 export type Properties = Readonly<Record<string, unknown>>;
 
@@ -25,11 +25,11 @@ interface Actions {
 
 export interface MetricAlarm extends Actions {
   readonly kind: 'metric';
-  readonly judge: Judge;
+  readonly criteria: Criteria;
   readonly periodSeconds: number;
   readonly metrics: readonly Metric[];
   readonly expressions: ReadonlyMap<string, string>;
-  /** Id of the metric or expression that is judged. */
+  /** The id of the metric or expression that is compared with the threshold. */
   readonly returned: string;
 }
 
@@ -45,29 +45,29 @@ const maxMetrics = 10;
 const maxDescription = 1024;
 const daySeconds = 86_400;
 
-const refuse = (what: string): never => {
-  throw new UnknownToEvaluator(what);
+const reject = (reason: string): never => {
+  throw new UnknownToEvaluator(reason);
 };
-const onlyKeys = (value: Properties, keys: readonly string[], where: string): void => {
+const requireKnownKeys = (value: Properties, keys: readonly string[], where: string): void => {
   const foreign = Object.keys(value).filter((key) => !keys.includes(key));
-  if (foreign.length > 0) refuse(`${where}: ${foreign.join(', ')}`);
+  if (foreign.length > 0) reject(`${where}: ${foreign.join(', ')}`);
 };
-const textOf = (value: unknown, where: string): string =>
-  typeof value === 'string' && value !== '' ? value : refuse(`${where} is no text`);
-const numberOf = (value: unknown, where: string): number => {
+const requireString = (value: unknown, where: string): string =>
+  typeof value === 'string' && value !== '' ? value : reject(`${where} is no text`);
+const requireNumber = (value: unknown, where: string): number => {
   const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : value;
   return typeof number === 'number' && Number.isFinite(number)
     ? number
-    : refuse(`${where} is no number`);
+    : reject(`${where} is no number`);
 };
-const listOf = (value: unknown, where: string): readonly unknown[] => {
+const requireList = (value: unknown, where: string): readonly unknown[] => {
   if (value === undefined) return [];
-  return Array.isArray(value) ? (value as unknown[]) : refuse(`${where} is no list`);
+  return Array.isArray(value) ? (value as unknown[]) : reject(`${where} is no list`);
 };
-const objectOf = (value: unknown, where: string): Properties =>
+const requireObject = (value: unknown, where: string): Properties =>
   value !== null && typeof value === 'object' && !Array.isArray(value)
     ? (value as Properties)
-    : refuse(`${where} is no object`);
+    : reject(`${where} is no object`);
 
 const actionKeys = [
   'AlarmName',
@@ -77,130 +77,135 @@ const actionKeys = [
   'OKActions',
   'Tags',
 ];
-const actionsOf = (properties: Properties): Actions => {
-  const description = textOf(properties['AlarmDescription'], 'AlarmDescription');
+const parseActions = (properties: Properties): Actions => {
+  const description = requireString(properties['AlarmDescription'], 'AlarmDescription');
   if (description.length > maxDescription) {
-    refuse(`a description of ${description.length} characters`);
+    reject(`a description of ${description.length} characters`);
   }
   return {
-    name: textOf(properties['AlarmName'], 'AlarmName'),
+    name: requireString(properties['AlarmName'], 'AlarmName'),
     description,
     enabled: properties['ActionsEnabled'] !== false,
-    alarm: listOf(properties['AlarmActions'], 'AlarmActions').map((action) =>
-      textOf(action, 'AlarmActions'),
+    alarm: requireList(properties['AlarmActions'], 'AlarmActions').map((action) =>
+      requireString(action, 'AlarmActions'),
     ),
-    ok: listOf(properties['OKActions'], 'OKActions').map((action) => textOf(action, 'OKActions')),
+    ok: requireList(properties['OKActions'], 'OKActions').map((action) =>
+      requireString(action, 'OKActions'),
+    ),
   };
 };
 
-const dimensionsOf = (value: unknown): Record<string, string> =>
+const parseDimensions = (value: unknown): Record<string, string> =>
   Object.fromEntries(
-    listOf(value, 'Dimensions').map((item) => {
-      const { Name, Value, ...more } = objectOf(item, 'Dimensions');
-      onlyKeys(more, [], 'Dimensions');
-      return [textOf(Name, 'Dimensions.Name'), textOf(Value, 'Dimensions.Value')];
+    requireList(value, 'Dimensions').map((item) => {
+      const { Name, Value, ...more } = requireObject(item, 'Dimensions');
+      requireKnownKeys(more, [], 'Dimensions');
+      return [requireString(Name, 'Dimensions.Name'), requireString(Value, 'Dimensions.Value')];
     }),
   );
 
-const periodOf = (value: unknown): number => {
-  const seconds = numberOf(value, 'Period');
-  // High resolution has another evaluation range, and periods above an hour are not looked at each
-  // minute.
+const parsePeriod = (value: unknown): number => {
+  const seconds = requireNumber(value, 'Period');
+  // High-resolution alarms have a different evaluation range, and periods above an hour are not
+  // evaluated every minute.
   return seconds >= 60 && seconds % 60 === 0 && seconds <= 3_600
     ? seconds
-    : refuse(`Period ${seconds}`);
+    : reject(`Period ${seconds}`);
 };
 
-const judgeOf = (
+const parseCriteria = (
   properties: Properties,
   namespaces: readonly string[],
   periodSeconds: number,
-): Judge => {
-  const evaluationPeriods = numberOf(properties['EvaluationPeriods'], 'EvaluationPeriods');
-  const datapointsToAlarm = numberOf(
+): Criteria => {
+  const evaluationPeriods = requireNumber(properties['EvaluationPeriods'], 'EvaluationPeriods');
+  const datapointsToAlarm = requireNumber(
     properties['DatapointsToAlarm'] ?? evaluationPeriods,
     'DatapointsToAlarm',
   );
   if (datapointsToAlarm < 1 || datapointsToAlarm > evaluationPeriods) {
-    refuse(`${datapointsToAlarm} of ${evaluationPeriods} data points`);
+    reject(`${datapointsToAlarm} of ${evaluationPeriods} data points`);
   }
   if (evaluationPeriods * periodSeconds > daySeconds) {
-    refuse('an alarm that looks back more than a day');
+    reject('an alarm that looks back more than a day');
   }
-  const missing = textOf(
+  const missing = requireString(
     properties['TreatMissingData'] ?? (namespaces.includes('AWS/DynamoDB') ? 'ignore' : 'missing'),
     'TreatMissingData',
   );
   if (!['breaching', 'notBreaching', 'ignore', 'missing'].includes(missing)) {
-    refuse(`TreatMissingData ${missing}`);
+    reject(`TreatMissingData ${missing}`);
   }
   return {
     evaluationPeriods,
     datapointsToAlarm,
-    operator: textOf(properties['ComparisonOperator'], 'ComparisonOperator'),
-    threshold: numberOf(properties['Threshold'], 'Threshold'),
+    operator: requireString(properties['ComparisonOperator'], 'ComparisonOperator'),
+    threshold: requireNumber(properties['Threshold'], 'Threshold'),
     missing: missing as Missing,
   };
 };
 
 type Queries = Pick<MetricAlarm, 'metrics' | 'expressions' | 'returned' | 'periodSeconds'>;
 
-const queriesOf = (value: unknown): Queries => {
+const parseQueries = (value: unknown): Queries => {
   const metrics: Metric[] = [];
   const expressions = new Map<string, string>();
   const periods = new Set<number>();
   const returned: string[] = [];
-  for (const item of listOf(value, 'Metrics')) {
-    const query = objectOf(item, 'Metrics');
-    onlyKeys(query, ['Id', 'Expression', 'Label', 'ReturnData', 'MetricStat'], 'Metrics');
-    const id = textOf(query['Id'], 'Id');
-    if (!/^[a-z][A-Za-z0-9_]*$/.test(id)) refuse(`Id ${id}`);
+  for (const item of requireList(value, 'Metrics')) {
+    const query = requireObject(item, 'Metrics');
+    requireKnownKeys(query, ['Id', 'Expression', 'Label', 'ReturnData', 'MetricStat'], 'Metrics');
+    const id = requireString(query['Id'], 'Id');
+    if (!/^[a-z][A-Za-z0-9_]*$/.test(id)) reject(`Id ${id}`);
     if (query['ReturnData'] !== false) returned.push(id);
     if (query['Expression'] !== undefined) {
-      expressions.set(id, textOf(query['Expression'], 'Expression'));
+      expressions.set(id, requireString(query['Expression'], 'Expression'));
       continue;
     }
-    const stat = objectOf(query['MetricStat'], 'MetricStat');
-    onlyKeys(stat, ['Metric', 'Period', 'Stat'], 'MetricStat');
-    const metric = objectOf(stat['Metric'], 'Metric');
-    onlyKeys(metric, ['Namespace', 'MetricName', 'Dimensions'], 'Metric');
-    periods.add(periodOf(stat['Period']));
+    const stat = requireObject(query['MetricStat'], 'MetricStat');
+    requireKnownKeys(stat, ['Metric', 'Period', 'Stat'], 'MetricStat');
+    const metric = requireObject(stat['Metric'], 'Metric');
+    requireKnownKeys(metric, ['Namespace', 'MetricName', 'Dimensions'], 'Metric');
+    periods.add(parsePeriod(stat['Period']));
     metrics.push({
       id,
-      namespace: textOf(metric['Namespace'], 'Namespace'),
-      name: textOf(metric['MetricName'], 'MetricName'),
-      dimensions: dimensionsOf(metric['Dimensions']),
-      statistic: textOf(stat['Stat'], 'Stat'),
+      namespace: requireString(metric['Namespace'], 'Namespace'),
+      name: requireString(metric['MetricName'], 'MetricName'),
+      dimensions: parseDimensions(metric['Dimensions']),
+      statistic: requireString(stat['Stat'], 'Stat'),
     });
   }
   const ids = [...metrics.map(({ id }) => id), ...expressions.keys()];
   const [one, ...others] = returned;
   const [period, ...otherPeriods] = periods;
   if (new Set(ids).size !== ids.length || metrics.length > maxMetrics) {
-    return refuse(`Metrics ${ids.join(', ')}`);
+    return reject(`Metrics ${ids.join(', ')}`);
   }
   if (one === undefined || others.length > 0 || period === undefined || otherPeriods.length > 0) {
-    return refuse('Metrics with other than one period and one ReturnData');
+    return reject('Metrics with other than one period and one ReturnData');
   }
   return { metrics, expressions, returned: one, periodSeconds: period };
 };
 
-const singleOf = (properties: Properties): Queries => ({
+const parseSingleMetric = (properties: Properties): Queries => ({
   metrics: [
     {
       id: 'm1',
-      namespace: textOf(properties['Namespace'], 'Namespace'),
-      name: textOf(properties['MetricName'], 'MetricName'),
-      dimensions: dimensionsOf(properties['Dimensions']),
-      statistic: textOf(properties['Statistic'] ?? properties['ExtendedStatistic'], 'Statistic'),
+      namespace: requireString(properties['Namespace'], 'Namespace'),
+      name: requireString(properties['MetricName'], 'MetricName'),
+      dimensions: parseDimensions(properties['Dimensions']),
+      statistic: requireString(
+        properties['Statistic'] ?? properties['ExtendedStatistic'],
+        'Statistic',
+      ),
     },
   ],
   expressions: new Map(),
   returned: 'm1',
-  periodSeconds: periodOf(properties['Period']),
+  periodSeconds: parsePeriod(properties['Period']),
 });
 
-const judgeKeys = [
+const criteriaKeys = [
   'EvaluationPeriods',
   'DatapointsToAlarm',
   'Threshold',
@@ -216,20 +221,20 @@ const singleKeys = [
   'Period',
 ];
 
-const metricAlarmOf = (properties: Properties): MetricAlarm => {
+const parseMetricAlarm = (properties: Properties): MetricAlarm => {
   const byMath = properties['Metrics'] !== undefined;
-  onlyKeys(
+  requireKnownKeys(
     properties,
-    [...actionKeys, ...judgeKeys, ...(byMath ? ['Metrics'] : singleKeys)],
+    [...actionKeys, ...criteriaKeys, ...(byMath ? ['Metrics'] : singleKeys)],
     'AWS::CloudWatch::Alarm',
   );
-  const queries = byMath ? queriesOf(properties['Metrics']) : singleOf(properties);
+  const queries = byMath ? parseQueries(properties['Metrics']) : parseSingleMetric(properties);
   const namespaces = queries.metrics.map(({ namespace }) => namespace);
   return {
     kind: 'metric',
-    ...actionsOf(properties),
+    ...parseActions(properties),
     ...queries,
-    judge: judgeOf(properties, namespaces, queries.periodSeconds),
+    criteria: parseCriteria(properties, namespaces, queries.periodSeconds),
   };
 };
 
@@ -239,38 +244,40 @@ const suppressorKeys = [
   'ActionsSuppressorExtensionPeriod',
 ];
 
-const compositeAlarmOf = (properties: Properties): CompositeAlarm => {
-  onlyKeys(
+const parseCompositeAlarm = (properties: Properties): CompositeAlarm => {
+  requireKnownKeys(
     properties,
     [...actionKeys, ...suppressorKeys, 'AlarmRule'],
     'AWS::CloudWatch::CompositeAlarm',
   );
   const [alarm, wait, extension] = suppressorKeys.map((key) => properties[key]);
   if (alarm === undefined && (wait !== undefined || extension !== undefined)) {
-    refuse('a wait or extension period without a suppressor');
+    reject('a wait or extension period without a suppressor');
   }
   return {
     kind: 'composite',
-    ...actionsOf(properties),
-    rule: parseRule(textOf(properties['AlarmRule'], 'AlarmRule')),
+    ...parseActions(properties),
+    rule: parseRule(requireString(properties['AlarmRule'], 'AlarmRule')),
     suppressor:
       alarm === undefined
         ? null
         : {
-            alarm: textOf(alarm, 'ActionsSuppressor'),
+            alarm: requireString(alarm, 'ActionsSuppressor'),
             periods: {
-              waitSeconds: numberOf(wait, 'ActionsSuppressorWaitPeriod'),
-              extensionSeconds: numberOf(extension, 'ActionsSuppressorExtensionPeriod'),
+              waitSeconds: requireNumber(wait, 'ActionsSuppressorWaitPeriod'),
+              extensionSeconds: requireNumber(extension, 'ActionsSuppressorExtensionPeriod'),
             },
           },
   };
 };
 
 /**
- * @throws UnknownToEvaluator for a property, a value or a size that CloudWatch or this evaluator
- * does not know.
+ * @throws UnknownToEvaluator for a property, value or size that CloudWatch or this evaluator does
+ * not support.
  */
-export const alarmOf = (type: string, properties: Properties): Alarm => {
-  if (type === 'AWS::CloudWatch::Alarm') return metricAlarmOf(properties);
-  return type === 'AWS::CloudWatch::CompositeAlarm' ? compositeAlarmOf(properties) : refuse(type);
+export const parseAlarm = (type: string, properties: Properties): Alarm => {
+  if (type === 'AWS::CloudWatch::Alarm') return parseMetricAlarm(properties);
+  return type === 'AWS::CloudWatch::CompositeAlarm'
+    ? parseCompositeAlarm(properties)
+    : reject(type);
 };

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { alarmOf, type Properties } from './definition.ts';
-import { documented, keyOfMetric, play, type Feed } from './evaluator.ts';
-import { seriesOf } from './math.ts';
-import { breaches, stateAfter, type Judge, type Missing, type State } from './metric-state.ts';
+import { parseAlarm, type Properties } from './definition.ts';
+import { documented, toMetricKey, play, type Feed } from './evaluator.ts';
+import { evaluateExpression } from './math.ts';
+import { breaches, stateAfter, type Criteria, type Missing, type State } from './metric-state.ts';
 import { aggregate, type Datum } from './statistics.ts';
 
 const unknown = (text: string) =>
@@ -27,7 +27,7 @@ describe('statistics of one period', () => {
     expect(aggregate(statistic, [[1, 1], 7, null, 1])).toBe(expected);
     expect(aggregate(statistic, [null, null])).toBe(null);
   });
-  test.each(['sum', 'IQM', 'tm90', 'p101', 'TC(0:5)', ''])('%s is not known', (statistic) => {
+  test.each(['sum', 'IQM', 'tm90', 'p101', 'TC(0:5)', ''])('%s is not supported', (statistic) => {
     expect(() => aggregate(statistic, [1])).toThrow(unknown(`statistic ${statistic}`));
   });
 });
@@ -45,7 +45,7 @@ describe('comparisons at, above and below the threshold', () => {
       breaches(operator, 4.9, 5),
     ]).toEqual([at, above, below]);
   });
-  test('anomaly bands are not known', () => {
+  test('anomaly bands are not supported', () => {
     expect(() => breaches('GreaterThanUpperThreshold', 1, 1)).toThrow(
       unknown('GreaterThanUpperThreshold'),
     );
@@ -54,7 +54,11 @@ describe('comparisons at, above and below the threshold', () => {
 
 const points = (text: string): (number | null)[] =>
   text.split(' ').map((sign) => (sign === '-' ? null : sign === 'X' ? 1 : 0));
-const judge = (datapointsToAlarm: number, missing: Missing, evaluationPeriods = 3): Judge => ({
+const criteria = (
+  datapointsToAlarm: number,
+  missing: Missing,
+  evaluationPeriods = 3,
+): Criteria => ({
   evaluationPeriods,
   datapointsToAlarm,
   operator: 'GreaterThanOrEqualToThreshold',
@@ -65,21 +69,21 @@ const treatments = ['missing', 'ignore', 'breaching', 'notBreaching'] as const;
 const letters: Record<string, State> = { A: 'ALARM', O: 'OK', I: 'INSUFFICIENT_DATA' };
 
 /**
- * Columns as AWS prints them: MISSING, IGNORE, BREACHING, NOT BREACHING; R retains the state
- * before.
+ * The columns follow the AWS documentation: MISSING, IGNORE, BREACHING, NOT BREACHING. R means that
+ * the previous state is retained.
  */
-const rowHolds = (text: string, datapoints: number, columns: string): void => {
+const expectRow = (text: string, datapoints: number, columns: string): void => {
   for (const [at, treatment] of treatments.entries()) {
     for (const before of ['OK', 'ALARM', 'INSUFFICIENT_DATA'] as const) {
       const expected = columns[at] === 'R' ? before : letters[columns[at] as string];
-      expect(`${treatment} ${stateAfter(judge(datapoints, treatment), points(text), before)}`).toBe(
-        `${treatment} ${expected}`,
-      );
+      expect(
+        `${treatment} ${stateAfter(criteria(datapoints, treatment), points(text), before)}`,
+      ).toBe(`${treatment} ${expected}`);
     }
   }
 };
 
-describe('missing data, as the tables of AWS have it (evaluation range 5)', () => {
+describe('missing data follows the tables in the AWS documentation (evaluation range 5)', () => {
   test.each([
     ['0 - X - X', 'OOOO'],
     ['0 - - - -', 'OOOO'],
@@ -87,29 +91,29 @@ describe('missing data, as the tables of AWS have it (evaluation range 5)', () =
     ['0 X X - X', 'AAAA'],
     ['- - X - -', 'ARAO'],
     ['X - - - -', 'ARAO'],
-  ])('3 of 3: %s', (text, columns) => rowHolds(text, 3, columns));
+  ])('3 of 3: %s', (text, columns) => expectRow(text, 3, columns));
   test.each([
     ['0 - X - X', 'AAAA'],
     ['0 0 X 0 X', 'AAAA'],
     ['0 - X - -', 'OOAO'],
     ['- - - - 0', 'OOAO'],
     ['- - - X -', 'ARAO'],
-  ])('2 of 3: %s', (text, columns) => rowHolds(text, 2, columns));
-  test('a young breaching point among missing ones waits for the next, as the text says', () => {
+  ])('2 of 3: %s', (text, columns) => expectRow(text, 2, columns));
+  test('a recent breaching point among missing ones waits for the next point, as documented', () => {
     for (const text of ['- - - - X', '- - - X -']) {
-      expect(stateAfter(judge(3, 'ignore'), points(text), 'OK')).toBe('OK');
-      expect(stateAfter(judge(3, 'notBreaching'), points(text), 'ALARM')).toBe('OK');
-      expect(() => stateAfter(judge(3, 'missing'), points(text), 'OK')).toThrow(
+      expect(stateAfter(criteria(3, 'ignore'), points(text), 'OK')).toBe('OK');
+      expect(stateAfter(criteria(3, 'notBreaching'), points(text), 'ALARM')).toBe('OK');
+      expect(() => stateAfter(criteria(3, 'missing'), points(text), 'OK')).toThrow(
         unknown('AWS does not say'),
       );
     }
     for (const text of ['- - - X 0', '- - X - 0']) {
-      expect(stateAfter(judge(3, 'missing'), points(text), 'OK')).toBe('OK');
+      expect(stateAfter(criteria(3, 'missing'), points(text), 'OK')).toBe('OK');
     }
   });
-  test('breaching points that suffice by themselves ring whatever is missing', () => {
+  test('enough breaching points fire the alarm, regardless of missing ones', () => {
     for (const treatment of treatments) {
-      expect(stateAfter(judge(2, treatment), points('- - - X X'), 'OK')).toBe('ALARM');
+      expect(stateAfter(criteria(2, treatment), points('- - - X X'), 'OK')).toBe('ALARM');
     }
   });
 });
@@ -133,49 +137,50 @@ const properties = (more: Properties = {}): Properties => ({
   AlarmActions: ['topic'],
   ...more,
 });
-const metricAlarm = (more: Properties = {}) => alarmOf('AWS::CloudWatch::Alarm', properties(more));
-const feedOf = (data: readonly Datum[]): Feed => new Map([[keyOfMetric(dynamo), data]]);
-const statesOf = (
+const metricAlarm = (more: Properties = {}) =>
+  parseAlarm('AWS::CloudWatch::Alarm', properties(more));
+const toFeed = (data: readonly Datum[]): Feed => new Map([[toMetricKey(dynamo), data]]);
+const playStates = (
   more: Properties,
   data: readonly Datum[],
   minutes = data.length,
   open = documented,
 ): string =>
-  (play([metricAlarm(more)], feedOf(data), minutes, open).states.get('a') ?? [])
+  (play([metricAlarm(more)], toFeed(data), minutes, open).states.get('a') ?? [])
     .map((state) => state[0])
     .join('');
 
 describe('a metric alarm over time', () => {
-  test('the figure of AWS: threshold 3, 3 of 3', () => {
+  test('the example in the AWS documentation: threshold 3, 3 of 3', () => {
     const figure = { Threshold: 3, ComparisonOperator: 'GreaterThanThreshold' };
-    expect(statesOf(figure, [2, 3, 4, 4, 5, 2, 2, 2, 4, 2])).toBe('OOOOAOOOOO');
+    expect(playStates(figure, [2, 3, 4, 4, 5, 2, 2, 2, 4, 2])).toBe('OOOOAOOOOO');
   });
   test('M of N', () => {
-    expect(statesOf({ DatapointsToAlarm: 2 }, [1, 0, 1, 0, 0, 1])).toBe('OOAOOO');
+    expect(playStates({ DatapointsToAlarm: 2 }, [1, 0, 1, 0, 0, 1])).toBe('OOAOOO');
   });
   test('a metric that stops: the last points count until they leave the evaluation range', () => {
-    expect(statesOf({ EvaluationPeriods: 1, TreatMissingData: 'breaching' }, [0, 0], 6)).toBe(
+    expect(playStates({ EvaluationPeriods: 1, TreatMissingData: 'breaching' }, [0, 0], 6)).toBe(
       'OOOOAA',
     );
     expect(
-      statesOf({ EvaluationPeriods: 1, TreatMissingData: 'breaching' }, [0, 0], 6, {
+      playStates({ EvaluationPeriods: 1, TreatMissingData: 'breaching' }, [0, 0], 6, {
         ...documented,
         extraPoints: 1,
       }),
     ).toBe('OOOAAA');
-    expect(statesOf({ EvaluationPeriods: 1 }, [1], 5)).toBe('AAAOO');
-    expect(statesOf({ EvaluationPeriods: 1, TreatMissingData: 'ignore' }, [1], 6)).toBe('AAAAAA');
-    expect(statesOf({ EvaluationPeriods: 1, TreatMissingData: 'missing' }, [0], 5)).toBe('OOOII');
+    expect(playStates({ EvaluationPeriods: 1 }, [1], 5)).toBe('AAAOO');
+    expect(playStates({ EvaluationPeriods: 1, TreatMissingData: 'ignore' }, [1], 6)).toBe('AAAAAA');
+    expect(playStates({ EvaluationPeriods: 1, TreatMissingData: 'missing' }, [0], 5)).toBe('OOOII');
   });
   test('longer periods slide with each minute', () => {
     expect(
-      statesOf(
+      playStates(
         { Period: 120, EvaluationPeriods: 1, Statistic: 'Sum', Threshold: 3 },
         [1, 1, 2, 0, 0],
       ),
     ).toBe('OOAOO');
   });
-  test('DynamoDB is ignored when missing, unless the alarm says otherwise', () => {
+  test('missing DynamoDB data is ignored, unless the alarm specifies otherwise', () => {
     const table = { Namespace: 'AWS/DynamoDB', TreatMissingData: undefined };
     expect(metricAlarm(table)).toMatchObject({ judge: { missing: 'ignore' } });
     expect(metricAlarm({ ...table, TreatMissingData: 'notBreaching' })).toMatchObject({
@@ -187,7 +192,10 @@ describe('a metric alarm over time', () => {
   });
   test('a metric with other dimensions is another metric', () => {
     expect(
-      statesOf({ EvaluationPeriods: 1, Dimensions: [{ Name: 'service', Value: 'baton' }] }, [1, 1]),
+      playStates(
+        { EvaluationPeriods: 1, Dimensions: [{ Name: 'service', Value: 'baton' }] },
+        [1, 1],
+      ),
     ).toBe('OO');
   });
   test.each([
@@ -200,7 +208,7 @@ describe('a metric alarm over time', () => {
     [{ Threshold: 'many' }, 'Threshold'],
     [{ AlarmDescription: 'd'.repeat(1_025) }, '1025'],
     [{ Metrics: [] }, 'Namespace'],
-  ])('refused: %j', (more, text) => {
+  ])('rejects %j', (more, text) => {
     expect(() => metricAlarm(more)).toThrow(unknown(text));
   });
 });
@@ -212,7 +220,11 @@ describe('metric math', () => {
     { id: 'empty', points: [null, null, null] },
   ];
   const result = (expression: string, emptyFill: 'fills' | 'stays' = 'fills') =>
-    seriesOf(expression, { metrics, expressions: new Map([['e1', 'm1 + m2']]), emptyFill });
+    evaluateExpression(expression, {
+      metrics,
+      expressions: new Map([['e1', 'm1 + m2']]),
+      emptyFill,
+    });
   test.each([
     ['m1', [1, null, 3]],
     ['m1 + m2', [11, 20, 3]],
@@ -232,7 +244,7 @@ describe('metric math', () => {
   ] as [string, (number | null)[]][])('%s', (expression, expected) => {
     expect(result(expression)).toEqual(expected);
   });
-  test('FILL of a metric without a data point: AWS does not say, so both are played', () => {
+  test('FILL of a metric without data points is undocumented, so both readings are supported', () => {
     expect(result('FILL(empty, 0)', 'stays')).toEqual([null, null, null]);
     expect(result('FILL(m1, 0)', 'stays')).toEqual([1, 0, 3]);
   });
@@ -248,7 +260,7 @@ describe('metric math', () => {
     ['METRICS()', 'no single series'],
     ['m1 ; m2', 'at 2'],
     ['sum(METRICS())', 'id sum'],
-  ])('not known: %s', (expression, text) => {
+  ])('not supported: %s', (expression, text) => {
     expect(() => result(expression)).toThrow(unknown(text));
   });
   test('an alarm on an expression', () => {
@@ -266,11 +278,11 @@ describe('metric math', () => {
       stat('b', 'B'),
       { Id: 'e', Expression: 'SUM(METRICS())', ReturnData: true },
     ];
-    const alarm = alarmOf('AWS::CloudWatch::Alarm', { ...rest, Metrics });
-    const feed = new Map([[keyOfMetric({ namespace: 'N', name: 'B', dimensions: {} }), [0, 1]]]);
+    const alarm = parseAlarm('AWS::CloudWatch::Alarm', { ...rest, Metrics });
+    const feed = new Map([[toMetricKey({ namespace: 'N', name: 'B', dimensions: {} }), [0, 1]]]);
     expect(play([alarm], feed, 2).states.get('a')).toEqual(['OK', 'ALARM']);
     const wrong = (metrics: unknown) => () =>
-      alarmOf('AWS::CloudWatch::Alarm', { ...rest, Metrics: metrics });
+      parseAlarm('AWS::CloudWatch::Alarm', { ...rest, Metrics: metrics });
     expect(wrong([stat('a', 'A'), stat('b', 'B')])).toThrow(unknown('one ReturnData'));
     expect(wrong([stat('A', 'A')])).toThrow(unknown('Id A'));
     expect(
@@ -281,7 +293,7 @@ describe('metric math', () => {
 
 describe('composites over time', () => {
   const composite = (more: Properties) =>
-    alarmOf('AWS::CloudWatch::CompositeAlarm', {
+    parseAlarm('AWS::CloudWatch::CompositeAlarm', {
       AlarmName: 'c',
       AlarmDescription: 'd',
       AlarmActions: ['topic'],
@@ -289,21 +301,21 @@ describe('composites over time', () => {
       ...more,
     });
   const child = metricAlarm({ EvaluationPeriods: 1, AlarmActions: [] });
-  test('it follows its children in the same minute and tells each change once', () => {
-    const { told } = play([composite({ AlarmRule: 'ALARM(a)' }), child], feedOf([0, 1, 1, 0]), 4);
+  test('a composite follows its children in the same minute and notifies each change once', () => {
+    const { told } = play([composite({ AlarmRule: 'ALARM(a)' }), child], toFeed([0, 1, 1, 0]), 4);
     expect(told.map(({ minute, state }) => `${minute} ${state}`)).toEqual([
       '0 OK',
       '1 ALARM',
       '3 OK',
     ]);
   });
-  test('actions that are switched off are not taken', () => {
+  test('disabled actions are not taken', () => {
     expect(
-      play([composite({ AlarmRule: 'ALARM(a)', ActionsEnabled: false }), child], feedOf([1]), 1)
+      play([composite({ AlarmRule: 'ALARM(a)', ActionsEnabled: false }), child], toFeed([1]), 1)
         .told,
     ).toEqual([]);
   });
-  test('an alarm that is not there, a circle, and a wait without a suppressor are refused', () => {
+  test('an unknown alarm, a cycle, and a wait period without a suppressor are rejected', () => {
     expect(() => play([composite({ AlarmRule: 'ALARM(gone)' })], new Map(), 1)).toThrow(
       unknown('alarm gone'),
     );
@@ -316,7 +328,7 @@ describe('composites over time', () => {
     expect(() => composite({ AlarmRule: 'TRUE', InsufficientDataActions: [] })).toThrow(
       unknown('InsufficientDataActions'),
     );
-    expect(() => alarmOf('AWS::CloudWatch::AnomalyDetector', {})).toThrow(
+    expect(() => parseAlarm('AWS::CloudWatch::AnomalyDetector', {})).toThrow(
       unknown('AnomalyDetector'),
     );
   });

@@ -1,45 +1,43 @@
 import type { Alarm, CompositeAlarm, Metric, MetricAlarm } from './definition.ts';
-import { seriesOf, type EmptyFill, type TimeSeries } from './math.ts';
+import { evaluateExpression, type EmptyFill, type TimeSeries } from './math.ts';
 import { stateAfter, type State } from './metric-state.ts';
-import { childrenOf, holds } from './rule.ts';
+import { listChildren, evaluateRule } from './rule.ts';
 import { aggregate, UnknownToEvaluator, type Datum } from './statistics.ts';
 import { suppress, unsuppressed, type Suppression } from './suppression.ts';
 
 /**
- * Plays metrics, minute by minute, against alarms: what state each is in after each minute, and
- * whom it tells.
+ * Replays metrics against alarms, minute by minute, and records each alarm's state and
+ * notifications.
  */
 
 /**
- * What AWS leaves open. The documented example reads two points more than the evaluation periods.
+ * CloudWatch behaviour that AWS does not specify. Its documented example reads two more points than
+ * the evaluation periods.
  */
-export interface Open {
+export interface Assumptions {
   readonly extraPoints: number;
   readonly emptyFill: EmptyFill;
 }
 
-export const documented: Open = { extraPoints: 2, emptyFill: 'fills' };
+export const documented: Assumptions = { extraPoints: 2, emptyFill: 'fills' };
 
-/**
- * Samples by metric and minute, from minute 0; nothing before, and nothing after the end of each
- * list.
- */
+/** Samples by metric and minute, starting at minute 0. A metric has no data outside its list. */
 export type Feed = ReadonlyMap<string, readonly Datum[]>;
 
-export interface Told {
+export interface Notification {
   readonly minute: number;
   readonly alarm: string;
   readonly state: State;
   readonly actions: readonly string[];
 }
 
-export interface Played {
+export interface Playback {
   readonly states: ReadonlyMap<string, readonly State[]>;
-  readonly told: readonly Told[];
+  readonly told: readonly Notification[];
 }
 
-/** A metric is its namespace, its name, and exactly these dimensions. */
-export const keyOfMetric = ({
+/** A metric is identified by its namespace, its name and its exact set of dimensions. */
+export const toMetricKey = ({
   namespace,
   name,
   dimensions,
@@ -50,16 +48,16 @@ export const keyOfMetric = ({
     Object.entries(dimensions).sort(([a], [b]) => (a < b ? -1 : 1)),
   ]);
 
-const rangeOf = (
+const getEvaluationRange = (
   metric: Metric,
   feed: Feed,
   alarm: MetricAlarm,
   minute: number,
-  open: Open,
+  open: Assumptions,
 ): TimeSeries => {
-  const data = feed.get(keyOfMetric(metric)) ?? [];
+  const data = feed.get(toMetricKey(metric)) ?? [];
   const each = alarm.periodSeconds / 60;
-  const points = alarm.judge.evaluationPeriods + open.extraPoints;
+  const points = alarm.criteria.evaluationPeriods + open.extraPoints;
   return Array.from({ length: points }, (_, at) => {
     // The window slides: its last period ends with this minute.
     const from = minute + 1 - (points - at) * each;
@@ -72,25 +70,25 @@ const metricState = (
   feed: Feed,
   minute: number,
   before: State,
-  open: Open,
+  open: Assumptions,
 ): State => {
   const metrics = alarm.metrics.map((metric) => ({
     id: metric.id,
-    points: rangeOf(metric, feed, alarm, minute, open),
+    points: getEvaluationRange(metric, feed, alarm, minute, open),
   }));
-  const points = seriesOf(alarm.returned, {
+  const points = evaluateExpression(alarm.returned, {
     metrics,
     expressions: alarm.expressions,
     emptyFill: open.emptyFill,
   });
-  return stateAfter(alarm.judge, points, before);
+  return stateAfter(alarm.criteria, points, before);
 };
 
 /**
- * Composites after what they look at.
- * @throws UnknownToEvaluator for a circle, where CloudWatch stops evaluating.
+ * Sorts composites after their children.
+ * @throws UnknownToEvaluator for a cycle, where CloudWatch stops evaluating.
  */
-const inOrder = (alarms: readonly Alarm[]): Alarm[] => {
+const sortByDependency = (alarms: readonly Alarm[]): Alarm[] => {
   const byName = new Map(alarms.map((alarm) => [alarm.name, alarm]));
   const ordered: Alarm[] = [];
   const visit = (name: string, path: readonly string[]): void => {
@@ -102,7 +100,7 @@ const inOrder = (alarms: readonly Alarm[]): Alarm[] => {
     if (ordered.includes(alarm)) return;
     const seen =
       alarm.kind === 'composite'
-        ? [...childrenOf(alarm.rule), ...(alarm.suppressor ? [alarm.suppressor.alarm] : [])]
+        ? [...listChildren(alarm.rule), ...(alarm.suppressor ? [alarm.suppressor.alarm] : [])]
         : [];
     for (const child of seen) visit(child, [...path, name]);
     ordered.push(alarm);
@@ -111,26 +109,26 @@ const inOrder = (alarms: readonly Alarm[]): Alarm[] => {
   return ordered;
 };
 
-const actionsAt = (alarm: Alarm, state: State): readonly string[] => {
+const getActions = (alarm: Alarm, state: State): readonly string[] => {
   if (!alarm.enabled) return [];
   return state === 'ALARM' ? alarm.alarm : state === 'OK' ? alarm.ok : [];
 };
 
 const compositeState = (alarm: CompositeAlarm, now: ReadonlyMap<string, State>): State =>
-  holds(alarm.rule, (name) => now.get(name) ?? 'INSUFFICIENT_DATA') ? 'ALARM' : 'OK';
+  evaluateRule(alarm.rule, (name) => now.get(name) ?? 'INSUFFICIENT_DATA') ? 'ALARM' : 'OK';
 
-/** Every alarm begins without enough data, as a new one does. */
+/** Every alarm starts in INSUFFICIENT_DATA, as a new one does. */
 export const play = (
   alarms: readonly Alarm[],
   feed: Feed,
   minutes: number,
-  open: Open = documented,
-): Played => {
-  const ordered = inOrder(alarms);
+  open: Assumptions = documented,
+): Playback => {
+  const ordered = sortByDependency(alarms);
   const now = new Map<string, State>();
   const states = new Map<string, State[]>(alarms.map(({ name }) => [name, []]));
   const suppressions = new Map<string, Suppression>();
-  const told: Told[] = [];
+  const notifications: Notification[] = [];
   for (let minute = 0; minute < minutes; minute += 1) {
     for (const alarm of ordered) {
       const before = now.get(alarm.name) ?? 'INSUFFICIENT_DATA';
@@ -143,18 +141,18 @@ export const play = (
       let act = state !== before;
       if (alarm.kind === 'composite' && alarm.suppressor) {
         const suppressor = now.get(alarm.suppressor.alarm) as State;
-        const look = { seconds: (minute + 1) * 60, composite: state, suppressor };
+        const observation = { seconds: (minute + 1) * 60, composite: state, suppressor };
         const stepped = suppress(
           suppressions.get(alarm.name) ?? unsuppressed,
-          look,
+          observation,
           alarm.suppressor.periods,
         );
         suppressions.set(alarm.name, stepped.after);
         act = stepped.act;
       }
-      const actions = act ? actionsAt(alarm, state) : [];
-      if (actions.length > 0) told.push({ minute, alarm: alarm.name, state, actions });
+      const actions = act ? getActions(alarm, state) : [];
+      if (actions.length > 0) notifications.push({ minute, alarm: alarm.name, state, actions });
     }
   }
-  return { states, told };
+  return { states, told: notifications };
 };

@@ -1,6 +1,6 @@
 import { UnknownToEvaluator } from './statistics.ts';
 
-/** Metric math, as far as alarms of this project use it. Whatever else throws. */
+/** The subset of CloudWatch metric math that Baton's alarms use. Anything else throws. */
 
 /** One value per period of the evaluation range, the oldest first; null where there is none. */
 export type TimeSeries = readonly (number | null)[];
@@ -10,7 +10,7 @@ export interface Requested {
   readonly points: TimeSeries;
 }
 
-/** What FILL makes of a metric without a single data point in the range: AWS does not say. */
+/** The result of FILL for a metric with no data point in the range, which AWS does not document. */
 export type EmptyFill = 'fills' | 'stays';
 
 type Value = number | TimeSeries | readonly TimeSeries[];
@@ -31,7 +31,7 @@ interface Token {
 
 const kinds = ['number', 'function', 'id', 'text', 'sign'] as const;
 
-const tokensOf = (expression: string): Token[] => {
+const tokenize = (expression: string): Token[] => {
   const tokens: Token[] = [];
   tokenPattern.lastIndex = 0;
   const text = expression.trimEnd();
@@ -67,8 +67,8 @@ const operators: Record<string, (a: number, b: number) => number | null> = {
 };
 
 /**
- * Two series: a value that only one of them has meets 0. A series and a number: no value stays no
- * value.
+ * Between two series, a missing value counts as 0 if the other series has one. Between a series and
+ * a number, a missing value stays missing.
  */
 const combine = (sign: string, left: Value, right: Value): Value => {
   const apply = operators[sign] as (a: number, b: number) => number | null;
@@ -116,7 +116,7 @@ const fill = (value: Value, filler: Value, emptyFill: EmptyFill): Value => {
 };
 
 const levels = [['OR'], ['AND'], ['==', '!=', '<', '<=', '>', '>='], ['+', '-'], ['*', '/']];
-const spelled: Record<string, string> = { '||': 'OR', '&&': 'AND' };
+const operatorAliases: Record<string, string> = { '||': 'OR', '&&': 'AND' };
 
 class Reader {
   at = 0;
@@ -129,7 +129,7 @@ class Reader {
 
   peek(): string | undefined {
     const token = this.tokens[this.at];
-    return token && (spelled[token.text] ?? token.text);
+    return token && (operatorAliases[token.text] ?? token.text);
   }
 
   take(text?: string): Token {
@@ -185,7 +185,7 @@ class Reader {
     if (metric) return metric.points;
     const expression = this.scope.expressions.get(id);
     if (expression === undefined) throw new UnknownToEvaluator(`id ${id}`);
-    return seriesOf(expression, {
+    return evaluateExpression(expression, {
       ...this.scope,
       expressions: new Map([...this.scope.expressions].filter(([name]) => name !== id)),
     });
@@ -208,11 +208,11 @@ class Reader {
 }
 
 /**
- * The one series that an expression gives.
- * @throws UnknownToEvaluator when it gives anything else, or holds anything unknown.
+ * Evaluates an expression to a single series.
+ * @throws UnknownToEvaluator if it has another kind of result, or uses something unsupported.
  */
-export const seriesOf = (expression: string, scope: Scope): TimeSeries => {
-  const reader = new Reader(tokensOf(expression), scope);
+export const evaluateExpression = (expression: string, scope: Scope): TimeSeries => {
+  const reader = new Reader(tokenize(expression), scope);
   const value = reader.level();
   if (reader.at < reader.tokens.length) {
     throw new UnknownToEvaluator(`${reader.peek()} after the end of ${expression}`);

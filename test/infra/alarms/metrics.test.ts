@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { console as contract } from '../../../functions/contract.ts';
 import { metricTable, type MetricName } from '../../../functions/middleware/metrics.ts';
 import type { Metric } from './definition.ts';
-import { keyOfMetric } from './evaluator.ts';
-import { alarmsOf, far, home, homeWith, type Stack } from './stack.ts';
+import { toMetricKey } from './evaluator.ts';
+import { listAlarms, vantageStack, home, homeWith, type Stack } from './stack.ts';
 
-/** Metrics of AWS that are used, with the dimensions under which AWS writes them. */
-const ofAws: Readonly<Record<string, readonly string[]>> = {
+/** The AWS metrics in use, with the dimensions under which AWS publishes them. */
+const awsMetrics: Readonly<Record<string, readonly string[]>> = {
   'AWS/States ExecutionsStarted': ['StateMachineArn'],
   'AWS/States ExecutionsSucceeded': ['StateMachineArn'],
   'AWS/States ExecutionsFailed': ['StateMachineArn'],
@@ -24,8 +24,8 @@ const values: Readonly<Record<string, readonly string[]>> = {
   Evidence: ['relinquished', 'stopped', 'powered-off', 'lapsed', 'attested'],
 };
 
-/** What is wrong with a metric: nobody writes it, or under other dimensions. */
-const faultsOf = (
+/** Reports a metric that nothing publishes, or that is published under other dimensions. */
+const findMetricErrors = (
   stack: Stack,
   { namespace, name, dimensions }: Pick<Metric, 'namespace' | 'name' | 'dimensions'>,
 ): string[] => {
@@ -35,7 +35,7 @@ const faultsOf = (
       ? []
       : [`${namespace} ${name}: dimensions ${names.join(', ')} instead of ${expected.join(', ')}`];
   if (namespace !== 'Baton') {
-    const known = ofAws[`${namespace} ${name}`];
+    const known = awsMetrics[`${namespace} ${name}`];
     const physical = [...Object.values(dimensions)].filter(
       (value) => !resourceNames(stack).has(value),
     );
@@ -47,15 +47,19 @@ const faultsOf = (
       : [`${namespace} ${name} is not known`];
   }
   if (!Object.hasOwn(metricTable, name)) return [`Baton ${name} is written by nobody`];
-  const by = (metricTable[name as MetricName] as { by?: string }).by;
-  const value = by === undefined ? undefined : dimensions[by];
+  const dimension = (metricTable[name as MetricName] as { by?: string }).by;
+  const value = dimension === undefined ? undefined : dimensions[dimension];
   const foreign =
-    by !== undefined && value !== undefined && !(values[by] ?? []).includes(value)
-      ? [`Baton ${name}: ${by} ${value}`]
+    dimension !== undefined && value !== undefined && !(values[dimension] ?? []).includes(value)
+      ? [`Baton ${name}: ${dimension} ${value}`]
       : [];
   const service =
     dimensions['service'] === 'baton' ? [] : [`Baton ${name}: service ${dimensions['service']}`];
-  return [...wrong(by === undefined ? ['service'] : ['service', by]), ...foreign, ...service];
+  return [
+    ...wrong(dimension === undefined ? ['service'] : ['service', dimension]),
+    ...foreign,
+    ...service,
+  ];
 };
 
 const resourceNames = ({ resolved }: Stack): ReadonlySet<string> => {
@@ -78,53 +82,50 @@ const resourceNames = ({ resolved }: Stack): ReadonlySet<string> => {
 describe('the metrics of the alarms', () => {
   test.each([
     ['home', home, 47],
-    ['vantage', far, 3],
-  ] as const)(
-    '%s: somebody writes each of them, under exactly these dimensions',
-    (_mode, stack, count) => {
-      const metrics = [...alarmsOf(stack).values()].flatMap((alarm) =>
-        alarm.kind === 'metric' ? alarm.metrics : [],
-      );
-      expect(new Set(metrics.map(keyOfMetric)).size).toBe(count);
-      expect(metrics.flatMap((metric) => faultsOf(stack, metric))).toEqual([]);
-    },
-  );
-  test('faults are found', () => {
-    const service = { service: 'baton' };
-    expect(faultsOf(home, { namespace: 'Baton', name: 'WatchRound', dimensions: service })).toEqual(
-      ['Baton WatchRound is written by nobody'],
+    ['vantage', vantageStack, 3],
+  ] as const)('%s: each is published, under exactly these dimensions', (_mode, stack, count) => {
+    const metrics = [...listAlarms(stack).values()].flatMap((alarm) =>
+      alarm.kind === 'metric' ? alarm.metrics : [],
     );
+    expect(new Set(metrics.map(toMetricKey)).size).toBe(count);
+    expect(metrics.flatMap((metric) => findMetricErrors(stack, metric))).toEqual([]);
+  });
+  test('errors are detected', () => {
+    const service = { service: 'baton' };
     expect(
-      faultsOf(home, { namespace: 'Baton', name: 'WatchRounds', dimensions: {} }),
+      findMetricErrors(home, { namespace: 'Baton', name: 'WatchRound', dimensions: service }),
+    ).toEqual(['Baton WatchRound is written by nobody']);
+    expect(
+      findMetricErrors(home, { namespace: 'Baton', name: 'WatchRounds', dimensions: {} }),
     ).toHaveLength(2);
     expect(
-      faultsOf(home, { namespace: 'Baton', name: 'StepMs', dimensions: service }),
+      findMetricErrors(home, { namespace: 'Baton', name: 'StepMs', dimensions: service }),
     ).toHaveLength(1);
     expect(
-      faultsOf(home, {
+      findMetricErrors(home, {
         namespace: 'Baton',
         name: 'FenceMs',
         dimensions: { ...service, Evidence: 'guessed' },
       }),
     ).toHaveLength(1);
     expect(
-      faultsOf(home, {
+      findMetricErrors(home, {
         namespace: 'AWS/States',
         name: 'ExecutionsFailed',
         dimensions: { StateMachineArn: 'other' },
       }),
     ).toHaveLength(1);
     expect(
-      faultsOf(home, { namespace: 'AWS/Lambda', name: 'Errors', dimensions: {} }),
+      findMetricErrors(home, { namespace: 'AWS/Lambda', name: 'Errors', dimensions: {} }),
     ).toHaveLength(1);
     expect(
-      faultsOf(home, { namespace: 'AWS/EC2', name: 'CPUUtilization', dimensions: {} }),
+      findMetricErrors(home, { namespace: 'AWS/EC2', name: 'CPUUtilization', dimensions: {} }),
     ).toHaveLength(1);
   });
-  test('an alarm of Baton never starts a failover by its name', () => {
-    const names = [...alarmsOf(home).values()].map(({ name }) => name);
+  test("none of Baton's own alarms has a name that starts a failover", () => {
+    const names = [...listAlarms(home).values()].map(({ name }) => name);
     expect(names.filter((name) => name.startsWith('baton-failover-'))).toEqual([]);
-    expect([...alarmsOf(home)].filter(([id, { name }]) => name !== `baton-${id}`)).toEqual([]);
+    expect([...listAlarms(home)].filter(([id, { name }]) => name !== `baton-${id}`)).toEqual([]);
   });
 });
 
@@ -137,19 +138,21 @@ interface Widget {
   readonly properties: Readonly<Record<string, unknown>>;
 }
 
-const bodyOf = (stack: Stack): { readonly widgets: readonly Widget[] } => {
+const parseDashboard = (stack: Stack): { readonly widgets: readonly Widget[] } => {
   const dashboard = stack.resolved.resources['Dashboard'];
   return JSON.parse(dashboard?.Properties['DashboardBody'] as string) as { widgets: Widget[] };
 };
 
-const searched =
+const searchPattern =
   /^SEARCH\('\{Baton,service,Validator\} MetricName="([A-Za-z]+)" service="baton"', '(Maximum)', 60\)$/;
 
 /**
- * The metric of one line of a widget: namespace, name, dimensions and their values one after the
- * other, options last.
+ * Parses one metric line of a widget: namespace, name, alternating dimension names and values, then
+ * options.
  */
-const metricOf = (line: readonly unknown[]): Pick<Metric, 'namespace' | 'name' | 'dimensions'> => {
+const parseMetricLine = (
+  line: readonly unknown[],
+): Pick<Metric, 'namespace' | 'name' | 'dimensions'> => {
   const [namespace, name, ...rest] = line.filter(
     (item): item is string => typeof item === 'string',
   );
@@ -160,7 +163,7 @@ const metricOf = (line: readonly unknown[]): Pick<Metric, 'namespace' | 'name' |
 };
 
 describe('the dashboard', () => {
-  const { widgets } = bodyOf(home);
+  const { widgets } = parseDashboard(home);
   const lines = widgets.flatMap(({ type, properties }) =>
     type === 'metric' ? (properties['metrics'] as readonly unknown[][]) : [],
   );
@@ -170,13 +173,13 @@ describe('the dashboard', () => {
       : [],
   );
 
-  test('its metrics are written by somebody', () => {
-    const plain = lines.filter(([first]) => typeof first === 'string').map(metricOf);
+  test('its metrics are all published', () => {
+    const plain = lines.filter(([first]) => typeof first === 'string').map(parseMetricLine);
     expect(plain.length).toBe(40);
-    expect(plain.flatMap((metric) => faultsOf(home, metric))).toEqual([]);
+    expect(plain.flatMap((metric) => findMetricErrors(home, metric))).toEqual([]);
   });
-  test('its searches are bounded to the validators of this stack', () => {
-    const names = expressions.map((expression) => searched.exec(expression)?.[1]);
+  test("its searches are limited to this stack's validators", () => {
+    const names = expressions.map((expression) => searchPattern.exec(expression)?.[1]);
     expect(names).toEqual(['Verdict', 'LeaseTerm', 'LeasePhase']);
     expect(
       names.filter(
@@ -196,12 +199,12 @@ describe('the dashboard', () => {
       always.map((id) => home.resolved.attribute(id, 'Arn')).sort(),
     );
   });
-  test('it is named for the stack, as the link in the outputs has it, and none is made for a vantage', () => {
+  test('it is named after the stack, as the link in the outputs expects, and a vantage has none', () => {
     expect(home.resolved.ref('Dashboard')).toBe('baton');
     expect(home.resolved.outputs['DashboardLink']?.Value).toMatch(/#dashboards:name=baton$/);
-    expect(far.resolved.resources['Dashboard']).toBe(undefined);
+    expect(vantageStack.resolved.resources['Dashboard']).toBe(undefined);
   });
-  test('widgets lie on the grid, side by side and not over each other', () => {
+  test('widgets fit the grid and do not overlap', () => {
     const cells = widgets.flatMap(({ x, y, width, height }) =>
       Array.from(
         { length: width * height },
@@ -215,7 +218,7 @@ describe('the dashboard', () => {
       [],
     );
   });
-  test('the console comes before all figures, by parameters that its function takes', () => {
+  test('the console comes before all graphs, with parameters that its function accepts', () => {
     const [console] = widgets.filter(({ type }) => type === 'custom');
     expect(console?.y).toBe(2);
     expect(console?.properties).toMatchObject({
@@ -231,7 +234,7 @@ describe('the dashboard', () => {
       sort: 'attention',
     });
   });
-  test('every widget of figures has a title, a Region, a period and statistics that the evaluator knows', () => {
+  test('every graph has a title, a Region, a period and supported statistics', () => {
     for (const { type, properties } of widgets.filter(({ type }) => type === 'metric')) {
       expect(properties, type).toMatchObject({
         title: expect.stringMatching(/.{4}/) as string,

@@ -1,10 +1,10 @@
 import type { Tree } from '../../../local/template/index.ts';
-import { openWays, statesIn } from './run.ts';
+import { allAssumptions, playSeries } from './run.ts';
 import { series } from './series.ts';
-import { alarmIn, home } from './stack.ts';
+import { getAlarm, home } from './stack.ts';
 
 /**
- * Negative control: an alarm that is a little wrong must come out differently in one of its series.
+ * Negative control: a slightly wrong alarm must behave differently in at least one of its series.
  */
 
 const operators = [
@@ -20,14 +20,14 @@ export interface Mutant {
   readonly changed: Tree;
 }
 
-/** Every way in which one alarm is made a little wrong. */
-export const mutantsOf = (id: string): Mutant[] => {
+/** Every small mutation of one alarm. */
+export const listMutants = (id: string): Mutant[] => {
   const properties = home.properties.get(id)?.properties ?? {};
-  const numberOf = (key: string): number => Number(properties[key]);
+  const getNumber = (key: string): number => Number(properties[key]);
   const [threshold, periods, points] = [
-    numberOf('Threshold'),
-    numberOf('EvaluationPeriods'),
-    numberOf('DatapointsToAlarm'),
+    getNumber('Threshold'),
+    getNumber('EvaluationPeriods'),
+    getNumber('DatapointsToAlarm'),
   ];
   const step = threshold < 1 ? 0.1 : 1;
   const other = (key: string, values: readonly string[]): Mutant[] =>
@@ -57,17 +57,17 @@ export const mutantsOf = (id: string): Mutant[] => {
 };
 
 /**
- * All states of all its series, in each way that AWS leaves open; what the evaluator refuses to
- * judge is an outcome too.
+ * The alarm's states in all its series, under every assumption about CloudWatch. An error from the
+ * evaluator also counts as an outcome.
  */
-const outcomeOf = (id: string, changed?: Tree): string => {
-  const alarm = alarmIn(home, id, changed);
-  const states = openWays.flatMap((open) =>
+const getOutcome = (id: string, changed?: Tree): string => {
+  const alarm = getAlarm(home, id, changed);
+  const states = allAssumptions.flatMap((open) =>
     series
       .filter((one) => one.alarm === id)
       .map((one) => {
         try {
-          return statesIn(one, alarm, open);
+          return playSeries(one, alarm, open);
         } catch (error) {
           return (error as Error).name;
         }
@@ -76,10 +76,10 @@ const outcomeOf = (id: string, changed?: Tree): string => {
   return states.join();
 };
 
-/** Names of the mutants of one alarm that no series notices. */
-export const survivorsOf = (id: string): string[] => {
-  const right = outcomeOf(id);
-  return mutantsOf(id)
-    .filter(({ changed }) => outcomeOf(id, changed) === right)
+/** The names of an alarm's mutants that no series detects. */
+export const findSurvivors = (id: string): string[] => {
+  const right = getOutcome(id);
+  return listMutants(id)
+    .filter(({ changed }) => getOutcome(id, changed) === right)
     .map(({ name }) => name);
 };

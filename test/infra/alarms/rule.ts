@@ -11,10 +11,10 @@ export type Rule =
 
 const maxElements = 500;
 const maxChildren = 100;
-const statesNamed = ['ALARM', 'OK', 'INSUFFICIENT_DATA'];
+const stateNames = ['ALARM', 'OK', 'INSUFFICIENT_DATA'];
 const tokenPattern = /\s*(?:("[^"]*")|([A-Za-z0-9_:.\-/]+)|([()]))/y;
 
-const tokensOf = (text: string): string[] => {
+const tokenize = (text: string): string[] => {
   const tokens: string[] = [];
   tokenPattern.lastIndex = 0;
   const trimmed = text.trimEnd();
@@ -33,27 +33,29 @@ class Reader {
     this.tokens = tokens;
   }
 
-  is(word: string): boolean {
-    return this.tokens[this.at]?.toUpperCase() === word;
+  is(keyword: string): boolean {
+    return this.tokens[this.at]?.toUpperCase() === keyword;
   }
 
-  take(word?: string): string {
+  take(keyword?: string): string {
     const token = this.tokens[this.at];
-    if (token === undefined || (word !== undefined && token !== word)) {
-      throw new UnknownToEvaluator(`rule: ${word ?? 'more'} expected`);
+    if (token === undefined || (keyword !== undefined && token !== keyword)) {
+      throw new UnknownToEvaluator(`rule: ${keyword ?? 'more'} expected`);
     }
     this.at += 1;
     return token;
   }
 
-  joined(word: 'OR' | 'AND'): Rule {
-    const next = (): Rule => (word === 'OR' ? this.joined('AND') : this.single());
+  joined(keyword: 'OR' | 'AND'): Rule {
+    const next = (): Rule => (keyword === 'OR' ? this.joined('AND') : this.single());
     const rules = [next()];
-    while (this.is(word)) {
+    while (this.is(keyword)) {
       this.take();
       rules.push(next());
     }
-    return rules.length === 1 ? (rules[0] as Rule) : { kind: word === 'OR' ? 'or' : 'and', rules };
+    return rules.length === 1
+      ? (rules[0] as Rule)
+      : { kind: keyword === 'OR' ? 'or' : 'and', rules };
   }
 
   single(): Rule {
@@ -70,7 +72,7 @@ class Reader {
     if (['TRUE', 'FALSE'].includes(token.toUpperCase())) {
       return { kind: 'constant', value: token.toUpperCase() === 'TRUE' };
     }
-    if (!statesNamed.includes(token)) throw new UnknownToEvaluator(`rule: ${token}`);
+    if (!stateNames.includes(token)) throw new UnknownToEvaluator(`rule: ${token}`);
     this.take('(');
     const alarm = this.take().replace(/^"(.*)"$/, '$1');
     this.take(')');
@@ -78,16 +80,16 @@ class Reader {
   }
 }
 
-/** Names or ARNs of the alarms that a rule looks at. */
-export const childrenOf = (rule: Rule): string[] => {
+/** The names or ARNs of the alarms that a rule refers to. */
+export const listChildren = (rule: Rule): string[] => {
   if (rule.kind === 'is') return [rule.alarm];
-  if (rule.kind === 'not') return childrenOf(rule.rule);
-  return rule.kind === 'constant' ? [] : rule.rules.flatMap(childrenOf);
+  if (rule.kind === 'not') return listChildren(rule.rule);
+  return rule.kind === 'constant' ? [] : rule.rules.flatMap(listChildren);
 };
 
-/** @throws UnknownToEvaluator when it is no rule, or larger than CloudWatch allows. */
+/** @throws UnknownToEvaluator if the text is not a rule, or exceeds CloudWatch's limits. */
 export const parseRule = (text: string): Rule => {
-  const tokens = tokensOf(text);
+  const tokens = tokenize(text);
   const reader = new Reader(tokens);
   const rule = reader.joined('OR');
   if (reader.at < tokens.length) {
@@ -96,18 +98,18 @@ export const parseRule = (text: string): Rule => {
   const elements = tokens.filter(
     (token) => token === '(' || ['TRUE', 'FALSE'].includes(token.toUpperCase()),
   ).length;
-  if (elements > maxElements || new Set(childrenOf(rule)).size > maxChildren) {
+  if (elements > maxElements || new Set(listChildren(rule)).size > maxChildren) {
     throw new UnknownToEvaluator('a rule of this size');
   }
   return rule;
 };
 
-/** Whether the rule holds. `stateOf` throws for an alarm that does not exist. */
-export const holds = (rule: Rule, stateOf: (alarm: string) => State): boolean => {
-  if (rule.kind === 'is') return stateOf(rule.alarm) === rule.state;
+/** `getState` throws for an alarm that does not exist. */
+export const evaluateRule = (rule: Rule, getState: (alarm: string) => State): boolean => {
+  if (rule.kind === 'is') return getState(rule.alarm) === rule.state;
   if (rule.kind === 'constant') return rule.value;
-  if (rule.kind === 'not') return !holds(rule.rule, stateOf);
+  if (rule.kind === 'not') return !evaluateRule(rule.rule, getState);
   return rule.kind === 'and'
-    ? rule.rules.every((one) => holds(one, stateOf))
-    : rule.rules.some((one) => holds(one, stateOf));
+    ? rule.rules.every((one) => evaluateRule(one, getState))
+    : rule.rules.some((one) => evaluateRule(one, getState));
 };

@@ -1,56 +1,63 @@
 import type { Alarm } from './definition.ts';
-import { documented, play, type Feed, type Open, type Played } from './evaluator.ts';
+import { documented, play, type Feed, type Assumptions, type Playback } from './evaluator.ts';
 import type { State } from './metric-state.ts';
 import { series, type Series } from './series.ts';
-import { alarmIn, home, metricKey, type Stack } from './stack.ts';
+import { getAlarm, home, metricKey, type Stack } from './stack.ts';
 import type { Datum } from './statistics.ts';
 
-/** Plays the series against the alarms of the template. */
+/** Replays the series against the template's alarms. */
 
-/** Where AWS leaves the evaluation open, whatever it does: rings must be the same. */
-export const openWays: readonly Open[] = [1, 2, 5].flatMap((extraPoints) =>
+/**
+ * Every reading of what AWS leaves unspecified. Alarms must fire at the same time under all of
+ * them.
+ */
+export const allAssumptions: readonly Assumptions[] = [1, 2, 5].flatMap((extraPoints) =>
   (['fills', 'stays'] as const).map((emptyFill) => ({ extraPoints, emptyFill })),
 );
 
-export const feedOf = (stack: Stack, feed: Readonly<Record<string, readonly Datum[]>>): Feed =>
+export const toFeed = (stack: Stack, feed: Readonly<Record<string, readonly Datum[]>>): Feed =>
   new Map(Object.entries(feed).map(([name, data]) => [metricKey(stack, name), data]));
 
-const letterOf: Record<State, string> = { OK: 'O', ALARM: 'A', INSUFFICIENT_DATA: 'I' };
-export const lettersOf = (played: Played, alarm: Alarm): string =>
-  (played.states.get(alarm.name) ?? []).map((state) => letterOf[state]).join('');
+const stateLetters: Record<State, string> = { OK: 'O', ALARM: 'A', INSUFFICIENT_DATA: 'I' };
+export const formatStates = (played: Playback, alarm: Alarm): string =>
+  (played.states.get(alarm.name) ?? []).map((state) => stateLetters[state]).join('');
 
-/** The states of one alarm through one series. */
-export const statesIn = (one: Series, alarm: Alarm, open: Open = documented): string =>
-  lettersOf(play([alarm], feedOf(home, one.feed), one.states.length, open), alarm);
+/** The states that an alarm goes through in one series. */
+export const playSeries = (
+  one: Series,
+  alarm: Alarm,
+  assumptions: Assumptions = documented,
+): string =>
+  formatStates(play([alarm], toFeed(home, one.feed), one.states.length, assumptions), alarm);
 
 export interface AlarmCounts {
   readonly alarms: number;
   readonly series: number;
-  /** States that were computed and compared. */
+  /** The number of states that were computed and compared. */
   readonly evaluations: number;
   readonly wrong: readonly string[];
 }
 
 /**
- * Every series against its alarm of the template, as documented and in each way that AWS leaves
- * open.
+ * Checks every series against its alarm, as documented and under every other assumption about
+ * CloudWatch.
  */
 export const checkAlarms = (): AlarmCounts => {
   const wrong: string[] = [];
   let evaluations = 0;
   for (const one of series) {
-    const alarm = alarmIn(home, one.alarm);
-    const states = statesIn(one, alarm);
+    const alarm = getAlarm(home, one.alarm);
+    const states = playSeries(one, alarm);
     evaluations += states.length;
     if (states !== one.states) {
       wrong.push(`${one.alarm}, ${one.about}: ${states} instead of ${one.states}`);
     }
-    for (const open of openWays) {
-      const other = statesIn(one, alarm, open);
+    for (const assumptions of allAssumptions) {
+      const other = playSeries(one, alarm, assumptions);
       evaluations += other.length;
       if (other.indexOf('A') !== one.states.indexOf('A')) {
         wrong.push(
-          `${one.alarm}, ${one.about}, ${open.extraPoints} points more, FILL ${open.emptyFill}: ${other} rings otherwise than ${one.states}`,
+          `${one.alarm}, ${one.about}, ${assumptions.extraPoints} points more, FILL ${assumptions.emptyFill}: ${other} rings otherwise than ${one.states}`,
         );
       }
     }

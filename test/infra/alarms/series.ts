@@ -1,19 +1,19 @@
 import type { Datum } from './statistics.ts';
 
 /**
- * What each metric alarm must make of a series: one letter for each minute, O for OK, A for ALARM,
- * I for INSUFFICIENT_DATA.
+ * The expected states of each metric alarm for a series, one letter per minute: O for OK, A for
+ * ALARM, I for INSUFFICIENT_DATA.
  */
 export interface Series {
   readonly alarm: string;
   readonly about: string;
-  /** Samples by minute and metric; after its end a metric is silent. */
+  /** Samples by metric and minute. A metric has no data after the end of its list. */
   readonly feed: Readonly<Record<string, readonly Datum[]>>;
   readonly states: string;
 }
 
 const times = (count: number, value: Datum): Datum[] => Array.from({ length: count }, () => value);
-/** One minute of the watch: twelve rounds, so many of them with the value. */
+/** One minute of the watch: twelve rounds, `count` of which have the value. */
 const rounds = (count: number, value = 1): number[] =>
   Array.from({ length: 12 }, (_, round) => (round < count ? value : 0));
 
@@ -67,8 +67,8 @@ const executions = (alarm: string, metric: string): Series[] => [
   { alarm, about: 'two in a minute', feed: { [metric]: [0, [1, 1], 0] }, states: 'OAO' },
 ];
 
-/** Figures of the survey that must stand for some minutes; silence changes nothing. */
-const standing = (alarm: string, metric: string, minutes: number): Series[] => {
+/** Survey metrics that must breach for several minutes. Missing data leaves the state unchanged. */
+const sustained = (alarm: string, metric: string, minutes: number): Series[] => {
   const ok = 'O'.repeat(minutes);
   return [
     { alarm, about: 'none', feed: { [metric]: times(minutes + 2, 0) }, states: `OO${ok}` },
@@ -188,16 +188,16 @@ export const series: readonly Series[] = [
   ...executions('FailoverFailed', 'ExecutionsFailed'),
   ...executions('FailoverTimedOut', 'ExecutionsTimedOut'),
   ...executions('FailoverAborted', 'ExecutionsAborted'),
-  ...standing('NeedsPerson', 'NeedsPerson', 2),
+  ...sustained('NeedsPerson', 'NeedsPerson', 2),
   {
     alarm: 'NeedsPerson',
     about: 'a survey left out counts for nothing',
     feed: { NeedsPerson: [0, 1, null, 1] },
     states: 'OOOA',
   },
-  ...standing('GuardSilent', 'GuardsSilent', 3),
-  ...standing('GuardUnarmed', 'GuardsUnarmed', 15),
-  ...standing('StandbyNotReady', 'StandbysNotReady', 15),
+  ...sustained('GuardSilent', 'GuardsSilent', 3),
+  ...sustained('GuardUnarmed', 'GuardsUnarmed', 15),
+  ...sustained('StandbyNotReady', 'StandbysNotReady', 15),
   { alarm: 'TwoSignersSuspected', about: 'none', feed: { TwoSigners: [0, 0, 0] }, states: 'OOO' },
   {
     alarm: 'TwoSignersSuspected',

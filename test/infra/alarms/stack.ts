@@ -5,10 +5,10 @@ import {
   type Resolved,
   type Tree,
 } from '../../../local/template/index.ts';
-import { alarmOf, type Alarm } from './definition.ts';
-import { keyOfMetric } from './evaluator.ts';
+import { parseAlarm, type Alarm } from './definition.ts';
+import { toMetricKey } from './evaluator.ts';
 
-/** The alarms of template.yaml, as one deployment would have them. */
+/** The alarms of template.yaml, resolved for one deployment. */
 
 const template = loadTemplate(join(import.meta.dirname, '..', '..', '..', 'template.yaml'));
 const target = { region: 'eu-central-1', account: '111122223333', stack: 'baton' };
@@ -30,7 +30,7 @@ export interface Stack {
 
 const alarmTypes = ['AWS::CloudWatch::Alarm', 'AWS::CloudWatch::CompositeAlarm'];
 
-const stackOf = (parameters: Readonly<Record<string, string>>): Stack => {
+const resolveStack = (parameters: Readonly<Record<string, string>>): Stack => {
   const resolved = resolveTemplate(template, { ...target, parameters });
   const found = Object.entries(resolved.resources).filter(([, { Type }]) =>
     alarmTypes.includes(Type),
@@ -43,36 +43,36 @@ const stackOf = (parameters: Readonly<Record<string, string>>): Stack => {
   };
 };
 
-/** With everything that can be switched on: every alarm is there. */
-const switchedOn = { SlackEnabled: 'true' };
-export const home = stackOf(switchedOn);
-export const far = stackOf(vantage);
+/** All optional features are enabled, so every alarm exists. */
+const allFeatures = { SlackEnabled: 'true' };
+export const home = resolveStack(allFeatures);
+export const vantageStack = resolveStack(vantage);
 export const homeWith = (parameters: Readonly<Record<string, string>>): Stack =>
-  stackOf({ ...switchedOn, ...parameters });
+  resolveStack({ ...allFeatures, ...parameters });
 
 /**
- * One alarm, with some of its properties changed.
- * @throws RangeError when the stack has none of this name.
+ * One alarm, with some of its properties overridden.
+ * @throws RangeError if the stack has no such alarm.
  */
-export const alarmIn = (stack: Stack, id: string, changed: Tree = {}): Alarm => {
+export const getAlarm = (stack: Stack, id: string, changed: Tree = {}): Alarm => {
   const found = stack.properties.get(id);
   if (!found) throw new RangeError(`there is no alarm ${id}`);
-  return alarmOf(found.type, { ...found.properties, ...changed });
+  return parseAlarm(found.type, { ...found.properties, ...changed });
 };
 
-export const alarmsOf = (stack: Stack): Map<string, Alarm> =>
-  new Map([...stack.properties.keys()].map((id) => [id, alarmIn(stack, id)]));
+export const listAlarms = (stack: Stack): Map<string, Alarm> =>
+  new Map([...stack.properties.keys()].map((id) => [id, getAlarm(stack, id)]));
 
 const functionName = /^(Errors|Throttles):([a-z-]+)$/;
 
 /**
- * The metric that a short name in a series stands for.
- * @throws RangeError for a name that stands for none.
+ * Resolves the short name that a series uses for a metric.
+ * @throws RangeError for an unknown name.
  */
 export const metricKey = ({ resolved }: Stack, name: string): string => {
   const [, metric, one] = functionName.exec(name) ?? [];
   if (metric !== undefined && one !== undefined) {
-    return keyOfMetric({
+    return toMetricKey({
       namespace: 'AWS/Lambda',
       name: metric,
       dimensions: { FunctionName: `baton-${one}` },
@@ -80,22 +80,22 @@ export const metricKey = ({ resolved }: Stack, name: string): string => {
   }
   if (name.startsWith('Executions')) {
     const StateMachineArn = 'arn:aws:states:eu-central-1:111122223333:stateMachine:baton-failover';
-    return keyOfMetric({ namespace: 'AWS/States', name, dimensions: { StateMachineArn } });
+    return toMetricKey({ namespace: 'AWS/States', name, dimensions: { StateMachineArn } });
   }
   if (name.endsWith('ThrottleEvents')) {
-    return keyOfMetric({
+    return toMetricKey({
       namespace: 'AWS/DynamoDB',
       name,
       dimensions: { TableName: resolved.ref('LeaseTable') },
     });
   }
   if (name === 'ApproximateNumberOfMessagesVisible') {
-    return keyOfMetric({
+    return toMetricKey({
       namespace: 'AWS/SQS',
       name,
       dimensions: { QueueName: resolved.attribute('DeadLetterQueue', 'QueueName') },
     });
   }
   if (!/^[A-Z][A-Za-z]+$/.test(name)) throw new RangeError(`no metric is called ${name}`);
-  return keyOfMetric({ namespace: 'Baton', name, dimensions: { service: 'baton' } });
+  return toMetricKey({ namespace: 'Baton', name, dimensions: { service: 'baton' } });
 };

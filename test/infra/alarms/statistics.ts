@@ -1,4 +1,4 @@
-/** What CloudWatch makes of the samples of one period. */
+/** How CloudWatch aggregates the samples of one period. */
 
 export class UnknownToEvaluator extends Error {
   override name = 'UnknownToEvaluator';

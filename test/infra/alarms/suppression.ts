@@ -1,8 +1,8 @@
 import type { State } from './metric-state.ts';
 
 /**
- * When a composite alarm with an actions suppressor takes its actions, by "Suppressing composite
- * alarm actions".
+ * When a composite alarm with an actions suppressor takes its actions, following "Suppressing
+ * composite alarm actions".
  */
 
 export interface Periods {
@@ -10,15 +10,15 @@ export interface Periods {
   readonly extensionSeconds: number;
 }
 
-export interface Look {
+export interface Observation {
   readonly seconds: number;
   readonly composite: State;
   readonly suppressor: State;
 }
 
 export interface Suppression {
-  readonly last: Look | null;
-  /** A change of state whose actions were not taken yet. */
+  readonly last: Observation | null;
+  /** Whether there is a state change whose actions have not been taken yet. */
   readonly withheld: boolean;
   readonly waitUntil: number | null;
   readonly extensionUntil: number | null;
@@ -32,16 +32,17 @@ export const unsuppressed: Suppression = {
 };
 
 /**
- * One look further. `act` says whether the actions of the present state are taken now.
+ * Advances by one observation. `act` is true if the current state's actions are taken now.
  *
- * While the suppressor is in ALARM nothing is taken and every wait is discarded. When it leaves
- * ALARM an extension begins; a change of the composite discards wait and extension alike and begins
- * a new wait. When either runs out, the actions of the then present state are taken, if a change
- * was withheld: AWS does not say whether a state that was told already is told again.
+ * While the suppressor is in ALARM, no action is taken and any wait period is discarded. When it
+ * leaves ALARM, the extension period starts. A state change of the composite discards both periods
+ * and starts a new wait period. When either period expires, the current state's actions are taken
+ * if a change was withheld. AWS does not document whether a state that was already notified is
+ * notified again.
  */
 export const suppress = (
   before: Suppression,
-  now: Look,
+  now: Observation,
   periods: Periods,
 ): { after: Suppression; act: boolean } => {
   const changed = before.last?.composite !== now.composite;

@@ -81,7 +81,7 @@ export const driven = { validator: 'hub-1', term: 2, claim: 'one' };
 export type Step = Record<string, unknown> | { readonly throws: string } | 'silence';
 export type Script = Partial<Record<string, readonly Step[]>>;
 
-const asked = {
+const assessInput = {
   validator: 'hub-1',
   kind: 'failover',
   cause: { kind: 'operator', by: robin, reason: 'x' },
@@ -136,7 +136,7 @@ export const happy: Script = {
   Rejoin: [{ state: 'rejoined', sentence: 'Back.' }],
 };
 
-interface Ran {
+interface ExecutionResult {
   readonly result: RunResult;
   readonly calls: TaskCall[];
   readonly tookMs: number;
@@ -147,7 +147,7 @@ export const execute = async (
   script: Script,
   more: Record<string, unknown> = {},
   CanaryValidators?: string,
-): Promise<Ran> => {
+): Promise<ExecutionResult> => {
   const clock = new VirtualClock();
   let count = 0;
   const tokens = new TaskTokens(() => `token-${(count += 1)}`);
@@ -167,9 +167,9 @@ export const execute = async (
     inputs[call.state as keyof typeof inputs].parse(args.Payload);
     if (call.state === 'Conclude' && !left.has('Conclude')) {
       const { what, thrown, next } = conclude.input.parse(args.Payload);
-      const sentence =
+      const message =
         `${what} ${thrown ? describeStateFailure(thrown.state, thrown.error, thrown.cause) : ''}`.trim();
-      return { ok: true, result: { Payload: { sentence, who: 'as read', next } } };
+      return { ok: true, result: { Payload: { sentence: message, who: 'as read', next } } };
     }
     const queue = left.get(call.state) ?? [];
     const step = queue.length > 1 ? queue.shift() : queue[0];
@@ -202,7 +202,11 @@ export const execute = async (
     invoke,
     random: () => 0.5,
     signal: new AbortController().signal,
-    execution: { id: 'arn:one', name: 'one', input: executionInput.parse({ ...asked, ...more }) },
+    execution: {
+      id: 'arn:one',
+      name: 'one',
+      input: executionInput.parse({ ...assessInput, ...more }),
+    },
     onEvent: ({ type, state }) => {
       if (type.endsWith('StateEntered') && state !== undefined) {
         reached.add(state);

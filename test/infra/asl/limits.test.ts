@@ -9,7 +9,7 @@ test.each([
   ['hub-10', 1],
   ['hub-2,hub-3', 1],
 ])(
-  'with canaries %s, the part of hub-1’s calls that go to the alias is %i',
+  'with canaries %s, the share of hub-1’s calls that go to the alias is %i',
   async (canaries, part) => {
     for (const planned of [
       {},
@@ -30,7 +30,7 @@ test.each([
   },
 );
 
-test('hour-long fences and verifications of node after node end within the 25,000 events of a history', async () => {
+test('hour-long fences and verifications of successive nodes stay within the 25,000 events of a history', async () => {
   const hour = (more: object): Step[] =>
     Array.from({ length: 1_200 }, (_, pass) => ({
       state: 'pending',
@@ -53,7 +53,7 @@ test('hour-long fences and verifications of node after node end within the 25,00
 });
 
 test.each(['Fence', 'ReleaseKey', 'Verify', 'Settle'])(
-  '%s outlasts minutes of throttling, and a time-out of Lambda’s client',
+  '%s survives minutes of throttling, and a timeout of the Lambda client',
   async (state) => {
     const throttled = Array<Step>(10).fill({ throws: 'Lambda.TooManyRequestsException' });
     const { result, tookMs } = await execute({

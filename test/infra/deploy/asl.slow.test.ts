@@ -2,42 +2,45 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { aslFindings, substitutionFindings } from './asl.ts';
-import { CheckFailed, codesOf, requireNone, type Tree } from './finding.ts';
+import { CheckFailed, listCodes, requireNone, type Tree } from './finding.ts';
 
 const text = readFileSync(
   join(import.meta.dirname, '..', '..', '..', 'statemachines', 'failover.asl.json'),
   'utf8',
 );
 
-/** Only as deep as the tests change it. */
-interface Open {
+/** Typed only as deeply as the tests edit it. */
+interface EditableDefinition {
   TimeoutSeconds?: number;
   States: Record<
     string,
     Record<string, unknown> & { Retry: Record<string, unknown>[]; Catch: Record<string, unknown>[] }
   >;
 }
-const changed = (change: (definition: Open) => void): Tree => {
-  const definition = JSON.parse(text) as Open;
+const changed = (change: (definition: EditableDefinition) => void): Tree => {
+  const definition = JSON.parse(text) as EditableDefinition;
   change(definition);
   return definition as unknown as Tree;
 };
-const state = (definition: Open, name: string): Open['States'][string] => {
+const state = (
+  definition: EditableDefinition,
+  name: string,
+): EditableDefinition['States'][string] => {
   const found = definition.States[name];
   if (!found) throw new Error(`there is no state ${name}`);
   return found;
 };
-const retry = (definition: Open): Record<string, unknown> =>
+const retry = (definition: EditableDefinition): Record<string, unknown> =>
   state(definition, 'Fence').Retry[0] ?? {};
-const lastCatch = (definition: Open, name: string): Record<string, unknown> =>
+const lastCatch = (definition: EditableDefinition, name: string): Record<string, unknown> =>
   state(definition, name).Catch.at(-1) ?? {};
 
-test('nothing is wrong with the definition', () => {
+test('the definition has no findings', () => {
   expect(aslFindings(JSON.parse(text) as Tree)).toEqual([]);
 });
 
-describe('what is wrong is found', () => {
-  test.each<[string, (definition: Open) => void, string[]]>([
+describe('faults are detected', () => {
+  test.each<[string, (definition: EditableDefinition) => void, string[]]>([
     [
       'a task that waits for ever',
       (d) => delete state(d, 'Fence')['TimeoutSeconds'],
@@ -154,9 +157,9 @@ describe('what is wrong is found', () => {
       ['AslInvalid definition'],
     ],
   ])('%s', (_, change, codes) => {
-    expect(codesOf(aslFindings(changed(change)))).toEqual(codes);
+    expect(listCodes(aslFindings(changed(change)))).toEqual(codes);
   });
-  test('all findings are thrown at once', () => {
+  test('all findings are thrown together', () => {
     const both = changed((d) => {
       delete state(d, 'Fence')['TimeoutSeconds'];
       retry(d)['MaxAttempts'] = 99;
@@ -170,12 +173,12 @@ describe('what is wrong is found', () => {
   });
 });
 
-test('holes in the text and values of the template are held against each other', () => {
+test("placeholders in the definition must match the template's substitutions", () => {
   const given = ['AssessFunctionArn', 'TopicArn'];
   expect(substitutionFindings('"${AssessFunctionArn}" "${TopicArn}" "${TopicArn}"', given)).toEqual(
     [],
   );
   expect(
-    codesOf(substitutionFindings('"${AssessFunctionArn}" "${FenceFunctionArn}"', given)),
+    listCodes(substitutionFindings('"${AssessFunctionArn}" "${FenceFunctionArn}"', given)),
   ).toEqual(['SubstitutionMissing FenceFunctionArn', 'SubstitutionUnused TopicArn']);
 });

@@ -1,17 +1,14 @@
 import aslValidator from 'asl-validator';
 import { errorCodes } from '../../../core/errors.ts';
-import { finding, isTree, shown, treeAt, type Finding, type Tree } from './finding.ts';
+import { finding, isTree, formatValue, treeAt, type Finding, type Tree } from './finding.ts';
 import { expressionFindings } from './jsonata.ts';
 
 /**
- * What asl-validator does not see in a state machine: endless waits, blind retries, failures
- * without a name, holes in the text.
+ * Checks that asl-validator lacks: unbounded waits, catch-all retries, unnamed failures and
+ * unfilled placeholders.
  */
 
-/**
- * Errors of the services themselves that pass by themselves. `States.ALL` would also retry a
- * refusal, and act twice.
- */
+/** Transient service errors. `States.ALL` would also retry a refusal, and so act twice. */
 const serviceErrors = [
   'Lambda.TooManyRequestsException',
   'Lambda.ServiceException',
@@ -26,14 +23,14 @@ const serviceErrors = [
   'SNS.AmazonSNSException',
   'States.Timeout',
 ];
-const blindErrors = ['States.ALL', 'States.TaskFailed'];
-const known: readonly string[] = [...errorCodes, ...serviceErrors, ...blindErrors];
+const catchAllErrors = ['States.ALL', 'States.TaskFailed'];
+const knownErrors: readonly string[] = [...errorCodes, ...serviceErrors, ...catchAllErrors];
 const maxAttempts = 10;
 const listAt = (value: unknown): readonly unknown[] =>
   Array.isArray(value) ? (value as unknown[]) : [];
 
 /** The states of a definition by name. */
-export const statesOf = (definition: unknown): [string, Tree][] =>
+export const listStates = (definition: unknown): [string, Tree][] =>
   Object.entries(treeAt(definition, 'States')).filter((entry): entry is [string, Tree] =>
     isTree(entry[1]),
   );
@@ -50,7 +47,7 @@ const timeoutFindings = (name: string, state: Tree): Finding[] => {
     ];
   }
   if (heartbeat === undefined) return [];
-  // Two expressions cannot be compared here, so neither is taken on trust.
+  // Two expressions cannot be compared statically, so neither is accepted.
   if (typeof heartbeat !== 'number' || typeof timeout !== 'number') {
     return [
       finding('HeartbeatUnknown', name, 'HeartbeatSeconds and TimeoutSeconds must both be numbers'),
@@ -72,8 +69,8 @@ const retryFindings = (name: string, state: Tree): Finding[] =>
     const at = `${name}.Retry[${index}]`;
     const { MaxAttempts: attempts, MaxDelaySeconds: delay } = treeAt(retry);
     const errors = listAt(treeAt(retry)['ErrorEquals']).map(String);
-    const blind = errors.filter((error) => blindErrors.includes(error));
-    const unknown = errors.filter((error) => !known.includes(error));
+    const blind = errors.filter((error) => catchAllErrors.includes(error));
+    const unknown = errors.filter((error) => !knownErrors.includes(error));
     return [
       ...blind.map((error) =>
         finding(
@@ -104,17 +101,18 @@ const retryFindings = (name: string, state: Tree): Finding[] =>
     ];
   });
 
-const nextsOf = (state: Tree): string[] =>
+const listTransitions = (state: Tree): string[] =>
   [
     state['Next'],
     state['Default'],
     ...[...listAt(state['Choices']), ...listAt(state['Catch'])].map((one) => treeAt(one)['Next']),
   ].filter((next): next is string => typeof next === 'string');
 
-/** The ends that can be reached from a state, itself included. */
-const endsFrom = (start: string, states: ReadonlyMap<string, Tree>): Set<string> => {
+/** The end states that are reachable from a state, including that state. */
+const findReachableEnds = (start: string, states: ReadonlyMap<string, Tree>): Set<string> => {
   const reached = new Set([start]);
-  for (const name of reached) for (const next of nextsOf(states.get(name) ?? {})) reached.add(next);
+  for (const name of reached)
+    for (const next of listTransitions(states.get(name) ?? {})) reached.add(next);
   return new Set([...reached].filter((name) => states.get(name)?.['Type'] === 'Fail'));
 };
 
@@ -133,13 +131,17 @@ const catchFindings = (name: string, state: Tree, states: ReadonlyMap<string, Tr
   for (const [index, one] of catchers.entries()) {
     const at = `${name}.Catch[${index}]`;
     const next = String(one['Next']);
-    const ends = endsFrom(next, states);
+    const ends = findReachableEnds(next, states);
     const failure = treeAt(one, 'Assign', 'end')['name'];
     if (ends.size === 0) {
       found.push(finding('CatchWithoutEnd', at, `no Fail state can be reached from ${next}`));
-    } else if (failure !== undefined && !ends.has(shown(failure))) {
+    } else if (failure !== undefined && !ends.has(formatValue(failure))) {
       found.push(
-        finding('CatchWithoutEnd', at, `${next} cannot reach a Fail state named ${shown(failure)}`),
+        finding(
+          'CatchWithoutEnd',
+          at,
+          `${next} cannot reach a Fail state named ${formatValue(failure)}`,
+        ),
       );
     }
   }
@@ -155,7 +157,7 @@ const failFindings = (name: string, state: Tree): Finding[] =>
 
 const substitution = /\$\{([^}]*)\}/g;
 
-/** `${Name}` in the text against DefinitionSubstitutions of the template. */
+/** Compares the `${Name}` placeholders with the template's DefinitionSubstitutions. */
 export const substitutionFindings = (text: string, given: readonly string[]): Finding[] => {
   const used = new Set([...text.matchAll(substitution)].map(([, name]) => name ?? ''));
   return [
@@ -168,9 +170,8 @@ export const substitutionFindings = (text: string, given: readonly string[]): Fi
   ];
 };
 
-/** All that is wrong with a definition. */
 export const aslFindings = (definition: Tree): Finding[] => {
-  const states = new Map(statesOf(definition));
+  const states = new Map(listStates(definition));
   const validated = aslValidator(definition);
   const found = validated.isValid
     ? []

@@ -1,32 +1,35 @@
-import { builtBySam } from '../../../infra/build/artifacts.ts';
+import { loadSamBuild } from '../../../infra/build/artifacts.ts';
 import { runDrill } from '../../../cli/drill/run.ts';
 import type { ScenarioName } from '../../../cli/drill/scenarios.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { Court } from '../iam/court.ts';
-import { stackOf } from '../iam/stack.ts';
+import { PolicyEnforcer } from '../iam/court.ts';
+import { resolveStack } from '../iam/stack.ts';
 import { finding, type Finding } from './finding.ts';
 
 /**
- * Failovers driven by what `sam build` built: its functions, its workflow with the template's
- * substitutions, its documents. Every call of a function, a node or a person is judged by the
- * policies of the template before it is served; a call that IAM would refuse is refused.
+ * Runs failovers on the output of `sam build`: its functions, its workflow with the template's
+ * substitutions, and its documents. Every call by a function, node or operator is checked against
+ * the template's policies, and is denied if IAM would deny it.
  */
 
-export interface Driven {
+export interface BuiltRunResult {
   readonly findings: readonly Finding[];
   readonly failovers: number;
-  /** Calls that were judged, and different questions to IAM among them. */
+  /** The number of calls that were checked, and of distinct IAM requests among them. */
   readonly calls: number;
   readonly questions: number;
 }
 
-/** @param template the one that `sam build` wrote. */
-export const driveBuilt = async (
+/** @param template The template that `sam build` wrote. */
+export const runBuiltFailovers = async (
   template: string,
   scenarios: readonly ScenarioName[],
-  tell: (sentence: string) => void,
-): Promise<Driven> => {
-  const court = new Court(stackOf({ DryRun: 'false' }), builtBySam(template).deployment);
+  log: (message: string) => void,
+): Promise<BuiltRunResult> => {
+  const enforcer = new PolicyEnforcer(
+    resolveStack({ DryRun: 'false' }),
+    loadSamBuild(template).deployment,
+  );
   const findings: Finding[] = [];
   for (const scenario of scenarios) {
     const result = await runDrill(
@@ -36,14 +39,14 @@ export const driveBuilt = async (
         guarded: true,
         keep: false,
         built: template,
-        onCall: (call) => court.judge(call),
+        onCall: (call) => enforcer.authorize(call),
         clock: systemClock,
         ask: null,
         tell: () => undefined,
       },
       () => undefined,
     );
-    tell(`${scenario}: ${result.end}; ${result.sentence}`);
+    log(`${scenario}: ${result.end}; ${result.sentence}`);
     if (!result.ok) {
       findings.push(
         finding(
@@ -54,15 +57,20 @@ export const driveBuilt = async (
       );
     }
   }
-  for (const refused of court.refused) findings.push(finding('AccessDenied', 'built', refused));
-  return { findings, failovers: scenarios.length, calls: court.calls, questions: court.questions };
+  for (const refused of enforcer.refused) findings.push(finding('AccessDenied', 'built', refused));
+  return {
+    findings,
+    failovers: scenarios.length,
+    calls: enforcer.calls,
+    questions: enforcer.questions,
+  };
 };
 
 if (import.meta.main) {
   const [template = '.aws-sam/build/template.yaml', ...names] = process.argv.slice(2);
-  const driven = await driveBuilt(template, names as ScenarioName[], (sentence) => {
-    process.stdout.write(`${sentence}\n`);
+  const result = await runBuiltFailovers(template, names as ScenarioName[], (message) => {
+    process.stdout.write(`${message}\n`);
   });
-  process.stdout.write(`${JSON.stringify(driven, null, 1)}\n`);
-  process.exitCode = driven.findings.length === 0 ? 0 : 1;
+  process.stdout.write(`${JSON.stringify(result, null, 1)}\n`);
+  process.exitCode = result.findings.length === 0 ? 0 : 1;
 }

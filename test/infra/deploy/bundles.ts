@@ -4,14 +4,16 @@ import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { finding, type Finding } from './finding.ts';
 
-/** What sam build made: how large each function is, and what it carries. */
+/**
+ * Checks the output of `sam build`: the size of each function, and the packages that it contains.
+ */
 
-export interface Built {
-  /** Name of the function, as its entry point is named. */
+export interface BuiltFunction {
+  /** The function's name, which is the name of its entry point. */
   readonly name: string;
   readonly file: string;
   readonly bytes: number;
-  /** npm packages in the bundle, by its source map. */
+  /** The npm packages in the bundle, according to its source map. */
   readonly packages: readonly string[];
 }
 
@@ -21,17 +23,14 @@ const budgetSchema = z.record(
 );
 export type Budget = z.infer<typeof budgetSchema>;
 
-export const budgetOf = (text: string): Budget => budgetSchema.parse(JSON.parse(text));
+export const parseBudget = (text: string): Budget => budgetSchema.parse(JSON.parse(text));
 
-/**
- * Above this share of its budget a function is close to it; below, the budget has become loose and
- * would hide a growth.
- */
-const leastShare = 0.8;
+/** A function must use at least this share of its budget. A looser budget would hide growth. */
+const minBudgetShare = 0.8;
 
 const sourceMap = z.object({ sources: z.array(z.string()).min(1) });
 
-const packagesOf = (mapFile: string): string[] => {
+const listPackages = (mapFile: string): string[] => {
   const { sources } = sourceMap.parse(JSON.parse(readFileSync(mapFile, 'utf8')));
   const names = sources.flatMap(
     (source) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(source)?.[1] ?? [],
@@ -43,7 +42,7 @@ const packagesOf = (mapFile: string): string[] => {
  * The functions in a build folder.
  * @throws Error when a folder does not hold exactly one bundle and its map.
  */
-export const readBuild = (folder: string): Built[] =>
+export const readBuild = (folder: string): BuiltFunction[] =>
   readdirSync(folder, { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .map((entry) => {
@@ -57,26 +56,30 @@ export const readBuild = (folder: string): Built[] =>
         name: basename(bundle).replace(/\.m?js$/, ''),
         file: path,
         bytes: statSync(path).size,
-        packages: packagesOf(`${path}.map`),
+        packages: listPackages(`${path}.map`),
       };
     });
 
 const clientPrefix = '@aws-sdk/client-';
-export const clientsOf = ({ packages }: Pick<Built, 'packages'>): string[] =>
+export const listClients = ({ packages }: Pick<BuiltFunction, 'packages'>): string[] =>
   packages.flatMap((name) =>
     name.startsWith(clientPrefix) ? [name.slice(clientPrefix.length)] : [],
   );
 
-const oneFindings = (built: Built, budget: Budget, development: readonly string[]): Finding[] => {
+const functionFindings = (
+  built: BuiltFunction,
+  budget: Budget,
+  development: readonly string[],
+): Finding[] => {
   const { name, bytes, packages } = built;
   const own = budget[name];
   if (!own) return [finding('BundleWithoutBudget', name, 'give it a budget in bundle-budget.json')];
-  const clients = clientsOf(built);
+  const clients = listClients(built);
   return [
     ...(bytes > own.maxBytes
       ? [finding('BundleTooLarge', name, `${bytes} bytes, at most ${own.maxBytes}`)]
       : []),
-    ...(bytes < own.maxBytes * leastShare
+    ...(bytes < own.maxBytes * minBudgetShare
       ? [finding('BudgetTooLoose', name, `${bytes} bytes; lower its budget of ${own.maxBytes}`)]
       : []),
     ...clients
@@ -91,21 +94,21 @@ const oneFindings = (built: Built, budget: Budget, development: readonly string[
   ];
 };
 
-/** @param development packages that may never be shipped. */
+/** @param development Packages that must never be shipped. */
 export const bundleFindings = (
-  built: readonly Built[],
+  built: readonly BuiltFunction[],
   budget: Budget,
   development: readonly string[],
 ): Finding[] => [
-  ...built.flatMap((one) => oneFindings(one, budget, development)),
+  ...built.flatMap((one) => functionFindings(one, budget, development)),
   ...Object.keys(budget)
     .filter((name) => !built.some((one) => one.name === name))
     .map((name) => finding('BundleMissing', name, 'sam build made no such function')),
 ];
 
 /**
- * Loads each bundle as Lambda would and tells how many arguments its handler takes, or null when
- * there is none.
+ * Loads each bundle as Lambda would, and prints its handler's number of arguments, or null if it
+ * has no handler.
  */
 const loader = `
 const told = {};
@@ -116,11 +119,11 @@ for (const file of process.argv.slice(1)) {
 process.stdout.write(JSON.stringify(told));
 `;
 
-/** Node 24 on Lambda refuses a handler with a callback. */
-const mostArguments = 2;
+/** Lambda's Node 24 runtime rejects a handler that takes a callback. */
+const maxArguments = 2;
 
 export const loadFindings = (
-  built: readonly Built[],
+  built: readonly BuiltFunction[],
   environment: Readonly<Record<string, string>>,
 ): Finding[] => {
   const { status, stdout, stderr } = spawnSync(
@@ -133,11 +136,11 @@ export const loadFindings = (
     },
   );
   if (status !== 0) return [finding('BundleBroken', 'bundles', stderr.trim())];
-  const told = JSON.parse(stdout) as Readonly<Record<string, number | null>>;
+  const arities = JSON.parse(stdout) as Readonly<Record<string, number | null>>;
   return built.flatMap(({ name, file }) => {
-    const length = told[file] ?? null;
+    const length = arities[file] ?? null;
     if (length === null) return [finding('BundleWithoutHandler', name, 'it exports no handler')];
-    return length <= mostArguments
+    return length <= maxArguments
       ? []
       : [finding('HandlerWithCallback', name, `its handler takes ${length} arguments`)];
   });

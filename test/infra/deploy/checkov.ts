@@ -3,7 +3,8 @@ import { finding, isTree, treeAt, type Finding, type Tree } from './finding.ts';
 import type { Skip } from './skips.ts';
 
 /**
- * What checkov found, held against the skips. Skips in the template itself would be read by nobody.
+ * Compares checkov's findings with skips.ts. The skips are kept there because inside the template
+ * they would go unread.
  */
 
 const check = z.object({ check_id: z.string(), check_name: z.string(), resource: z.string() });
@@ -19,7 +20,8 @@ const reportSchema = z.object({
 });
 export type CheckovReport = z.infer<typeof reportSchema>;
 
-export const checkovReport = (text: string): CheckovReport => reportSchema.parse(JSON.parse(text));
+export const parseCheckovReport = (text: string): CheckovReport =>
+  reportSchema.parse(JSON.parse(text));
 
 const covers = (skip: Skip, id: string, logicalId: string): boolean =>
   skip.check === id &&
@@ -28,7 +30,7 @@ const covers = (skip: Skip, id: string, logicalId: string): boolean =>
   );
 
 /** `AWS::KMS::Key.TableKey` names TableKey. */
-const logicalIdOf = (resource: string): string => resource.split('.').at(-1) ?? resource;
+const toLogicalId = (resource: string): string => resource.split('.').at(-1) ?? resource;
 
 export const checkovFindings = (
   { results, summary }: CheckovReport,
@@ -37,7 +39,7 @@ export const checkovFindings = (
   const failed = results.failed_checks.map(({ check_id: id, check_name: name, resource }) => ({
     id,
     name,
-    logicalId: logicalIdOf(resource),
+    logicalId: toLogicalId(resource),
   }));
   return [
     ...(summary.parsing_errors > 0
@@ -80,7 +82,7 @@ export const checkovFindings = (
   ];
 };
 
-/** The rules that a template switches off, against those that are explained. */
+/** Compares the cfn-lint rules that a template disables with those that skips.ts explains. */
 export const lintIgnoreFindings = (template: Tree, ignores: readonly Skip[]): Finding[] => {
   const written = Object.entries(treeAt(template, 'Resources')).flatMap(([id, resource]) => {
     const rules = isTree(resource)

@@ -5,13 +5,17 @@ import { finding, type Finding } from './finding.ts';
 import type { Tools } from './tools.ts';
 
 /**
- * Commands of `aws` and `sam` in the documents, held to the models of botocore and to sam's own
+ * Validates the `aws` and `sam` commands in the docs against botocore's models and sam's own
  * options.
  */
 
-const judged = z.object({ words: z.array(z.string()), mentioned: z.boolean(), wrong: z.string() });
+const verdictSchema = z.object({
+  words: z.array(z.string()),
+  mentioned: z.boolean(),
+  wrong: z.string(),
+});
 
-/** Wrong in each way, so that a check that sees nothing is noticed. */
+/** One invalid command of each kind, to prove that the check can fail. */
 const planted = [
   ['aws', 'sns', 'publsh', '--topic-arn', 'x'],
   ['aws', 'ssm', 'put-parameter', '--name', 'x', '--type', 'Secret', '--value', 'x'],
@@ -19,21 +23,21 @@ const planted = [
   ['sam', 'deploy', '--stak-name', 'x'],
 ];
 
-interface Judged {
+interface CommandLine {
   readonly words: readonly string[];
-  /** Within a sentence, where what is needed may be left out. */
+  /** The command appears inside prose, where required options may be omitted. */
   readonly mentioned: boolean;
 }
-const keyOf = ({ words, mentioned }: Judged): string => JSON.stringify({ words, mentioned });
+const toKey = ({ words, mentioned }: CommandLine): string => JSON.stringify({ words, mentioned });
 
-/** With the document that holds it. */
-const typed = (): Map<string, string> => {
+/** Maps each command to the page that contains it. */
+const findDocumentedCommands = (): Map<string, string> => {
   const found = new Map<string, string>();
   for (const document of documents) {
     for (const { line, mentioned } of commandsIn(read(document), /`((?:aws|sam) [a-z][^`]*)`/g)) {
       const words = wordsOf(line.replace(/\s+[#|].*$/, ''));
       if (['aws', 'sam'].includes(words[0] ?? '') && words.length > 1) {
-        found.set(keyOf({ words, mentioned }), document);
+        found.set(toKey({ words, mentioned }), document);
       }
     }
   }
@@ -43,9 +47,13 @@ const typed = (): Map<string, string> => {
 export const commandFindings = async (
   tools: Tools,
 ): Promise<{ findings: Finding[]; commands: number }> => {
-  const commands = typed();
-  const lines = [...commands.keys(), ...planted.map((words) => keyOf({ words, mentioned: false }))];
-  const { code, stdout, said } = await tools.runWith(
+  const commands = findDocumentedCommands();
+  const lines = [...commands.keys(), ...planted.map((words) => toKey({ words, mentioned: false }))];
+  const {
+    code,
+    stdout,
+    output: said,
+  } = await tools.runWith(
     `${lines.join('\n')}\n`,
     'python',
     join(import.meta.dirname, 'typed_commands.py'),
@@ -56,15 +64,15 @@ export const commandFindings = async (
   const wrong = stdout
     .split('\n')
     .filter((line) => line !== '')
-    .map((line) => judged.parse(JSON.parse(line)));
+    .map((line) => verdictSchema.parse(JSON.parse(line)));
   const findings = wrong.flatMap((one) => {
-    const document = commands.get(keyOf(one));
+    const document = commands.get(toKey(one));
     return document === undefined
       ? []
       : [finding('WrongCommand', `${document}: ${one.words.slice(0, 4).join(' ')}`, one.wrong)];
   });
-  const caught = new Set(wrong.map(keyOf));
-  const missed = planted.filter((words) => !caught.has(keyOf({ words, mentioned: false })));
+  const caught = new Set(wrong.map(toKey));
+  const missed = planted.filter((words) => !caught.has(toKey({ words, mentioned: false })));
   return {
     findings: [
       ...findings,

@@ -1,14 +1,14 @@
-import { finding, isTree, shown, treeAt, type Finding, type Tree } from './finding.ts';
+import { finding, isTree, formatValue, treeAt, type Finding, type Tree } from './finding.ts';
 
 /**
- * Bodies of dashboards: CloudFormation takes any text there, and the service then refuses it or
- * shows an empty place.
+ * Validates dashboard bodies. CloudFormation accepts any text, which CloudWatch then rejects or
+ * shows as an empty widget.
  */
 
 const columns = 24;
 const maxWidgets = 500;
-/** Properties that each type cannot do without; of the inner lists, one must be there. */
-const needs: Readonly<Record<string, readonly (readonly string[])[]>> = {
+/** The required properties of each widget type. One property of each inner list must be present. */
+const requiredProperties: Readonly<Record<string, readonly (readonly string[])[]>> = {
   metric: [['metrics', 'annotations'], ['region']],
   text: [['markdown']],
   log: [['query'], ['region']],
@@ -17,16 +17,16 @@ const needs: Readonly<Record<string, readonly (readonly string[])[]>> = {
 };
 const metricViews = ['timeSeries', 'singleValue', 'gauge', 'bar', 'pie', 'table'];
 
-const isWhole = (value: unknown, from: number, to: number): boolean =>
+const isIntegerBetween = (value: unknown, from: number, to: number): boolean =>
   Number.isInteger(value) && Number(value) >= from && Number(value) <= to;
 
-const placeFindings = (at: string, widget: Tree): Finding[] => {
+const positionFindings = (at: string, widget: Tree): Finding[] => {
   const { x = 0, y = 0, width, height } = widget;
   const fits =
-    isWhole(width, 1, columns) &&
-    isWhole(height, 1, 1_000) &&
-    isWhole(x, 0, columns - Number(width)) &&
-    isWhole(y, 0, 100_000);
+    isIntegerBetween(width, 1, columns) &&
+    isIntegerBetween(height, 1, 1_000) &&
+    isIntegerBetween(x, 0, columns - Number(width)) &&
+    isIntegerBetween(y, 0, 100_000);
   return fits
     ? []
     : [
@@ -55,27 +55,27 @@ const isMetricLine = (line: unknown): boolean => {
 
 const widgetFindings = (at: string, widget: Tree): Finding[] => {
   const type = String(widget['type']);
-  const needed = needs[type];
-  if (!needed) {
+  const required = requiredProperties[type];
+  if (!required) {
     return [
       finding(
         'WidgetUnknown',
         at,
-        `there is no widget type ${type}; known: ${Object.keys(needs).join(', ')}`,
+        `there is no widget type ${type}; known: ${Object.keys(requiredProperties).join(', ')}`,
       ),
     ];
   }
   const properties = treeAt(widget, 'properties');
-  const found = placeFindings(at, widget);
-  for (const names of needed) {
+  const found = positionFindings(at, widget);
+  for (const names of required) {
     if (!names.some((name) => properties[name] !== undefined)) {
       found.push(finding('WidgetIncomplete', at, `${type} needs ${names.join(' or ')}`));
     }
   }
   if (type !== 'metric') return found;
   const { metrics, view } = properties;
-  if (view !== undefined && !metricViews.includes(shown(view))) {
-    found.push(finding('WidgetView', at, `there is no view ${shown(view)}`));
+  if (view !== undefined && !metricViews.includes(formatValue(view))) {
+    found.push(finding('WidgetView', at, `there is no view ${formatValue(view)}`));
   }
   if (
     metrics !== undefined &&
@@ -92,7 +92,7 @@ const widgetFindings = (at: string, widget: Tree): Finding[] => {
   return found;
 };
 
-/** All that is wrong with a body; its substitutions are filled in already. */
+/** Checks a body whose substitutions are already filled in. */
 export const dashboardFindings = (at: string, body: unknown): Finding[] => {
   if (typeof body !== 'string') return [finding('DashboardInvalid', at, 'the body must be a text')];
   let parsed: unknown;

@@ -1,6 +1,6 @@
 import { resolveTemplate, type Resolved, type Template } from '../../../local/template/index.ts';
 
-/** The ways to deploy that differ in what is made: each must resolve and pass the linters. */
+/** Parameter sets that create different resources. Each must resolve and pass the linters. */
 
 export interface Deployment {
   readonly name: string;

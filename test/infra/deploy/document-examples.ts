@@ -1,11 +1,11 @@
-/** Values that each parameter of the SSM documents must take, and such that it must refuse. */
+/** Values that each parameter of the SSM documents must accept, and values that it must reject. */
 
 interface Examples {
   readonly valid: readonly string[];
   readonly invalid: readonly string[];
 }
 
-const marks: Examples = {
+const watermarks: Examples = {
   valid: ['none', 'consensus-12-0-3', 'slot-7', 'eip3076-95-3-4', `slot-${'9'.repeat(15)}`],
   invalid: [
     '',
@@ -80,6 +80,6 @@ export const documentExamples: Readonly<Record<string, Examples>> = {
     valid: ['YWN0PWxvb2sK', 'a-_0', 'A'.repeat(8_000)],
     invalid: ['', 'YQ==', 'a/b+', 'a b', 'YWN0\n', '$(x)'],
   },
-  Least: marks,
-  Most: marks,
+  Least: watermarks,
+  Most: watermarks,
 };

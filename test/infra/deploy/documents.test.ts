@@ -2,12 +2,13 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { documentIn, readDocument, scriptOf, type SsmDocument } from '../../../local/aws/ssm.ts';
-import { countExamples, documentFindings, headFindings } from './documents.ts';
-import { codesOf } from './finding.ts';
+import { countExamples, documentFindings, headerFindings } from './documents.ts';
+import { listCodes } from './finding.ts';
 
 const folder = join(import.meta.dirname, '..', '..', '..', 'infra', 'documents');
 const names = readdirSync(folder).map((file) => basename(file, '.yaml'));
-const textOf = (name: string): string => readFileSync(join(folder, `${name}.yaml`), 'utf8');
+const readDocumentText = (name: string): string =>
+  readFileSync(join(folder, `${name}.yaml`), 'utf8');
 const fence = readDocument(join(folder, 'fence.yaml'));
 
 const withScript = (change: (script: string) => string): SsmDocument => {
@@ -26,20 +27,20 @@ const withPattern = (parameter: 'Validator' | 'Term', allowedPattern: string): S
   };
 };
 
-test('the documents are these', () => {
+test('lists the expected documents', () => {
   expect(names).toEqual(['fence', 'inspect', 'install', 'rejoin']);
 });
 
-test.each(names)('nothing is wrong with %s', (name) => {
+test.each(names)('%s has no findings', (name) => {
   expect(documentFindings(name, readDocument(join(folder, `${name}.yaml`)))).toEqual([]);
-  expect(headFindings(name, textOf(name))).toEqual([]);
+  expect(headerFindings(name, readDocumentText(name))).toEqual([]);
 });
 
 test('every example of a document is counted', () => {
   expect(countExamples(fence)).toBe(53);
 });
 
-describe('what is wrong is found', () => {
+describe('faults are detected', () => {
   test.each<[string, SsmDocument, string[]]>([
     [
       'a pattern without an end',
@@ -117,18 +118,18 @@ describe('what is wrong is found', () => {
       ['ProofUnverified fence'],
     ],
   ])('%s', (_, document, codes) => {
-    expect([...new Set(codesOf(documentFindings('fence', document)))]).toEqual(codes);
+    expect([...new Set(listCodes(documentFindings('fence', document)))]).toEqual(codes);
   });
   test('a parameter without examples', () => {
     const declared = fence.parameters['Term'];
     const parameters = { ...fence.parameters, ...(declared ? { Height: declared } : {}) };
-    expect(codesOf(documentFindings('fence', { ...fence, parameters }))).toEqual([
+    expect(listCodes(documentFindings('fence', { ...fence, parameters }))).toEqual([
       'ExampleMissing fence.Height',
       'ParameterUnused fence.Height',
       'ParameterNotRequired fence.Height',
     ]);
   });
-  test('an example that is judged wrongly', () => {
+  test('an example with the wrong expectation', () => {
     expect(() => countExamples(withPattern('Term', '^[0-9]{1,16}$'))).toThrow('Term takes "0"');
     expect(() => countExamples(withPattern('Term', '^[1-9]$'))).toThrow(
       'parameter Term does not match',
@@ -136,7 +137,7 @@ describe('what is wrong is found', () => {
   });
 });
 
-describe('the reader refuses', () => {
+describe('the reader rejects', () => {
   test.each<[string, string, string]>([
     ['another schema version', "schemaVersion: '2.2'", "schemaVersion: '0.3'"],
     [
@@ -161,15 +162,19 @@ describe('the reader refuses', () => {
     ['another action', 'aws:runShellScript', 'aws:runPowerShellScript'],
     ['a key that is not known', 'mainSteps:', 'maxErrors: 1\nmainSteps:'],
   ])('%s', (_, from, to) => {
-    const text = textOf('fence');
+    const text = readDocumentText('fence');
     expect(text).toContain(from);
     expect(() => documentIn(text.replace(from, to))).toThrow('"code"');
   });
 });
 
-test('a head that does not name the agent is found', () => {
+test('a header that does not name the agent version is detected', () => {
   expect(
-    codesOf(headFindings('fence', textOf('fence').replace('Least agent version', 'Agent'))),
+    listCodes(
+      headerFindings('fence', readDocumentText('fence').replace('Least agent version', 'Agent')),
+    ),
   ).toEqual(['HeadIncomplete fence']);
-  expect(codesOf(headFindings('rejoin', textOf('fence')))).toEqual(['HeadIncomplete rejoin']);
+  expect(listCodes(headerFindings('rejoin', readDocumentText('fence')))).toEqual([
+    'HeadIncomplete rejoin',
+  ]);
 });

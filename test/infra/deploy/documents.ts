@@ -3,14 +3,14 @@ import { documentExamples } from './document-examples.ts';
 import { finding, type Finding } from './finding.ts';
 
 /**
- * SSM documents, beyond their schema (local/aws/ssm.ts): the agent runs as root what it is given,
- * and tells nobody what it made of it.
+ * Checks on SSM documents beyond their schema (local/aws/ssm.ts). The SSM agent runs a document as
+ * root, and does not report how it interpreted it.
  */
 
-/** Whatever a shell, a path, JSON or the agent itself could read as more than text. */
+/** Characters with a special meaning to a shell, a path, JSON or the SSM agent. */
 const metacharacters = [...' \t\n\r;&|<>$`"\'\\()*?[]{}!#~%^=,:@/+'];
 
-const takes = (pattern: string, value: string): boolean => new RegExp(pattern).test(value);
+const matchesPattern = (pattern: string, value: string): boolean => new RegExp(pattern).test(value);
 
 const patternFindings = (at: string, name: string, pattern: string): Finding[] => {
   if (!/^\^.*\$$/.test(pattern) || /(^|[^\\])\|/.test(pattern)) {
@@ -22,14 +22,14 @@ const patternFindings = (at: string, name: string, pattern: string): Finding[] =
     value + one,
     value.slice(0, 1) + one + value.slice(1),
   ];
-  // In place of a character too: where the length is exact, one more would be refused for that
-  // alone.
+  // Also try it in place of a character: with an exact length, an added character would be rejected
+  // for the length alone.
   const swapped = (value: string, one: string): string[] =>
     [...value].map((_, index) => value.slice(0, index) + one + value.slice(index + 1));
   const through = metacharacters.filter((one) =>
     values.some((value) =>
       [...spliced(value, one), ...swapped(value.slice(0, 40), one)].some((made) =>
-        takes(pattern, made),
+        matchesPattern(pattern, made),
       ),
     ),
   );
@@ -57,16 +57,16 @@ const exampleFindings = (at: string, name: string, pattern: string): Finding[] =
   }
   return [
     ...examples.valid
-      .filter((value) => !takes(pattern, value))
+      .filter((value) => !matchesPattern(pattern, value))
       .map((value) => finding('ExampleRefused', at, `${JSON.stringify(value)} is valid`)),
     ...examples.invalid
-      .filter((value) => takes(pattern, value))
+      .filter((value) => matchesPattern(pattern, value))
       .map((value) => finding('ExampleTaken', at, `${JSON.stringify(value)} is not valid`)),
   ];
 };
 
 /** The script without comments, empty lines, and the shebang. */
-const commandsOf = (script: string): string[] =>
+const listCommands = (script: string): string[] =>
   script
     .split('\n')
     .map((line) => line.trim())
@@ -75,7 +75,7 @@ const commandsOf = (script: string): string[] =>
 const scriptFindings = (name: string, document: SsmDocument): Finding[] => {
   const script = scriptOf(document);
   const parameters = Object.keys(document.parameters);
-  const commands = commandsOf(script);
+  const commands = listCommands(script);
   const read = new Set([...script.matchAll(/\$\{?SSM_(\w+)/g)].map(([, one]) => one ?? ''));
   const required = commands.find((line) => line.startsWith(': "${SSM_')) ?? '';
   const found: Finding[] = [];
@@ -115,12 +115,14 @@ const scriptFindings = (name: string, document: SsmDocument): Finding[] => {
   return [...found, ...proofFindings(name, commands)];
 };
 
-/** The one line that says yes is the last one, and comes only after what it says was looked at. */
+/**
+ * The only line that reports success must be the last one, after the checks that it vouches for.
+ */
 const proofFindings = (name: string, commands: readonly string[]): Finding[] => {
   const yes = commands.flatMap((line, index) => (line.includes('"ok":true') ? [index] : []));
   const [only = -1] = yes;
   const start = `printf '{"baton":"${name}"`;
-  // The arguments of the last printf may stand on a line of their own.
+  // The arguments of the last printf may be on a line of their own.
   const last = commands.findLastIndex((line) => line.startsWith('printf '));
   const found: Finding[] = [];
   if (
@@ -138,17 +140,16 @@ const proofFindings = (name: string, commands: readonly string[]): Finding[] => 
 };
 
 /**
- * The head of a document's file tells the operator what will be run, and the least agent that reads
- * ENV_VAR.
+ * A document's header comment tells the operator what will run, and the minimum agent version that
+ * supports ENV_VAR.
  */
-export const headFindings = (name: string, text: string): Finding[] => {
+export const headerFindings = (name: string, text: string): Finding[] => {
   const head = /^(#[^\n]*\n)+/.exec(text)?.[0] ?? '';
   return [`# Baton · ${name}\n`, 'Runs as root on: Linux', 'Least agent version: 3.3.2746.0']
-    .filter((words) => !head.includes(words))
-    .map((words) => finding('HeadIncomplete', name, `its first comment says: ${words.trim()}`));
+    .filter((phrase) => !head.includes(phrase))
+    .map((phrase) => finding('HeadIncomplete', name, `its first comment says: ${phrase.trim()}`));
 };
 
-/** All that is wrong with one document. */
 export const documentFindings = (name: string, document: SsmDocument): Finding[] => [
   ...Object.entries(document.parameters).flatMap(([parameter, { allowedPattern }]) => {
     const at = `${name}.${parameter}`;
@@ -161,8 +162,8 @@ export const documentFindings = (name: string, document: SsmDocument): Finding[]
 ];
 
 /**
- * Judges every example as SendCommand would, and counts them.
- * @throws ServiceError or CheckFailed when one is judged wrongly.
+ * Validates every example as SendCommand would, and counts them.
+ * @throws ServiceError or CheckFailed if an example has the wrong result.
  */
 export const countExamples = (document: SsmDocument): number =>
   Object.keys(document.parameters).reduce((count, name) => {

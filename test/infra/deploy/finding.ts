@@ -1,8 +1,8 @@
 import { isTree, type Tree } from '../../../local/template/read.ts';
 
 /**
- * What a check has found wrong: a stable code, the place, and what to do about it. Checks are pure;
- * they give all that they find.
+ * A problem that a check found: a stable code, a location and a message. Checks are pure, and
+ * return all their findings.
  */
 export interface Finding {
   readonly code: string;
@@ -10,8 +10,8 @@ export interface Finding {
   readonly message: string;
 }
 
-/** A value in words, for a message. */
-export const shown = (value: unknown): string =>
+/** Formats a value for a message. */
+export const formatValue = (value: unknown): string =>
   typeof value === 'string' ? value : (JSON.stringify(value) ?? 'nothing');
 
 export const finding = (code: string, at: string, message: string): Finding => ({
@@ -20,8 +20,8 @@ export const finding = (code: string, at: string, message: string): Finding => (
   message,
 });
 
-/** Code and place alone, as tests compare them. */
-export const codesOf = (findings: readonly Finding[]): string[] =>
+/** Only the code and location, which is what tests compare. */
+export const listCodes = (findings: readonly Finding[]): string[] =>
   findings.map(({ code, at }) => `${code} ${at}`);
 
 export class CheckFailed extends Error {
@@ -41,14 +41,14 @@ export const requireNone = (findings: readonly Finding[]): void => {
 
 export { isTree, type Tree };
 
-/** An empty map for whatever is none: a missing section has no members. */
+/** Returns an empty map for anything that is not a map, so a missing section has no members. */
 export const treeAt = (value: unknown, ...path: readonly string[]): Tree => {
   let here = value;
   for (const step of path) here = isTree(here) ? here[step] : undefined;
   return isTree(here) ? here : {};
 };
 
-/** Every value in a tree that has no further parts, and every map, with its path. */
+/** Visits every leaf and every map of a tree, with its path. */
 export const walk = (
   value: unknown,
   visit: (value: unknown, path: readonly string[]) => void,

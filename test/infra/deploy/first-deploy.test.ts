@@ -22,7 +22,7 @@ test.each([
   ['DryRun=false', 'DryRun=true', 'ParameterReset prod'],
   ['LogRetentionDays=14', 'ApprovalRequired=true', 'ParameterReset dev'],
   ['tags = "project=baton"', 'parameter_overrides = "DryRun=false"', 'ParameterReset default'],
-])('%s replaced by "%s" is found', (before, after, expected) => {
+])('%s replaced by "%s" is detected', (before, after, expected) => {
   const findings = samconfigFindings(samconfig.replace(before, after));
   expect(findings.map(({ code, at }) => `${code} ${at}`)).toEqual([expected]);
 });

@@ -7,7 +7,7 @@ import { execute } from '../asl/bench.ts';
 import { stacksFor } from '../iam/other-stacks.ts';
 import { type Finding, finding, treeAt } from './finding.ts';
 
-/** What AWS refuses or does otherwise, though every linter is content. */
+/** Checks for things that pass every linter, but that AWS rejects or handles unexpectedly. */
 
 export const smallTemplates = ['reach', 'documents', 'machines', 'node'] as const;
 
@@ -33,35 +33,38 @@ export const samconfigFindings = (text: string): Finding[] =>
     );
   });
 
-/** CloudFormation's random endings are a character longer than ours. */
-const spare = 40;
+/** CloudFormation's random suffixes are one character longer than the local resolver's. */
+const spareCharacters = 40;
 const limits = [
-  ['AWS::IAM::ManagedPolicy', 'PolicyDocument', 6_144 - spare],
-  ['AWS::IAM::Role', 'Policies', 10_240 - spare],
+  ['AWS::IAM::ManagedPolicy', 'PolicyDocument', 6_144 - spareCharacters],
+  ['AWS::IAM::Role', 'Policies', 10_240 - spareCharacters],
   ['AWS::IAM::Role', 'AssumeRolePolicyDocument', 2_048],
   ['AWS::IAM::Role', 'RoleName', 64],
   ['AWS::Serverless::Function', 'FunctionName', 64],
-  ['AWS::KMS::Key', 'KeyPolicy', 32_768 - spare],
+  ['AWS::KMS::Key', 'KeyPolicy', 32_768 - spareCharacters],
 ] as const;
 
-const tooLongIn = ({ resources }: Resolved): Finding[] =>
+const findTooLong = ({ resources }: Resolved): Finding[] =>
   Object.entries(resources).flatMap(([id, { Type, Properties }]) =>
-    limits.flatMap(([type, property, most]) => {
+    limits.flatMap(([type, property, max]) => {
       const value = Properties[property] ?? '';
       const { length } = typeof value === 'string' ? value : JSON.stringify(value);
-      return type === Type && length > most
-        ? [finding('TooLong', id, `${property} has ${length} characters: at most ${most} fit`)]
+      return type === Type && length > max
+        ? [finding('TooLong', id, `${property} has ${length} characters: at most ${max} fit`)]
         : [];
     }),
   );
 
-/** The function RequestApproval has a name of 64 characters then, which is Lambda's limit. */
+/**
+ * With this length, the name of the function RequestApproval reaches Lambda's limit of 64
+ * characters.
+ */
 const maxStackName = 47;
 
 /** The longest Region of each partition. */
 const longRegions = ['ap-southeast-1', 'cn-northwest-1', 'us-gov-west-1'];
 
-const lengthsIn = (template: Template, region: string, keys: number): Finding[] => {
+const checkLengths = (template: Template, region: string, keys: number): Finding[] => {
   const site = { region, account: '123456789012' };
   const { partition } = resolveTemplate(template, { ...site, stack: 'b', parameters: {} });
   const key = `arn:${partition}:kms:${region}:${site.account}:key/00000000-0000-4000-8000-000000000000`;
@@ -84,13 +87,13 @@ const lengthsIn = (template: Template, region: string, keys: number): Finding[] 
     'FenceRoleArn' in home.outputs
       ? stacksFor(named(maxHomeStackName), 'hub-1', [{ ...site, id: 'mi-0b0b0000000000002' }])
       : [];
-  return [home, ...others].flatMap(tooLongIn);
+  return [home, ...others].flatMap(findTooLong);
 };
 
-/** With the longest names, and few to many signing keys. */
+/** Uses the longest names, and varies the number of signing keys. */
 export const lengthFindings = (template: Template): Finding[] => [
-  ...longRegions.flatMap((region) => lengthsIn(template, region, 8)),
-  ...[0, 9, 11, 48].flatMap((keys) => lengthsIn(template, 'ap-southeast-1', keys)),
+  ...longRegions.flatMap((region) => checkLengths(template, region, 8)),
+  ...[0, 9, 11, 48].flatMap((keys) => checkLengths(template, 'ap-southeast-1', keys)),
 ];
 
 export const bodyFindings = (): Finding[] =>
@@ -108,7 +111,7 @@ export const bodyFindings = (): Finding[] =>
       ),
     );
 
-/** Lambda would keep a late event for six hours, and try it three times. */
+/** By default Lambda keeps a late event for six hours and tries it three times. */
 export const burstFindings = ({ tree }: Template): Finding[] =>
   ['WatchFunction', 'SurveyFunction']
     .filter((id) => {
@@ -118,8 +121,8 @@ export const burstFindings = ({ tree }: Template): Finding[] =>
     .map((id) => finding('LateEvents', id, 'keep events for 60 s, without retries'));
 
 /**
- * AWS gives an empty cause for a time-out, and prose for Lambda.Unknown. A person must be called
- * all the same.
+ * AWS gives an empty cause for a timeout, and plain text for Lambda.Unknown. The workflow must
+ * still page an operator.
  */
 export const causeFindings = async (): Promise<Finding[]> => {
   const found: Finding[] = [];

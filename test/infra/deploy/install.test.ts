@@ -16,8 +16,8 @@ import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 /**
- * What guard/install.sh refuses, before anything is written. What it writes is looked at on a real
- * systemd (test/system/rig/install.rig.test.ts).
+ * What guard/install.sh rejects before it writes anything. test/system/rig/install.rig.test.ts
+ * checks what it writes, on a real systemd.
  */
 
 let dir = '';
@@ -31,16 +31,22 @@ const good = {
   ...{ standby: 'yes', writes: '', keyDir: '/run/baton/hub-1', stateDir: '/var/lib/baton/hub-1' },
 };
 const guardFolder = join(import.meta.dirname, '..', '..', '..', 'guard');
-const program = (name: string, script: string): void => {
+const writeProgram = (name: string, script: string): void => {
   writeFileSync(join(dir, name), `#!/bin/sh\n${script}\n`);
   chmodSync(join(dir, name), 0o755);
 };
-/** One that says the same of each unit. */
+/** Installs a fake systemctl that reports the same state for every unit. */
 const systemctl = (loaded: string, version = 'systemd 239 (239-82.el8)'): void => {
-  program('systemctl', `if [ "$1" = --version ]; then echo '${version}'; else echo ${loaded}; fi`);
+  writeProgram(
+    'systemctl',
+    `if [ "$1" = --version ]; then echo '${version}'; else echo ${loaded}; fi`,
+  );
 };
-/** A guard that says this of its configuration, in a folder with sums as the build makes it. */
-const built = (facts: Record<string, string>): void => {
+/**
+ * Writes a fake guard that reports these facts about its configuration, in a folder with checksums
+ * like the real build's.
+ */
+const writeGuard = (facts: Record<string, string>): void => {
   const told = Object.entries(facts).map(([name, value]) => `${name}=${value}`);
   writeFileSync(
     join(dir, 'dist', 'guard.mjs'),
@@ -86,18 +92,18 @@ beforeEach(() => {
   copyFileSync(join(guardFolder, 'install.sh'), join(dir, 'dist', 'install.sh'));
   cpSync(join(guardFolder, 'systemd'), join(dir, 'dist', 'systemd'), { recursive: true });
   writeFileSync(join(dir, 'hub-1.json'), '{}');
-  program('id', 'echo 0');
-  // The first command that writes is one that only tells so.
-  program('install', `touch ${join(dir, 'writes')}; exit 7`);
+  writeProgram('id', 'echo 0');
+  // The first command that writes is replaced by one that only records the attempt.
+  writeProgram('install', `touch ${join(dir, 'writes')}; exit 7`);
   systemctl('loaded');
-  program('node', 'if [ "$1" = --version ]; then echo v24.0.0; else exec "$NODE" "$@"; fi');
-  built(good);
+  writeProgram('node', 'if [ "$1" = --version ]; then echo v24.0.0; else exec "$NODE" "$@"; fi');
+  writeGuard(good);
 });
 afterEach(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('a configuration of this validator is taken', () => {
+test('a configuration for this validator is accepted', () => {
   expect(install('--socket', '/run/gaiad/privval.sock')).toEqual({
     code: 7,
     said: '',
@@ -119,8 +125,8 @@ test.each<[string, Record<string, string>, string]>([
     'stateDir is /srv/state: expected /var/lib/baton/hub-1',
   ],
   ['socket', { socket: '/run/x.sock' }, 'socket is /run/x.sock: expected /run/gaiad/privval.sock'],
-])('another %s is refused', (_, change, reason) => {
-  built({ ...good, ...change });
+])('another %s is rejected', (_, change, reason) => {
+  writeGuard({ ...good, ...change });
   const { code, said, writes } = install('--socket', '/run/gaiad/privval.sock');
   expect([code, writes]).toEqual([2, false]);
   expect(said.split('\n').slice(0, 2)).toEqual([
@@ -160,21 +166,22 @@ test.each<[string, () => void, readonly string[], string, number]>([
   ],
   [
     'a Node that is too old',
-    () => program('node', 'echo v20.1.0'),
+    () => writeProgram('node', 'echo v20.1.0'),
     [],
     'is v20.1.0: expected v22 or later',
     2,
   ],
   [
     'a socket that anybody could make',
-    () => built({ ...good, socket: '/tmp/privval.sock' }),
+    () => writeGuard({ ...good, socket: '/tmp/privval.sock' }),
     [],
     "--socket is '/tmp/privval.sock'",
     2,
   ],
   [
     'a guard that would not run',
-    () => program('node', '[ "$1" = --version ] && echo v24.0.0 || { echo SwapUnsafe; exit 1; }'),
+    () =>
+      writeProgram('node', '[ "$1" = --version ] && echo v24.0.0 || { echo SwapUnsafe; exit 1; }'),
     [],
     'SwapUnsafe',
     2,
@@ -201,7 +208,7 @@ test.each<[string, () => void, readonly string[], string, number]>([
     'systemd does not know gaiad.service',
     2,
   ],
-])('%s is refused', (_, change, more, reason, expected) => {
+])('%s is rejected', (_, change, more, reason, expected) => {
   change();
   const { code, said, writes } = install(...more);
   expect(said).toContain(reason);

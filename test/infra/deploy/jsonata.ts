@@ -2,21 +2,21 @@ import jsonata from 'jsonata';
 import { finding, isTree, walk, type Finding } from './finding.ts';
 
 /**
- * The JSONata expressions of a state machine: they parse, call only what Step Functions has, and
- * read only what was assigned.
+ * Checks that a state machine's JSONata expressions parse, call only functions that Step Functions
+ * has, and read only assigned variables.
  */
 
 /** Step Functions adds these and has no `$eval`. */
-const added = ['partition', 'range', 'hash', 'random', 'uuid', 'parse'];
+const stepFunctionsBuiltIns = ['partition', 'range', 'hash', 'random', 'uuid', 'parse'];
 const builtIn = (
   'abs append assert average base64decode base64encode boolean ceil clone contains count decodeUrl decodeUrlComponent distinct each ' +
   'encodeUrl encodeUrlComponent error exists filter floor formatBase formatInteger formatNumber fromMillis join keys length lookup ' +
   'lowercase map match max merge millis min not now number pad parseInteger power random reduce replace reverse round shuffle sift ' +
   'single sort split spread sqrt string substring substringAfter substringBefore sum toMillis trim type uppercase zip'
 ).split(' ');
-const functions = new Set([...builtIn, ...added]);
+const functions = new Set([...builtIn, ...stepFunctionsBuiltIns]);
 /** `$states`, and `$` and `$$` themselves. */
-const always = ['states', '', '$'];
+const predefinedVariables = ['states', '', '$'];
 
 const visitVariables = (node: unknown, visit: (name: string, called: boolean) => void): void => {
   walk(node, (value, path) => {
@@ -41,7 +41,7 @@ const ownVariables = (node: unknown): string[] => {
   return names;
 };
 
-const oneExpression = (at: string, text: string, assigned: ReadonlySet<string>): Finding[] => {
+const checkExpression = (at: string, text: string, assigned: ReadonlySet<string>): Finding[] => {
   let tree: unknown;
   try {
     tree = jsonata(text.slice(2, -2)).ast();
@@ -53,7 +53,7 @@ const oneExpression = (at: string, text: string, assigned: ReadonlySet<string>):
   const own = ownVariables(tree);
   const found: Finding[] = [];
   visitVariables(tree, (name, called) => {
-    if (own.includes(name) || always.includes(name)) return;
+    if (own.includes(name) || predefinedVariables.includes(name)) return;
     if (called && !functions.has(name)) {
       found.push(
         finding('JsonataUnknownFunction', at, `$${name} is not a function of Step Functions`),
@@ -66,7 +66,6 @@ const oneExpression = (at: string, text: string, assigned: ReadonlySet<string>):
   return found;
 };
 
-/** All that is wrong with the expressions of a definition. */
 export const expressionFindings = (definition: unknown): Finding[] => {
   const assigned = new Set<string>();
   walk(definition, (value, path) => {
@@ -78,8 +77,8 @@ export const expressionFindings = (definition: unknown): Finding[] => {
   walk(definition, (value, path) => {
     if (typeof value !== 'string' || !/\{%|%\}/.test(value)) return;
     const at = path.slice(path[0] === 'States' ? 1 : 0).join('.');
-    // Anything around the braces makes the whole a plain text, braces and all.
-    if (/^\{%[^]*%\}$/.test(value)) found.push(...oneExpression(at, value, assigned));
+    // Any text around the braces turns the whole value into a literal string.
+    if (/^\{%[^]*%\}$/.test(value)) found.push(...checkExpression(at, value, assigned));
     else found.push(finding('JsonataNotWhole', at, 'an expression must be the whole value'));
   });
   return found;

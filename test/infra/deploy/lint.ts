@@ -4,23 +4,23 @@ import { z } from 'zod';
 import { loadTemplate } from '../../../cli/node/ejected.ts';
 import type { Resolved, Template } from '../../../local/template/index.ts';
 import { readYaml } from '../../../local/template/read.ts';
-import { checkovFindings, checkovReport, lintIgnoreFindings } from './checkov.ts';
+import { checkovFindings, parseCheckovReport, lintIgnoreFindings } from './checkov.ts';
 import { deployments, resolved } from './deployments.ts';
 import { finding, treeAt, type Finding } from './finding.ts';
 import { smallTemplates } from './first-deploy.ts';
 import { checkovSkips, lintIgnores } from './skips.ts';
 import type { Tools } from './tools.ts';
 
-/** The template before the linters: as it is written, and as each deployment would see it. */
+/** Runs the linters on the template, both as written and as resolved for each deployment. */
 
 const regions = ['us-east-1', 'us-west-2', 'eu-central-1', 'ap-southeast-1'];
 const firstLines = (text: string): string => text.split('\n').slice(0, 12).join('\n');
 
 /**
- * A deployment as a template of its own, without parameters and conditions: the linters then see
+ * Turns a deployment into a template without parameters or conditions, so that the linters see
  * every value.
  */
-const literal = ({ resources, outputs }: Resolved): unknown => ({
+const toLiteralTemplate = ({ resources, outputs }: Resolved): unknown => ({
   AWSTemplateFormatVersion: '2010-09-09',
   Transform: 'AWS::Serverless-2016-10-31',
   Resources: Object.fromEntries(
@@ -38,7 +38,7 @@ const lintSchema = z.array(
   z.object({ Filename: z.string(), Message: z.string(), Rule: z.object({ Id: z.string() }) }),
 );
 
-/** Wrong in a way that only a linter that looks at values would see. */
+/** A mistake that a linter finds only if it checks values. */
 const planted = {
   AWSTemplateFormatVersion: '2010-09-09',
   Resources: { Planted: { Type: 'AWS::SQS::Queue', Properties: { MessageRetentionPeriod: 1 } } },
@@ -56,7 +56,11 @@ export const lintFindings = async (
     named.set(join(folder, file), name);
   };
   for (const [index, deployment] of deployments.entries()) {
-    add(deployment.name, `deployment-${index}.json`, literal(resolved(template, deployment)));
+    add(
+      deployment.name,
+      `deployment-${index}.json`,
+      toLiteralTemplate(resolved(template, deployment)),
+    );
   }
   for (const name of smallTemplates) {
     add(
@@ -66,7 +70,7 @@ export const lintFindings = async (
     );
   }
   add('planted', 'planted.json', planted);
-  const { stdout, said } = await tools.run(
+  const { stdout, output: said } = await tools.run(
     'cfn-lint',
     '--format',
     'json',
@@ -98,14 +102,14 @@ export const lintFindings = async (
 };
 
 export const validateFindings = async (tools: Tools): Promise<Finding[]> => {
-  const { code, said } = await tools.run('sam', 'validate', '--lint');
+  const { code, output: said } = await tools.run('sam', 'validate', '--lint');
   return code === 0 && said.includes('is a valid SAM Template')
     ? []
     : [finding('SamValidate', 'template.yaml', firstLines(said))];
 };
 
 export const buildFindings = async (tools: Tools, folder: string): Promise<Finding[]> => {
-  const { code, said } = await tools.run(
+  const { code, output: said } = await tools.run(
     'sam',
     'build',
     '--no-cached',
@@ -145,7 +149,7 @@ const checkov = (
 export const checkovScan = async (tools: Tools, template: Template): Promise<Scan> => {
   const ignores = lintIgnoreFindings(template.tree, lintIgnores);
   try {
-    const report = checkovReport(
+    const report = parseCheckovReport(
       (
         await checkov(tools, 'cloudformation', [
           'template.yaml',
@@ -177,7 +181,7 @@ export const checkovScan = async (tools: Tools, template: Template): Promise<Sca
   }
 };
 
-/** Packages that may never be in a bundle. */
+/** Packages that must never be in a bundle. */
 export const developmentPackages = (root: string): string[] =>
   Object.keys(
     treeAt(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')), 'devDependencies'),

@@ -14,7 +14,7 @@ const [home, vantage] = [named('home'), named('vantage')];
 const resolve = (deployment: typeof home, parameters: Readonly<Record<string, string>> = {}) =>
   resolved(template, { ...deployment, parameters: { ...deployment.parameters, ...parameters } });
 
-test('a network of the operator’s own is for the two functions that call power switches, and its rights not for their code', () => {
+test("only the two functions that call power switches join the operator's network, and their code gets no network permissions", () => {
   const network = {
     PowerSubnetIds: 'subnet-0123456789abcdef0,subnet-0123456789abcdef1',
     PowerSecurityGroupIds: 'sg-0123456789abcdef0',

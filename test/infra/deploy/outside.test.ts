@@ -3,19 +3,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { loadTemplate } from '../../../local/template/index.ts';
-import { budgetOf, bundleFindings, loadFindings, type Built } from './bundles.ts';
+import { parseBudget, bundleFindings, loadFindings, type BuiltFunction } from './bundles.ts';
 import {
   checkovFindings,
-  checkovReport,
+  parseCheckovReport,
   lintIgnoreFindings,
   type CheckovReport,
 } from './checkov.ts';
 import { deployments, resolved } from './deployments.ts';
-import { codesOf } from './finding.ts';
-import { serviceFindings, servicesOf } from './services.ts';
+import { listCodes } from './finding.ts';
+import { serviceFindings, listAllowedServices } from './services.ts';
 import { checkovSkips, lintIgnores, type Skip } from './skips.ts';
 
-/** What tools outside of Node report, as it is judged here. */
+/** How the reports of external tools are evaluated. */
 
 const root = join(import.meta.dirname, '..', '..', '..');
 
@@ -51,7 +51,7 @@ describe('checkov', () => {
       ...change,
     },
   });
-  test('what is explained is taken', () => {
+  test('a finding with a skip is accepted', () => {
     expect(checkovFindings(report({}), skips)).toEqual([]);
   });
   test.each<[string, CheckovReport, Skip[], string[]]>([
@@ -91,27 +91,27 @@ describe('checkov', () => {
       ['SkipWithoutReason CKV_AWS_115', 'SkipWithoutReason CKV_AWS_33'],
     ],
   ])('%s', (_, found, given, codes) => {
-    expect(codesOf(checkovFindings(found, given))).toEqual(codes);
+    expect(listCodes(checkovFindings(found, given))).toEqual(codes);
   });
-  test('every skip says why', () => {
+  test('every skip has a reason', () => {
     expect(
       checkovSkips.filter(({ reason }) => reason.length < 60).map(({ check }) => check),
     ).toEqual([]);
   });
-  test('another shape of report is refused', () => {
-    expect(() => checkovReport('[]')).toThrow('expected object');
-    expect(() => checkovReport('{"results":{}}')).toThrow('failed_checks');
+  test('a report in another format is rejected', () => {
+    expect(() => parseCheckovReport('[]')).toThrow('expected object');
+    expect(() => parseCheckovReport('{"results":{}}')).toThrow('failed_checks');
   });
 });
 
-describe('rules of cfn-lint that the template switches off', () => {
+describe('cfn-lint rules that the template disables', () => {
   const { tree } = loadTemplate(join(root, 'template.yaml'));
   test('are the explained ones', () => {
     expect(lintIgnoreFindings(tree, lintIgnores)).toEqual([]);
   });
-  test('one that nobody explained, and one explained in vain', () => {
+  test('an unexplained rule and a stale explanation are detected', () => {
     expect(
-      codesOf(
+      listCodes(
         lintIgnoreFindings(tree, [{ check: 'W1031', resources: ['FenceRole'], reason: 'x' }]),
       ),
     ).toEqual(['IgnoreUnexplained W1031 WatchRole', 'IgnoreGone W1031 FenceRole']);
@@ -125,7 +125,7 @@ describe('clients and permissions', () => {
   ]);
   const client = (...names: readonly string[]): string[] =>
     names.map((name) => `@aws-sdk/client-${name}`);
-  test('fit', () => {
+  test('match', () => {
     const built = [
       { name: 'settle', packages: client('dynamodb') },
       { name: 'watch', packages: client('dynamodb', 'sfn', 'sns') },
@@ -134,27 +134,31 @@ describe('clients and permissions', () => {
   });
   test('a client without a permission, a permission without a client', () => {
     expect(
-      codesOf(serviceFindings([{ name: 'settle', packages: client('dynamodb', 'ec2') }], services)),
+      listCodes(
+        serviceFindings([{ name: 'settle', packages: client('dynamodb', 'ec2') }], services),
+      ),
     ).toEqual(['ClientWithoutPermission settle']);
     expect(
-      codesOf(serviceFindings([{ name: 'watch', packages: client('dynamodb', 'sfn') }], services)),
+      listCodes(
+        serviceFindings([{ name: 'watch', packages: client('dynamodb', 'sfn') }], services),
+      ),
     ).toEqual(['PermissionWithoutClient watch']);
     expect(
-      codesOf(serviceFindings([{ name: 'new', packages: client('dynamodb') }], services)),
+      listCodes(serviceFindings([{ name: 'new', packages: client('dynamodb') }], services)),
     ).toEqual(['ClientWithoutPermission new']);
   });
   test('are read from the template', () => {
     const [home] = deployments;
     if (!home) throw new Error('there is no deployment');
-    const found = servicesOf(resolved(loadTemplate(join(root, 'template.yaml')), home));
+    const found = listAllowedServices(resolved(loadTemplate(join(root, 'template.yaml')), home));
     expect(found.get('settle')).toEqual(['dynamodb', 'logs', 'xray']);
     expect(found.size).toBe(18);
   });
 });
 
 describe('bundles', () => {
-  const budget = budgetOf('{"settle":{"maxBytes":1000,"clients":["dynamodb"]}}');
-  const settle: Built = {
+  const budget = parseBudget('{"settle":{"maxBytes":1000,"clients":["dynamodb"]}}');
+  const settle: BuiltFunction = {
     name: 'settle',
     file: '/none/settle.mjs',
     bytes: 900,
@@ -164,7 +168,7 @@ describe('bundles', () => {
   test('within its budget', () => {
     expect(bundleFindings([settle], budget, development)).toEqual([]);
   });
-  test.each<[string, Built[], string[]]>([
+  test.each<[string, BuiltFunction[], string[]]>([
     ['too large', [{ ...settle, bytes: 1001 }], ['BundleTooLarge settle']],
     ['so small that the budget is loose', [{ ...settle, bytes: 799 }], ['BudgetTooLoose settle']],
     [
@@ -185,7 +189,7 @@ describe('bundles', () => {
     ],
     ['a budget without a function', [], ['BundleMissing settle']],
   ])('%s', (_, built, codes) => {
-    expect(codesOf(bundleFindings(built, budget, development))).toEqual(codes);
+    expect(listCodes(bundleFindings(built, budget, development))).toEqual(codes);
   });
   describe('each is loaded', () => {
     const load = (...texts: readonly string[]): string[] => {
@@ -196,12 +200,12 @@ describe('bundles', () => {
           writeFileSync(file, text);
           return { ...settle, name: `f${index}`, file };
         });
-        return codesOf(loadFindings(made, {}));
+        return listCodes(loadFindings(made, {}));
       } finally {
         rmSync(folder, { recursive: true, force: true });
       }
     };
-    test('and its handler told from what is none', () => {
+    test('and a missing handler is detected', () => {
       expect(
         load(
           'export const handler = async (event, context) => 1;',
@@ -211,14 +215,14 @@ describe('bundles', () => {
         ),
       ).toEqual(['BundleWithoutHandler f1', 'HandlerWithCallback f2', 'BundleWithoutHandler f3']);
     });
-    test('and one that does not load is found', () => {
+    test('and one that does not load is detected', () => {
       expect(load("import 'nothing-of-this-name'; export const handler = () => 1;")).toEqual([
         'BundleBroken bundles',
       ]);
     });
   });
-  test('every function of the template has a budget, and DynamoDB alone is in all of them', () => {
-    const real = budgetOf(readFileSync(join(import.meta.dirname, 'bundle-budget.json'), 'utf8'));
+  test('every function has a budget, and only the DynamoDB client is in all of them', () => {
+    const real = parseBudget(readFileSync(join(import.meta.dirname, 'bundle-budget.json'), 'utf8'));
     expect(Object.keys(real).sort()).toEqual([
       'alert-test',
       'announce',
@@ -243,7 +247,7 @@ describe('bundles', () => {
       'verify',
       'watch',
     ]);
-    // The right to use a key is with those two alone that release one.
+    // Only the two functions that release a key contain the KMS client.
     const withKms = Object.entries(real).filter(([, { clients }]) => clients.includes('kms'));
     expect(withKms.map(([name]) => name)).toEqual(['reinstate', 'release-key']);
   });

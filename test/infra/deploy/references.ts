@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { finding, isTree, treeAt, walk, type Finding, type Tree } from './finding.ts';
 
-/** Files that a template names. sam validate does not look whether they are there. */
+/** Checks that the files that a template names exist, which `sam validate` does not. */
 
 export interface Files {
   readonly exists: (path: string) => boolean;
@@ -76,14 +76,14 @@ const functionFindings = (
   return found;
 };
 
-/** Names of the functions' entry points, as the template has them. */
+/** The names of the functions' entry points in the template. */
 export const deployedFunctions = (template: Tree): string[] =>
   Object.values(treeAt(template, 'Resources'))
     .filter((resource) => treeAt(resource)['Type'] === 'AWS::Serverless::Function')
     .map((resource) => String(treeAt(resource, 'Properties')['Handler']).replace(/\.[^.]*$/, ''))
     .sort();
 
-/** @param written names of the functions that exist as files: each must be deployed. */
+/** @param written The functions that exist as files. Each must be deployed. */
 export const referenceFindings = (
   template: Tree,
   files: Files,

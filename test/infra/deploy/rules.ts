@@ -1,36 +1,36 @@
 import { finding, isTree, treeAt, walk, type Finding, type Tree } from './finding.ts';
 
 /**
- * Baton's own rules of a template, which no linter knows. Each takes the template as it is written,
- * with long-form functions.
+ * Baton's own template rules, which no linter has. Each takes the unresolved template, with
+ * intrinsic functions in long form.
  */
 
 type Rule = (template: Tree) => Finding[];
 
-const resourcesOf = (template: Tree, ...types: readonly string[]): [string, Tree][] =>
+const findResources = (template: Tree, ...types: readonly string[]): [string, Tree][] =>
   Object.entries(treeAt(template, 'Resources')).filter(
     (entry): entry is [string, Tree] =>
       isTree(entry[1]) && (types.length === 0 || types.includes(String(entry[1]['Type']))),
   );
-const propertiesOf = (template: Tree, ...types: readonly string[]): [string, Tree][] =>
-  resourcesOf(template, ...types).map(([id, resource]) => [id, treeAt(resource, 'Properties')]);
+const findProperties = (template: Tree, ...types: readonly string[]): [string, Tree][] =>
+  findResources(template, ...types).map(([id, resource]) => [id, treeAt(resource, 'Properties')]);
 
-/** A URL of a function is a second way in, beside the endpoint that identifies people. */
+/** A function URL would bypass the endpoint that identifies operators. */
 const functionUrl: Rule = (template) => [
-  ...resourcesOf(template, 'AWS::Lambda::Url').map(([id]) =>
+  ...findResources(template, 'AWS::Lambda::Url').map(([id]) =>
     finding('FunctionUrl', id, 'a function has no URL of its own'),
   ),
-  ...propertiesOf(template, 'AWS::Serverless::Function')
+  ...findProperties(template, 'AWS::Serverless::Function')
     .filter(([, { FunctionUrlConfig: url }]) => url !== undefined)
     .map(([id]) => finding('FunctionUrl', id, 'a function has no URL of its own')),
 ];
 
 const authNames = ['AuthType', 'AuthorizationType', 'Authorizer', 'DefaultAuthorizer'];
 /**
- * Slack signs with a secret of its own and cannot sign as IAM does: `functions/operators/slack.ts`
- * checks that signature before it reads anything.
+ * Slack signs requests with its own secret and cannot use IAM. `functions/operators/slack.ts`
+ * verifies that signature before it parses anything.
  */
-const signedOtherwise = 'SlackFunction.Events.Post.Auth.Authorizer';
+const slackAuthorizerPath = 'SlackFunction.Events.Post.Auth.Authorizer';
 const noAuth: Rule = (template) => {
   const found: Finding[] = [];
   walk(treeAt(template, 'Resources'), (value, path) => {
@@ -38,12 +38,12 @@ const noAuth: Rule = (template) => {
     if (
       authNames.includes(path.at(-1) ?? '') &&
       String(value).toUpperCase() === 'NONE' &&
-      at !== signedOtherwise
+      at !== slackAuthorizerPath
     ) {
       found.push(finding('AuthNone', at, 'every caller must be known'));
     }
   });
-  for (const [id, properties] of propertiesOf(
+  for (const [id, properties] of findProperties(
     template,
     'AWS::Serverless::HttpApi',
     'AWS::Serverless::Api',
@@ -62,7 +62,7 @@ const noAuth: Rule = (template) => {
 };
 
 const openPermission: Rule = (template) =>
-  propertiesOf(template, 'AWS::Lambda::Permission').flatMap(
+  findProperties(template, 'AWS::Lambda::Permission').flatMap(
     ([id, { Principal: principal, SourceArn: source }]) => [
       ...(principal === '*' ? [finding('PermissionOpen', id, 'name the principal')] : []),
       ...(source === undefined
@@ -78,7 +78,7 @@ const openPermission: Rule = (template) =>
   );
 
 const throttled: Rule = (template) =>
-  propertiesOf(template, 'AWS::Serverless::HttpApi', 'AWS::ApiGatewayV2::Stage').flatMap(
+  findProperties(template, 'AWS::Serverless::HttpApi', 'AWS::ApiGatewayV2::Stage').flatMap(
     ([id, properties]) => {
       const { ThrottlingRateLimit: rate, ThrottlingBurstLimit: burst } = treeAt(
         properties,
@@ -96,22 +96,21 @@ const throttled: Rule = (template) =>
   );
 
 const logs: Rule = (template) => [
-  ...propertiesOf(template, 'AWS::Logs::LogGroup').flatMap(
+  ...findProperties(template, 'AWS::Logs::LogGroup').flatMap(
     ([id, { RetentionInDays: days, KmsKeyId: key }]) => [
       ...(days === undefined ? [finding('LogsKeptForever', id, 'give RetentionInDays')] : []),
       ...(key === undefined ? [finding('LogsWithoutKey', id, 'give KmsKeyId')] : []),
     ],
   ),
-  // A function without a group of its own makes one at its first run, which is kept for ever and
-  // outlives the stack.
-  ...propertiesOf(template, 'AWS::Serverless::Function', 'AWS::Lambda::Function')
+  // Without a declared log group, a function creates one that never expires and outlives the stack.
+  ...findProperties(template, 'AWS::Serverless::Function', 'AWS::Lambda::Function')
     .filter(([, properties]) => treeAt(properties, 'LoggingConfig')['LogGroup'] === undefined)
     .map(([id]) => finding('FunctionWithoutLogGroup', id, 'give LoggingConfig.LogGroup')),
 ];
 
 const explicit: Rule = (template) => {
   const globals = treeAt(template, 'Globals', 'Function');
-  return propertiesOf(template, 'AWS::Serverless::Function', 'AWS::Lambda::Function').flatMap(
+  return findProperties(template, 'AWS::Serverless::Function', 'AWS::Lambda::Function').flatMap(
     ([id, own]) =>
       ['Timeout', 'MemorySize', 'Role']
         .filter((key) => (own[key] ?? globals[key]) === undefined)
@@ -145,9 +144,9 @@ const secrets: Rule = (template) => {
   return found;
 };
 
-const keptTypes = ['AWS::DynamoDB::GlobalTable', 'AWS::DynamoDB::Table', 'AWS::KMS::Key'];
-const kept: Rule = (template) => {
-  const found = resourcesOf(template, ...keptTypes).flatMap(([id, resource]) =>
+const retainedTypes = ['AWS::DynamoDB::GlobalTable', 'AWS::DynamoDB::Table', 'AWS::KMS::Key'];
+const retained: Rule = (template) => {
+  const found = findResources(template, ...retainedTypes).flatMap(([id, resource]) =>
     Object.entries({
       DeletionPolicy: ['Retain', 'RetainExceptOnCreate'],
       UpdateReplacePolicy: ['Retain'],
@@ -161,8 +160,8 @@ const kept: Rule = (template) => {
         ),
       ),
   );
-  // A rule that looks at nothing holds for everything.
-  const ids = resourcesOf(template, ...keptTypes).map(([id]) => id);
+  // Without this check, the rule would pass for a template that has no such resources.
+  const ids = findResources(template, ...retainedTypes).map(([id]) => id);
   return [
     ...found,
     ...['LeaseTable', 'TableKey', 'CustodyKey']
@@ -176,8 +175,8 @@ const kept: Rule = (template) => {
  * delete a protected one, and must leave that resource's key too.
  */
 const rollsBack: Rule = (template) => {
-  const keys = resourcesOf(template, 'AWS::KMS::Key').map(([id]) => id);
-  return resourcesOf(template)
+  const keys = findResources(template, 'AWS::KMS::Key').map(([id]) => id);
+  return findResources(template)
     .map(([id, resource]) => ({ id, text: JSON.stringify(resource) }))
     .filter(({ text }) => /"DeletionProtection(Enabled)?":(?!false)/.test(text))
     .flatMap(({ id, text }) => [id, ...keys.filter((key) => text.includes(`"${key}`))])
@@ -192,11 +191,11 @@ const rollsBack: Rule = (template) => {
 };
 
 /**
- * What the lease rests on: with these, a conditional write would not be judged the same way
- * everywhere.
+ * Table settings under which a conditional write could be evaluated differently in different
+ * Regions, which would break the lease.
  */
 const lockable: Rule = (template) =>
-  propertiesOf(template, 'AWS::DynamoDB::GlobalTable', 'AWS::DynamoDB::Table').flatMap(
+  findProperties(template, 'AWS::DynamoDB::GlobalTable', 'AWS::DynamoDB::Table').flatMap(
     ([id, properties]) => [
       ...['TimeToLiveSpecification', 'LocalSecondaryIndexes']
         .filter((key) => properties[key] !== undefined)
@@ -295,12 +294,11 @@ const rules: readonly Rule[] = [
   logs,
   explicit,
   secrets,
-  kept,
+  retained,
   rollsBack,
   lockable,
   safeDefaults,
   described,
 ];
 
-/** All that the rules find. */
 export const ruleFindings = (template: Tree): Finding[] => rules.flatMap((rule) => rule(template));

@@ -5,13 +5,13 @@ import { readDocument, scriptOf } from '../../../local/aws/ssm.ts';
 import { loadTemplate, type Template } from '../../../local/template/index.ts';
 import { releasedTree, releases } from '../../released/tree.ts';
 import { aslFindings, substitutionFindings } from './asl.ts';
-import { driveBuilt } from './built.ts';
-import { budgetOf, bundleFindings, clientsOf, loadFindings, readBuild } from './bundles.ts';
+import { runBuiltFailovers } from './built.ts';
+import { parseBudget, bundleFindings, listClients, loadFindings, readBuild } from './bundles.ts';
 import { commandFindings } from './commands.ts';
 import { countAlarms, countPermissions, type Counted } from './counts.ts';
 import { dashboardFindings } from './dashboard.ts';
 import { deployments, resolved, type Deployment } from './deployments.ts';
-import { countExamples, documentFindings, headFindings } from './documents.ts';
+import { countExamples, documentFindings, headerFindings } from './documents.ts';
 import { finding, treeAt, type Finding, type Tree } from './finding.ts';
 import {
   bodyFindings,
@@ -31,34 +31,34 @@ import {
 import { filesUnder, referenceFindings } from './references.ts';
 import { ruleFindings } from './rules.ts';
 import { scheduleFindings } from './schedule.ts';
-import { serviceFindings, servicesOf } from './services.ts';
+import { serviceFindings, listAllowedServices } from './services.ts';
 import { ensureVenv, Tools } from './tools.ts';
-import { exposureFindings, exposureOf, verifyUnits } from './units.ts';
-import { handlerFindings, replacementFindings, schemasOf } from './updates.ts';
+import { exposureFindings, measureExposure, verifyUnits } from './units.ts';
+import { handlerFindings, replacementFindings, loadSchemas } from './updates.ts';
 
 /**
- * Everything that can be known about a deployment without an account. Prints each step, all
- * findings, and one line of JSON.
+ * `npm run check:deploy`: every check of a deployment that needs no AWS account. Prints each step,
+ * all findings, and one line of JSON.
  */
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const cache = join(root, '.cache', 'deploy');
 const startedMs = Date.now();
-const say = (sentence: string): void => {
+const log = (message: string): void => {
   process.stdout.write(
-    `${((Date.now() - startedMs) / 1_000).toFixed(1).padStart(6)} s  ${sentence}\n`,
+    `${((Date.now() - startedMs) / 1_000).toFixed(1).padStart(6)} s  ${message}\n`,
   );
 };
 const failures: Finding[] = [];
 const counts: Record<string, number> = {};
-const pathOf = (...parts: readonly string[]): string => join(root, ...parts);
+const fromRoot = (...parts: readonly string[]): string => join(root, ...parts);
 
-const take = ({ findings, counts: counted }: Counted): Finding[] => {
+const collect = ({ findings, counts: counted }: Counted): Finding[] => {
   Object.assign(counts, counted);
   return [...findings];
 };
 
-/** One step; what it throws is a finding like any other, so that the others still run. */
+/** Runs one step. An exception becomes a finding, so that the other steps still run. */
 const step = async (name: string, act: () => Promise<Finding[]> | Finding[]): Promise<void> => {
   let found: Finding[];
   try {
@@ -67,14 +67,14 @@ const step = async (name: string, act: () => Promise<Finding[]> | Finding[]): Pr
     found = [finding('CheckBroken', name, (cause as Error).message)];
   }
   failures.push(...found);
-  say(
+  log(
     `${found.length === 0 ? 'ok    ' : 'FAILED'} ${name}${found.length === 0 ? '' : `: ${found.length}`}`,
   );
   for (const { code, at, message } of found) process.stderr.write(`  ${code} ${at}: ${message}\n`);
 };
 
 const workflow = (template: Tree): Finding[] => {
-  const text = readFileSync(pathOf('statemachines', 'failover.asl.json'), 'utf8');
+  const text = readFileSync(fromRoot('statemachines', 'failover.asl.json'), 'utf8');
   const given = Object.keys(
     treeAt(template, 'Resources', 'FailoverStateMachine', 'Properties', 'DefinitionSubstitutions'),
   );
@@ -88,33 +88,33 @@ const workflow = (template: Tree): Finding[] => {
 const documents =
   (tools: Tools): (() => Promise<Finding[]>) =>
   async () => {
-    const files = readdirSync(pathOf('infra', 'documents')).filter((file) =>
+    const files = readdirSync(fromRoot('infra', 'documents')).filter((file) =>
       file.endsWith('.yaml'),
     );
     counts['documents'] = files.length;
     counts['documentExamples'] = 0;
     const found: Finding[] = [];
     for (const file of files) {
-      const [name, path] = [basename(file, '.yaml'), pathOf('infra', 'documents', file)];
+      const [name, path] = [basename(file, '.yaml'), fromRoot('infra', 'documents', file)];
       const document = readDocument(path);
       counts['documentExamples'] += countExamples(document);
       found.push(
         ...documentFindings(name, document),
-        ...headFindings(name, readFileSync(path, 'utf8')),
+        ...headerFindings(name, readFileSync(path, 'utf8')),
       );
       const script = scriptOf(document);
-      const { code, said } = await tools.runWith(script, 'shellcheck', '-s', 'sh', '-');
+      const { code, output: said } = await tools.runWith(script, 'shellcheck', '-s', 'sh', '-');
       if (code !== 0) found.push(finding('Shellcheck', name, said));
     }
     return found;
   };
 
 const units = (): Finding[] => {
-  const folder = pathOf('guard', 'systemd');
+  const folder = fromRoot('guard', 'systemd');
   const files = readdirSync(folder);
   counts['units'] = files.length;
-  const exposure = exposureOf(join(folder, 'baton-guard@.service'));
-  say(`       exposure of the guard: ${exposure.overall}`);
+  const exposure = measureExposure(join(folder, 'baton-guard@.service'));
+  log(`       exposure of the guard: ${exposure.overall}`);
   return [
     ...verifyUnits(
       folder,
@@ -128,14 +128,16 @@ const bundles = (folder: string, template: Template): Finding[] => {
   const built = readBuild(folder);
   counts['functions'] = built.length;
   for (const one of built) {
-    say(
-      `       ${one.name.padEnd(18)} ${(one.bytes / 1_024).toFixed(0).padStart(6)} KiB  ${clientsOf(one).join(' ')}`,
+    log(
+      `       ${one.name.padEnd(18)} ${(one.bytes / 1_024).toFixed(0).padStart(6)} KiB  ${listClients(one).join(' ')}`,
     );
   }
-  const budget = budgetOf(readFileSync(join(import.meta.dirname, 'bundle-budget.json'), 'utf8'));
-  // The one where everything is switched on.
+  const budget = parseBudget(readFileSync(join(import.meta.dirname, 'bundle-budget.json'), 'utf8'));
+  // The deployment with every feature enabled.
   const [, home] = deployments;
-  const services = home ? servicesOf(resolved(template, home)) : new Map<string, string[]>();
+  const services = home
+    ? listAllowedServices(resolved(template, home))
+    : new Map<string, string[]>();
   return [
     ...bundleFindings(built, budget, developmentPackages(root)),
     ...serviceFindings(built, services),
@@ -143,11 +145,11 @@ const bundles = (folder: string, template: Template): Finding[] => {
   ];
 };
 
-/** Each check must also find what is wrong with the first release. */
+/** As a control, each check must also find a known fault in the first release. */
 const beyondLinters = async (tools: Tools, template: Template): Promise<void> => {
   const old = loadTemplate(join(releasedTree(), 'template.yaml'));
   const everything = deployments[1] as Deployment;
-  const schemas = await schemasOf(tools, resolved(template, everything));
+  const schemas = await loadSchemas(tools, resolved(template, everything));
   const checks: Record<string, (of: Template) => Finding[]> = {
     'the deployer, against the handlers of each resource type': (of) =>
       handlerFindings(resolved(of, everything), schemas),
@@ -178,11 +180,11 @@ const beyondLinters = async (tools: Tools, template: Template): Promise<void> =>
 };
 
 const main = async (): Promise<void> => {
-  const tools = new Tools(root, await ensureVenv(root, say));
-  const template = loadTemplate(pathOf('template.yaml'));
+  const tools = new Tools(root, await ensureVenv(root, log));
+  const template = loadTemplate(fromRoot('template.yaml'));
   counts['resources'] = Object.keys(treeAt(template.tree, 'Resources')).length;
   const build = join(cache, 'build');
-  // The build uses one core for the longest time; all others fit beside it.
+  // The build is the longest step and uses one core, so the other steps run in parallel with it.
   const building = buildFindings(tools, build);
   await step('rules of the template', () => ruleFindings(template.tree));
   await step('schedules', () => scheduleFindings(template.tree));
@@ -202,8 +204,10 @@ const main = async (): Promise<void> => {
   await beyondLinters(tools, template);
   await step('SSM documents', documents(tools));
   await step('units of the guard', units);
-  await step('permissions, by every call that is made', async () => take(await countPermissions()));
-  await step('alarms, through recorded series', () => take(countAlarms()));
+  await step('permissions, by every call that is made', async () =>
+    collect(await countPermissions()),
+  );
+  await step('alarms, through recorded series', () => collect(countAlarms()));
   await step('sam validate --lint', () => validateFindings(tools));
   await step('cfn-lint', () => lintFindings(tools, template, cache));
   await step('commands of aws and sam in the documents', async () => {
@@ -221,17 +225,21 @@ const main = async (): Promise<void> => {
     return found.length > 0 ? found : bundles(build, template);
   });
   await step('failovers by what was built, under the policies of the template', async () => {
-    const driven = await driveBuilt(join(build, 'template.yaml'), builtScenarios, (sentence) => {
-      say(`       ${sentence}`);
-    });
-    Object.assign(counts, { builtFailovers: driven.failovers, builtCalls: driven.calls });
-    return [...driven.findings];
+    const result = await runBuiltFailovers(
+      join(build, 'template.yaml'),
+      builtScenarios,
+      (message) => {
+        log(`       ${message}`);
+      },
+    );
+    Object.assign(counts, { builtFailovers: result.failovers, builtCalls: result.calls });
+    return [...result.findings];
   });
 };
 
 /**
- * Together they need every function but reinstate and slack, the approvals endpoint, the alarm's
- * rule, and the fence by guard and by power.
+ * Together these cover every function except reinstate and slack, plus the approvals endpoint, the
+ * alarm rule, and fencing by guard and by power.
  */
 const builtScenarios = ['crash', 'freeze', 'alarm'] as const;
 
@@ -252,7 +260,7 @@ const order = [
   'builtCalls',
 ];
 
-await step('everything was looked at', async () => {
+await step('every step finished', async () => {
   await main();
   return order
     .filter((name) => !(Number(counts[name]) >= 0))

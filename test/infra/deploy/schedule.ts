@@ -1,6 +1,9 @@
 import { finding, treeAt, walk, type Finding, type Tree } from './finding.ts';
 
-/** Schedule expressions: sam and cfn-lint take any text, and the deployment then fails half-way. */
+/**
+ * Validates schedule expressions. sam and cfn-lint accept any text, and the deployment then fails
+ * halfway.
+ */
 
 const months = 'JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC'.split(' ');
 const days = 'SUN MON TUE WED THU FRI SAT'.split(' ');
@@ -10,7 +13,7 @@ interface Field {
   readonly from: number;
   readonly to: number;
   readonly names?: readonly string[];
-  /** Forms of this field alone. */
+  /** Forms that only this field accepts. */
   readonly also?: RegExp;
 }
 
@@ -29,7 +32,7 @@ const fields: readonly Field[] = [
   { name: 'year', from: 1970, to: 2199 },
 ];
 
-const numberOf = (text: string, field: Field): number | undefined => {
+const parseFieldValue = (text: string, field: Field): number | undefined => {
   const named = field.names?.indexOf(text) ?? -1;
   const value =
     named >= 0 ? named + field.from : /^\d{1,4}$/.test(text) ? Number(text) : Number.NaN;
@@ -41,7 +44,10 @@ const isPart = (part: string, field: Field): boolean => {
   if (more.length > 0 || (step !== undefined && !/^[1-9]\d{0,3}$/.test(step))) return false;
   if (range === '*') return true;
   const [from = '', to, ...rest] = range.split('-');
-  const [low, high] = [numberOf(from, field), to === undefined ? field.to : numberOf(to, field)];
+  const [low, high] = [
+    parseFieldValue(from, field),
+    to === undefined ? field.to : parseFieldValue(to, field),
+  ];
   return rest.length === 0 && low !== undefined && high !== undefined && low <= high;
 };
 
@@ -79,7 +85,7 @@ const atProblem = (text: string): string | null => {
   return good ? null : 'at is yyyy-mm-ddThh:mm:ss';
 };
 
-/** What is wrong with an expression, or null. */
+/** The problem with an expression, or null. */
 export const scheduleProblem = (expression: string, once: boolean): string | null => {
   const [, kind = '', text = ''] = /^(rate|cron|at)\(([^()]*)\)$/.exec(expression) ?? [];
   if (kind === 'rate') return rateProblem(text);
@@ -88,10 +94,8 @@ export const scheduleProblem = (expression: string, once: boolean): string | nul
   return once ? 'expected rate(…), cron(…) or at(…)' : 'expected rate(…) or cron(…)';
 };
 
-/**
- * Of a parameter every value that may be chosen, but for the word by which there is no schedule.
- */
-const choicesOf = (template: Tree, value: unknown): readonly unknown[] => {
+/** For a parameter, every allowed value except the one that turns the schedule off. */
+const listChoices = (template: Tree, value: unknown): readonly unknown[] => {
   const name = treeAt(value)['Ref'];
   const allowed =
     typeof name === 'string' ? treeAt(template, 'Parameters', name)['AllowedValues'] : undefined;
@@ -100,9 +104,7 @@ const choicesOf = (template: Tree, value: unknown): readonly unknown[] => {
     : [value];
 };
 
-/**
- * Each schedule of a template: of the Scheduler, of EventBridge rules and of SAM's function events.
- */
+/** Checks Scheduler schedules, EventBridge rules and SAM function events. */
 export const scheduleFindings = (template: Tree): Finding[] => {
   const found: Finding[] = [];
   walk(treeAt(template, 'Resources'), (value, path) => {
@@ -112,7 +114,7 @@ export const scheduleFindings = (template: Tree): Finding[] => {
     if (!isSchedule) return;
     const at = path.filter((step) => step !== 'Properties').join('.');
     const type = treeAt(template, 'Resources', path[0] ?? '')['Type'];
-    for (const one of choicesOf(template, value)) {
+    for (const one of listChoices(template, value)) {
       const problem =
         typeof one === 'string'
           ? scheduleProblem(one, type !== 'AWS::Events::Rule')

@@ -1,6 +1,6 @@
 /**
- * What the linters find and Baton does on purpose: the one place for it. A skip that is needed no
- * more is a failure.
+ * Linter findings that are intentional, each with its reason. A skip that is no longer needed fails
+ * the check.
  */
 
 export interface Skip {
@@ -64,8 +64,8 @@ export const checkovSkips: readonly Skip[] = [
 ];
 
 /**
- * Rules of cfn-lint that the template switches off for one resource, in its Metadata:
- * `sam validate` reads them only there.
+ * cfn-lint rules that a resource disables in its Metadata, the only place where `sam validate`
+ * reads them.
  */
 export const lintIgnores: readonly Skip[] = [
   {

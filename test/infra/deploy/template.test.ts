@@ -2,19 +2,21 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { loadTemplate } from '../../../local/template/index.ts';
 import { deployments, resolved, type Deployment } from './deployments.ts';
-import { codesOf, isTree, treeAt, type Finding, type Tree } from './finding.ts';
+import { listCodes, isTree, treeAt, type Finding, type Tree } from './finding.ts';
 import { functionNames } from './function-names.ts';
 import { filesUnder, referenceFindings } from './references.ts';
 import { ruleFindings } from './rules.ts';
 import { scheduleFindings } from './schedule.ts';
 
-/** The template against Baton's own rules, and each rule against a template that breaks it. */
+/**
+ * Checks the template against Baton's own rules, and each rule against a template that breaks it.
+ */
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const template = loadTemplate(join(root, 'template.yaml'));
 const files = filesUnder(root);
 
-/** The template with one value changed, or taken away when it is undefined. */
+/** The template with one value changed, or removed if the value is undefined. */
 const changed = (path: string, value: unknown): Tree => {
   const tree = structuredClone(template.tree) as Record<string, unknown>;
   const steps = path.split('/');
@@ -39,11 +41,11 @@ test.each<[string, Check]>([
   ['rules', ruleFindings],
   ['schedules', scheduleFindings],
   ['files', references],
-])('nothing is wrong with the template: %s', (_, check) => {
+])('the template has no findings: %s', (_, check) => {
   expect(check(template.tree)).toEqual([]);
 });
 
-describe('what breaks a rule is found', () => {
+describe('a broken rule is detected', () => {
   test.each<[string, string, unknown, string[]]>([
     [
       'a function with a URL',
@@ -265,7 +267,7 @@ describe('what breaks a rule is found', () => {
       ['OutputUndescribed Outputs.TopicArn'],
     ],
   ])('%s', (_, path, value, codes) => {
-    expect(codesOf(ruleFindings(changed(path, value)))).toEqual(codes);
+    expect(listCodes(ruleFindings(changed(path, value)))).toEqual(codes);
   });
   test('a hidden parameter with a default', () => {
     const tree = changed('Parameters/Hook', {
@@ -275,11 +277,11 @@ describe('what breaks a rule is found', () => {
       NoEcho: true,
       Default: 'x',
     });
-    expect(codesOf(ruleFindings(tree))).toEqual(['SecretInline Parameters.Hook']);
+    expect(listCodes(ruleFindings(tree))).toEqual(['SecretInline Parameters.Hook']);
   });
 });
 
-describe('a file that is not there is found', () => {
+describe('a missing file is detected', () => {
   test.each<[string, string, unknown, string[]]>([
     [
       'the workflow',
@@ -342,43 +344,43 @@ describe('a file that is not there is found', () => {
       ['FunctionNotDeployed watch'],
     ],
   ])('%s', (_, path, value, codes) => {
-    expect(codesOf(references(changed(path, value)))).toEqual(codes);
+    expect(listCodes(references(changed(path, value)))).toEqual(codes);
   });
 });
 
-test('each place of a schedule is looked at', () => {
+test('every kind of schedule is checked', () => {
   const event = { Type: 'ScheduleV2', Properties: { ScheduleExpression: 'rate(2 minute)' } };
   const rule = {
     Type: 'AWS::Events::Rule',
     Properties: { ScheduleExpression: 'at(2027-02-28T23:59:59)' },
   };
   expect(
-    codesOf(
+    listCodes(
       scheduleFindings(
         changed('Resources/WatchSchedule/Properties/ScheduleExpression', 'rate(1 minutes)'),
       ),
     ),
   ).toEqual(['ScheduleInvalid WatchSchedule.ScheduleExpression']);
   expect(
-    codesOf(
+    listCodes(
       scheduleFindings(changed('Resources/WatchFunction/Properties/Events', { Each: event })),
     ),
   ).toEqual(['ScheduleInvalid WatchFunction.Events.Each.ScheduleExpression']);
-  expect(codesOf(scheduleFindings(changed('Resources/Rule', rule)))).toEqual([
+  expect(listCodes(scheduleFindings(changed('Resources/Rule', rule)))).toEqual([
     'ScheduleInvalid Rule.ScheduleExpression',
   ]);
   const everyOther = ['never', 'rate(1 day)', 'rate(2 day)', 'weekly'];
   expect(
-    codesOf(scheduleFindings(changed('Parameters/AlertTestEvery/AllowedValues', everyOther))),
+    listCodes(scheduleFindings(changed('Parameters/AlertTestEvery/AllowedValues', everyOther))),
   ).toEqual([
     'ScheduleInvalid AlertTestSchedule.ScheduleExpression',
     'ScheduleInvalid AlertTestSchedule.ScheduleExpression',
   ]);
   expect(
-    codesOf(scheduleFindings(changed('Parameters/AlertTestEvery/AllowedValues', undefined))),
+    listCodes(scheduleFindings(changed('Parameters/AlertTestEvery/AllowedValues', undefined))),
   ).toEqual(['ScheduleInvalid AlertTestSchedule.ScheduleExpression']);
   expect(
-    codesOf(
+    listCodes(
       scheduleFindings(
         changed('Resources/WatchSchedule/Properties/ScheduleExpression', { Ref: 'Rate' }),
       ),
@@ -386,7 +388,7 @@ test('each place of a schedule is looked at', () => {
   ).toEqual(['ScheduleInvalid WatchSchedule.ScheduleExpression']);
 });
 
-describe('each way to deploy', () => {
+describe('each deployment', () => {
   const [home, , three, vantage] = deployments;
   const resolve = (
     deployment: Deployment | undefined,
@@ -407,7 +409,7 @@ describe('each way to deploy', () => {
       );
     },
   );
-  test('a vantage is a watcher and what it needs, and holds no lease and no key of a validator', () => {
+  test('a vantage has only a watcher and its dependencies, and no lease or validator key', () => {
     const { resources } = resolve(vantage);
     expect(Object.keys(resources).sort()).toEqual([
       'DeadLetterQueue',
@@ -433,7 +435,7 @@ describe('each way to deploy', () => {
       BATON_STATE_MACHINE: 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover',
     });
   });
-  test('Slack is made only where it is switched on, and never in a vantage', () => {
+  test('Slack resources exist only if enabled, and never in a vantage', () => {
     const slackIn = (one: ReturnType<typeof resolve>): unknown[] => [
       Object.keys(one.resources)
         .filter((id) => id.includes('Slack'))
@@ -459,7 +461,7 @@ describe('each way to deploy', () => {
     ]).toEqual([[], [], 8]);
     expect(slackIn(resolve(vantage, on))).toEqual([[], false, '']);
   });
-  test('the relay and the alert test are made only where they are switched on, and never in a vantage', () => {
+  test('the relay and the alert test exist only if enabled, and never in a vantage', () => {
     const made = (one: ReturnType<typeof resolve>): string[] =>
       Object.keys(one.resources).filter((id) => /^(Relay|AlertTest)/.test(id));
     const parameter = (one: ReturnType<typeof resolve>): unknown =>
@@ -492,7 +494,7 @@ describe('each way to deploy', () => {
     });
     expect([made(resolve(vantage, on)), parameter(resolve(vantage, on))]).toEqual([[], '']);
   });
-  test('drills are made only where they are switched on, and never in a vantage', () => {
+  test('drill resources exist only if enabled, and never in a vantage', () => {
     const drillsIn = (one: ReturnType<typeof resolve>): unknown[] => [
       Object.keys(one.resources)
         .filter((id) => /^Drill(?!Overdue)/.test(id))
@@ -507,7 +509,7 @@ describe('each way to deploy', () => {
     ]);
     expect(drillsIn(resolve(vantage, on))).toEqual([[], false]);
   });
-  test('a table over three Regions is strongly consistent, and one of one Region is not said to be', () => {
+  test('a three-Region table is strongly consistent, and a single-Region table sets no consistency mode', () => {
     expect(
       treeAt(resolve(three).resources, 'LeaseTable', 'Properties')['MultiRegionConsistency'],
     ).toBe('STRONG');
@@ -545,15 +547,15 @@ describe('each way to deploy', () => {
     ['a DryRun of another spelling', { DryRun: 'False' }, 'is not one of true, false'],
     ['a prefix of roles with a wildcard', { NodeRolePrefix: 'baton-*' }, 'does not match'],
     ['a validator name in the place of a vantage', { VantageName: 'Home' }, 'does not match'],
-  ])('refused: %s', (_, parameters, message) => {
+  ])('rejects %s', (_, parameters, message) => {
     expect(() => resolve(home, parameters)).toThrow(message);
   });
-  test('refused: a vantage of the name of the home', () => {
+  test('rejects a vantage named home', () => {
     expect(() => resolve(vantage, { VantageName: 'home' })).toThrow(
       'Give a VantageName other than home',
     );
   });
-  test('a reference to what is not there is found, also where only one mode has it', () => {
+  test('a reference to a missing resource is detected, even if only one mode has it', () => {
     expect(() => resolve(home, {}, changed('Resources/TakeTermRole', undefined))).toThrow(
       'TakeTermRole',
     );

@@ -1,9 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { dashboardFindings } from './dashboard.ts';
-import { codesOf } from './finding.ts';
+import { listCodes } from './finding.ts';
 import { scheduleProblem } from './schedule.ts';
 
-/** Texts that CloudFormation hands on unread: schedule expressions and bodies of dashboards. */
+/**
+ * Strings that CloudFormation passes on without validation: schedule expressions and dashboard
+ * bodies.
+ */
 
 describe('schedules', () => {
   test.each([
@@ -16,7 +19,7 @@ describe('schedules', () => {
     'cron(30 6 ? JAN,JUL 2#1 *)',
     'cron(5 0 15W * ? *)',
     'at(2027-02-28T23:59:59)',
-  ])('%s is one', (expression) => {
+  ])('%s is valid', (expression) => {
     expect(scheduleProblem(expression, true)).toBe(null);
   });
   test.each([
@@ -41,10 +44,10 @@ describe('schedules', () => {
     ['at(2027-02-28 00:00:00)', 'at is yyyy-mm-ddThh:mm:ss'],
     ['every(1 minute)', 'expected rate(…), cron(…) or at(…)'],
     ['* * * * *', 'expected rate(…), cron(…) or at(…)'],
-  ])('%s is none', (expression, problem) => {
+  ])('%s is invalid', (expression, problem) => {
     expect(scheduleProblem(expression, true)).toBe(problem);
   });
-  test('a rule of EventBridge knows no at', () => {
+  test('an EventBridge rule does not support at()', () => {
     expect(scheduleProblem('at(2027-02-28T23:59:59)', false)).toBe('expected rate(…) or cron(…)');
   });
 });
@@ -59,12 +62,12 @@ describe('dashboards', () => {
     properties: { region: 'us-east-1', metrics: [['Baton', 'Done', 'service', 'x']] },
   };
   const found = (...widgets: readonly unknown[]): string[] =>
-    codesOf(dashboardFindings('D', JSON.stringify({ widgets })));
+    listCodes(dashboardFindings('D', JSON.stringify({ widgets })));
   const withMetrics = (metrics: unknown): unknown => ({
     ...metric,
     properties: { region: 'us-east-1', metrics },
   });
-  test('a good one', () => {
+  test('a valid dashboard', () => {
     const text = { type: 'text', width: 24, height: 2, properties: { markdown: '# Baton' } };
     const alarms = { type: 'alarm', width: 24, height: 2, properties: { alarms: ['arn:x'] } };
     const lines = [
@@ -111,9 +114,9 @@ describe('dashboards', () => {
   ])('%s', (_, widget, code) => {
     expect(found(widget)).toEqual([code]);
   });
-  test('what is no dashboard at all', () => {
-    expect(codesOf(dashboardFindings('D', '{"widgets":[}'))).toEqual(['DashboardInvalid D']);
-    expect(codesOf(dashboardFindings('D', '{"widgets":[]}'))).toEqual(['DashboardInvalid D']);
-    expect(codesOf(dashboardFindings('D', { widgets: [] }))).toEqual(['DashboardInvalid D']);
+  test('a body that is not a dashboard', () => {
+    expect(listCodes(dashboardFindings('D', '{"widgets":[}'))).toEqual(['DashboardInvalid D']);
+    expect(listCodes(dashboardFindings('D', '{"widgets":[]}'))).toEqual(['DashboardInvalid D']);
+    expect(listCodes(dashboardFindings('D', { widgets: [] }))).toEqual(['DashboardInvalid D']);
   });
 });

@@ -4,21 +4,20 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { delimiter, join } from 'node:path';
 
 /**
- * Programs that are not of Node: the venv they live in, and how they are run. No account, no
- * docker, no telemetry.
+ * Installs the Python tools into a venv and runs them, without an AWS account, Docker or telemetry.
  */
 
-export interface Ran {
+export interface ToolResult {
   readonly code: number;
   readonly stdout: string;
-  /** Both streams, as a person would read them. */
-  readonly said: string;
+  /** stdout and stderr together. */
+  readonly output: string;
 }
 
 const maxOutputBytes = 64 * 1_024 * 1_024;
 const timeoutMs = 600_000;
 
-/** Nothing of the one who runs this may reach the tools: neither an account nor a profile. */
+/** Keeps the user's AWS credentials and profile away from the tools. */
 const offline: Readonly<Record<string, string>> = {
   AWS_ACCESS_KEY_ID: 'none',
   AWS_SECRET_ACCESS_KEY: 'none',
@@ -40,12 +39,12 @@ export class Tools {
     this.#bin = bin;
   }
 
-  run(program: string, ...args: readonly string[]): Promise<Ran> {
+  run(program: string, ...args: readonly string[]): Promise<ToolResult> {
     return this.runWith('', program, ...args);
   }
 
-  /** With a text on its standard input. */
-  runWith(input: string, program: string, ...args: readonly string[]): Promise<Ran> {
+  /** Runs a program with this text on its standard input. */
+  runWith(input: string, program: string, ...args: readonly string[]): Promise<ToolResult> {
     const path = [
       this.#bin,
       join(this.#root, 'node_modules', '.bin'),
@@ -61,11 +60,11 @@ export class Tools {
         (error, stdout, stderr) => {
           const code = error === null ? 0 : typeof error.code === 'number' ? error.code : 127;
           const why = code === 127 && error ? `${error.message}\n` : '';
-          resolve({ code, stdout, said: `${why}${stdout}${stderr}`.trim() });
+          resolve({ code, stdout, output: `${why}${stdout}${stderr}`.trim() });
         },
       );
-      // A program that ends before it has read everything closes the pipe; its exit code tells the
-      // rest.
+      // A program that exits before reading all its input closes the pipe. Its exit code reports
+      // any failure.
       child.stdin?.on('error', () => undefined).end(input);
     });
   }
@@ -73,16 +72,13 @@ export class Tools {
 
 const pinned = ['requirements.txt', 'constraints.txt'];
 
-const mostTries = 4;
+const maxAttempts = 4;
 
 /**
- * The folder of programs in `.cache/venv`, made anew when what is pinned has changed.
- * @throws Error that says what to install.
+ * Returns the bin folder of `.cache/venv`, which is recreated when the pinned versions change.
+ * @throws Error that names what to install.
  */
-export const ensureVenv = async (
-  root: string,
-  say: (sentence: string) => void,
-): Promise<string> => {
+export const ensureVenv = async (root: string, log: (message: string) => void): Promise<string> => {
   const venv = join(root, '.cache', 'venv');
   const stampFile = join(venv, 'stamp');
   const here = new Tools(root, join(venv, 'bin'));
@@ -92,24 +88,26 @@ export const ensureVenv = async (
   const stamp = createHash('sha256')
     .update([python.stdout, ...files.map((file) => readFileSync(file, 'utf8'))].join('\n'))
     .digest('hex');
-  const wanted = readFileSync(files[0] ?? '', 'utf8')
+  const pinnedTools = readFileSync(files[0] ?? '', 'utf8')
     .split('\n')
     .filter((line) => /^[a-z]/.test(line));
   if (existsSync(stampFile) && readFileSync(stampFile, 'utf8') === stamp) {
-    say(`.cache/venv is current: ${wanted.join(' ')}`);
+    log(`.cache/venv is current: ${pinnedTools.join(' ')}`);
     return join(venv, 'bin');
   }
-  say(`.cache/venv is made: ${wanted.join(' ')}, about a minute`);
+  log(`.cache/venv is made: ${pinnedTools.join(' ')}, about a minute`);
   rmSync(venv, { recursive: true, force: true });
   mkdirSync(venv, { recursive: true });
-  const made = await here.run('python3', '-m', 'venv', venv);
-  if (made.code !== 0) {
-    throw new Error(`python3 -m venv does not work; on Debian install python3-venv\n${made.said}`);
+  const created = await here.run('python3', '-m', 'venv', venv);
+  if (created.code !== 0) {
+    throw new Error(
+      `python3 -m venv does not work; on Debian install python3-venv\n${created.output}`,
+    );
   }
   const [requirements = '', constraints = ''] = files;
   const pip = ['-m', 'pip', '--disable-pip-version-check'];
-  // All that is needed is pinned, so nothing is to be resolved; `pip check` below holds it
-  // together.
+  // Every dependency is pinned, so pip resolves nothing. `pip check` below verifies that the pins
+  // are consistent.
   const install = () =>
     here.run(
       join(venv, 'bin', 'python'),
@@ -123,14 +121,14 @@ export const ensureVenv = async (
       constraints,
     );
   let installed = await install();
-  // An index that does not answer for a moment.
-  for (let tries = 1; tries < mostTries && installed.code !== 0; tries += 1) {
+  // Retry, because the package index may be briefly unavailable.
+  for (let tries = 1; tries < maxAttempts && installed.code !== 0; tries += 1) {
     installed = await install();
   }
-  if (installed.code !== 0) throw new Error(`pip install does not work\n${installed.said}`);
+  if (installed.code !== 0) throw new Error(`pip install does not work\n${installed.output}`);
   const checked = await here.run(join(venv, 'bin', 'python'), ...pip, 'check');
   if (checked.code !== 0) {
-    throw new Error(`the pinned versions do not fit together\n${checked.said}`);
+    throw new Error(`the pinned versions do not fit together\n${checked.output}`);
   }
   writeFileSync(stampFile, stamp);
   return join(venv, 'bin');

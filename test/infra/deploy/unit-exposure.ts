@@ -1,6 +1,7 @@
 /**
- * What `systemd-analyze security` still holds against the guard's unit, and why it stays. A point
- * that is not here is a failure, and so is one that is here and no longer found.
+ * The remaining findings of `systemd-analyze security` for the guard's unit, each with the reason
+ * why it is accepted. An unlisted finding fails the check, and so does a listed one that no longer
+ * occurs.
  */
 export const acceptedExposure: Readonly<Record<string, string>> = {
   UserOrDynamicUser:
@@ -21,5 +22,5 @@ export const acceptedExposure: Readonly<Record<string, string>> = {
   DeviceAllow: 'the clock device, which ProtectClock itself lists, read-only',
 };
 
-/** As systemd counts it: 0 is best, 10 is worst. */
+/** On systemd's scale: 0 is best, 10 is worst. */
 export const maxExposure = 2;

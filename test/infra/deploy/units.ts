@@ -6,16 +6,13 @@ import { finding, treeAt, type Finding } from './finding.ts';
 import { acceptedExposure, maxExposure } from './unit-exposure.ts';
 
 /**
- * The guard's unit files, judged by systemd itself: are they right, and how far is the guard shut
- * in.
+ * Uses systemd-analyze to check that the guard's unit files are valid, and how well they sandbox
+ * the guard.
  */
 
 const guardUnit = 'baton-guard@.service';
 
-/**
- * A program that is on every machine stands for the guard, which is on none of those where this
- * runs.
- */
+/** The guard is not installed where this check runs, so /bin/true takes its place. */
 const withStub = (unit: string): string => unit.replace(/^ExecStart=.*$/m, 'ExecStart=/bin/true');
 
 /** A node's units as the installer would leave them. */
@@ -41,10 +38,16 @@ const verify = (folder: string, unit: string): Finding[] => {
   if (error) {
     throw new Error(`systemd-analyze does not run; on Debian install systemd (${error.message})`);
   }
-  const told = stderr.trim();
-  return status === 0 && told === ''
+  const message = stderr.trim();
+  return status === 0 && message === ''
     ? []
-    : [finding('UnitInvalid', unit, told === '' ? `systemd-analyze ended with ${status}` : told)];
+    : [
+        finding(
+          'UnitInvalid',
+          unit,
+          message === '' ? `systemd-analyze ended with ${status}` : message,
+        ),
+      ];
 };
 
 /** The unit files of a folder as systemd reads them, with each drop-in of a validator. */
@@ -53,7 +56,7 @@ export const verifyUnits = (source: string, dropIns: readonly string[]): Finding
     const folder = mkdtempSync(join(tmpdir(), 'units-'));
     try {
       install(source, folder, dropIn);
-      // An instance: of a template, systemd does not look at what %i makes of it.
+      // Verify an instance, because systemd does not expand %i in a template unit.
       cpSync(join(folder, guardUnit), join(folder, 'baton-guard@hub-1.service'));
       return [...verify(folder, 'baton-guard@hub-1.service'), ...verify(folder, 'node.service')];
     } finally {
@@ -63,12 +66,12 @@ export const verifyUnits = (source: string, dropIns: readonly string[]): Finding
 
 export interface Exposure {
   readonly overall: number;
-  /** Names of the points that are held against the unit. */
+  /** The names of the findings against the unit. */
   readonly points: readonly string[];
 }
 
-/** @throws Error when systemd-analyze gives no answer. */
-export const exposureOf = (file: string): Exposure => {
+/** @throws Error if systemd-analyze produces no result. */
+export const measureExposure = (file: string): Exposure => {
   const run = (...more: readonly string[]): string => {
     const { status, stdout, stderr, error } = spawnSync(
       'systemd-analyze',
@@ -91,7 +94,7 @@ export const exposureOf = (file: string): Exposure => {
   return { overall: Number(overall), points: points.map(({ json_field: name }) => String(name)) };
 };
 
-/** Holds an exposure to what is accepted. */
+/** Compares an exposure with the accepted findings. */
 export const exposureFindings = ({ overall, points }: Exposure): Finding[] => [
   ...(overall <= maxExposure
     ? []

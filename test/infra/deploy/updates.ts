@@ -1,29 +1,31 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Resolved } from '../../../local/template/index.ts';
-import { manyOf, policiesIn } from '../iam/stack.ts';
+import { toArray, collectPolicies } from '../iam/stack.ts';
 import { type Finding, finding, treeAt } from './finding.ts';
 import type { Tools } from './tools.ts';
 
-/** An update of the stack, held to CloudFormation's own resource schemas. */
+/** Checks a stack update against CloudFormation's own resource schemas. */
 
 export type Schemas = Readonly<
   Record<string, { read: string[]; update: string[]; replacing: string[] }>
 >;
 
-const madeBySam: Readonly<Record<string, string[]>> = {
+const samGeneratedTypes: Readonly<Record<string, string[]>> = {
   'AWS::Serverless::Function': ['AWS::Lambda::Function', 'AWS::Lambda::EventInvokeConfig'],
   'AWS::Serverless::StateMachine': ['AWS::StepFunctions::StateMachine'],
   'AWS::Serverless::HttpApi': ['AWS::ApiGatewayV2::Api', 'AWS::ApiGatewayV2::Stage'],
 };
 
-export const schemasOf = async (tools: Tools, { resources }: Resolved): Promise<Schemas> => {
-  const types = new Set(Object.values(resources).flatMap(({ Type }) => madeBySam[Type] ?? [Type]));
-  const { code, stdout, said } = await tools.run(
-    'python',
-    join(import.meta.dirname, 'schemas.py'),
-    ...types,
+export const loadSchemas = async (tools: Tools, { resources }: Resolved): Promise<Schemas> => {
+  const types = new Set(
+    Object.values(resources).flatMap(({ Type }) => samGeneratedTypes[Type] ?? [Type]),
   );
+  const {
+    code,
+    stdout,
+    output: said,
+  } = await tools.run('python', join(import.meta.dirname, 'schemas.py'), ...types);
   if (code !== 0) throw new Error(said);
   return JSON.parse(stdout) as Schemas;
 };
@@ -33,7 +35,10 @@ const readOnly = /::(IAM|KMS)::/;
 /** No Fn::GetAtt names the bucket, so the deployer does not even read it. */
 const untouched = 'AWS::S3::Bucket';
 
-/** A schema lists what any property could need. These are left out, by reason. */
+/**
+ * A schema lists the permissions that any property could need. These are not needed, grouped by
+ * reason.
+ */
 const notNeeded: Readonly<Record<string, RegExp>> = {
   'replicas and their keys are an administrator’s':
     /^dynamodb:(\w+TableReplica|DeleteTable|\w+Item|Query|Scan)$|^kms:(Create|Revoke)Grant/,
@@ -51,11 +56,11 @@ const notNeeded: Readonly<Record<string, RegExp>> = {
 };
 
 export const handlerFindings = (stack: Resolved, schemas: Schemas): Finding[] => {
-  const { DeployerPolicy = [], DeployerServicesPolicy = [] } = policiesIn(stack).identity;
+  const { DeployerPolicy = [], DeployerServicesPolicy = [] } = collectPolicies(stack).identity;
   const allowed = [...DeployerPolicy, ...DeployerServicesPolicy]
     .flatMap(({ statements }) => statements)
     .filter(({ Effect }) => Effect === 'Allow')
-    .flatMap(({ Action }) => manyOf(Action))
+    .flatMap(({ Action }) => toArray(Action))
     .map((action) => action.toLowerCase());
   return Object.entries(schemas)
     .filter(([type]) => type !== untouched)
@@ -76,8 +81,8 @@ export const handlerFindings = (stack: Resolved, schemas: Schemas): Finding[] =>
     );
 };
 
-/** What holds data, or is named by somebody outside the stack. */
-const lasting = /::(DynamoDB|KMS|IAM)::|::(Topic|Queue|LogGroup|StateMachine|HttpApi)$/;
+/** Resources that hold data, or that something outside the stack refers to by name. */
+const irreplaceable = /::(DynamoDB|KMS|IAM)::|::(Topic|Queue|LogGroup|StateMachine|HttpApi)$/;
 
 export const replacementFindings = (
   before: Resolved,
@@ -85,7 +90,7 @@ export const replacementFindings = (
   schemas: Schemas,
 ): Finding[] =>
   Object.entries(before.resources)
-    .filter(([, { Type }]) => lasting.test(Type))
+    .filter(([, { Type }]) => irreplaceable.test(Type))
     .flatMap(([id, { Type, Properties }]) => {
       const now = after.resources[id];
       if (now?.Type !== Type || after.ref(id) !== before.ref(id)) {

@@ -2,33 +2,33 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { keyOf } from '../../../adapters/aws/items.ts';
 import { nodeReport } from '../../../core/safety/report.ts';
 import { tableClaim } from '../../../core/safety/table-identity.ts';
-import { ask } from './ask.ts';
+import { evaluateAccess } from './ask.ts';
 import { attributes, custody, guardItem, node, stacks, table, vaulted } from './denied/names.ts';
-import { grainsOf, unusedOf } from './grains.ts';
-import { record, stacksForCalls, type Asked, type Recorder } from './record.ts';
+import { listPermissions, findUnusedPermissions } from './grains.ts';
+import { record, stacksForCalls, type EvaluatedRequest, type Recorder } from './record.ts';
 import { unseen } from './unseen.ts';
 
-/** Every call that is really made is allowed, and nothing is allowed that no call needs. */
+/** Every call that Baton makes is allowed, and nothing is allowed that no call needs. */
 
 let recorder: Recorder;
-let asked: readonly Asked[] = [];
+let evaluated: readonly EvaluatedRequest[] = [];
 
 beforeAll(async () => {
   recorder = await record(Number(process.env['IAM_SEEDS'] ?? 4));
-  asked = await recorder.answers();
+  evaluated = await recorder.answers();
 }, 120_000);
 
-const said = ({ who, question }: Asked): string =>
+const describeCall = ({ who, question }: EvaluatedRequest): string =>
   [
     who,
     question.action,
     ...[question.context?.['dynamodb:LeadingKeys'] ?? []].flat().map((key) => key.split('#')[0]),
   ].join(' ');
 
-describe('what is called', () => {
+describe('every recorded call', () => {
   test('is allowed', () => {
-    expect(asked.filter(({ allowed }) => !allowed)).toEqual([]);
-    expect(asked.length).toBeGreaterThan(250);
+    expect(evaluated.filter(({ allowed }) => !allowed)).toEqual([]);
+    expect(evaluated.length).toBeGreaterThan(250);
   });
   test.each([
     ['an attestation', 'RequestApproval dynamodb:PutItem approval'],
@@ -65,16 +65,16 @@ describe('what is called', () => {
     ['a look by who approves', 'approver dynamodb:GetItem lease'],
     ['a key that is sealed', 'custodian kms:GenerateDataKey'],
     ['an enrolment', 'custodian dynamodb:UpdateItem lease'],
-  ])('holds %s', (_, call) => {
-    expect(asked.map(said)).toContain(call);
+  ])('includes %s', (_, call) => {
+    expect(evaluated.map(describeCall)).toContain(call);
   });
-  test('is allowed to a custodian of IAM Identity Center too', async () => {
+  test('is also allowed for a custodian from IAM Identity Center', async () => {
     const who = {
       admin:
         'aws-reserved/sso.amazonaws.com/eu-west-1/AWSReservedSSO_baton-custodian_0123456789abcdef',
     };
     const sealing = { who, action: 'kms:GenerateDataKey', resource: custody, context: vaulted };
-    expect((await ask(stacks.home, sealing)).allowed).toBe(true);
+    expect((await evaluateAccess(stacks.home, sealing)).allowed).toBe(true);
   });
   test.each([
     ['i-0a11ce0000000001', true],
@@ -82,29 +82,33 @@ describe('what is called', () => {
   ])('amber names the client of %s: %s', async (id, allowed) => {
     const context = attributes(keyOf.client('hub-1', id), 'client');
     const write = { who: node(), action: 'dynamodb:PutItem', resource: table, context };
-    expect((await ask(stacks.home, write)).allowed).toBe(allowed);
+    expect((await evaluateAccess(stacks.home, write)).allowed).toBe(allowed);
   });
-  test('a node decrypts by a grant of its own term and by nothing else', async () => {
+  test('a node can decrypt only through the grant for its own term', async () => {
     const decrypts = await recorder.decrypts();
     expect(decrypts.length).toBeGreaterThanOrEqual(2);
     expect(decrypts.filter(({ granted, allowed }) => !granted || allowed)).toEqual([]);
   });
 });
 
-describe('what is allowed', () => {
+describe('every permission', () => {
   const { home, away } = stacksForCalls();
   const listed = (one: string): string | undefined =>
     Object.keys(unseen).find((begin) => one.startsWith(begin));
-  test('is called, or listed with the reason why no run shows it', () => {
-    expect(unusedOf(home, asked).filter((one) => listed(one) === undefined)).toEqual([]);
-    expect(unusedOf(away, asked).filter((one) => listed(one) === undefined)).toEqual([]);
-    expect(grainsOf(home).length).toBeGreaterThan(500);
+  test('is used, or is listed with the reason why no run uses it', () => {
+    expect(
+      findUnusedPermissions(home, evaluated).filter((one) => listed(one) === undefined),
+    ).toEqual([]);
+    expect(
+      findUnusedPermissions(away, evaluated).filter((one) => listed(one) === undefined),
+    ).toEqual([]);
+    expect(listPermissions(home).length).toBeGreaterThan(500);
   });
-  test('is not listed as unseen when it is seen', () => {
-    const found = new Set(unusedOf(home, asked).map(listed));
+  test('is not listed as unused if it is used', () => {
+    const found = new Set(findUnusedPermissions(home, evaluated).map(listed));
     expect(Object.keys(unseen).filter((begin) => !found.has(begin))).toEqual([]);
   });
-  test('to a node are the fields of its report, its place and its client, and their key', () => {
+  test("to write a node's items covers exactly the fields of its report, table and client items, and the key", () => {
     expect([...guardItem].sort()).toEqual(
       ['pk', 'client', ...Object.keys(nodeReport.shape), ...Object.keys(tableClaim.shape)].sort(),
     );

@@ -17,12 +17,12 @@ import { VirtualClock } from '../../support/virtual-clock.ts';
 import { directWire, nobody, servicesOf } from './people.ts';
 
 /**
- * Each page of the console, against the simulated services, with something that waits and a term in
- * motion.
+ * Renders each console page against the simulated services, with a pending approval and a failover
+ * in progress.
  */
 
-/** @throws Error unless each page was made. */
-export const callsOfConsole = async (onCall: OnCall): Promise<void> => {
+/** @throws Error unless every page was rendered. */
+export const recordConsoleCalls = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
   const put = (pk: string, value: Record<string, unknown>): void => {
     world.table.items.set(pk, toItem({ ...value, pk }));

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { ask } from './ask.ts';
+import { evaluateAccess } from './ask.ts';
 import { denied } from './denied/index.ts';
-import { questionOf, slackParameter, stacks, stacksWith } from './denied/names.ts';
+import { toAccessRequest, slackParameter, stacks, stacksWith } from './denied/names.ts';
 import type { Policy, Statement } from './stack.ts';
 
 /**
- * Without one condition a call that is denied goes through: so each condition holds something, and
- * the tables can fail.
+ * Negative controls: removing one condition lets a denied call through. This shows that each
+ * condition is needed, and that the tables of denied calls can fail.
  */
 
 type Change = (policy: Policy) => Policy;
@@ -32,16 +32,16 @@ const conditionWithout = (
   return left.length === 0 ? bare : { ...bare, Condition: Object.fromEntries(left) };
 };
 
-/** Without what is compared with this key; its Null check stays. */
+/** Removes the comparisons on this key, but keeps its Null check. */
 const without = (key: string, holder?: string): Change =>
   eachStatement((one) => conditionWithout(one, key, (operator) => operator !== 'Null'), holder);
-/** Without the check that this key is there. */
+/** Removes the check that this key is present. */
 const withoutNull = (key: string, holder?: string): Change =>
   eachStatement((one) => conditionWithout(one, key, (operator) => operator === 'Null'), holder);
 const withoutDenial = (sid: string): Change =>
   eachStatement((one) => (one.Sid === sid ? null : one));
 
-/** What is taken away, and what then goes through. */
+/** Each control names what is removed, and the call that is then allowed. */
 const controls: readonly (readonly [key: string, why: string, change: Change])[] = [
   [
     'dynamodb:LeadingKeys',
@@ -211,16 +211,18 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
   ],
 ];
 
-test.each(controls)('without %s: %s', async (_, why, change) => {
-  const one = denied.find((call) => call.why === why);
-  if (!one) throw new Error(`no denied call is about: ${why}`);
+test.each(controls)('without %s: %s', async (_, description, change) => {
+  const one = denied.find((call) => call.why === description);
+  if (!one) throw new Error(`no denied call is about: ${description}`);
   const place = one.in ?? 'home';
-  expect((await ask(stacks[place], questionOf(one))).allowed).toBe(false);
-  expect((await ask(stacksWith(change)[place], questionOf(one))).allowed).toBe(true);
+  expect((await evaluateAccess(stacks[place], toAccessRequest(one))).allowed).toBe(false);
+  expect((await evaluateAccess(stacksWith(change)[place], toAccessRequest(one))).allowed).toBe(
+    true,
+  );
 });
 
 test.each(['RequesterPolicy', 'ApproverPolicy', 'CustodianPolicy'])(
-  '%s denies the secrets of Slack whatever else is allowed',
+  '%s denies the Slack secrets, whatever else is allowed',
   async (policy) => {
     const everything = { Effect: 'Allow', Action: '*', Resource: '*' } as const;
     const also: Change = (one) =>
@@ -232,21 +234,21 @@ test.each(['RequesterPolicy', 'ApproverPolicy', 'CustodianPolicy'])(
       'ssm:GetParameterHistory',
       'ssm:GetParametersByPath',
     ]) {
-      expect([action, (await ask(stacksWith(also).home, { ...read, action })).allowed]).toEqual([
+      expect([
         action,
-        false,
-      ]);
+        (await evaluateAccess(stacksWith(also).home, { ...read, action })).allowed,
+      ]).toEqual([action, false]);
     }
     const other = {
       ...read,
       action: 'ssm:GetParameter',
       resource: slackParameter.replace('slack', 'other'),
     };
-    expect((await ask(stacksWith(also).home, other)).allowed).toBe(true);
+    expect((await evaluateAccess(stacksWith(also).home, other)).allowed).toBe(true);
   },
 );
 
-test('every kind of condition of the template has such a control', () => {
+test('every kind of condition in the template has a control', () => {
   const kinds = new Set(
     [stacks.home, stacks.bounded].flatMap(({ identity, resource }) =>
       [...Object.values(identity).flat(), ...Object.values(resource)].flatMap(({ statements }) =>
@@ -257,8 +259,8 @@ test('every kind of condition of the template has such a control', () => {
     ),
   );
   const held = new Set(controls.map(([key]) => key.replace('Null of ', '')));
-  // A tag that is not there takes its statement away in any case; the check beside it only says so.
-  const saidTwice = /^aws:PrincipalTag\/baton-(node|validator(-[234])?)$/;
-  expect([...kinds].filter((key) => !held.has(key) && !saidTwice.test(key))).toEqual([]);
+  // A missing tag already disables its statement, so the Null check only makes that explicit.
+  const redundantNullChecks = /^aws:PrincipalTag\/baton-(node|validator(-[234])?)$/;
+  expect([...kinds].filter((key) => !held.has(key) && !redundantNullChecks.test(key))).toEqual([]);
   expect(kinds.size).toBe(36);
 });

@@ -5,12 +5,12 @@ import type { MachineRecord } from '../../../local/machines.ts';
 import type { Resolved } from '../../../local/template/index.ts';
 import type { Call } from '../../safety/sim/clients.ts';
 import { keyId, tableName } from '../../safety/sim/guard-run.ts';
-import { ask, type Who, type Question } from './ask.ts';
-import { deliveredTo, sessionIn, together } from './other-stacks.ts';
-import { questionsOf } from './questions.ts';
+import { evaluateAccess, type Identity, type AccessRequest } from './ask.ts';
+import { machineContext, buildSession, combineStacks } from './other-stacks.ts';
+import { toAccessRequests } from './questions.ts';
 import type { Stack } from './stack.ts';
 
-/** Judges each call to the local cloud by the policies of the templates, before it is served. */
+/** Checks each call to the local cloud against the templates' policies before it is served. */
 
 const services: Readonly<Record<string, Call['service']>> = {
   DynamoDB_20120810: 'dynamo',
@@ -23,7 +23,7 @@ const services: Readonly<Record<string, Call['service']>> = {
   Scheduler: 'scheduler',
   Lambda: 'lambda',
 };
-/** The accounts and Regions beside the home stack. */
+/** The accounts and Regions other than the home stack's. */
 export interface Sites {
   readonly stacks: () => readonly Resolved[];
   readonly recordOf: (node: string) => MachineRecord | undefined;
@@ -37,7 +37,7 @@ const roles: Readonly<Record<string, string>> = {
   custodian: 'CustodianRole',
 };
 
-const whoOf = (deployment: Deployment, arn: string): Who => {
+const toIdentity = (deployment: Deployment, arn: string): Identity => {
   const own = deployment.functions.find(({ principal }) => principal === arn);
   if (own) return { role: `${own.logicalId.replace(/Function$/, '')}Role` };
   const [, role = '', session = ''] = /:assumed-role\/([^/]+)\/([^/]+)$/.exec(arn) ?? [];
@@ -48,14 +48,14 @@ const whoOf = (deployment: Deployment, arn: string): Who => {
       tags: { 'baton-node': session, 'baton-validator': 'drill' },
     };
   }
-  const person = roles[role.replace('baton-', '')];
-  if (person === undefined) throw new Error(`${arn} is nobody of this stack`);
-  return { role: person, session };
+  const operatorRole = roles[role.replace('baton-', '')];
+  if (operatorRole === undefined) throw new Error(`${arn} is nobody of this stack`);
+  return { role: operatorRole, session };
 };
 
 /**
- * As the recorder of test/infra/iam names table and key, and lists as lists where the query protocol
- * numbers them.
+ * Converts an input to the recorder's form: its names for table and key, and arrays where the query
+ * protocol numbers list items.
  */
 const plainInput = (
   deployment: Deployment,
@@ -80,7 +80,7 @@ const plainInput = (
   return { ...Object.fromEntries(named), ...(ids.length > 0 ? { InstanceIds: ids } : {}) };
 };
 
-export class Court {
+export class PolicyEnforcer {
   readonly #stack: Stack;
   readonly #deployment: Deployment;
   readonly #known = new Map<string, boolean>();
@@ -99,27 +99,27 @@ export class Court {
     return this.#known.size;
   }
 
-  #who(arn: string): Who {
-    if (!this.#sites) return whoOf(this.#deployment, arn);
+  #who(arn: string): Identity {
+    if (!this.#sites) return toIdentity(this.#deployment, arn);
     const { stacks, recordOf, attached } = this.#sites;
     const [, role = '', session = ''] = arn.split('/');
     const machine = recordOf(session);
-    return sessionIn(
+    return buildSession(
       [this.#stack.resolved, ...stacks()],
       arn,
-      machine?.role === role ? deliveredTo(session, machine) : {},
+      machine?.role === role ? machineContext(session, machine) : {},
       attached?.(role),
     );
   }
 
-  #questionsOf({ caller, target, action, input }: LocalCall): Question[] {
-    const who = this.#who(caller.arn);
+  #questionsOf({ caller, target, action, input }: LocalCall): AccessRequest[] {
+    const identity = this.#who(caller.arn);
     const site = siteOfCall(caller);
     if (action === 'AssumeRole') {
       const given = ['RoleSessionName', 'ExternalId'].filter((name) => name in input);
       return [
         {
-          who,
+          who: identity,
           action: 'sts:AssumeRole',
           resource: String(input['RoleArn']),
           context: Object.fromEntries(given.map((name) => [`sts:${name}`, String(input[name])])),
@@ -129,7 +129,7 @@ export class Court {
     if (action === 'DescribeStacks') {
       return [
         {
-          who,
+          who: identity,
           action: `cloudformation:${action}`,
           resource: `arn:aws:cloudformation:${site.region}:${site.account}:stack/${String(input['StackName'])}/1`,
         },
@@ -144,9 +144,9 @@ export class Court {
       actor: caller.arn,
       arn: caller.arn,
     };
-    return questionsOf(
+    return toAccessRequests(
       { ...this.#stack, resolved: { ...this.#stack.resolved, ...site } },
-      who,
+      identity,
       call,
     ).map((question) => {
       const machine = this.#sites?.recordOf(question.resource.split('instance/')[1] ?? '');
@@ -159,10 +159,10 @@ export class Court {
   }
 
   /** @throws ServiceError AccessDeniedException. */
-  async judge(call: LocalCall): Promise<void> {
+  async authorize(call: LocalCall): Promise<void> {
     const { caller, action } = call;
-    // Everybody may ask who they are. A node decrypts by the grant of its term, which the local KMS
-    // holds it to.
+    // GetCallerIdentity needs no permission. A node decrypts through its term's grant, which the
+    // local KMS enforces.
     if (
       action === 'GetCallerIdentity' ||
       (action === 'Decrypt' && caller.arn.includes('/baton-node-'))
@@ -172,13 +172,15 @@ export class Court {
     if (caller.arn.includes('/administrator/') && call.target !== 'TrentService') return;
     this.calls += 1;
     const stack =
-      action === 'AssumeRole' ? together(this.#stack, this.#sites?.stacks() ?? []) : this.#stack;
+      action === 'AssumeRole'
+        ? combineStacks(this.#stack, this.#sites?.stacks() ?? [])
+        : this.#stack;
     for (const question of this.#questionsOf(call)) {
       const shape = JSON.stringify([
         question,
         action === 'AssumeRole' && stack.resource[question.resource],
       ]);
-      const allowed = this.#known.get(shape) ?? (await ask(stack, question)).allowed;
+      const allowed = this.#known.get(shape) ?? (await evaluateAccess(stack, question)).allowed;
       this.#known.set(shape, allowed);
       if (allowed) continue;
       this.refused.add(

@@ -1,23 +1,25 @@
 import { describe, expect, test } from 'vitest';
-import { ask } from './ask.ts';
+import { evaluateAccess } from './ask.ts';
 import { denied, tables } from './denied/index.ts';
-import { questionOf, stacks } from './denied/names.ts';
+import { toAccessRequest, stacks } from './denied/names.ts';
 
-/** Calls that nobody may make, each as somebody would make it. */
+/** Calls that must be denied, each with the context that a real caller would send. */
 
 describe.each(Object.entries(tables))('%s', (_, table) => {
   test.each(table)('$why', async (one) => {
-    expect((await ask(stacks[one.in ?? 'home'], questionOf(one))).allowed).toBe(false);
+    expect((await evaluateAccess(stacks[one.in ?? 'home'], toAccessRequest(one))).allowed).toBe(
+      false,
+    );
   });
 });
 
-test('every denied call has a reason of its own', () => {
+test('every denied call has a distinct description', () => {
   const reasons = denied.map(({ why, in: place = 'home' }) => `${why} ${place}`);
   expect(reasons.filter((one, index) => reasons.indexOf(one) !== index)).toEqual([]);
   expect(denied.length).toBeGreaterThan(200);
 });
 
-describe('the simulator says when a question means nothing', () => {
+describe('the simulator rejects a meaningless request', () => {
   const who = { role: 'AssessRole' };
   const table = stacks.home.resolved.attribute('LeaseTable', 'Arn');
   test.each([
@@ -56,7 +58,7 @@ describe('the simulator says when a question means nothing', () => {
       { who: { policy: 'NoPolicy', name: 'a' }, action: 'dynamodb:GetItem', resource: table },
       'there is no policy NoPolicy',
     ],
-  ])('%s', async (_, question, reason) => {
-    await expect(ask(stacks.home, question)).rejects.toThrow(reason);
+  ])('%s', async (_, request, reason) => {
+    await expect(evaluateAccess(stacks.home, request)).rejects.toThrow(reason);
   });
 });

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ask, type Question } from './ask.ts';
+import { evaluateAccess, type AccessRequest } from './ask.ts';
 import { boundary, functionArn, roleArn } from './denied/names.ts';
-import { account, file, stackOf, type Stack } from './stack.ts';
+import { account, file, resolveStack, type Stack } from './stack.ts';
 
-/** The deployer of `baton` beside a stack `baton-prod` in the same account and Region. */
+/** The deployer of `baton`, with another stack `baton-prod` in the same account and Region. */
 
 const everything = {
   SlackEnabled: 'true',
@@ -14,13 +14,13 @@ const everything = {
   WatchShards: '10',
   PermissionsBoundaryArn: boundary,
 };
-const own = stackOf(everything);
-const neighbour = stackOf(everything, { stack: 'baton-prod' });
+const own = resolveStack(everything);
+const neighbour = resolveStack(everything, { stack: 'baton-prod' });
 const who = { role: 'DeployerRole' };
-type Change = Omit<Question, 'who'>;
+type Change = Omit<AccessRequest, 'who'>;
 
-/** What an update does to each resource of a stack. */
-const changesOf = ({ resolved }: Stack): Change[] =>
+/** The calls that an update makes on each resource of a stack. */
+const listUpdateCalls = ({ resolved }: Stack): Change[] =>
   Object.entries(resolved.resources).flatMap(([id, { Type }]) => {
     const name = resolved.ref(id);
     const on = (
@@ -60,26 +60,31 @@ const changesOf = ({ resolved }: Stack): Change[] =>
     }));
   });
 
-const whichAre = async (allowed: boolean, changes: Change[], stack = own): Promise<string[]> => {
+const filterByDecision = async (
+  allowed: boolean,
+  changes: Change[],
+  stack = own,
+): Promise<string[]> => {
   const found = new Set<string>();
   for (const change of changes) {
-    if ((await ask(stack, { who, ...change })).allowed === allowed) found.add(change.resource);
+    if ((await evaluateAccess(stack, { who, ...change })).allowed === allowed)
+      found.add(change.resource);
   }
   return [...found];
 };
 
-test('changes every resource of its stack but the roles of people', async () => {
-  expect(changesOf(own).length).toBeGreaterThan(150);
-  expect(await whichAre(false, changesOf(own))).toEqual(
+test("can change every resource of its stack except the operators' roles", async () => {
+  expect(listUpdateCalls(own).length).toBeGreaterThan(150);
+  expect(await filterByDecision(false, listUpdateCalls(own))).toEqual(
     ['requester', 'approver', 'custodian', 'deployer'].map((one) => roleArn(`baton-${one}`)),
   );
 }, 60_000);
 
-test('changes no resource of the neighbour', async () => {
-  expect(await whichAre(true, changesOf(neighbour))).toEqual([]);
+test('can change no resource of the other stack', async () => {
+  expect(await filterByDecision(true, listUpdateCalls(neighbour))).toEqual([]);
 }, 60_000);
 
-test('functions and log groups carry the tag that the policy asks for', () => {
+test('functions and log groups carry the tag that the policy requires', () => {
   const tagged = Object.values(own.resolved.resources).filter(({ Type }) =>
     /::(Function|LogGroup)$/.test(Type),
   );
@@ -88,10 +93,10 @@ test('functions and log groups carry the tag that the policy asks for', () => {
   );
 });
 
-test('cannot become a function, nor call one, nor start a failover by an alarm', async () => {
+test("cannot assume a function's role, invoke a function, or start a failover through an alarm", async () => {
   const resource = roleArn('baton-release-key');
   expect(
-    await whichAre(true, [
+    await filterByDecision(true, [
       { action: 'iam:UpdateAssumeRolePolicy', resource },
       { action: 'iam:DeleteRole', resource },
       { action: 'iam:CreateRole', resource, context: { 'iam:PermissionsBoundary': boundary } },
@@ -106,15 +111,17 @@ test('cannot become a function, nor call one, nor start a failover by an alarm',
       },
     ]),
   ).toEqual([]);
-  expect(await whichAre(true, [{ action: 'iam:PutRolePolicy', resource }], stackOf())).toEqual([]);
+  expect(
+    await filterByDecision(true, [{ action: 'iam:PutRolePolicy', resource }], resolveStack()),
+  ).toEqual([]);
 });
 
-test('writes artefacts below the name of its stack, where samconfig.toml puts them', async () => {
+test("can write artefacts only under its stack's name, where samconfig.toml puts them", async () => {
   const objects = ['baton/1a', 'baton-prod/1a', 'shop/1a', '1a'].map(
     (key) => `arn:aws:s3:::aws-sam-cli-managed-default-bucket-1/${key}`,
   );
   expect(
-    await whichAre(
+    await filterByDecision(
       true,
       objects.map((resource) => ({ action: 's3:PutObject', resource })),
     ),
@@ -124,12 +131,12 @@ test('writes artefacts below the name of its stack, where samconfig.toml puts th
 });
 
 test.each(['true', 'false'])(
-  'the named pipeline, and no other, needs no second factor (CreateHumanRoles=%s)',
+  'only the named pipeline role needs no MFA (CreateHumanRoles=%s)',
   async (CreateHumanRoles) => {
-    const stack = stackOf({ CreateHumanRoles, PipelineRoleArn: roleArn('pipeline') });
+    const stack = resolveStack({ CreateHumanRoles, PipelineRoleArn: roleArn('pipeline') });
     const assumes = async (admin: string) =>
       (
-        await ask(stack, {
+        await evaluateAccess(stack, {
           who: { admin },
           action: 'sts:AssumeRole',
           resource: roleArn('baton-deployer'),

@@ -20,14 +20,14 @@ import { inspectOutputOf, noRemotePower } from '../../support/remote-power.ts';
 import { directWire, nobody } from './people.ts';
 
 /**
- * A test of every fence, and the power of a machine that is not EC2's, against the simulated
- * services and a receiver of questions.
+ * Tests every fence and powers off a machine outside EC2, against the simulated services and a fake
+ * webhook.
  */
 
 const never = new AbortController().signal;
 
-/** @throws Error unless every fence was found to work, and the power was cut. */
-export const callsOfFences = async (onCall: OnCall): Promise<void> => {
+/** @throws Error unless every fence passed its test and the power was cut. */
+export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
   const hook = new PowerHook();
   await hook.start();
@@ -91,7 +91,7 @@ export const callsOfFences = async (onCall: OnCall): Promise<void> => {
       };
     },
   };
-  const partsOf = (name: 'FenceTest' | 'Fence') => {
+  const buildDependencies = (name: 'FenceTest' | 'Fence') => {
     const caller = {
       ...nobody,
       actor: name,
@@ -132,12 +132,22 @@ export const callsOfFences = async (onCall: OnCall): Promise<void> => {
     };
   };
   try {
-    const { failed, sentence } = await fenceTest({}, partsOf('FenceTest'), never, () => 500_000);
+    const { failed, sentence } = await fenceTest(
+      {},
+      buildDependencies('FenceTest'),
+      never,
+      () => 500_000,
+    );
     if (failed > 0) throw new Error(sentence);
-    const lease = await partsOf('Fence').lease.read(config.id);
+    const lease = await buildDependencies('Fence').lease.read(config.id);
     if (!lease) throw new Error('no lease');
-    const ask = { validator: config.id, node: first.id, term: lease.term, power: hook.power() };
-    if (!(await partsOf('Fence').remotePower.webhook.off(ask, never))) {
+    const powerRequest = {
+      validator: config.id,
+      node: first.id,
+      term: lease.term,
+      power: hook.power(),
+    };
+    if (!(await buildDependencies('Fence').remotePower.webhook.off(powerRequest, never))) {
       throw new Error('the power was not cut');
     }
   } finally {

@@ -10,12 +10,12 @@ import { buildClaim } from '../../../core/safety/arbiter.ts';
 import type { Call } from '../../safety/sim/clients.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { amber, attempt, v } from '../../support/core.ts';
-import { ask, type Who } from './ask.ts';
+import { evaluateAccess, type Identity } from './ask.ts';
 import { signs } from './denied/gate.ts';
 import { signingKeys, stacks } from './denied/names.ts';
-import { questionsOf } from './questions.ts';
+import { toAccessRequests } from './questions.ts';
 
-/** The calls of custody gate, with what is really sent. */
+/** The calls of active-active signing, with the inputs that are really sent. */
 
 const duty = { kind: 'consensus', height: 5, round: 0, step: 2 } as const;
 const claim = buildClaim({
@@ -35,7 +35,7 @@ const member = {
   pk: `member#${v}#${amber}`,
 };
 
-const tagged = (suffix: string): Who => ({
+const tagged = (suffix: string): Identity => ({
   policy: 'NodePolicy+GateNodePolicy+SigningNodePolicy',
   name: 'baton-node-amber',
   tags: {
@@ -49,11 +49,11 @@ const get = (pk: string) => ({
   Key: { pk: { S: pk } },
   ConsistentRead: true,
 });
-const custodian: Who = { role: 'CustodianRole' };
-const requester: Who = { role: 'RequesterRole' };
+const custodian: Identity = { role: 'CustodianRole' };
+const requester: Identity = { role: 'RequesterRole' };
 
-const calls: readonly (readonly [string, Who, string, object])[] = [
-  ...['', '-2', '-3', '-4'].flatMap((suffix): (readonly [string, Who, string, object])[] => [
+const calls: readonly (readonly [string, Identity, string, object])[] = [
+  ...['', '-2', '-3', '-4'].flatMap((suffix): (readonly [string, Identity, string, object])[] => [
     [
       `a node claims (baton-validator${suffix})`,
       tagged(suffix),
@@ -135,14 +135,19 @@ const calls: readonly (readonly [string, Who, string, object])[] = [
       ExpressionAttributeNames: { '#pk': 'pk' },
     },
   ],
-  ...[custodian, requester].flatMap((who): (readonly [string, Who, string, object])[] => [
-    [`${JSON.stringify(who)} reads the arbiter`, who, 'GetItem', get(`arbiter#${v}`)],
-    [`${JSON.stringify(who)} reads a membership`, who, 'GetItem', get(`member#${v}#${amber}`)],
+  ...[custodian, requester].flatMap((identity): (readonly [string, Identity, string, object])[] => [
+    [`${JSON.stringify(identity)} reads the arbiter`, identity, 'GetItem', get(`arbiter#${v}`)],
+    [
+      `${JSON.stringify(identity)} reads a membership`,
+      identity,
+      'GetItem',
+      get(`member#${v}#${amber}`),
+    ],
   ]),
 ];
 
 const [signingKey = ''] = signingKeys;
-const inKms: readonly (readonly [string, Who, string, Readonly<Record<string, string>>])[] = [
+const inKms: readonly (readonly [string, Identity, string, Readonly<Record<string, string>>])[] = [
   ...['', '-2', '-3', '-4'].map(
     (suffix) =>
       [`a node signs (baton-validator${suffix})`, tagged(suffix), 'kms:Sign', signs()] as const,
@@ -159,18 +164,22 @@ const inKms: readonly (readonly [string, Who, string, Readonly<Record<string, st
 ];
 
 describe('is allowed with a key in KMS', () => {
-  test.each(inKms)('%s', async (_, who, action, context) => {
-    expect(await ask(stacks.home, { who, action, resource: signingKey, context })).toMatchObject({
+  test.each(inKms)('%s', async (_, identity, action, context) => {
+    expect(
+      await evaluateAccess(stacks.home, { who: identity, action, resource: signingKey, context }),
+    ).toMatchObject({
       allowed: true,
     });
   });
 });
 
 describe('is allowed', () => {
-  test.each(calls)('%s', async (_, who, action, input) => {
+  test.each(calls)('%s', async (_, identity, action, input) => {
     const call = { actor: 'x', service: 'dynamo', action, input } as unknown as Call;
-    for (const question of questionsOf(stacks.home, who, call)) {
-      expect(await ask(stacks.home, question), question.action).toMatchObject({ allowed: true });
+    for (const question of toAccessRequests(stacks.home, identity, call)) {
+      expect(await evaluateAccess(stacks.home, question), question.action).toMatchObject({
+        allowed: true,
+      });
     }
   });
 });

@@ -1,33 +1,36 @@
-import type { Asked } from './record.ts';
-import { manyOf, type Stack, type Statement } from './stack.ts';
+import type { EvaluatedRequest } from './record.ts';
+import { toArray, type Stack, type Statement } from './stack.ts';
 
 /**
- * Every single thing that a policy allows: an action of a statement, and each kind of item and each
+ * Splits policies into individual permissions: each action of a statement, and each item key and
  * attribute that its conditions name.
  */
 
-const keysOf = (condition: Statement['Condition'], key: string): readonly string[] =>
+const listConditionValues = (condition: Statement['Condition'], key: string): readonly string[] =>
   Object.entries(condition ?? {}).flatMap(([operator, of]) =>
-    operator === 'Null' ? [] : manyOf(of[key]),
+    operator === 'Null' ? [] : toArray(of[key]),
   );
 
-const grain = (holder: string, statement: Statement, ...rest: readonly string[]): string =>
-  [holder, statement.Sid ?? '', ...rest].join(' ');
+const formatPermission = (
+  holder: string,
+  statement: Statement,
+  ...rest: readonly string[]
+): string => [holder, statement.Sid ?? '', ...rest].join(' ');
 
-export const grainsOf = (stack: Stack): readonly string[] =>
+export const listPermissions = (stack: Stack): readonly string[] =>
   Object.values(stack.identity)
     .flat()
     .flatMap(({ holder, statements }) =>
       statements
         .filter(({ Effect }) => Effect === 'Allow')
         .flatMap((statement) =>
-          manyOf(statement.Action).flatMap((action) => [
-            grain(holder, statement, action),
-            ...keysOf(statement.Condition, 'dynamodb:LeadingKeys').map((key) =>
-              grain(holder, statement, action, key),
+          toArray(statement.Action).flatMap((action) => [
+            formatPermission(holder, statement, action),
+            ...listConditionValues(statement.Condition, 'dynamodb:LeadingKeys').map((key) =>
+              formatPermission(holder, statement, action, key),
             ),
-            ...keysOf(statement.Condition, 'dynamodb:Attributes').map((name) =>
-              grain(holder, statement, action, `.${name}`),
+            ...listConditionValues(statement.Condition, 'dynamodb:Attributes').map((name) =>
+              formatPermission(holder, statement, action, `.${name}`),
             ),
           ]),
         ),
@@ -39,16 +42,19 @@ const matches = (pattern: string, value: string): boolean =>
     `^${pattern.replaceAll(/\$\{[^}]*\}|\*|[^*]/g, (part) => (part === '*' || part.startsWith('${') ? '.*' : part.replace(/\W/, '\\$&')))}$`,
   ).test(value);
 
-/** What no recorded call needed. */
-export const unusedOf = (stack: Stack, asked: readonly Asked[]): readonly string[] => {
-  const used = asked.flatMap(({ by, question }) =>
+/** The permissions that no recorded call needed. */
+export const findUnusedPermissions = (
+  stack: Stack,
+  evaluated: readonly EvaluatedRequest[],
+): readonly string[] => {
+  const used = evaluated.flatMap(({ by, question: request }) =>
     by.map((statement) => ({
-      begin: `${statement} ${question.action}`,
-      keys: manyOf(question.context?.['dynamodb:LeadingKeys']),
-      attributes: manyOf(question.context?.['dynamodb:Attributes']),
+      begin: `${statement} ${request.action}`,
+      keys: toArray(request.context?.['dynamodb:LeadingKeys']),
+      attributes: toArray(request.context?.['dynamodb:Attributes']),
     })),
   );
-  return grainsOf(stack).filter((one) => {
+  return listPermissions(stack).filter((one) => {
     const [holder = '', sid = '', action = '', detail] = one.split(' ');
     return !used.some(({ begin, keys, attributes }) => {
       if (begin !== `${holder} ${sid} ${action}`) return false;

@@ -4,18 +4,20 @@ import { loadTemplate, resolveTemplate } from '../../../local/template/index.ts'
 import { releasedTree } from '../../released/tree.ts';
 import type { Call } from '../../safety/sim/clients.ts';
 import { tableName } from '../../safety/sim/guard-run.ts';
-import { ask, type Question, type Who } from './ask.ts';
+import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { denied } from './denied/index.ts';
-import { questionOf } from './denied/names.ts';
-import { questionsOf } from './questions.ts';
-import { account, manyOf, policiesIn, region, stackOf, type Stack } from './stack.ts';
+import { toAccessRequest } from './denied/names.ts';
+import { toAccessRequests } from './questions.ts';
+import { account, toArray, collectPolicies, region, resolveStack, type Stack } from './stack.ts';
 
-/** LegacyRequesterRights: the command line of the first release works during a migration. */
+/**
+ * With LegacyRequesterRights, the first release's command line keeps working during a migration.
+ */
 
 const tree = releasedTree('37763fa');
-const plain = stackOf();
+const plain = resolveStack();
 const legacy = () =>
-  stackOf({
+  resolveStack({
     LegacyRequesterRights: 'true',
     SlackEnabled: 'true',
     RelayEnabled: 'true',
@@ -50,41 +52,43 @@ const recordOldCalls = async () => {
   return calls;
 };
 
-const deniedActions = async (stack: Stack, questions: Question[]): Promise<string[]> => {
+const deniedActions = async (stack: Stack, requests: AccessRequest[]): Promise<string[]> => {
   const actions = [];
-  for (const question of questions) {
-    if (!(await ask(stack, question)).allowed) actions.push(question.action);
+  for (const question of requests) {
+    if (!(await evaluateAccess(stack, question)).allowed) actions.push(question.action);
   }
   return actions;
 };
 
-const requesters: Who[] = [
+const requesters: Identity[] = [
   { role: 'RequesterRole' },
   { policy: 'RequesterPolicy', name: 'AWSReservedSSO_baton-requester_0123456789abcdef' },
 ];
 
 test.each(requesters)('%j may make the old calls only with the parameter', async (who) => {
-  const questions = (await recordOldCalls()).flatMap((call) => questionsOf(plain, who, call));
-  expect(await deniedActions(plain, questions)).toEqual([
+  const requests = (await recordOldCalls()).flatMap((call) => toAccessRequests(plain, who, call));
+  expect(await deniedActions(plain, requests)).toEqual([
     'states:StartExecution',
     'dynamodb:UpdateItem',
     'sns:Publish',
   ]);
-  expect(await deniedActions(legacy(), questions)).toEqual([]);
+  expect(await deniedActions(legacy(), requests)).toEqual([]);
 });
 
 test.each(['RequesterPolicy', 'ApproverPolicy', 'CustodianPolicy', 'DoctorPolicy'])(
   '%s then allows every action and item that it allowed in the first release',
   (policy) => {
     const target = { region, account, stack: 'baton', parameters: {} };
-    const old = policiesIn(resolveTemplate(loadTemplate(join(tree, 'template.yaml')), target));
+    const old = collectPolicies(resolveTemplate(loadTemplate(join(tree, 'template.yaml')), target));
     const rights = (stack: Stack): string[] =>
       (stack.identity[policy] ?? [])
         .flatMap(({ statements }) => statements.filter(({ Effect }) => Effect === 'Allow'))
         .flatMap(({ Action, Resource, Condition }) => {
           const keys = Condition?.['ForAllValues:StringLike']?.['dynamodb:LeadingKeys'] ?? '';
-          return manyOf(Action).flatMap((action) =>
-            manyOf(Resource).flatMap((arn) => manyOf(keys).map((key) => `${action} ${arn} ${key}`)),
+          return toArray(Action).flatMap((action) =>
+            toArray(Resource).flatMap((arn) =>
+              toArray(keys).map((key) => `${action} ${arn} ${key}`),
+            ),
           );
         });
     expect(rights(old).length).toBeGreaterThan(5);
@@ -93,13 +97,13 @@ test.each(['RequesterPolicy', 'ApproverPolicy', 'CustodianPolicy', 'DoctorPolicy
   },
 );
 
-test('the parameter opens the topic to others, as its description warns, and nothing else', async () => {
+test('the parameter opens the topic to other publishers, as its description warns, and changes nothing else', async () => {
   const opened = [];
   const affected = denied.filter(
     ({ who, action }) => /Requester/.test(JSON.stringify(who)) || action === 'sns:Publish',
   );
   for (const call of affected.filter((one) => one.in === undefined)) {
-    if ((await ask(legacy(), questionOf(call))).allowed) opened.push(call.why);
+    if ((await evaluateAccess(legacy(), toAccessRequest(call))).allowed) opened.push(call.why);
   }
   expect(opened).toEqual(['an administrator closes a page']);
 });

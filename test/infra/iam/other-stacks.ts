@@ -5,10 +5,12 @@ import { namedIn } from '../../../local/aws/sites.ts';
 import { type Resolved, resolveTemplate } from '../../../local/template/index.ts';
 import { readYaml, treeOf } from '../../../local/template/read.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { type Context, managedByAws, type Who } from './ask.ts';
-import { policiesIn, type Stack, type Statement } from './stack.ts';
+import { type Context, findAwsManagedPolicy, type Identity } from './ask.ts';
+import { collectPolicies, type Stack, type Statement } from './stack.ts';
 
-/** The stacks of infra/templates, and who may do what across all of them. */
+/**
+ * Resolves the stacks of infra/templates, so that permissions can be evaluated across all of them.
+ */
 
 export const resolveText = (
   text: string,
@@ -21,7 +23,7 @@ export const resolveText = (
     { account, region, stack, parameters },
   );
 
-/** What an operator deploys for these nodes, from the home stack's outputs. */
+/** The stacks that an operator deploys for these nodes, using the home stack's outputs. */
 export const stacksFor = (
   home: Resolved,
   validator: string,
@@ -48,11 +50,11 @@ export const stacksFor = (
 };
 
 /** The home stack, with the trust policies of all others. */
-export const together = (home: Stack, others: readonly Resolved[]): Stack => ({
+export const combineStacks = (home: Stack, others: readonly Resolved[]): Stack => ({
   ...home,
   resource: {
     ...home.resource,
-    ...Object.fromEntries(others.flatMap((one) => Object.entries(policiesIn(one).resource))),
+    ...Object.fromEntries(others.flatMap((one) => Object.entries(collectPolicies(one).resource))),
   },
 });
 
@@ -63,15 +65,15 @@ interface Role {
 }
 
 /**
- * A session with what its role's template gives it, and `attached` beside. A role of no template
- * has no right of its own.
+ * A session with the policies from its role's template, plus `attached`. A role that no template
+ * defines has no permissions of its own.
  */
-export const sessionIn = (
+export const buildSession = (
   stacks: readonly Resolved[],
   arn: string,
   context: Context = {},
   attached: readonly string[] = [],
-): Who => {
+): Identity => {
   const [, account, name = '', session = ''] = /:(\d{12}):assumed-role\/(.+)\/(.+)/.exec(arn) ?? [];
   const own = stacks.filter((one) => one.account === account);
   const {
@@ -80,7 +82,7 @@ export const sessionIn = (
     Tags = [],
   } = (namedIn(own, 'AWS::IAM::Role').get(name) ?? {}) as Role;
   const managed = namedIn(own, 'AWS::IAM::ManagedPolicy');
-  const policyOf = (of: Readonly<Record<string, unknown>> | undefined) =>
+  const toPolicy = (of: Readonly<Record<string, unknown>> | undefined) =>
     of
       ? [
           {
@@ -93,11 +95,11 @@ export const sessionIn = (
     arn: `arn:aws:iam::${account}:role/${name}`,
     session,
     policies: [
-      ...Policies.flatMap(policyOf),
+      ...Policies.flatMap(toPolicy),
       ...[...ManagedPolicyArns, ...attached].flatMap((policy) =>
         policy.includes(':aws:policy/')
-          ? (managedByAws(policy.split('/')[1] ?? '') ?? [])
-          : policyOf(managed.get(policy)),
+          ? (findAwsManagedPolicy(policy.split('/')[1] ?? '') ?? [])
+          : toPolicy(managed.get(policy)),
       ),
     ],
     context: {
@@ -107,8 +109,8 @@ export const sessionIn = (
   };
 };
 
-/** What AWS writes into the credentials that it hands to a machine. */
-export const deliveredTo = (id: string, { account, region }: Site): Context =>
+/** The context keys that AWS puts into the credentials of a machine. */
+export const machineContext = (id: string, { account, region }: Site): Context =>
   id.startsWith('mi-')
     ? { 'ssm:SourceInstanceArn': `arn:aws:ssm:${region}:${account}:managed-instance/${id}` }
     : { 'ec2:SourceInstanceArn': `arn:aws:ec2:${region}:${account}:instance/${id}` };

@@ -1,18 +1,15 @@
 import { keysIn, type Call, type Input } from '../../safety/sim/clients.ts';
 import { keyId, tableName } from '../../safety/sim/guard-run.ts';
-import type { Context, Question, Who } from './ask.ts';
+import type { Context, AccessRequest, Identity } from './ask.ts';
 import { account, type Stack } from './stack.ts';
 
-/**
- * What IAM is asked about one call of an SDK, with its real input. One call may be several
- * questions.
- */
+/** Translates an SDK call and its real input into IAM requests. One call may need several. */
 
-type Asked = Omit<Question, 'who'>;
+type AnonymousRequest = Omit<AccessRequest, 'who'>;
 
 const context = (value: unknown): Record<string, string> => (value ?? {}) as Record<string, string>;
 
-/** The keys that KMS gives about an encryption context. */
+/** The condition keys that KMS derives from an encryption context. */
 export const contextKeys = (pairs: Readonly<Record<string, string>>): Context => ({
   'kms:EncryptionContextKeys': Object.keys(pairs),
   ...Object.fromEntries(
@@ -20,12 +17,12 @@ export const contextKeys = (pairs: Readonly<Record<string, string>>): Context =>
   ),
 });
 
-/** DynamoDB, SNS and SQS use the table's key in the caller's name. */
+/** DynamoDB, SNS and SQS use the table's key on the caller's behalf. */
 export const through = (
   stack: Stack,
   service: 'dynamodb' | 'sns' | 'sqs',
   action: string,
-): Asked => {
+): AnonymousRequest => {
   const { region, suffix } = stack.resolved;
   return {
     action: `kms:${action}`,
@@ -34,8 +31,8 @@ export const through = (
   };
 };
 
-/** SSM decrypts a parameter in the caller's name. */
-export const openSecret = ({ resolved }: Stack): Asked => ({
+/** SSM decrypts a parameter on the caller's behalf. */
+export const openSecret = ({ resolved }: Stack): AnonymousRequest => ({
   action: 'kms:Decrypt',
   resource: resolved.attribute('SecretsKey', 'Arn'),
   context: {
@@ -49,14 +46,14 @@ const tableArn = (stack: Stack): string =>
     ? stack.resolved.attribute('LeaseTable', 'Arn')
     : String(stack.resolved.parameters['HomeTableArn']);
 
-const keysOf = (input: Input): string[] => {
+const listItemKeys = (input: Input): string[] => {
   const keys = keysIn(input);
   if (keys.length === 0) throw new Error('a call without a key');
   return keys;
 };
 
-/** Top-level attributes that an expression names; every name in it is written #name. */
-const namesIn = (input: Input): readonly string[] => {
+/** The top-level attributes in an expression, where every name is written as #name. */
+const listExpressionAttributes = (input: Input): readonly string[] => {
   const names = context(input['ExpressionAttributeNames']);
   const parts = ['Condition', 'Update', 'Projection', 'Filter'].map((part) =>
     String((input[`${part}Expression`] as string | undefined) ?? ''),
@@ -64,12 +61,14 @@ const namesIn = (input: Input): readonly string[] => {
   return [...parts.join(' ').matchAll(/(?<![.\w])#\w+/g)].map(([name]) => names[name] ?? name);
 };
 
-const attributesOf = (action: string, input: Input): Context => {
+const buildAttributeContext = (action: string, input: Input): Context => {
   const projected = input['ProjectionExpression'] !== undefined;
   if (['GetItem', 'BatchGetItem', 'Scan'].includes(action) && !projected) {
     return { 'dynamodb:Select': 'ALL_ATTRIBUTES' };
   }
-  const all = [...new Set(['pk', ...Object.keys(context(input['Item'])), ...namesIn(input)])];
+  const all = [
+    ...new Set(['pk', ...Object.keys(context(input['Item'])), ...listExpressionAttributes(input)]),
+  ];
   const { ReturnValues: returned } = input;
   return {
     'dynamodb:Attributes': all,
@@ -78,7 +77,7 @@ const attributesOf = (action: string, input: Input): Context => {
   };
 };
 
-const dynamo = (stack: Stack, { action, input }: Call): Asked[] => {
+const dynamo = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
   if ((input['TableName'] ?? Object.keys(context(input['RequestItems']))[0]) !== tableName) {
     throw new Error('another table');
   }
@@ -89,8 +88,8 @@ const dynamo = (stack: Stack, { action, input }: Call): Asked[] => {
     action: `dynamodb:${action}`,
     resource: tableArn(stack),
     context: {
-      ...(action === 'Scan' ? {} : { 'dynamodb:LeadingKeys': keysOf(input) }),
-      ...attributesOf(action, input),
+      ...(action === 'Scan' ? {} : { 'dynamodb:LeadingKeys': listItemKeys(input) }),
+      ...buildAttributeContext(action, input),
     },
   };
   return 'LeaseTable' in stack.resolved.resources
@@ -98,13 +97,13 @@ const dynamo = (stack: Stack, { action, input }: Call): Asked[] => {
     : [item];
 };
 
-const kms = (stack: Stack, { action, input }: Call): Asked[] => {
+const kms = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
   const used = [input['KeyId'], input['SourceKeyId'], input['DestinationKeyId']].filter(
     (one) => one !== undefined,
   );
   if (used.some((one) => one !== keyId)) throw new Error('another key');
   const resource = stack.resolved.attribute('CustodyKey', 'Arn');
-  const asked = (name: string, more: Context): Asked => ({
+  const request = (name: string, more: Context): AnonymousRequest => ({
     action: `kms:${name}`,
     resource,
     context: { 'kms:CallerAccount': account, ...more },
@@ -112,11 +111,11 @@ const kms = (stack: Stack, { action, input }: Call): Asked[] => {
   if (action === 'ReEncrypt') {
     const same = { 'kms:ReEncryptOnSameKey': 'true' };
     return [
-      asked('ReEncryptFrom', {
+      request('ReEncryptFrom', {
         ...contextKeys(context(input['SourceEncryptionContext'])),
         ...same,
       }),
-      asked('ReEncryptTo', {
+      request('ReEncryptTo', {
         ...contextKeys(context(input['DestinationEncryptionContext'])),
         ...same,
       }),
@@ -127,7 +126,7 @@ const kms = (stack: Stack, { action, input }: Call): Asked[] => {
       (input['Constraints'] ?? {}) as Record<string, Record<string, string>>,
     );
     return [
-      asked('CreateGrant', {
+      request('CreateGrant', {
         'kms:GranteePrincipal': String(input['GranteePrincipal']),
         'kms:GrantOperations': input['Operations'] as string[],
         ...(type === undefined
@@ -136,26 +135,26 @@ const kms = (stack: Stack, { action, input }: Call): Asked[] => {
       }),
     ];
   }
-  if (action === 'DescribeKey') return [asked(action, {})];
-  return [asked(action, contextKeys(context(input['EncryptionContext'])))];
+  if (action === 'DescribeKey') return [request(action, {})];
+  return [request(action, contextKeys(context(input['EncryptionContext'])))];
 };
 
-const arnOf = (stack: Stack, service: string, resource: string): string => {
+const buildArn = (stack: Stack, service: string, resource: string): string => {
   const { partition, region, account } = stack.resolved;
   return `arn:${partition}:${service}:${region}:${account}:${resource}`;
 };
 
 export const instanceArn = (stack: Stack, id: string): string =>
   id.startsWith('mi-')
-    ? arnOf(stack, 'ssm', `managed-instance/${id}`)
-    : arnOf(stack, 'ec2', `instance/${id}`);
+    ? buildArn(stack, 'ssm', `managed-instance/${id}`)
+    : buildArn(stack, 'ec2', `instance/${id}`);
 
-const ssm = (stack: Stack, { action, input }: Call): Asked[] => {
+const ssm = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
   if (action === 'GetParameter') {
     return [
       {
         action: 'ssm:GetParameter',
-        resource: arnOf(stack, 'ssm', `parameter${String(input['Name'])}`),
+        resource: buildArn(stack, 'ssm', `parameter${String(input['Name'])}`),
       },
       openSecret(stack),
     ];
@@ -164,7 +163,7 @@ const ssm = (stack: Stack, { action, input }: Call): Asked[] => {
     return [
       {
         action: 'ssm:GetDocument',
-        resource: arnOf(stack, 'ssm', `document/${String(input['Name'])}`),
+        resource: buildArn(stack, 'ssm', `document/${String(input['Name'])}`),
       },
     ];
   }
@@ -178,13 +177,13 @@ const ssm = (stack: Stack, { action, input }: Call): Asked[] => {
   return [
     {
       action: 'ssm:SendCommand',
-      resource: arnOf(stack, 'ssm', `document/${String(input['DocumentName'])}`),
+      resource: buildArn(stack, 'ssm', `document/${String(input['DocumentName'])}`),
     },
     ...machines,
   ];
 };
 
-const ec2 = (stack: Stack, { action, input }: Call): Asked[] => {
+const ec2 = (stack: Stack, { action, input }: Call): AnonymousRequest[] => {
   if (action === 'DescribeInstances' || action === 'DescribeSpotInstanceRequests') {
     return [{ action: `ec2:${action}`, resource: '*' }];
   }
@@ -197,22 +196,22 @@ const ec2 = (stack: Stack, { action, input }: Call): Asked[] => {
   }));
 };
 
-const states = (_stack: Stack, { action, input }: Call): Asked[] => {
+const states = (_stack: Stack, { action, input }: Call): AnonymousRequest[] => {
   const found = [input['stateMachineArn'], input['executionArn']].find(
     (one) => typeof one === 'string',
   );
   return [{ action: `states:${action}`, resource: typeof found === 'string' ? found : '*' }];
 };
 
-const sns = (stack: Stack, { action }: Call): Asked[] => [
+const sns = (stack: Stack, { action }: Call): AnonymousRequest[] => [
   { action: `sns:${action}`, resource: stack.resolved.ref('Topic') },
   ...(action === 'Publish' ? [through(stack, 'sns', 'GenerateDataKey')] : []),
 ];
 
-const approvals = (stack: Stack, { action }: Call): Asked[] => [
+const approvals = (stack: Stack, { action }: Call): AnonymousRequest[] => [
   {
     action: `execute-api:${action}`,
-    resource: arnOf(
+    resource: buildArn(
       stack,
       'execute-api',
       `${stack.resolved.ref('ApprovalsApi')}/$default/POST/answers`,
@@ -220,23 +219,26 @@ const approvals = (stack: Stack, { action }: Call): Asked[] => [
   },
 ];
 
-/** Its reference takes a list of alarms on * only; the data that judges wants one of them. */
-const cloudwatch = (stack: Stack, { action, input }: Call): Asked[] => [
+/**
+ * The API reference allows listing alarms only on *, but the simulator's data requires an alarm
+ * ARN.
+ */
+const cloudwatch = (stack: Stack, { action, input }: Call): AnonymousRequest[] => [
   {
     action: `cloudwatch:${action}`,
-    resource: arnOf(stack, 'cloudwatch', `alarm:${String(input['AlarmNamePrefix'])}x`),
+    resource: buildArn(stack, 'cloudwatch', `alarm:${String(input['AlarmNamePrefix'])}x`),
   },
 ];
-const scheduler = (_stack: Stack, { action }: Call): Asked[] => [
+const scheduler = (_stack: Stack, { action }: Call): AnonymousRequest[] => [
   { action: `scheduler:${action}`, resource: '*' },
 ];
 
-const lambda = (stack: Stack, { action, input }: Call): Asked[] => [
+const lambda = (stack: Stack, { action, input }: Call): AnonymousRequest[] => [
   action === 'GetAccountSettings'
     ? { action: `lambda:${action}`, resource: '*' }
     : {
         action: `lambda:${action}Function`,
-        resource: arnOf(stack, 'lambda', `function:${String(input['FunctionName'])}`),
+        resource: buildArn(stack, 'lambda', `function:${String(input['FunctionName'])}`),
       },
 ];
 
@@ -253,5 +255,5 @@ const translators = {
   lambda,
 };
 
-export const questionsOf = (stack: Stack, who: Who, call: Call): Question[] =>
-  translators[call.service](stack, call).map((asked) => ({ who, ...asked }));
+export const toAccessRequests = (stack: Stack, identity: Identity, call: Call): AccessRequest[] =>
+  translators[call.service](stack, call).map((request) => ({ who: identity, ...request }));

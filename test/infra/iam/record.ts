@@ -8,21 +8,24 @@ import { scenarioNamed, scenarios } from '../../safety/sim/scenarios.ts';
 import { swarmOptions } from '../../safety/sim/swarm.ts';
 import { World } from '../../safety/sim/world.ts';
 import { recordOf } from '../../support/core.ts';
-import { ask, type Question, type Who } from './ask.ts';
-import { callsOfConsole } from './console.ts';
-import { callsOfFences } from './fences.ts';
+import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
+import { recordConsoleCalls } from './console.ts';
+import { recordFenceCalls } from './fences.ts';
 import { callsOfPeople } from './people.ts';
-import { contextKeys, questionsOf } from './questions.ts';
-import { callsOfRelay } from './relay.ts';
-import { servicesOf } from './services.ts';
-import { callsOfSlack } from './slack.ts';
-import { stackOf, vantageParameters, type Stack } from './stack.ts';
-
-/** Every call that the functions, the guards and the people really make, asked of the policies. */
+import { contextKeys, toAccessRequests } from './questions.ts';
+import { recordRelayCalls } from './relay.ts';
+import { listServiceCalls } from './services.ts';
+import { recordSlackCalls } from './slack.ts';
+import { resolveStack, vantageParameters, type Stack } from './stack.ts';
 
 /**
- * The simulated nodes share one role and are told apart by their session; their own roles would
- * begin with the same letters.
+ * Records every call that the functions, guards and operators make, and evaluates it against the
+ * policies.
+ */
+
+/**
+ * The simulated nodes share one role and differ by session name. Real nodes' roles would start with
+ * this prefix.
  */
 const simulated = { NodeRolePrefix: 'node' };
 
@@ -32,31 +35,32 @@ export interface Stacks {
 }
 
 export const stacksForCalls = (): Stacks => {
-  const home = stackOf({
+  const home = resolveStack({
     ...simulated,
     SlackEnabled: 'true',
     RelayEnabled: 'true',
     DrillsEnabled: 'true',
   });
-  const away = stackOf(
+  const away = resolveStack(
     { ...simulated, ...vantageParameters(home.resolved), VantageName: 'away' },
     { stack: 'baton-away' },
   );
   return { home, away };
 };
 
-export interface Asked {
+export interface EvaluatedRequest {
   readonly who: string;
-  readonly question: Question;
+  readonly question: AccessRequest;
   readonly allowed: boolean;
-  /** Statements that allowed it, by policy and Sid. */
+  /** The statements that allowed the request, by policy and Sid. */
   readonly by: readonly string[];
 }
 
 /**
- * A node of one validator, and one whose role carries this validator in each of the further tags.
+ * A node with one validator, and nodes whose role names that validator in each of the additional
+ * tags.
  */
-const nodesOf = (node: string): Who[] =>
+const listNodeIdentities = (node: string): Identity[] =>
   ['', '-2', '-3', '-4'].map((suffix) => {
     const tags = {
       'baton-node': node,
@@ -66,9 +70,9 @@ const nodesOf = (node: string): Who[] =>
     return { policy: 'NodePolicy+AmazonSSMManagedInstanceCore', name: 'node', tags };
   });
 
-const callersOf = (call: Call): { name: string; whos: readonly Who[] } => {
-  // The simulator runs no Slack, no relay and no console: what is called there is recorded beside
-  // it.
+const identifyCallers = (call: Call): { name: string; whos: readonly Identity[] } => {
+  // The simulator does not run Slack, the relay or the console, so their calls are recorded
+  // separately.
   if (
     [
       ...functionNames,
@@ -84,35 +88,36 @@ const callersOf = (call: Call): { name: string; whos: readonly Who[] } => {
     return { name: call.actor, whos: [{ role: `${call.actor}Role` }] };
   }
   const session = call.arn.slice(call.arn.lastIndexOf('/') + 1);
-  if (call.actor.startsWith('guard ')) return { name: 'node', whos: nodesOf(session) };
-  const person = /assumed-role\/(requester|approver|custodian)\//.exec(call.arn)?.[1];
-  // Who has no role of this stack has no policy of it either.
-  if (person === undefined) return { name: 'stranger', whos: [] };
-  const role = `${person.slice(0, 1).toUpperCase()}${person.slice(1)}Role`;
-  return { name: person, whos: [{ role, session }] };
+  if (call.actor.startsWith('guard ')) return { name: 'node', whos: listNodeIdentities(session) };
+  const operatorRole = /assumed-role\/(requester|approver|custodian)\//.exec(call.arn)?.[1];
+  // A caller without a role of this stack has none of its policies.
+  if (operatorRole === undefined) return { name: 'stranger', whos: [] };
+  const role = `${operatorRole.slice(0, 1).toUpperCase()}${operatorRole.slice(1)}Role`;
+  return { name: operatorRole, whos: [{ role, session }] };
 };
 
 /**
- * The same for the same kind of call: names, numbers and hashes do not matter to a policy that
- * holds no such name.
+ * Gives similar calls the same key. Names, numbers and hashes do not matter to a policy that does
+ * not mention them.
  */
-const shapeOf = (question: Question): string =>
-  JSON.stringify(question).replaceAll(/[0-9a-f]{7,}|(?<!validator-)\d+/g, '0');
+const toRequestKey = (request: AccessRequest): string =>
+  JSON.stringify(request).replaceAll(/[0-9a-f]{7,}|(?<!validator-)\d+/g, '0');
 
-const stacksOf = ({ home, away }: Stacks, call: Call): readonly Stack[] => {
+const selectStacks = ({ home, away }: Stacks, call: Call): readonly Stack[] => {
   if (call.actor !== 'Watch') return [home];
   const key = JSON.stringify(keysIn(call.input));
   if (/#(home|away)"/.test(key)) return [key.includes('#away"') ? away : home];
   return [home, away];
 };
 
-const isDecryptOfNode = (question: Question): boolean =>
-  question.action === 'kms:Decrypt' && 'policy' in question.who;
+const isDecryptOfNode = (request: AccessRequest): boolean =>
+  request.action === 'kms:Decrypt' && 'policy' in request.who;
 
 /**
- * KMS asks the grants too: one whose constraint is exactly this context, for this very principal.
+ * KMS also evaluates grants. One applies if its constraint is exactly this context and its grantee
+ * is this principal.
  */
-const grantKey = (principal: string, context: Question['context']): string =>
+const grantKey = (principal: string, context: AccessRequest['context']): string =>
   JSON.stringify([
     principal,
     ...['validator', 'node', 'term'].map(
@@ -122,16 +127,17 @@ const grantKey = (principal: string, context: Question['context']): string =>
 
 export class Recorder {
   readonly #stacks: Stacks;
-  readonly #questions = new Map<string, { name: string; stack: Stack; question: Question }>();
+  readonly #questions = new Map<string, { name: string; stack: Stack; question: AccessRequest }>();
   readonly #grants = new Set<string>();
-  readonly #decrypts: { principal: string; question: Question }[] = [];
+  readonly #decrypts: { principal: string; question: AccessRequest }[] = [];
 
   constructor(stacks: Stacks) {
     this.#stacks = stacks;
   }
 
   readonly onCall = (call: Call): void => {
-    // Before the run begins, somebody has enrolled the validator: only the grant of that counts.
+    // The validator was enrolled before the run started. Only the grant from that enrolment matters
+    // here.
     if (call.arn === 'setup') {
       const pairs = (
         call.input['Constraints'] as { EncryptionContextEquals: Record<string, string> }
@@ -139,21 +145,21 @@ export class Recorder {
       this.#grants.add(grantKey(String(call.input['GranteePrincipal']), contextKeys(pairs)));
       return;
     }
-    const { name, whos } = callersOf(call);
-    for (const stack of stacksOf(this.#stacks, call)) {
-      for (const question of whos.flatMap((who) => questionsOf(stack, who, call))) {
-        if (question.action === 'kms:CreateGrant') {
+    const { name, whos } = identifyCallers(call);
+    for (const stack of selectStacks(this.#stacks, call)) {
+      for (const request of whos.flatMap((identity) => toAccessRequests(stack, identity, call))) {
+        if (request.action === 'kms:CreateGrant') {
           this.#grants.add(
-            grantKey(String(question.context?.['kms:GranteePrincipal']), question.context),
+            grantKey(String(request.context?.['kms:GranteePrincipal']), request.context),
           );
         }
-        if (isDecryptOfNode(question) && call.service === 'kms') {
-          this.#decrypts.push({ principal: call.arn, question });
+        if (isDecryptOfNode(request) && call.service === 'kms') {
+          this.#decrypts.push({ principal: call.arn, question: request });
         } else {
-          this.#questions.set(`${stack.resolved.stack} ${shapeOf(question)}`, {
+          this.#questions.set(`${stack.resolved.stack} ${toRequestKey(request)}`, {
             name,
             stack,
-            question,
+            question: request,
           });
         }
       }
@@ -161,60 +167,60 @@ export class Recorder {
   };
 
   /**
-   * Every Decrypt of a node, with whether a recorded grant stands for it and whether its own policy
-   * would have allowed it.
+   * For every Decrypt by a node: whether a recorded grant covers it, and whether the node's own
+   * policy would have allowed it.
    */
   async decrypts(): Promise<readonly { granted: boolean; allowed: boolean }[]> {
-    const shapes = new Map(this.#decrypts.map((one) => [shapeOf(one.question), one]));
+    const shapes = new Map(this.#decrypts.map((one) => [toRequestKey(one.question), one]));
     return Promise.all(
-      [...shapes.values()].map(async ({ principal, question }) => ({
-        granted: this.#grants.has(grantKey(principal, question.context)),
-        allowed: (await ask(this.#stacks.home, question)).allowed,
+      [...shapes.values()].map(async ({ principal, question: request }) => ({
+        granted: this.#grants.has(grantKey(principal, request.context)),
+        allowed: (await evaluateAccess(this.#stacks.home, request)).allowed,
       })),
     );
   }
 
-  /** A request to the approvals endpoint, signed by the person whose route it is. */
+  /** Records a request to the approvals endpoint, signed by the role that the route is for. */
   readonly onRequest = (method: string, path: string): void => {
     const { resolved } = this.#stacks.home;
     const api = `arn:${resolved.partition}:execute-api:${resolved.region}:${resolved.account}:${resolved.ref('ApprovalsApi')}`;
-    const question = {
+    const request = {
       who: { role: path === '/answers' ? 'ApproverRole' : 'RequesterRole' },
       action: 'execute-api:Invoke',
       resource: `${api}/$default/${method}${path}`,
     };
-    this.#questions.set(shapeOf(question), {
+    this.#questions.set(toRequestKey(request), {
       name: path === '/answers' ? 'approver' : 'requester',
       stack: this.#stacks.home,
-      question,
+      question: request,
     });
   };
 
-  /** What the services of AWS do in the name of this stack's roles, as its resources say. */
+  /** Adds the calls that AWS services make under the stack's roles, derived from its resources. */
   addServices(): void {
     const { home, away } = this.#stacks;
     for (const stack of [home, away]) {
-      for (const { name, question } of servicesOf(stack)) {
-        this.#questions.set(`${stack.resolved.stack} ${JSON.stringify(question)}`, {
+      for (const { name, question: request } of listServiceCalls(stack)) {
+        this.#questions.set(`${stack.resolved.stack} ${JSON.stringify(request)}`, {
           name,
           stack,
-          question,
+          question: request,
         });
       }
     }
   }
 
-  async answers(): Promise<readonly Asked[]> {
-    const asked: Asked[] = [];
-    for (const { name, stack, question } of this.#questions.values()) {
-      asked.push({ who: name, question, ...(await ask(stack, question)) });
+  async answers(): Promise<readonly EvaluatedRequest[]> {
+    const requests: EvaluatedRequest[] = [];
+    for (const { name, stack, question: request } of this.#questions.values()) {
+      requests.push({ who: name, question: request, ...(await evaluateAccess(stack, request)) });
     }
-    return asked;
+    return requests;
   }
 }
 
-/** A validator that Baton only watches: it tells people and starts nothing. */
-const onlyWatch = async (onCall: OnCall): Promise<void> => {
+/** A validator that Baton only watches: it notifies operators and starts no failover. */
+const recordWatchOnly = async (onCall: OnCall): Promise<void> => {
   const world = new World({
     seed: 1,
     scenario: { ...scenarioNamed('watched'), mode: 'watch' as 'auto' },
@@ -223,18 +229,18 @@ const onlyWatch = async (onCall: OnCall): Promise<void> => {
   for (const machine of world.machines.values()) machine.boot();
   world.chain.start();
   world.scenario.begin(world);
-  const told = (): boolean => world.notices.length > 0;
-  await world.scheduler.run(120_000, told, () => undefined);
+  const hasNotified = (): boolean => world.notices.length > 0;
+  await world.scheduler.run(120_000, hasNotified, () => undefined);
   world.scheduler.end();
 };
 
-const [likelySeed, mostSeeds] = [24, 2_000];
+const [likelySeed, maxSeeds] = [24, 2_000];
 
 /**
- * The first run in which both watches see their validator well again, and forget what they knew.
+ * The first run in which both watchers see their validator recover and delete their stored state.
  */
-const wellAgain = async (onCall: OnCall): Promise<void> => {
-  for (let seed = likelySeed; seed <= mostSeeds; seed += 1) {
+const recordRecovery = async (onCall: OnCall): Promise<void> => {
+  for (let seed = likelySeed; seed <= maxSeeds; seed += 1) {
     const calls: Call[] = [];
     await live({ seed, scenario: scenarioNamed('watched'), onCall: (call) => calls.push(call) });
     const forgot = new Set(
@@ -246,11 +252,13 @@ const wellAgain = async (onCall: OnCall): Promise<void> => {
     for (const call of calls) onCall(call);
     return;
   }
-  throw new Error(`in ${mostSeeds} runs no two watches have seen their validator well again`);
+  throw new Error(`in ${maxSeeds} runs no two watches have seen their validator well again`);
 };
 
-/** What runs beside a failover: the survey, and an alarm that asks for one. */
-const besides = async (onCall: OnCall): Promise<void> => {
+/**
+ * The functions that run alongside a failover: the survey, and an alarm that requests a failover.
+ */
+const recordBackgroundCalls = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('unreachable'), onCall });
   for (const machine of world.machines.values()) machine.boot();
   world.chain.start();
@@ -284,7 +292,7 @@ const besides = async (onCall: OnCall): Promise<void> => {
 };
 
 /** A quiet fleet in which a drill is due. */
-const drills = async (onCall: OnCall): Promise<void> => {
+const recordDrill = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('switchover'), onCall });
   for (const machine of world.machines.values()) machine.boot();
   world.chain.start();
@@ -300,8 +308,8 @@ const drills = async (onCall: OnCall): Promise<void> => {
     pk,
     toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashOf(config), pk }),
   );
-  // An answered approval of before, and then its own: what waits is read, and what the lease
-  // claims.
+  // An earlier, answered approval and then the drill's own, so that it reads both an approval and
+  // the lease's claim.
   const record = recordOf({ validator: config.id, state: 'approved' });
   world.table.items.set(
     keyOf.approval(record.id),
@@ -312,16 +320,16 @@ const drills = async (onCall: OnCall): Promise<void> => {
     toItem({ open: record.id, pk: keyOf.approvals(config.id) }),
   );
   let started = false;
-  const look = (): void => {
+  const checkForDrill = (): void => {
     void world.lambda.invoke('Drill', {}, undefined).then((reply) => {
       if (reply.ok) {
         started ||=
           (reply.result as { Payload: { execution: string | null } }).Payload.execution !== null;
       }
     });
-    world.scheduler.after(2_000, 'schedule', look);
+    world.scheduler.after(2_000, 'schedule', checkForDrill);
   };
-  world.scheduler.after(5_000, 'schedule', look);
+  world.scheduler.after(5_000, 'schedule', checkForDrill);
   await world.scheduler.run(
     90_000,
     () => false,
@@ -332,10 +340,10 @@ const drills = async (onCall: OnCall): Promise<void> => {
 };
 
 /**
- * In a restored table, which has been adopted: a standby takes over, and where none may, the
- * recorded active gets a new term.
+ * In a restored and adopted table, a standby takes over. If none is eligible, the holder gets a new
+ * term.
  */
-const inRestored = async (onCall: OnCall, name: string): Promise<void> => {
+const recordInRestoredTable = async (onCall: OnCall, name: string): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed(name), onCall });
   world.table.restore(world.table.copy(), 1);
   const adopted = {
@@ -361,24 +369,25 @@ const inRestored = async (onCall: OnCall, name: string): Promise<void> => {
   world.scheduler.end();
 };
 
-/** @param seeds how many runs with drawn faults, beside one of each scenario. */
+/** @param seeds The number of runs with random faults, in addition to one run of each scenario. */
 export const record = async (seeds: number): Promise<Recorder> => {
   const recorder = new Recorder(stacksForCalls());
   for (const scenario of scenarios) await live({ seed: 1, scenario, onCall: recorder.onCall });
-  await wellAgain(recorder.onCall);
+  await recordRecovery(recorder.onCall);
   for (let seed = 1; seed <= seeds; seed += 1) {
     await live({ ...swarmOptions(seed), onCall: recorder.onCall });
   }
-  await onlyWatch(recorder.onCall);
+  await recordWatchOnly(recorder.onCall);
   await played({ seed: 1, scenario: manyAsk, onCall: recorder.onCall }, 200_000);
-  await besides(recorder.onCall);
-  await drills(recorder.onCall);
-  for (const name of ['switchover', 'reinstated']) await inRestored(recorder.onCall, name);
+  await recordBackgroundCalls(recorder.onCall);
+  await recordDrill(recorder.onCall);
+  for (const name of ['switchover', 'reinstated'])
+    await recordInRestoredTable(recorder.onCall, name);
   await callsOfPeople(recorder.onCall, recorder.onRequest);
-  await callsOfSlack(recorder.onCall);
-  await callsOfConsole(recorder.onCall);
-  await callsOfRelay(recorder.onCall);
-  await callsOfFences(recorder.onCall);
+  await recordSlackCalls(recorder.onCall);
+  await recordConsoleCalls(recorder.onCall);
+  await recordRelayCalls(recorder.onCall);
+  await recordFenceCalls(recorder.onCall);
   recorder.addServices();
   return recorder;
 };

@@ -17,15 +17,15 @@ import { snsOf } from '../../support/sns.ts';
 import { directWire, nobody } from './people.ts';
 
 /**
- * An alert test of the schedule, passed on by the relay, against the simulated services and the
- * stand-ins of the receivers.
+ * Sends a scheduled alert test through the relay, against the simulated services and fake
+ * receivers.
  */
 
 const parameter = '/baton/relay';
 const never = new AbortController().signal;
 
-/** @throws Error unless every destination took it, and the test says so. */
-export const callsOfRelay = async (onCall: OnCall): Promise<void> => {
+/** @throws Error unless every destination accepted the test and its record shows that. */
+export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
   const receivers = new Receivers();
   await receivers.start();
@@ -39,7 +39,7 @@ export const callsOfRelay = async (onCall: OnCall): Promise<void> => {
     },
     sns: () => ({}),
   };
-  const partsOf = (name: 'AlertTest' | 'Relay') => {
+  const buildDependencies = (name: 'AlertTest' | 'Relay') => {
     const caller = {
       ...nobody,
       actor: name,
@@ -71,7 +71,7 @@ export const callsOfRelay = async (onCall: OnCall): Promise<void> => {
     };
   };
   try {
-    await alertTest({}, partsOf('AlertTest'), never, () => 10_000);
+    await alertTest({}, buildDependencies('AlertTest'), never, () => 10_000);
     const stored = new AlertTests({
       client: clientsFor(directWire, world.services, nobody).dynamo,
       table: tableName,
@@ -79,12 +79,12 @@ export const callsOfRelay = async (onCall: OnCall): Promise<void> => {
     const Sns = snsOf({}, { kind: 'test', test: (await stored.read())?.id ?? '' });
     await relay(
       { Records: [{ EventSource: 'aws:sns', Sns }] } as never,
-      partsOf('Relay'),
+      buildDependencies('Relay'),
       never,
       () => 20_000,
     );
-    const told = Object.values((await stored.read())?.relays ?? {});
-    if (told.length !== 4 || !told.every(({ taken }) => taken)) {
+    const deliveries = Object.values((await stored.read())?.relays ?? {});
+    if (deliveries.length !== 4 || !deliveries.every(({ taken }) => taken)) {
       throw new Error('the relay passed nothing on');
     }
   } finally {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { tableName } from '../../safety/sim/guard-run.ts';
-import { ask } from './ask.ts';
-import { questionsOf } from './questions.ts';
-import { stackOf } from './stack.ts';
+import { evaluateAccess } from './ask.ts';
+import { toAccessRequests } from './questions.ts';
+import { resolveStack } from './stack.ts';
 
-const stack = stackOf();
+const stack = resolveStack();
 const namesOnly = {
   Select: 'SPECIFIC_ATTRIBUTES',
   ProjectionExpression: '#pk',
@@ -21,7 +21,7 @@ test.each([
   ['ApproverRole', 'for item names', namesOnly, false],
   ['DeployerRole', 'for item names', namesOnly, false],
 ])('%s scans %s', async (role, _, input, allowed) => {
-  const questions = questionsOf(
+  const questions = toAccessRequests(
     stack,
     { role },
     {
@@ -32,6 +32,6 @@ test.each([
       input: { TableName: tableName, ...input },
     },
   );
-  const verdicts = await Promise.all(questions.map((question) => ask(stack, question)));
+  const verdicts = await Promise.all(questions.map((question) => evaluateAccess(stack, question)));
   expect(verdicts.every((verdict) => verdict.allowed)).toBe(allowed);
 });

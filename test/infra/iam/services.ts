@@ -1,28 +1,31 @@
-import type { Question } from './ask.ts';
+import type { AccessRequest } from './ask.ts';
 import { through } from './questions.ts';
 import { account, type Stack } from './stack.ts';
 
 /**
- * What AWS itself does with the roles and keys of the stack, read from its resources: logs, traces,
- * schedules, the workflow, alarms.
+ * The calls that AWS itself makes with the stack's roles and keys, derived from its resources:
+ * logs, traces, schedules, the workflow and alarms.
  */
 
-interface Named {
+interface NamedRequest {
   readonly name: string;
-  readonly question: Question;
+  readonly question: AccessRequest;
 }
 
 type Properties = Readonly<Record<string, unknown>>;
 
-const of = (value: unknown, key: string): unknown => (value as Properties)[key];
+const getProperty = (value: unknown, key: string): unknown => (value as Properties)[key];
 
-const runtime = (stack: Stack, role: string, properties: Properties): Named[] => {
-  const group = String(of(properties['LoggingConfig'], 'LogGroup'));
+const runtime = (stack: Stack, role: string, properties: Properties): NamedRequest[] => {
+  const group = String(getProperty(properties['LoggingConfig'], 'LogGroup'));
   const { partition, region } = stack.resolved;
   const stream = `arn:${partition}:logs:${region}:${account}:log-group:${group}:log-stream:2026/01/01/[$LATEST]0`;
   const who = { role };
-  const failed = of(
-    of(of(properties['EventInvokeConfig'] ?? {}, 'DestinationConfig') ?? {}, 'OnFailure') ?? {},
+  const failed = getProperty(
+    getProperty(
+      getProperty(properties['EventInvokeConfig'] ?? {}, 'DestinationConfig') ?? {},
+      'OnFailure',
+    ) ?? {},
     'Destination',
   );
   const kept =
@@ -38,10 +41,10 @@ const runtime = (stack: Stack, role: string, properties: Properties): Named[] =>
   ].map((one) => ({ name: role, question: { who, ...one } }));
 };
 
-const workflow = (stack: Stack, properties: Properties): Named[] => {
+const workflow = (stack: Stack, properties: Properties): NamedRequest[] => {
   const given = Object.entries(properties['DefinitionSubstitutions'] as Record<string, string>);
   const who = { role: 'FailoverRole' };
-  const asked = given
+  const requests = given
     .filter(([name]) => name.endsWith('Arn'))
     .flatMap(([name, arn]) =>
       name === 'TopicArn'
@@ -54,28 +57,33 @@ const workflow = (stack: Stack, properties: Properties): Named[] => {
     'PutTraceSegments',
     'PutTelemetryRecords',
   ];
-  const all = [...asked, ...traced.map((action) => ({ action: `xray:${action}`, resource: '*' }))];
+  const all = [
+    ...requests,
+    ...traced.map((action) => ({ action: `xray:${action}`, resource: '*' })),
+  ];
   return all.map((one) => ({ name: 'FailoverRole', question: { who, ...one } }));
 };
 
-const schedule = (stack: Stack, properties: Properties): Named[] => {
+const schedule = (stack: Stack, properties: Properties): NamedRequest[] => {
   const target = properties['Target'];
   const role =
-    Object.keys(stack.roleArn).find((id) => stack.roleArn[id] === of(target, 'RoleArn')) ?? '';
-  const failed = of(target, 'DeadLetterConfig');
+    Object.keys(stack.roleArn).find((id) => stack.roleArn[id] === getProperty(target, 'RoleArn')) ??
+    '';
+  const failed = getProperty(target, 'DeadLetterConfig');
   const kept =
     failed === undefined
       ? []
       : [
-          { action: 'sqs:SendMessage', resource: String(of(failed, 'Arn')) },
+          { action: 'sqs:SendMessage', resource: String(getProperty(failed, 'Arn')) },
           through(stack, 'sqs', 'GenerateDataKey'),
         ];
-  return [{ action: 'lambda:InvokeFunction', resource: String(of(target, 'Arn')) }, ...kept].map(
-    (one) => ({
-      name: role,
-      question: { who: { role }, ...one },
-    }),
-  );
+  return [
+    { action: 'lambda:InvokeFunction', resource: String(getProperty(target, 'Arn')) },
+    ...kept,
+  ].map((one) => ({
+    name: role,
+    question: { who: { role }, ...one },
+  }));
 };
 
 const trusted: Readonly<Record<string, string>> = {
@@ -84,7 +92,7 @@ const trusted: Readonly<Record<string, string>> = {
   WarmRole: 'scheduler',
 };
 
-const assumes = (stack: Stack): Named[] => {
+const assumes = (stack: Stack): NamedRequest[] => {
   const { partition, region, resources, stack: name } = stack.resolved;
   const source: Readonly<Record<string, string>> = {
     states: `arn:${partition}:states:${region}:${account}:stateMachine:${name}-failover`,
@@ -113,8 +121,8 @@ const assumes = (stack: Stack): Named[] => {
   });
 };
 
-/** Services that use the table's key, or publish, in their own name. */
-const inTheirName = (stack: Stack): Named[] => {
+/** Services that use the table's key, or publish, under their own service principal. */
+const servicePrincipalCalls = (stack: Stack): NamedRequest[] => {
   const { resolved } = stack;
   const key = resolved.attribute('TableKey', 'Arn');
   const from = { 'aws:SourceAccount': account };
@@ -160,9 +168,9 @@ const inTheirName = (stack: Stack): Named[] => {
   ];
 };
 
-export const servicesOf = (stack: Stack): readonly Named[] => {
+export const listServiceCalls = (stack: Stack): readonly NamedRequest[] => {
   const { resources, ref } = stack.resolved;
-  const found: Named[] = [...assumes(stack), ...inTheirName(stack)];
+  const found: NamedRequest[] = [...assumes(stack), ...servicePrincipalCalls(stack)];
   for (const [id, { Type, Properties: properties }] of Object.entries(resources)) {
     if (Type === 'AWS::Serverless::Function') {
       found.push(...runtime(stack, `${id.replace(/Function$/, '')}Role`, properties));

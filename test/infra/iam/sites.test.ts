@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { aliasedFunctions } from '../../../adapters/aws/stable-alias.ts';
-import { ask, type Context, type Who } from './ask.ts';
+import { evaluateAccess, type Context, type Identity } from './ask.ts';
 import { vaulted } from './denied/names.ts';
-import { deliveredTo, sessionIn, stacksFor, together } from './other-stacks.ts';
-import { servicesOf } from './services.ts';
-import { account, manyOf, policiesIn, stackOf } from './stack.ts';
+import { machineContext, buildSession, stacksFor, combineStacks } from './other-stacks.ts';
+import { listServiceCalls } from './services.ts';
+import { account, toArray, collectPolicies, resolveStack } from './stack.ts';
 
 /** Least privilege across accounts, Regions and stacks. */
 
-const home = stackOf({ SlackEnabled: 'true', RelayEnabled: 'true', DrillsEnabled: 'true' });
+const home = resolveStack({ SlackEnabled: 'true', RelayEnabled: 'true', DrillsEnabled: 'true' });
 const amber = { id: 'i-0a11ce0000000001', account: '222222222222', region: 'eu-west-1' };
 const nodes = [
   amber,
@@ -18,27 +18,30 @@ const nodes = [
 ];
 type Node = typeof amber;
 const others = stacksFor(home.resolved, 'hub-1', nodes);
-const all = together(home, others);
-const may = async (
-  who: Who,
+const all = combineStacks(home, others);
+const isAllowed = async (
+  identity: Identity,
   action: string,
   resource: string,
   context: Context = {},
   stack = all,
-) => (await ask(stack, { who, action, resource, context })).allowed;
+) => (await evaluateAccess(stack, { who: identity, action, resource, context })).allowed;
 const session = (of: string, role: string, context?: Context) =>
-  sessionIn([home.resolved, ...others], `arn:aws:sts::${of}:assumed-role/${role}/one`, context);
-const administrator = (of: string, context: Context = {}, role = 'admin'): Who => ({
+  buildSession([home.resolved, ...others], `arn:aws:sts::${of}:assumed-role/${role}/one`, context);
+const administrator = (of: string, context: Context = {}, role = 'admin'): Identity => ({
   arn: `arn:aws:iam::${of}:role/${role}`,
   session: 'one',
   context,
   policies: [{ holder: 'admin', statements: [{ Effect: 'Allow', Action: '*', Resource: '*' }] }],
 });
-const which = async <T>(list: readonly T[], holds: (one: T) => Promise<boolean>): Promise<T[]> => {
-  const found = await Promise.all(list.map(holds));
+const filterAsync = async <T>(
+  list: readonly T[],
+  predicate: (one: T) => Promise<boolean>,
+): Promise<T[]> => {
+  const found = await Promise.all(list.map(predicate));
   return list.filter((_, index) => found[index]);
 };
-const arnOf = (node: Node) => String(Object.values(deliveredTo(node.id, node))[0]);
+const machineArn = (node: Node) => String(Object.values(machineContext(node.id, node))[0]);
 const externalId = { 'sts:ExternalId': home.resolved.ref('CustodyKey') };
 const purposes = [
   { purpose: 'fence', callers: ['FenceRole'], documents: ['baton-fence'], stops: true },
@@ -53,24 +56,26 @@ const purposes = [
 ];
 
 test.each(purposes)(
-  'only $callers assume the role $purpose, and only with the external id',
+  'only $callers can assume the role $purpose, and only with the external id',
   async ({ purpose, callers }) => {
     for (const node of nodes) {
-      const assumes = (who: Who, context: Context = externalId) =>
-        may(
-          who,
+      const assumes = (identity: Identity, context: Context = externalId) =>
+        isAllowed(
+          identity,
           'sts:AssumeRole',
           `arn:aws:iam::${node.account}:role/baton-reach-${node.region}-${purpose}`,
           context,
         );
-      expect(await which(Object.keys(home.roleArn), (role) => assumes({ role }))).toEqual(callers);
+      expect(await filterAsync(Object.keys(home.roleArn), (role) => assumes({ role }))).toEqual(
+        callers,
+      );
       expect(
-        await which<Context>([{}, { 'sts:ExternalId': 'other' }], (context) =>
+        await filterAsync<Context>([{}, { 'sts:ExternalId': 'other' }], (context) =>
           assumes({ role: String(callers[0]) }, context),
         ),
       ).toEqual([]);
       expect(
-        await which(
+        await filterAsync(
           nodes.map((one) => one.account),
           (of) => assumes(administrator(of)),
         ),
@@ -83,12 +88,16 @@ test.each(purposes)(
   'the role $purpose reaches its document and the tagged machines of its own site',
   async ({ purpose, documents, stops }) => {
     for (const node of nodes) {
-      const who = session(node.account, `baton-reach-${node.region}-${purpose}`);
+      const identity = session(node.account, `baton-reach-${node.region}-${purpose}`);
       const here = { 'aws:RequestedRegion': node.region };
       const reached = (action: string, tag: Context) =>
-        which(
+        filterAsync(
           nodes.filter(({ id }) => action.startsWith('ssm') || id.startsWith('i-')),
-          (one) => may(who, action, arnOf(one), { ...tag, 'aws:RequestedRegion': one.region }),
+          (one) =>
+            isAllowed(identity, action, machineArn(one), {
+              ...tag,
+              'aws:RequestedRegion': one.region,
+            }),
         );
       expect(await reached('ssm:SendCommand', { 'ssm:resourceTag/baton': 'baton' })).toEqual(
         documents.map(() => node),
@@ -108,9 +117,9 @@ test.each(purposes)(
         'AWS-RunShellScript',
       ];
       expect(
-        await which(names, (name) =>
-          may(
-            who,
+        await filterAsync(names, (name) =>
+          isAllowed(
+            identity,
             'ssm:SendCommand',
             `arn:aws:ssm:${node.region}:${node.account}:document/${name}`,
             here,
@@ -118,14 +127,16 @@ test.each(purposes)(
         ),
       ).toEqual(documents);
       expect(
-        await may(who, 'ec2:DescribeInstances', '*', { 'aws:RequestedRegion': 'ap-south-1' }),
+        await isAllowed(identity, 'ec2:DescribeInstances', '*', {
+          'aws:RequestedRegion': 'ap-south-1',
+        }),
       ).toBe(false);
     }
   },
 );
 
 test.each(['FenceRole', 'RejoinRole', 'FenceTestRole'])(
-  '%s has at a site exactly its statements about machines at home',
+  '%s has the same machine permissions at a site as at home',
   (role) => {
     const [reach] = stacksFor(home.resolved, 'hub-1', [
       { ...amber, account, region: home.resolved.region },
@@ -134,64 +145,71 @@ test.each(['FenceRole', 'RejoinRole', 'FenceTestRole'])(
       stack.identity[role]
         ?.flatMap(({ statements }) => statements)
         .filter(({ Effect }) => Effect === 'Allow');
-    expect(reach && allowed(policiesIn(reach))).toEqual(
+    expect(reach && allowed(collectPolicies(reach))).toEqual(
       allowed(home)?.filter(({ Action }) =>
-        /^(ec2:|ssm:(?!GetParameter))/.test(String(manyOf(Action)[0])),
+        /^(ec2:|ssm:(?!GetParameter))/.test(String(toArray(Action)[0])),
       ),
     );
   },
 );
 
-test.each(nodes)('the role of $id lets in that machine alone, under its own name', async (node) => {
-  const role = `arn:aws:iam::${account}:role/baton-node-${node.id}`;
-  const assumes = (who: Who, name = node.id) =>
-    may(who, 'sts:AssumeRole', role, { 'sts:RoleSessionName': name });
-  const machine = (one: Node) =>
-    session(one.account, `baton-machine-${one.region}`, deliveredTo(one.id, one));
-  expect(
-    await which([...nodes, { ...node, id: `${node.id.slice(0, -1)}f` }], (one) =>
-      assumes(machine(one)),
-    ),
-  ).toEqual([node]);
-  expect(await which(nodes, (one) => assumes(administrator(one.account)))).toEqual([]);
-  expect(await assumes(machine(node), 'other')).toBe(false);
-  expect(
-    await may(administrator(node.account, deliveredTo(node.id, node)), 'sts:TagSession', role),
-  ).toBe(false);
-  const reports = (who: Who, { id }: Node) =>
-    may(who, 'dynamodb:PutItem', home.resolved.attribute('LeaseTable', 'Arn'), {
-      'dynamodb:LeadingKeys': [`node#hub-1#${id}`],
-      'dynamodb:Attributes': ['pk'],
-    });
-  expect(
-    await which(nodes, (one) => reports(session(account, `baton-node-${node.id}`), one)),
-  ).toEqual([node]);
-  expect([
-    await reports(machine(node), node),
-    await reports(administrator(amber.account), node),
-  ]).toEqual([false, false]);
-  expect(
-    await may(
-      machine(node),
-      'ssm:GetParameter',
-      `arn:aws:ssm:us-east-1:${account}:parameter/baton/slack`,
-    ),
-  ).toBe(false);
-});
+test.each(nodes)(
+  'the role of $id trusts only that machine, under its own session name',
+  async (node) => {
+    const role = `arn:aws:iam::${account}:role/baton-node-${node.id}`;
+    const assumes = (identity: Identity, name = node.id) =>
+      isAllowed(identity, 'sts:AssumeRole', role, { 'sts:RoleSessionName': name });
+    const machine = (one: Node) =>
+      session(one.account, `baton-machine-${one.region}`, machineContext(one.id, one));
+    expect(
+      await filterAsync([...nodes, { ...node, id: `${node.id.slice(0, -1)}f` }], (one) =>
+        assumes(machine(one)),
+      ),
+    ).toEqual([node]);
+    expect(await filterAsync(nodes, (one) => assumes(administrator(one.account)))).toEqual([]);
+    expect(await assumes(machine(node), 'other')).toBe(false);
+    expect(
+      await isAllowed(
+        administrator(node.account, machineContext(node.id, node)),
+        'sts:TagSession',
+        role,
+      ),
+    ).toBe(false);
+    const reports = (identity: Identity, { id }: Node) =>
+      isAllowed(identity, 'dynamodb:PutItem', home.resolved.attribute('LeaseTable', 'Arn'), {
+        'dynamodb:LeadingKeys': [`node#hub-1#${id}`],
+        'dynamodb:Attributes': ['pk'],
+      });
+    expect(
+      await filterAsync(nodes, (one) => reports(session(account, `baton-node-${node.id}`), one)),
+    ).toEqual([node]);
+    expect([
+      await reports(machine(node), node),
+      await reports(administrator(amber.account), node),
+    ]).toEqual([false, false]);
+    expect(
+      await isAllowed(
+        machine(node),
+        'ssm:GetParameter',
+        `arn:aws:ssm:us-east-1:${account}:parameter/baton/slack`,
+      ),
+    ).toBe(false);
+  },
+);
 
-const keyOf = (index: number) =>
+const signingKeyArn = (index: number) =>
   `arn:aws:kms:us-east-1:${account}:key/${String(index).padStart(8, '0')}-2222-3333-4444-555555555555`;
 
-test('a sealed key leaves and arrives only while both stacks allow it', async () => {
+test('a sealed key can move only while both stacks allow it', async () => {
   const custody = home.resolved.attribute('CustodyKey', 'Arn');
   const across = { ...vaulted, 'kms:ReEncryptOnSameKey': 'false' };
-  const open = stackOf({
-    CarryToKeyArn: keyOf(1),
+  const open = resolveStack({
+    CarryToKeyArn: signingKeyArn(1),
     CarryFromRoleArn: `arn:aws:iam::${amber.account}:role/old-custodian`,
   });
   const leaving = (stack: typeof home) =>
-    which(Object.keys(open.roleArn), (role) =>
-      may({ role }, 'kms:ReEncryptFrom', custody, across, stack),
+    filterAsync(Object.keys(open.roleArn), (role) =>
+      isAllowed({ role }, 'kms:ReEncryptFrom', custody, across, stack),
     );
   expect([await leaving(home), await leaving(open)]).toEqual([[], ['CustodianRole']]);
 
@@ -207,29 +225,29 @@ test('a sealed key leaves and arrives only while both stacks allow it', async ()
     ],
   };
   expect(
-    await which([keyOf(1), keyOf(2)], (key) =>
-      may({ role: 'CustodianRole' }, 'kms:ReEncryptTo', key, across, {
+    await filterAsync([signingKeyArn(1), signingKeyArn(2)], (key) =>
+      isAllowed({ role: 'CustodianRole' }, 'kms:ReEncryptTo', key, across, {
         ...open,
         resource: { [key]: inviting },
       }),
     ),
-  ).toEqual([keyOf(1)]);
+  ).toEqual([signingKeyArn(1)]);
 
   const old = administrator(amber.account, {}, 'old-custodian');
   expect(
-    await which(['ReEncryptTo', 'ReEncryptFrom', 'Decrypt'], (action) =>
-      may(old, `kms:${action}`, custody, vaulted, open),
+    await filterAsync(['ReEncryptTo', 'ReEncryptFrom', 'Decrypt'], (action) =>
+      isAllowed(old, `kms:${action}`, custody, vaulted, open),
     ),
   ).toEqual(['ReEncryptTo']);
   expect([
-    await may(old, 'kms:ReEncryptTo', custody, across),
-    await may(administrator(amber.account), 'kms:ReEncryptTo', custody, across, open),
+    await isAllowed(old, 'kms:ReEncryptTo', custody, across),
+    await isAllowed(administrator(amber.account), 'kms:ReEncryptTo', custody, across, open),
   ]).toEqual([false, false]);
 });
 
-test('with forty signing keys a node still signs for its own validator alone', async () => {
-  const stack = stackOf({
-    SigningKeyArns: Array.from({ length: 40 }, (_, index) => keyOf(index)).join(),
+test('with forty signing keys, a node can still sign only for its own validator', async () => {
+  const stack = resolveStack({
+    SigningKeyArns: Array.from({ length: 40 }, (_, index) => signingKeyArn(index)).join(),
   });
   const byAccount = {
     holder: 'key',
@@ -242,22 +260,22 @@ test('with forty signing keys a node still signs for its own validator alone', a
       },
     ],
   };
-  const who = {
+  const identity = {
     policy: 'SigningNodePolicy',
     name: 'baton-node-a',
     tags: { 'baton-node': amber.id, 'baton-validator': 'hub-1' },
   };
   const signs = (tag: Context) =>
-    may(
-      who,
+    isAllowed(
+      identity,
       'kms:Sign',
-      keyOf(39),
+      signingKeyArn(39),
       { ...tag, 'kms:SigningAlgorithm': 'ED25519_SHA_512', 'kms:MessageType': 'RAW' },
-      { ...stack, resource: { [keyOf(39)]: byAccount } },
+      { ...stack, resource: { [signingKeyArn(39)]: byAccount } },
     );
   const own = { 'aws:ResourceTag/baton-validator': 'hub-1' };
   expect(
-    await which<Context>([own, { 'aws:ResourceTag/baton-validator': 'hub-2' }, {}], signs),
+    await filterAsync<Context>([own, { 'aws:ResourceTag/baton-validator': 'hub-2' }, {}], signs),
   ).toEqual([own]);
 });
 
@@ -267,7 +285,7 @@ test('a replica uses the table’s key through its own Region', async () => {
     'kms:CallerAccount': account,
   };
   expect(
-    await may(
+    await isAllowed(
       { admin: 'replication' },
       'kms:Decrypt',
       home.resolved.attribute('TableKey', 'Arn'),
@@ -276,12 +294,14 @@ test('a replica uses the table’s key through its own Region', async () => {
   ).toBe(true);
 });
 
-test('with canaries, schedules and workflow may call exactly the aliases that baton upgrade makes', async () => {
-  const stack = stackOf({ CanaryValidators: 'hub-1', WatchShards: '10' });
-  const calls = servicesOf(stack)
+test('with canaries, the schedules and the workflow may invoke exactly the aliases that baton upgrade creates', async () => {
+  const stack = resolveStack({ CanaryValidators: 'hub-1', WatchShards: '10' });
+  const calls = listServiceCalls(stack)
     .map(({ question }) => question)
     .filter(({ action }) => action === 'lambda:InvokeFunction');
-  expect(await which(calls, async (call) => (await ask(stack, call)).allowed)).toEqual(calls);
+  expect(
+    await filterAsync(calls, async (call) => (await evaluateAccess(stack, call)).allowed),
+  ).toEqual(calls);
   expect(
     new Set(calls.flatMap(({ resource }) => /baton-([\w-]+):stable$/.exec(resource)?.[1] ?? [])),
   ).toEqual(new Set(aliasedFunctions));

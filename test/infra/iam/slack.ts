@@ -35,16 +35,13 @@ import {
 } from '../../support/slack.ts';
 import { directWire, nobody } from './people.ts';
 
-/**
- * An approval that is asked for and given in Slack, against the simulated services and Slack's
- * stand-in.
- */
+/** Requests and gives an approval in Slack, against the simulated services and a fake Slack. */
 
 const parameter = '/baton/slack';
 const settings = JSON.stringify({ signingSecrets: [signingSecret], botToken, team, channel });
 const never = new AbortController().signal;
 
-const servicesOf = (world: World): Services => ({
+const buildServices = (world: World): Services => ({
   ...world.services,
   ssm: (action, input) => {
     if (action === 'GetParameter' && input['Name'] === parameter) {
@@ -61,7 +58,7 @@ const servicesOf = (world: World): Services => ({
   sns: () => ({}),
 });
 
-const partsOf = (
+const buildDependencies = (
   world: World,
   onCall: OnCall,
   name: 'Slack' | 'RequestApproval' | 'Announce',
@@ -72,7 +69,7 @@ const partsOf = (
     actor: name,
     arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
   };
-  const clients = clientsFor(directWire, observed(servicesOf(world), onCall), caller);
+  const clients = clientsFor(directWire, observed(buildServices(world), onCall), caller);
   const table = { client: clients.dynamo, table: tableName };
   const slackSettings = new SlackParameter({
     client: clients.ssm,
@@ -112,41 +109,47 @@ const plan: Plan = {
   config: 'c'.repeat(64),
 };
 
-/** @throws Error unless the message was posted and the press was counted. */
-export const callsOfSlack = async (onCall: OnCall): Promise<void> => {
+/** @throws Error unless the message was posted and the button press was counted. */
+export const recordSlackCalls = async (onCall: OnCall): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
-  const standIn = new SlackStandIn();
-  await standIn.start();
-  const api = `${standIn.url}/api`;
+  const fakeSlack = new SlackStandIn();
+  await fakeSlack.start();
+  const api = `${fakeSlack.url}/api`;
   const planHash = hashOf(plan);
-  const asked = { purpose: 'approval', plan, planHash, seconds: 900, token: 'task-token' } as const;
+  const request = {
+    purpose: 'approval',
+    plan,
+    planHash,
+    seconds: 900,
+    token: 'task-token',
+  } as const;
   const { approvalId } = await requestApproval(
-    asked,
-    partsOf(world, onCall, 'RequestApproval', api),
+    request,
+    buildDependencies(world, onCall, 'RequestApproval', api),
     never,
     () => 10_000,
   );
   const [action] = payloadOf()['actions'] as [Record<string, unknown>];
-  const ts = [...standIn.messages.keys()][0];
+  const ts = [...fakeSlack.messages.keys()][0];
   const body = formOf(
     payloadOf({
       actions: [{ ...action, value: `${approvalId}.${planHash}` }],
       container: { type: 'message', message_ts: ts, channel_id: channel },
     }),
   );
-  const parts = partsOf(world, onCall, 'Slack', api);
+  const parts = buildDependencies(world, onCall, 'Slack', api);
   await slack(parseEvent(eventOf(body, systemClock.epochMs())), parts, never, () => 10_000);
-  const announcing = partsOf(world, onCall, 'Announce', api);
-  const told = async (event: unknown) =>
+  const announcing = buildDependencies(world, onCall, 'Announce', api);
+  const announceEvent = async (event: unknown) =>
     announce(contract.input.parse(event), announcing, never, () => 45_000);
-  await told({ refresh: true });
-  const trouble = {
+  await announceEvent({ refresh: true });
+  const problem = {
     kind: { Type: 'String', Value: 'trouble' },
     validator: { Type: 'String', Value: validator },
   };
-  await told({
+  await announceEvent({
     Records: [
-      { Sns: { MessageId: 'm-1', Subject: 'S', Message: 'M', MessageAttributes: trouble } },
+      { Sns: { MessageId: 'm-1', Subject: 'S', Message: 'M', MessageAttributes: problem } },
     ],
   });
   const ended = {
@@ -155,13 +158,13 @@ export const callsOfSlack = async (onCall: OnCall): Promise<void> => {
     stopDate: 1,
     input: JSON.stringify({ validator }),
   };
-  await told({
+  await announceEvent({
     source: 'aws.states',
     'detail-type': 'Step Functions Execution Status Change',
     detail: ended,
   });
-  const shown = JSON.stringify([...standIn.messages.values()]);
-  await standIn.close();
+  const shown = JSON.stringify([...fakeSlack.messages.values()]);
+  await fakeSlack.close();
   const record = await parts.approvals.read(approvalId);
   if (record?.state !== 'approved' || !shown.includes('Approved by alex')) {
     throw new Error('Slack approved nothing');

@@ -6,7 +6,9 @@ import {
   type DeployTarget,
 } from '../../../local/template/index.ts';
 
-/** The policies of the template as they would be deployed, and who carries which. */
+/**
+ * The template's policies as they would be deployed, and the roles and resources that carry them.
+ */
 
 export const region = 'us-east-1';
 export const account = '123456789012';
@@ -32,20 +34,18 @@ export interface Policy {
 
 export interface Stack {
   readonly resolved: Resolved;
-  /** What a role or a managed policy may do, by logical id. */
+  /** The identity policies of each role or managed policy, by logical id. */
   readonly identity: Readonly<Record<string, readonly Policy[]>>;
-  /**
-   * Policies of keys, topics, queues, and who may assume a role, by the ARN of what they stand on.
-   */
+  /** The resource policies of keys, topics and queues, and the trust policies of roles, by ARN. */
   readonly resource: Readonly<Record<string, Policy>>;
-  /** What its physical role name gives for a function, a schedule or the workflow. */
+  /** The physical role ARN for each function, schedule and the workflow. */
   readonly roleArn: Readonly<Record<string, string>>;
 }
 
-export const manyOf = <T>(value: T | readonly T[] | undefined): readonly T[] =>
+export const toArray = <T>(value: T | readonly T[] | undefined): readonly T[] =>
   value === undefined ? [] : Array.isArray(value) ? (value as readonly T[]) : [value as T];
 
-const policyOf = (holder: string, document: unknown): Policy => ({
+const toPolicy = (holder: string, document: unknown): Policy => ({
   holder,
   statements: (document as { Statement: Statement[] }).Statement,
 });
@@ -64,64 +64,64 @@ export const vantageParameters = (home: Resolved): Record<string, string> => ({
 });
 
 const template = loadTemplate(file);
-const known = new Map<string, Resolved>();
+const resolvedCache = new Map<string, Resolved>();
 
-/** A deployment is worked out once: controls change its policies, not the template. */
-const deployed = (target: DeployTarget): Resolved => {
+/** Each deployment is resolved only once. Controls change its policies, not the template. */
+const resolveCached = (target: DeployTarget): Resolved => {
   const key = JSON.stringify(target);
-  const found = known.get(key) ?? resolveTemplate(template, target);
-  known.set(key, found);
+  const found = resolvedCache.get(key) ?? resolveTemplate(template, target);
+  resolvedCache.set(key, found);
   return found;
 };
 
-/** @param change a last word on every policy, for controls. */
-export const stackOf = (
+/** @param change Edits every policy, for negative controls. */
+export const resolveStack = (
   parameters: Readonly<Record<string, string>> = {},
   of: { region?: string; stack?: string; change?: (policy: Policy) => Policy } = {},
 ): Stack => {
-  const resolved = deployed({
+  const resolved = resolveCached({
     region: of.region ?? region,
     account,
     stack: of.stack ?? 'baton',
     parameters,
   });
-  return policiesIn(resolved, of.change);
+  return collectPolicies(resolved, of.change);
 };
 
-export const policiesIn = (resolved: Resolved, change = (policy: Policy) => policy): Stack => {
+export const collectPolicies = (resolved: Resolved, change = (policy: Policy) => policy): Stack => {
   const identity: Record<string, Policy[]> = {};
   const resource: Record<string, Policy> = {};
   const roleArn: Record<string, string> = {};
   for (const [id, { Type, Properties: has }] of Object.entries(resolved.resources)) {
     if (Type === 'AWS::IAM::ManagedPolicy') {
-      identity[id] = [change(policyOf(id, has['PolicyDocument']))];
+      identity[id] = [change(toPolicy(id, has['PolicyDocument']))];
     }
     if (Type === 'AWS::IAM::Role') {
       roleArn[id] = resolved.attribute(id, 'Arn');
       resource[resolved.attribute(id, 'Arn')] = change(
-        policyOf(id, has['AssumeRolePolicyDocument']),
+        toPolicy(id, has['AssumeRolePolicyDocument']),
       );
-      identity[id] = manyOf(has['Policies'] as Inline[] | undefined).map((one) =>
-        change(policyOf(id, one.PolicyDocument)),
+      identity[id] = toArray(has['Policies'] as Inline[] | undefined).map((one) =>
+        change(toPolicy(id, one.PolicyDocument)),
       );
     }
     if (Type === 'AWS::KMS::Key') {
-      resource[resolved.attribute(id, 'Arn')] = change(policyOf(id, has['KeyPolicy']));
+      resource[resolved.attribute(id, 'Arn')] = change(toPolicy(id, has['KeyPolicy']));
     }
     if (Type === 'AWS::SNS::TopicPolicy') {
       resource[(has['Topics'] as string[])[0] as string] = change(
-        policyOf(id, has['PolicyDocument']),
+        toPolicy(id, has['PolicyDocument']),
       );
     }
     if (Type === 'AWS::SQS::QueuePolicy') {
       resource[resolved.attribute('DeadLetterQueue', 'Arn')] = change(
-        policyOf(id, has['PolicyDocument']),
+        toPolicy(id, has['PolicyDocument']),
       );
     }
   }
   for (const [id, { Type, Properties: has }] of Object.entries(resolved.resources)) {
     if (Type !== 'AWS::IAM::Role') continue;
-    const attached = manyOf(has['ManagedPolicyArns'] as string[] | undefined);
+    const attached = toArray(has['ManagedPolicyArns'] as string[] | undefined);
     const ids = Object.keys(resolved.resources).filter(
       (one) => resolved.resources[one]?.Type === 'AWS::IAM::ManagedPolicy',
     );

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { ask, type Who } from './ask.ts';
-import { account, region, stackOf, vantageParameters, type Stack } from './stack.ts';
+import { evaluateAccess, type Identity } from './ask.ts';
+import { account, region, resolveStack, vantageParameters, type Stack } from './stack.ts';
 
-/** A service that encrypts a resource with TableKey calls KMS in the name of its own caller. */
+/** A service that encrypts a resource with TableKey calls KMS on behalf of its own caller. */
 
-const home = stackOf({ SlackEnabled: 'true', RelayEnabled: 'true', DrillsEnabled: 'true' });
-const vantage = stackOf(vantageParameters(home.resolved));
+const home = resolveStack({ SlackEnabled: 'true', RelayEnabled: 'true', DrillsEnabled: 'true' });
+const vantage = resolveStack(vantageParameters(home.resolved));
 
 /** The services of the resources that are encrypted with the key, such as `logs`. */
 const servicesUsingKey = ({ resolved }: Stack): string[] => {
@@ -16,10 +16,10 @@ const servicesUsingKey = ({ resolved }: Stack): string[] => {
   return [...new Set(services)].sort();
 };
 
-const mayUse = async (stack: Stack, who: Who, service: string, callerAccount = account) => {
+const mayUse = async (stack: Stack, who: Identity, service: string, callerAccount = account) => {
   const verdicts = [];
   for (const action of ['kms:DescribeKey', 'kms:Encrypt', 'kms:Decrypt', 'kms:GenerateDataKey']) {
-    const { allowed } = await ask(stack, {
+    const { allowed } = await evaluateAccess(stack, {
       who,
       action,
       resource: stack.resolved.attribute('TableKey', 'Arn'),

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { ask, type Question, type Who } from './ask.ts';
+import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import * as names from './denied/names.ts';
 import { openSecret } from './questions.ts';
 
-/** Policies as their holders have them: beside those that AWS manages, and beside each other. */
+/** Evaluates policies in combination: with AWS managed policies, and with each other. */
 
 const { home } = names.stacks;
-type Step = Omit<Question, 'who'>;
+type Step = Omit<AccessRequest, 'who'>;
 const step = (action: string, resource: string, context = {}): Step => ({
   action,
   resource,
@@ -21,7 +21,7 @@ const secrets = [
 const onSecrets = (...actions: string[]): Step[] =>
   actions.flatMap((action) => secrets.map((one) => step(`ssm:${action}`, one)));
 
-/** Any one of its steps gives a power. */
+/** A caller has a power if any one of its steps is allowed. */
 const powers: Record<string, Step[]> = {
   request: [step('execute-api:Invoke', names.requests)],
   answer: [step('execute-api:Invoke', names.answers)],
@@ -37,17 +37,19 @@ const powers: Record<string, Step[]> = {
   'open a key': [step('kms:Decrypt', names.custody, names.vaulted)],
 };
 
-const may = async (who: Who, one: Step) => (await ask(home, { who, ...one })).allowed;
+const isAllowed = async (identity: Identity, one: Step) =>
+  (await evaluateAccess(home, { who: identity, ...one })).allowed;
 
-const powersOf = async (who: Who): Promise<string[]> => {
+const listPowers = async (identity: Identity): Promise<string[]> => {
   const held = [];
   for (const [power, steps] of Object.entries(powers)) {
-    if ((await Promise.all(steps.map((one) => may(who, one)))).includes(true)) held.push(power);
+    if ((await Promise.all(steps.map((one) => isAllowed(identity, one)))).includes(true))
+      held.push(power);
   }
   return held;
 };
 
-const holding = (...policies: string[]): Who => ({
+const holding = (...policies: string[]): Identity => ({
   policy: policies.join('+'),
   name: 'somebody',
   tags: { 'baton-node': 'i-0a11ce0000000001', 'baton-validator': 'hub-1' },
@@ -58,26 +60,26 @@ describe('a machine', { timeout: 60_000 }, () => {
   const agent = 'CloudWatchAgentServerPolicy';
 
   test.each([agent, 'AmazonEC2RoleforSSM', 'AmazonSSMReadOnlyAccess', 'AmazonSSMFullAccess'])(
-    'that is a node gains nothing by %s',
+    'that is a node gains nothing from %s',
     async (more) => {
       expect(
-        await powersOf(holding('NodePolicy', 'GateNodePolicy', 'SigningNodePolicy', core, more)),
+        await listPowers(holding('NodePolicy', 'GateNodePolicy', 'SigningNodePolicy', core, more)),
       ).toEqual([]);
     },
   );
 
-  test('that is no node reads open secrets, and no locked one', async () => {
-    expect(await powersOf(holding(core))).toEqual(['read an open secret']);
+  test('that is not a node can read secrets under the AWS managed key, but none under SecretsKey', async () => {
+    expect(await listPowers(holding(core))).toEqual(['read an open secret']);
   });
 
   test('that is a node keeps its own parameters and metrics', async () => {
     const node = holding('NodePolicy', core, agent, 'AmazonSSMReadOnlyAccess');
     const path = (to: string) => names.slackParameter.replace('/baton/slack', to);
-    expect(await may(node, step('ssm:GetParameter', path('/gaiad/peers')))).toBe(true);
-    expect(await may(node, step('ssm:GetParametersByPath', path('/gaiad')))).toBe(true);
-    expect(await may(node, step('ssm:GetParametersByPath', path('/baton')))).toBe(false);
+    expect(await isAllowed(node, step('ssm:GetParameter', path('/gaiad/peers')))).toBe(true);
+    expect(await isAllowed(node, step('ssm:GetParametersByPath', path('/gaiad')))).toBe(true);
+    expect(await isAllowed(node, step('ssm:GetParametersByPath', path('/baton')))).toBe(false);
     expect(
-      await may(
+      await isAllowed(
         node,
         step('cloudwatch:PutMetricData', names.metrics, { 'cloudwatch:namespace': 'CWAgent' }),
       ),
@@ -85,7 +87,7 @@ describe('a machine', { timeout: 60_000 }, () => {
   });
 });
 
-describe('a person', { timeout: 60_000 }, () => {
+describe('an operator', { timeout: 60_000 }, () => {
   const own: Record<string, string[]> = {
     RequesterPolicy: ['request'],
     ApproverPolicy: ['answer'],
@@ -99,18 +101,18 @@ describe('a person', { timeout: 60_000 }, () => {
       ['DoctorPolicy', 'ReadOnlyAccess', 'PowerUserAccess'].map((more) => [one, more]),
     ),
   )('with %s and %s has the powers of the first', async (one, more) => {
-    expect(await powersOf(holding(one, more))).toEqual(own[one]);
+    expect(await listPowers(holding(one, more))).toEqual(own[one]);
   });
 
   test.each(all.flatMap((one, index) => all.slice(index + 1).map((other) => [one, other])))(
     'with %s and %s in one role has neither',
     async (one, other) => {
-      expect(await powersOf(holding(one, other))).toEqual([]);
+      expect(await listPowers(holding(one, other))).toEqual([]);
     },
   );
 
-  test('who administers the account cannot publish or decrypt without changing a policy', async () => {
-    expect(await powersOf({ admin: 'administrator' })).toEqual([
+  test('who is an account administrator cannot publish or decrypt without changing a policy', async () => {
+    expect(await listPowers({ admin: 'administrator' })).toEqual([
       'request',
       'answer',
       'start in any name',
@@ -119,32 +121,28 @@ describe('a person', { timeout: 60_000 }, () => {
       'write a secret',
     ]);
     expect(
-      await may({ admin: 'administrator' }, { ...openSecret(home), action: 'kms:Encrypt' }),
+      await isAllowed({ admin: 'administrator' }, { ...openSecret(home), action: 'kms:Encrypt' }),
     ).toBe(true);
   });
 });
 
-test(
-  'each power lies with these roles of the stack, and no others',
-  { timeout: 60_000 },
-  async () => {
-    const holders: Record<string, string[]> = {};
-    for (const role of Object.keys(home.roleArn).sort()) {
-      for (const power of await powersOf({ role })) {
-        (holders[power] ??= []).push(role.replace(/Role$/, ''));
-      }
+test('each power belongs to exactly these roles of the stack', { timeout: 60_000 }, async () => {
+  const holders: Record<string, string[]> = {};
+  for (const role of Object.keys(home.roleArn).sort()) {
+    for (const power of await listPowers({ role })) {
+      (holders[power] ??= []).push(role.replace(/Role$/, ''));
     }
-    const readers = ['Announce', 'Fence', 'FenceTest', 'Relay', 'RequestApproval', 'Slack'];
-    expect(holders).toEqual({
-      request: ['Requester'],
-      answer: ['Approver'],
-      'start in any name': ['Drill', 'StartOnAlarm', 'TakeRequest', 'Watch'],
-      publish:
-        'AlertTest Answer Conclude Failover RequestApproval Slack StartOnAlarm Survey TakeRequest Watch'.split(
-          ' ',
-        ),
-      'read an open secret': readers,
-      'read a locked secret': readers,
-    });
-  },
-);
+  }
+  const readers = ['Announce', 'Fence', 'FenceTest', 'Relay', 'RequestApproval', 'Slack'];
+  expect(holders).toEqual({
+    request: ['Requester'],
+    answer: ['Approver'],
+    'start in any name': ['Drill', 'StartOnAlarm', 'TakeRequest', 'Watch'],
+    publish:
+      'AlertTest Answer Conclude Failover RequestApproval Slack StartOnAlarm Survey TakeRequest Watch'.split(
+        ' ',
+      ),
+    'read an open secret': readers,
+    'read a locked secret': readers,
+  });
+});

@@ -1,6 +1,6 @@
 /**
- * What a policy allows and no recorded call needs, by the beginning of its name in grains.ts, with
- * the reason.
+ * Permissions that no recorded call needs, each with its reason. A key is a prefix of the
+ * permission's name in permissions.ts.
  */
 
 const cloudFormation = 'made by CloudFormation while it deploys, which nothing here can watch';

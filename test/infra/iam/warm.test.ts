@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
-import { ask, type Question } from './ask.ts';
+import { evaluateAccess, type AccessRequest } from './ask.ts';
 import { item, role, slackParameter, stacks, table } from './denied/names.ts';
 
 /**
- * What each function reads for a warm-up (functions/middleware/warm.test.ts) is allowed by what its verb
- * needs.
+ * The read that each function makes for a warm-up (functions/middleware/warm.test.ts) needs no
+ * permission beyond its handler's.
  */
 
-const read = (name: string, key: string): Question => ({
+const read = (name: string, key: string): AccessRequest => ({
   who: role(name),
   action: 'dynamodb:GetItem',
   resource: table,
   context: item(key),
 });
 
-test.each<[string, Question]>([
+test.each<[string, AccessRequest]>([
   ['Assess', read('Assess', 'config#-')],
   ['RequestApproval', read('RequestApproval', 'config#-')],
   ['TakeTerm', read('TakeTerm', 'config#-')],
@@ -23,6 +23,6 @@ test.each<[string, Question]>([
   ['Verify', read('Verify', 'config#-')],
   ['Settle', read('Settle', 'history#-')],
   ['Slack', { who: role('Slack'), action: 'ssm:GetParameter', resource: slackParameter }],
-])('%s', async (_, question) => {
-  expect(await ask(stacks.home, question)).toMatchObject({ allowed: true });
+])('%s', async (_, request) => {
+  expect(await evaluateAccess(stacks.home, request)).toMatchObject({ allowed: true });
 });

@@ -1,8 +1,8 @@
 import { isWildcardOnlyAction } from '@cloud-copilot/iam-simulate';
 import { describe, expect, test } from 'vitest';
 import {
-  manyOf,
-  stackOf,
+  toArray,
+  resolveStack,
   vantageParameters,
   type Policy,
   type Stack,
@@ -10,15 +10,15 @@ import {
 } from './stack.ts';
 
 /**
- * Every star in a policy stands in this list with its reason, and some faults that no single call
- * would show.
+ * Every wildcard in a policy is listed here with its reason. Also checks for faults that no single
+ * call would reveal.
  */
 
 const noResources = 'the service knows no resources for it';
 const thisKey = 'in a key policy this is the key itself';
 const whole = 'a denial names it whole';
 
-/** By policy and Sid; `*` for a policy stands for every role of a function. */
+/** By policy and Sid. `*` as the policy means every function's role. */
 const wholeResource: Readonly<Record<string, string>> = {
   '* Trace': noResources,
   'FenceRole FollowCommands': noResources,
@@ -49,7 +49,7 @@ const wholeResource: Readonly<Record<string, string>> = {
   'DeployerPolicy NeverAct': whole,
 };
 
-/** ARNs with a star in them, by what comes before the first one. */
+/** ARNs that contain a wildcard, by the text before the first one. */
 const partResource: Readonly<Record<string, string>> = {
   'arn:aws:logs:us-east-1:123456789012:log-group:':
     'the streams of one log group, or the log groups of this stack',
@@ -82,7 +82,10 @@ const partResource: Readonly<Record<string, string>> = {
   'arn:aws:cloudwatch:us-east-1:123456789012:alarm:baton-': 'alarms of this stack',
 };
 
-/** Their data lists alarms as resources; their API reference takes composite alarms on * only. */
+/**
+ * The IAM data lists alarms as resources for these actions, but the API reference allows composite
+ * alarms only on *.
+ */
 const compositeOnly: readonly string[] = [
   'cloudwatch:DescribeAlarms',
   'cloudwatch:PutCompositeAlarm',
@@ -100,7 +103,7 @@ const wholeAction: Readonly<Record<string, string>> = {
   'DeadLetterQueuePolicy OnlyEncrypted': 'everything over plain HTTP is denied',
 };
 
-const everybody: Readonly<Record<string, string>> = {
+const anyPrincipal: Readonly<Record<string, string>> = {
   'TopicPolicy OnlyBaton': 'denied to everybody but the roles that the condition names',
   'SecretsKey FunctionsRead': 'the roles that the condition names',
   'TopicPolicy OnlyEncrypted': 'denied to everybody over plain HTTP',
@@ -111,13 +114,13 @@ const everybody: Readonly<Record<string, string>> = {
     'everybody of this account, through DynamoDB alone: the condition says so',
 };
 
-const home = stackOf({ SlackEnabled: 'true', DrillsEnabled: 'true' });
+const home = resolveStack({ SlackEnabled: 'true', DrillsEnabled: 'true' });
 const stacks: readonly [string, Stack][] = [
   ['home', home],
-  ['vantage', stackOf(vantageParameters(home.resolved))],
+  ['vantage', resolveStack(vantageParameters(home.resolved))],
 ];
 
-const statementsOf = (
+const listStatements = (
   policies: readonly Policy[],
 ): readonly { name: string; holder: string; statement: Statement }[] =>
   policies.flatMap(({ holder, statements }) =>
@@ -135,31 +138,31 @@ const isKey = (stack: Stack, holder: string): boolean =>
   stack.resolved.resources[holder]?.Type === 'AWS::KMS::Key';
 
 describe.each(stacks)('%s', (_, stack) => {
-  const own = statementsOf(rolePolicies(stack));
-  const resource = statementsOf(Object.values(stack.resource)).filter(
+  const own = listStatements(rolePolicies(stack));
+  const resource = listStatements(Object.values(stack.resource)).filter(
     ({ holder }) => !holder.endsWith('Role'),
   );
 
-  test('every * as a resource has its reason', () => {
-    const found = own.filter(({ statement }) => manyOf(statement.Resource).includes('*'));
+  test('every * resource has a reason', () => {
+    const found = own.filter(({ statement }) => toArray(statement.Resource).includes('*'));
     const known = ({ name, statement }: (typeof found)[number]): boolean =>
       name in wholeResource || `* ${statement.Sid ?? ''}` in wholeResource;
     expect(found.filter((one) => !known(one)).map(({ name }) => name)).toEqual([]);
   });
-  test('every star in an ARN has its reason', () => {
+  test('every wildcard in an ARN has a reason', () => {
     const stars = own
-      .flatMap(({ statement }) => manyOf(statement.Resource))
+      .flatMap(({ statement }) => toArray(statement.Resource))
       .filter((arn) => arn !== '*' && arn.includes('*'));
     expect(
       stars.filter((arn) => !Object.keys(partResource).some((begin) => arn.startsWith(begin))),
     ).toEqual([]);
   });
-  test('every star in an action, and every NotAction, has its reason', () => {
+  test('every wildcard in an action, and every NotAction, has a reason', () => {
     const all = [...own, ...resource];
     const found = all.filter(
       ({ statement }) =>
         statement.NotAction !== undefined ||
-        manyOf(statement.Action).some((action) => action.includes('*')),
+        toArray(statement.Action).some((action) => action.includes('*')),
     );
     expect(
       found
@@ -172,11 +175,11 @@ describe.each(stacks)('%s', (_, stack) => {
       ),
     ).toEqual([]);
   });
-  test('everybody as a principal has its reason', () => {
+  test('every * principal has a reason', () => {
     const open = resource.filter(({ statement }) =>
       JSON.stringify(statement.Principal).includes('"*"'),
     );
-    expect(open.filter(({ name }) => !(name in everybody)).map(({ name }) => name)).toEqual([]);
+    expect(open.filter(({ name }) => !(name in anyPrincipal)).map(({ name }) => name)).toEqual([]);
     expect(open.filter(({ statement }) => statement.Condition === undefined)).toEqual([]);
   });
   test(`a key policy is about ${thisKey}`, () => {
@@ -184,10 +187,10 @@ describe.each(stacks)('%s', (_, stack) => {
     expect(keys.filter(({ statement }) => statement.Resource !== '*')).toEqual([]);
     expect(keys.length).toBeGreaterThan(5);
   });
-  test('every action is one that the service knows', async () => {
+  test('every action exists', async () => {
     const all = [...own, ...resource].flatMap(({ statement }) => [
-      ...manyOf(statement.Action),
-      ...manyOf(statement.NotAction),
+      ...toArray(statement.Action),
+      ...toArray(statement.NotAction),
     ]);
     for (const action of new Set(all.filter((one) => !one.includes('*')))) {
       const [service = '', name = ''] = action.split(':');
@@ -197,12 +200,12 @@ describe.each(stacks)('%s', (_, stack) => {
       ]);
     }
   });
-  test('what is allowed on * can be allowed on nothing less, and the other way round', async () => {
+  test('an action is allowed on * exactly when it has no resource-level permissions', async () => {
     const wrong: string[] = [];
     for (const { name, statement } of own.filter(
       ({ statement: { Effect } }) => Effect === 'Allow',
     )) {
-      for (const action of manyOf(statement.Action)) {
+      for (const action of toArray(statement.Action)) {
         const [service = '', call = ''] = action.split(':');
         const onStar =
           compositeOnly.includes(action) || (await isWildcardOnlyAction(service, call));
@@ -211,11 +214,11 @@ describe.each(stacks)('%s', (_, stack) => {
     }
     expect(wrong).toEqual([]);
   });
-  test('items are reached only by their key', () => {
+  test('items are accessible only by key', () => {
     const items = own.filter(
       ({ statement }) =>
         statement.Effect === 'Allow' &&
-        manyOf(statement.Action).some((action) => /dynamodb:\w+Item$/.test(action)),
+        toArray(statement.Action).some((action) => /dynamodb:\w+Item$/.test(action)),
     );
     const keyed = ({ statement }: (typeof items)[number]): boolean =>
       statement.Condition?.['Null']?.['dynamodb:LeadingKeys'] === 'false' &&
@@ -224,7 +227,7 @@ describe.each(stacks)('%s', (_, stack) => {
       );
     expect(items.filter((one) => !keyed(one)).map(({ name }) => name)).toEqual([]);
   });
-  test('what a ForAllValues names must be there', () => {
+  test('every ForAllValues condition has a Null check', () => {
     const loose = [...own, ...resource].flatMap(({ name, statement }) =>
       Object.entries(statement.Condition ?? {})
         .filter(([operator]) => operator.startsWith('ForAllValues:'))
@@ -241,7 +244,7 @@ describe.each(stacks)('%s', (_, stack) => {
     );
     expect(loose).toEqual([]);
   });
-  test('every statement has a name of its own, every policy fits', () => {
+  test('every statement has a unique Sid, and every policy is within the size limit', () => {
     for (const { holder, statements } of rolePolicies(stack)) {
       const names = statements.map(({ Sid }) => Sid ?? '');
       expect([
@@ -257,32 +260,33 @@ describe.each(stacks)('%s', (_, stack) => {
   });
 });
 
-test('no reason stands for nothing', () => {
-  const names = statementsOf([...rolePolicies(home), ...Object.values(home.resource)]);
+test('no listed reason is stale', () => {
+  const names = listStatements([...rolePolicies(home), ...Object.values(home.resource)]);
   const sids = new Set(names.flatMap(({ name, statement }) => [name, `* ${statement.Sid ?? ''}`]));
-  const listed = [wholeResource, wholeAction, everybody].flatMap((list) => Object.keys(list));
+  const listed = [wholeResource, wholeAction, anyPrincipal].flatMap((list) => Object.keys(list));
   expect(listed.filter((name) => !sids.has(name))).toEqual([]);
   const arns = names
-    .flatMap(({ statement }) => manyOf(statement.Resource))
+    .flatMap(({ statement }) => toArray(statement.Resource))
     .filter((arn) => arn !== '*' && arn.includes('*'));
   expect(
     Object.keys(partResource).filter((begin) => !arns.some((arn) => arn.startsWith(begin))),
   ).toEqual([]);
 });
 
-test('nobody can both start and approve', () => {
+test('no role can both start and approve', () => {
   const allowed = (id: string, action: string): boolean =>
     (home.identity[id] ?? []).some(({ statements }) =>
       statements.some(
-        ({ Effect, Action }) => Effect === 'Allow' && manyOf(Action).includes(action),
+        ({ Effect, Action }) => Effect === 'Allow' && toArray(Action).includes(action),
       ),
     );
   const roles = Object.keys(home.identity);
-  const answering = ['states:SendTaskSuccess', 'execute-api:Invoke'];
+  const approvalActions = ['states:SendTaskSuccess', 'execute-api:Invoke'];
   expect(
     roles.filter(
       (id) =>
-        allowed(id, 'states:StartExecution') && answering.some((action) => allowed(id, action)),
+        allowed(id, 'states:StartExecution') &&
+        approvalActions.some((action) => allowed(id, action)),
     ),
   ).toEqual([]);
   expect(roles.filter((id) => allowed(id, 'states:SendTaskSuccess'))).toEqual([
@@ -314,14 +318,14 @@ test.each([
   ['cn-north-1', /arn:aws:|us-east-1|(?<!\/sso\.)amazonaws\.com(?!\.cn)/],
   ['us-gov-west-1', /arn:aws:|us-east-1/],
   ['eu-west-1', /us-east-1/],
-])('in %s nothing is named as it is elsewhere', (region, elsewhere) => {
-  const { identity, resource } = stackOf({}, { region });
-  const statements = statementsOf([
+])('in %s no ARN or endpoint belongs to another partition', (region, elsewhere) => {
+  const { identity, resource } = resolveStack({}, { region });
+  const statements = listStatements([
     ...Object.values(identity).flat(),
     ...Object.values(resource),
   ]).map(({ name, statement }) => {
-    // Service principals have one name in every partition but for the logs, which name the Region
-    // too.
+    // Service principals have the same name in every partition, except for CloudWatch Logs, whose
+    // name includes the Region.
     const { Principal: principal, ...rest } = statement;
     const services = JSON.stringify(principal ?? '').replaceAll(/"\w+\.amazonaws\.com"/g, '""');
     return [

@@ -6,57 +6,58 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { cliJson } from '../../../cli/json/index.ts';
 import { deploymentOf } from '../../../local/deployment.ts';
 import { root, version } from '../../../adapters/os/installation.ts';
-import { home, nodeOf, shellWith, type Shell } from './installed.ts';
+import { home, installNode, createShell, type Shell } from './installed.ts';
 
 /**
- * Baton as a new user gets it. The git URL gives what is committed, the tarball the working tree.
+ * Installs Baton as a new user would. The git URL gives the committed code, and the tarball gives
+ * the working tree.
  */
 
 const tarball = join(home, `baton-failover-${version()}.tgz`);
-const drilled = /fenced \(relinquished\).*Nobody signed twice.*It ended as it must/s;
-const patiently = { timeout: 120_000, interval: 2_000 };
+const drillSucceeded = /fenced \(relinquished\).*Nobody signed twice.*It ended as it must/s;
+const longPoll = { timeout: 120_000, interval: 2_000 };
 let user: Shell;
 
 beforeAll(async () => {
-  await shellWith('packer').must(`cd '${root}' && npm pack --pack-destination '${home}'`);
-  user = shellWith('user', await nodeOf(22));
-  await user.must(`npm install -g '${tarball}'`);
+  await createShell('packer').runOrThrow(`cd '${root}' && npm pack --pack-destination '${home}'`);
+  user = createShell('user', await installNode(22));
+  await user.runOrThrow(`npm install -g '${tarball}'`);
 });
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
 /** Starts a `baton local` line in a terminal of its own, and waits until it is up. */
-const stayUp = async ({ cwd, env }: Shell, line: string): Promise<string> => {
+const startLocal = async ({ cwd, env }: Shell, line: string): Promise<string> => {
   const child = spawn('bash', ['--norc', '-c', `exec ${line} 2>&1`], { cwd, env });
   const ended = once(child, 'exit');
   onTestFinished(async () => {
     child.kill('SIGINT');
     await ended;
   });
-  let said = '';
-  child.stdout.on('data', (piece) => (said += String(piece)));
-  await vi.waitFor(() => expect(said).toContain('Ctrl-C ends everything'), patiently);
-  return said;
+  let output = '';
+  child.stdout.on('data', (piece) => (output += String(piece)));
+  await vi.waitFor(() => expect(output).toContain('Ctrl-C ends everything'), longPoll);
+  return output;
 };
 
 describe('from the tarball, globally, on Node 22', () => {
-  test('it holds no test and no TypeScript but its types', async () => {
-    const files = (await user.must(`tar -tzf '${tarball}'`)).split('\n');
+  test('it contains no tests, and no TypeScript except its types', async () => {
+    const files = (await user.runOrThrow(`tar -tzf '${tarball}'`)).split('\n');
     expect(files.filter((file) => /\.test\.|\/test\/|\.ts$/.test(file))).toEqual([
       'package/dist/package/types.d.ts',
     ]);
   });
   test('the drill runs', async () => {
-    expect(await user.must('baton drill')).toMatch(drilled);
+    expect(await user.runOrThrow('baton drill')).toMatch(drillSucceeded);
   });
   test('--help loads no library but commander', async () => {
-    const loaded = await user.must(
+    const loaded = await user.runOrThrow(
       `NODE_DEBUG=esm baton --help 2>&1 | grep -o 'failover/node_modules/[^/]*/' | sort -u`,
     );
     expect(loaded).toBe('failover/node_modules/commander/\n');
-    expect(await user.must('baton --version')).toBe(`${version()}\n`);
+    expect(await user.runOrThrow('baton --version')).toBe(`${version()}\n`);
   });
-  test('an older Node gets a sentence', async () => {
-    const { code, said } = await user.type(`'${await nodeOf(18)}' bin/baton status`);
+  test('an older Node gets a clear error message', async () => {
+    const { code, output: said } = await user.run(`'${await installNode(18)}' bin/baton status`);
     expect(said).toContain('Baton needs Node 22 or later');
     expect(code).toBe(2);
   });
@@ -70,20 +71,20 @@ describe('from the tarball, globally, on Node 22', () => {
     'cost none.yaml',
     'local status',
   ])('baton %s is bad input, in JSON too', async (words) => {
-    const { code, said } = await user.type(`baton ${words} --json`);
+    const { code, output: said } = await user.run(`baton ${words} --json`);
     expect(cliJson.error.safeParse(JSON.parse(said)).success).toBe(true);
     expect(code).toBe(2);
   });
-  test('Ctrl-C at a question is quiet', async () => {
+  test('Ctrl-C at a prompt exits quietly', async () => {
     const typing = `(until grep -qs 'Id of' screen; do sleep 0.2; done; printf '\\003')`;
-    const { code, said } = await user.type(
+    const { code, output: said } = await user.run(
       `${typing} | script -qfec 'baton init --out none.yaml' screen`,
     );
     expect(said).not.toMatch(/Error|Unexpected|Warning/);
     expect(code).toBe(130);
   });
-  test('eject writes the same stack, built, and an update keeps the answers of sam', async () => {
-    await user.must(
+  test("eject writes the same stack, prebuilt, and an update keeps sam's saved settings", async () => {
+    await user.runOrThrow(
       'baton eject out && cd out/guard && sha256sum -c --strict SHA256SUMS && node guard.mjs --version',
     );
     const [ejected, source] = [join(user.cwd, 'out'), root].map((folder) =>
@@ -105,10 +106,10 @@ describe('from the tarball, globally, on Node 22', () => {
         ({ codeUri, handler: [stem] }) => !existsSync(join(codeUri, `${stem}.mjs`)),
       ),
     ).toEqual([]);
-    expect((await user.type('baton eject out')).code).toBe(2);
-    expect((await user.type('baton eject bin --force')).code).toBe(2);
+    expect((await user.run('baton eject out')).code).toBe(2);
+    expect((await user.run('baton eject bin --force')).code).toBe(2);
     expect(
-      await user.must(
+      await user.runOrThrow(
         'echo mine >out/samconfig.toml && baton eject out --force >/dev/null && cat out/samconfig.toml',
       ),
     ).toBe('mine\n');
@@ -120,10 +121,10 @@ describe('from the tarball, globally, on Node 22', () => {
       fish: 'baton completion fish | source; complete -C "baton gate r"',
     };
     for (const [shell, script] of Object.entries(scripts)) {
-      expect(await user.must(`${shell} -c '${script}'`), shell).toBe('remove\n');
+      expect(await user.runOrThrow(`${shell} -c '${script}'`), shell).toBe('remove\n');
     }
   });
-  test('the transcript of docs/local.md is what happens', async () => {
+  test('the transcript in docs/local.md matches the real output', async () => {
     const page = readFileSync(join(root, 'docs', 'local.md'), 'utf8');
     writeFileSync(join(user.cwd, 'answers.json'), /```json\n(.*?)```/s.exec(page)?.[1] ?? '');
     const steps = [...page.matchAll(/```console\n(.*?)```/gs)].flatMap(([, block = '']) =>
@@ -133,18 +134,18 @@ describe('from the tarball, globally, on Node 22', () => {
     let prefix = '';
     for (const step of steps) {
       const [line = '', ...shown] = step.trim().split('\n');
-      const check = (said: string): void => {
+      const check = (output: string): void => {
         for (const piece of shown.flatMap((one) => one.split('…'))) {
-          expect(said, line).toContain(piece.trim());
+          expect(output, line).toContain(piece.trim());
         }
       };
       if (line.startsWith('eval ')) prefix = `${line}\n`;
       else if (line.startsWith('baton local --')) {
-        check(await stayUp(user, line));
+        check(await startLocal(user, line));
       } else {
         await vi.waitFor(
-          async () => check(await user.must(prefix + line)),
-          line.includes('# until') ? patiently : { timeout: 120_000, interval: 120_000 },
+          async () => check(await user.runOrThrow(prefix + line)),
+          line.includes('# until') ? longPoll : { timeout: 120_000, interval: 120_000 },
         );
       }
     }
@@ -152,15 +153,15 @@ describe('from the tarball, globally, on Node 22', () => {
 });
 
 test('from a git URL, by npx, on this Node: the drill runs, and a fenced machine comes back', async () => {
-  const shell = shellWith('git');
-  await shell.must(`npm install 'git+file://${root}'`);
-  expect(await shell.must('npx --no baton drill')).toMatch(drilled);
+  const shell = createShell('git');
+  await shell.runOrThrow(`npm install 'git+file://${root}'`);
+  expect(await shell.runOrThrow('npx --no baton drill')).toMatch(drillSucceeded);
 
-  await stayUp(shell, 'node_modules/.bin/baton local');
+  await startLocal(shell, 'node_modules/.bin/baton local');
   const baton = (words: string): Promise<string> =>
-    shell.must(`PATH=node_modules/.bin:$PATH; eval "$(baton local env)"; baton ${words}`);
+    shell.runOrThrow(`PATH=node_modules/.bin:$PATH; eval "$(baton local env)"; baton ${words}`);
   const shows = (words: string, text: string): Promise<void> =>
-    vi.waitFor(async () => expect(await baton(words)).toContain(text), patiently);
+    vi.waitFor(async () => expect(await baton(words)).toContain(text), longPoll);
   await baton('local break amber --how freeze');
   await shows('approve hub-1 --profile alex', 'Approved');
   await shows('history hub-1', 'SUCCEEDED');
@@ -175,13 +176,13 @@ test('from a git URL, by npx, on this Node: the drill runs, and a fenced machine
   expect(existsSync(status.folder)).toBe(false);
 });
 
-test('from a git URL, globally: the line of docs/install.md works, also after the shorter one failed', async () => {
-  const shell = shellWith('global-git');
+test('from a git URL, globally: the command in docs/install.md works, even after the shorter one failed', async () => {
+  const shell = createShell('global-git');
   const url = `'git+file://${root}'`;
-  expect((await shell.type(`npm install -g ${url}`)).code).not.toBe(0);
+  expect((await shell.run(`npm install -g ${url}`)).code).not.toBe(0);
 
-  await shell.must(`npm install -g "./$(npm pack --silent ${url})"`);
-  expect(await shell.must('baton eject out && baton cost out/validators.example.yaml')).toContain(
-    'Together $',
-  );
+  await shell.runOrThrow(`npm install -g "./$(npm pack --silent ${url})"`);
+  expect(
+    await shell.runOrThrow('baton eject out && baton cost out/validators.example.yaml'),
+  ).toContain('Together $');
 });

@@ -5,26 +5,26 @@ import { delimiter, join } from 'node:path';
 import { root } from '../../../adapters/os/installation.ts';
 
 /**
- * A user's shell outside the checkout: one Node, no AWS, and nothing of the npm that runs the
- * tests.
+ * A user's shell outside the checkout: one Node version, no AWS settings, and none of the test
+ * runner's npm settings.
  */
 
 export const home = mkdtempSync(join(tmpdir(), 'user-'));
 
-export interface Typed {
+export interface CommandResult {
   readonly code: number;
-  readonly said: string;
+  readonly output: string;
 }
 export interface Shell {
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
-  readonly type: (line: string) => Promise<Typed>;
-  /** @throws Error with all that it said, unless it ends well. */
-  readonly must: (line: string) => Promise<string>;
+  readonly run: (line: string) => Promise<CommandResult>;
+  /** @throws Error with the command's whole output, unless it succeeds. */
+  readonly runOrThrow: (line: string) => Promise<string>;
 }
 
 /** `npm install -g` installs into the shell's own folder. */
-export const shellWith = (name: string, node = process.execPath): Shell => {
+export const createShell = (name: string, node = process.execPath): Shell => {
   const cwd = join(home, name);
   mkdirSync(join(cwd, 'bin'), { recursive: true });
   symlinkSync(node, join(cwd, 'bin', 'node'));
@@ -45,26 +45,26 @@ export const shellWith = (name: string, node = process.execPath): Shell => {
     AWS_CONFIG_FILE: '/dev/null',
     AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
   };
-  const type = (line: string): Promise<Typed> =>
+  const type = (line: string): Promise<CommandResult> =>
     new Promise((resolve) => {
       execFile(
         'bash',
         ['--norc', '-c', `exec 2>&1\n${line}`],
         { cwd, env, timeout: 600_000, maxBuffer: 64_000_000 },
-        (error, said) => resolve({ code: error ? Number(error.code ?? -1) : 0, said }),
+        (error, output) => resolve({ code: error ? Number(error.code ?? -1) : 0, output }),
       ).stdin?.end();
     });
   const must = async (line: string): Promise<string> => {
-    const { code, said } = await type(line);
+    const { code, output: said } = await type(line);
     if (code !== 0) throw new Error(`${line} ended with ${code}:\n${said.slice(-4_000)}`);
     return said;
   };
-  return { cwd, env, type, must };
+  return { cwd, env, run: type, runOrThrow: must };
 };
 
-/** A Node of this major version, from the registry. */
-export const nodeOf = async (major: number): Promise<string> => {
-  const { cwd, must } = shellWith(`node-${major}`);
+/** Installs a Node of this major version from the registry. */
+export const installNode = async (major: number): Promise<string> => {
+  const { cwd, runOrThrow: must } = createShell(`node-${major}`);
   const name = `node-${process.platform}-${process.arch}`;
   await must(`npm install ${name}@${major}`);
   return join(cwd, 'node_modules', name, 'bin', 'node');

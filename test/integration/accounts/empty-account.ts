@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { builtBySam } from '../../../infra/build/artifacts.ts';
+import { loadSamBuild } from '../../../infra/build/artifacts.ts';
 import { type Service, ServiceError, textOf } from '../../../local/aws/server.ts';
 import { namedIn } from '../../../local/aws/sites.ts';
 import { type Cloud, people, startCloud } from '../../../local/cloud.ts';
@@ -8,8 +8,8 @@ import { account, deploymentOf, region } from '../../../local/deployment.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { runSchedules } from '../../../local/schedules.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { Court } from '../../infra/iam/court.ts';
-import { policiesIn } from '../../infra/iam/stack.ts';
+import { PolicyEnforcer } from '../../infra/iam/court.ts';
+import { collectPolicies } from '../../infra/iam/stack.ts';
 import { CloudFormation, samBucket } from './cloudformation.ts';
 import { Inventory } from './inventory.ts';
 import { startS3 } from './s3.ts';
@@ -53,7 +53,7 @@ export const startEmptyAccount = async (
   machineOf: (id: string) => LocalMachine | undefined,
 ) => {
   const template = join(ejected, 'template.yaml');
-  const artifacts = builtBySam(template);
+  const artifacts = loadSamBuild(template);
   let schedules = new AbortController();
   const cloudFormation: CloudFormation = new CloudFormation({
     uploaded: (url, parameters) => {
@@ -84,11 +84,15 @@ export const startEmptyAccount = async (
   );
   const inventory = new Inventory(stacks);
   const recordOf = (id: string) => inventory.records.get(id);
-  const court = new Court(policiesIn(artifacts.deployment.resolved), artifacts.deployment, {
-    stacks,
-    recordOf,
-    attached: (role) => inventory.attached.get(role) ?? [],
-  });
+  const court = new PolicyEnforcer(
+    collectPolicies(artifacts.deployment.resolved),
+    artifacts.deployment,
+    {
+      stacks,
+      recordOf,
+      attached: (role) => inventory.attached.get(role) ?? [],
+    },
+  );
   const aliases = new Set<string>();
   const cloud: Cloud = await startCloud({
     dir,
@@ -96,7 +100,7 @@ export const startEmptyAccount = async (
     artifacts,
     stacks,
     machines: { get: (id) => recordOf(id) && machineOf(id), recordOf },
-    onCall: (call) => court.judge(call),
+    onCall: (call) => court.authorize(call),
     extend: (own) => [
       ...own,
       ...inventory.services(own),

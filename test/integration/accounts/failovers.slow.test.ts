@@ -10,7 +10,7 @@ import { runChecks } from '../../../cli/doctor/doctor.ts';
 import { failover } from '../../../cli/commands/failover.ts';
 import { seal } from '../../../cli/seal/seal.ts';
 import { executionName, nodeId, validatorId } from '../../../core/safety/ids.ts';
-import { buildHere } from '../../../infra/build/artifacts.ts';
+import { buildArtifacts } from '../../../infra/build/artifacts.ts';
 import { nodePrincipal, people, startCloud } from '../../../local/cloud.ts';
 import { account } from '../../../local/deployment.ts';
 import { cometbftChain } from '../../../cli/drill/chain-cometbft.ts';
@@ -20,9 +20,9 @@ import { until } from '../../../local/until.ts';
 import { setUpNode } from '../../../cli/drill/world.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { Court } from '../../infra/iam/court.ts';
+import { PolicyEnforcer } from '../../infra/iam/court.ts';
 import { stacksFor } from '../../infra/iam/other-stacks.ts';
-import { policiesIn } from '../../infra/iam/stack.ts';
+import { collectPolicies } from '../../infra/iam/stack.ts';
 
 /**
  * Real functions and guards, with nodes in three accounts and two Regions. The templates' own
@@ -59,7 +59,7 @@ afterEach(async () => {
 });
 
 const cloudFor = async (dir: string, nodes: Node[]) => {
-  const artifacts = await buildHere();
+  const artifacts = await buildArtifacts();
   const { deployment } = artifacts;
   const deployed = stacksFor(deployment.resolved, validator, nodes);
   const records = new Map(
@@ -69,7 +69,7 @@ const cloudFor = async (dir: string, nodes: Node[]) => {
     ]),
   );
   const sites = { stacks: () => deployed, recordOf: (id: string) => records.get(id) };
-  const court = new Court(policiesIn(deployment.resolved), deployment, sites);
+  const court = new PolicyEnforcer(collectPolicies(deployment.resolved), deployment, sites);
   const sandboxes = new Map<string, NodeSandbox>();
   const cloud = await startCloud({
     dir,
@@ -77,7 +77,7 @@ const cloudFor = async (dir: string, nodes: Node[]) => {
     artifacts,
     stacks: sites.stacks,
     machines: { get: (id) => sandboxes.get(id), recordOf: sites.recordOf },
-    onCall: (call) => court.judge(call),
+    onCall: (call) => court.authorize(call),
   });
   ends.push(() => cloud.close());
   for (const { id, name, account: own, role } of records.values()) {

@@ -4,7 +4,7 @@ import { createOutput } from '../../../cli/output.ts';
 import { takeRequest as contract } from '../../../functions/contract.ts';
 import { createHttpHandler } from '../../../functions/middleware/http.ts';
 import { parseEvent, takeRequest } from '../../../functions/operators/take-request.ts';
-import { deployedHere } from '../../../infra/build/artifacts.ts';
+import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { startApprovalsApi } from '../../../local/aws/approvals-api.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
 import { localSts } from '../../../local/aws/small.ts';
@@ -29,7 +29,7 @@ const invoke = async (event: unknown) => ({
   payload: await handler(event, { getRemainingTimeInMillis: () => 15_000 }),
 });
 
-const deployment = deployedHere();
+const deployment = loadLocalDeployment();
 const aws = await startAwsServer([
   localSts(),
   localCloudFormation(deployment, (): string => api.url),

@@ -21,7 +21,7 @@ import { gate } from '../../../cli/gate.ts';
 import type { Context } from '../../../cli/context.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import { deployedHere } from '../../../infra/build/artifacts.ts';
+import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { LocalKms } from '../../../local/aws/kms.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
 import { localSts } from '../../../local/aws/small.ts';
@@ -70,7 +70,7 @@ const prevoteRequest = (height: number, block: number): Buffer => {
 };
 
 const startFixture = async (label: string) => {
-  const keyId = deployedHere().custodyKey;
+  const keyId = loadLocalDeployment().custodyKey;
   const policy = {
     [people.custodian]: ['ReEncryptFrom', 'ReEncryptTo', 'CreateGrant', 'GenerateDataKey'],
   };

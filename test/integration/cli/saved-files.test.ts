@@ -7,7 +7,7 @@ import { readValidatorsText, parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { parseGuardConfig, loadGuardConfig } from '../../../guard/config.ts';
-import { deployedHere } from '../../../infra/build/artifacts.ts';
+import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { countMinute, plainConfig } from '../../../cli/cost/minute.ts';
 import { dir, file, inWords, text, useCli } from '../../support/cli-bench.ts';
 import { yaml } from '../../support/core.ts';
@@ -74,7 +74,7 @@ test('the example names roles that the template creates by default', () => {
     parseYaml(read('../../../validators.example.yaml'), 'f'),
     registry,
   ).validators;
-  const prefix = String(deployedHere().resolved.parameters['NodeRolePrefix']);
+  const prefix = String(loadLocalDeployment().resolved.parameters['NodeRolePrefix']);
   expect(example?.nodes.map(({ principal }) => principal.includes(`role/${prefix}`))).toEqual([
     true,
     true,

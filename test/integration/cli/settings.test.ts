@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
 import { loadSettings } from '../../../cli/shared/settings.ts';
-import { deployedHere } from '../../../infra/build/artifacts.ts';
+import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { startAwsServer } from '../../../local/aws/server.ts';
 import { localCloudFormation } from '../../../local/aws/stack.ts';
 import { savedForms } from '../../support/saved-forms.ts';
 
-const deployment = deployedHere();
+const deployment = loadLocalDeployment();
 const aws = await startAwsServer([localCloudFormation(deployment, () => 'http://127.0.0.1:1')]);
 const dir = mkdtempSync(join(tmpdir(), 'settings-'));
 const { env } = process;

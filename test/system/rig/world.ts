@@ -6,7 +6,7 @@ import { cloudContext } from '../../../cli/local/context.ts';
 import type { Context } from '../../../cli/context.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { Artifacts } from '../../../local/deployment.ts';
-import { builtHere } from '../../../infra/build/artifacts.ts';
+import { loadBuiltArtifacts } from '../../../infra/build/artifacts.ts';
 import { nodePrincipal, people, startCloud, type Cloud } from '../../../local/cloud.ts';
 import type { ChainView } from '../../../cli/drill/chain.ts';
 import { cometbftView, lastSignedIn } from '../../../cli/drill/chain-cometbft.ts';
@@ -301,7 +301,7 @@ export const makeWorld = async (options: RigWorldOptions): Promise<RigWorld> => 
     dir,
     clock,
     machines: { get: (id) => machines.get(id) },
-    artifacts: documented(builtHere(), options.fence),
+    artifacts: documented(loadBuiltArtifacts(), options.fence),
   });
   await view.start();
   const fitting = async (name: NodeName): Promise<void> => {

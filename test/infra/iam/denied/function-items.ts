@@ -1,7 +1,7 @@
 import { attributes, item, role, table, type Denied } from './names.ts';
 
 /**
- * Calls of functions to the table, each of which would be some other function's work, or nobody's.
+ * Table calls that a function must not make, because they belong to another function or to none.
  */
 
 const lease = ['validator', 'attempt', 'version', 'term', 'phase', 'claim'];

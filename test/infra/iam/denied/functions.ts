@@ -19,7 +19,7 @@ import {
   type Denied,
 } from './names.ts';
 
-/** Calls of functions, each of which would be some other function's work, or nobody's. */
+/** Calls that a function must not make, because they belong to another function or to none. */
 
 const lease = ['validator', 'attempt', 'version', 'term', 'phase', 'claim'];
 const update = 'dynamodb:UpdateItem';

@@ -1,20 +1,23 @@
-import type { Context, Who } from '../ask.ts';
+import type { Context, Identity } from '../ask.ts';
 import { attributes, item, role, signingKeys, table, type Denied } from './names.ts';
 
-/** Custody gate: calls of a node of hub-1 that has both policies, and of people. */
+/**
+ * Denied calls for active-active signing, by operators and by a node of hub-1 that has both
+ * policies.
+ */
 
-const own: Who = {
+const own: Identity = {
   policy: 'NodePolicy+GateNodePolicy',
   name: 'baton-node-amber',
   tags: { 'baton-node': 'i-0a11ce0000000001', 'baton-validator': 'hub-1' },
 };
-const plain: Who = { ...own, policy: 'NodePolicy' };
+const plain: Identity = { ...own, policy: 'NodePolicy' };
 const fields = ['phase', 'watermark', 'claimed', 'attempt', 'version'];
-const mine = 'member#hub-1#i-0a11ce0000000001';
+const ownMembership = 'member#hub-1#i-0a11ce0000000001';
 const update = 'dynamodb:UpdateItem';
 
 const [ownKey = '', otherKey = ''] = signingKeys;
-/** What KMS tells of a call that the signer makes with its validator's key. */
+/** The request context that KMS evaluates when the signer uses its validator's key. */
 export const signs = (
   of: Readonly<Record<string, string>> = {},
 ): Readonly<Record<string, string>> => ({
@@ -25,7 +28,7 @@ export const signs = (
 });
 const without = (key: string): Context =>
   Object.fromEntries(Object.entries(signs()).filter(([name]) => name !== key));
-const signer: Who = { ...own, policy: 'NodePolicy+GateNodePolicy+SigningNodePolicy' };
+const signer: Identity = { ...own, policy: 'NodePolicy+GateNodePolicy+SigningNodePolicy' };
 const sign = { action: 'kms:Sign', resource: ownKey };
 
 const kmsKeys: readonly Denied[] = [
@@ -217,14 +220,14 @@ export const gate: readonly Denied[] = [
     who: own,
     action: 'dynamodb:PutItem',
     resource: table,
-    context: attributes(mine, 'sealed'),
+    context: attributes(ownMembership, 'sealed'),
     why: 'a node makes itself a member',
   },
   {
     who: own,
     action: update,
     resource: table,
-    context: attributes(mine, 'sealed'),
+    context: attributes(ownMembership, 'sealed'),
     why: 'a node changes its own membership',
   },
   {
@@ -238,7 +241,7 @@ export const gate: readonly Denied[] = [
     who: plain,
     action: 'dynamodb:GetItem',
     resource: table,
-    context: item(mine),
+    context: item(ownMembership),
     why: 'a node of custody release reads a membership',
   },
   {
@@ -252,7 +255,7 @@ export const gate: readonly Denied[] = [
     who: role('Requester'),
     action: 'dynamodb:PutItem',
     resource: table,
-    context: attributes(mine, 'sealed'),
+    context: attributes(ownMembership, 'sealed'),
     why: 'who asks makes a member',
   },
   {

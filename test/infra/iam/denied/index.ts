@@ -4,15 +4,15 @@ import { keys } from './keys.ts';
 import type { Denied } from './names.ts';
 import { nodes } from './nodes.ts';
 import { others } from './others.ts';
-import { people } from './people.ts';
+import { operators } from './people.ts';
 
-/** Calls that nobody may make, by who would make them. */
+/** Calls that must be denied, grouped by caller. */
 export const tables: Readonly<Record<string, readonly Denied[]>> = {
   nodes,
   gate,
   functions,
   keys,
-  people,
+  people: operators,
   others,
 };
 export const denied: readonly Denied[] = Object.values(tables).flat();

@@ -11,7 +11,7 @@ import {
   type Denied,
 } from './names.ts';
 
-/** The key that seals the validators' keys: who may not open, move or grant what. */
+/** Denied attempts to decrypt, move or grant access to a sealed validator key. */
 
 export const keys: readonly Denied[] = [
   {

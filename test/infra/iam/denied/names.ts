@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Context, Question, Who } from '../ask.ts';
+import type { Context, AccessRequest, Identity } from '../ask.ts';
 import { contextKeys } from '../questions.ts';
 import {
   account,
   file,
-  stackOf,
+  resolveStack,
   vantageParameters,
   type Policy,
   type Stack,
@@ -14,28 +14,30 @@ import {
 
 /** Names that the tables of denied calls share. */
 
-export interface Denied extends Question {
-  /** What would have happened. */
+export interface Denied extends AccessRequest {
+  /** What the call would achieve if it were allowed. */
   readonly why: string;
-  /** In which deployment; the one at home when absent. */
+  /** The deployment to evaluate it in. By default, the home stack. */
   readonly in?: 'vantage' | 'bounded';
 }
 
-/** With everything that can be switched on: nothing is denied only because it is not there. */
-/** Keys of hub-1 and hub-2 that lie in KMS. */
+/** The KMS signing keys of hub-1 and hub-2. */
 export const signingKeys = ['1', '2'].map(
   (one) => `arn:aws:kms:us-east-1:${account}:key/0a1b2c3d-0000-4000-8000-00000000000${one}`,
 );
-const switchedOn = {
+const allFeatures = {
   SlackEnabled: 'true',
   RelayEnabled: 'true',
   DrillsEnabled: 'true',
   SigningKeyArns: signingKeys.join(','),
 };
-const home = stackOf(switchedOn);
+const home = resolveStack(allFeatures);
 const { resolved } = home;
 
-/** The key policy that docs/active-active.md gives for such a key, which is not of the stack. */
+/**
+ * The key policy that docs/active-active.md recommends for a signing key, which is not part of the
+ * stack.
+ */
 const signingPolicies = (
   change: (policy: Policy) => Policy = (policy) => policy,
 ): Record<string, Policy> => {
@@ -50,7 +52,10 @@ const signingPolicies = (
 export { account };
 export type Stacks = Readonly<Record<'home' | 'vantage' | 'bounded', Stack>>;
 export const boundary = `arn:aws:iam::${account}:policy/boundary`;
-/** @param change a last word on every policy, for controls. */
+/**
+ * Enables every optional feature, so that no call is denied merely because a resource is missing.
+ * @param change Edits every policy, for negative controls.
+ */
 export const stacksWith = (change?: (policy: Policy) => Policy): Stacks => {
   const also = change ? { change } : {};
   const withKeys = (stack: Stack): Stack => ({
@@ -58,9 +63,9 @@ export const stacksWith = (change?: (policy: Policy) => Policy): Stacks => {
     resource: { ...stack.resource, ...signingPolicies(change) },
   });
   return {
-    home: withKeys(stackOf(switchedOn, also)),
-    vantage: stackOf(vantageParameters(resolved), { stack: 'baton-far', ...also }),
-    bounded: stackOf({ ...switchedOn, PermissionsBoundaryArn: boundary }, also),
+    home: withKeys(resolveStack(allFeatures, also)),
+    vantage: resolveStack(vantageParameters(resolved), { stack: 'baton-far', ...also }),
+    bounded: resolveStack({ ...allFeatures, PermissionsBoundaryArn: boundary }, also),
   };
 };
 export const stacks = stacksWith();
@@ -86,9 +91,9 @@ export const instance = `arn:aws:ec2:us-east-1:${account}:instance/i-0a11ce00000
 export const hybrid = `arn:aws:ssm:us-east-1:${account}:managed-instance/mi-0ceda00000000003`;
 export const roleArn = (name: string): string => `arn:aws:iam::${account}:role/${name}`;
 
-export const role = (id: string): Who => ({ role: `${id}Role` });
+export const role = (id: string): Identity => ({ role: `${id}Role` });
 /** amber, one of the nodes of hub-1. */
-export const node = (of: { tags?: Readonly<Record<string, string>> } = {}): Who => ({
+export const node = (of: { tags?: Readonly<Record<string, string>> } = {}): Identity => ({
   policy: 'NodePolicy+AmazonSSMManagedInstanceCore',
   name: 'baton-node-amber',
   tags: of.tags ?? { 'baton-node': 'i-0a11ce0000000001', 'baton-validator': 'hub-1' },
@@ -145,7 +150,7 @@ export const grant = (of: Context = {}): Context => ({
 });
 
 /** A role of the stack may be named by its logical id. */
-export const questionOf = (one: Denied): Question => {
+export const toAccessRequest = (one: Denied): AccessRequest => {
   const stack = stacks[one.in ?? 'home'];
   return { ...one, resource: stack.roleArn[one.resource] ?? one.resource };
 };

@@ -12,12 +12,12 @@ import {
 } from './names.ts';
 
 /**
- * Calls of a node. It may read its lease and its own report, and write that report with the guard's
- * fields.
+ * Denied calls by a node. It may only read its lease and its own report, and write that report with
+ * the guard's fields.
  */
 
 const own = node();
-const mine = 'node#hub-1#i-0a11ce0000000001';
+const ownReport = 'node#hub-1#i-0a11ce0000000001';
 const report = (key: string): Context => ({
   'dynamodb:LeadingKeys': [key],
   'dynamodb:Attributes': guardItem,
@@ -84,14 +84,17 @@ export const nodes: readonly Denied[] = [
     who: own,
     action: 'dynamodb:PutItem',
     resource: table,
-    context: { 'dynamodb:LeadingKeys': [mine], 'dynamodb:Attributes': [...guardItem, 'holder'] },
+    context: {
+      'dynamodb:LeadingKeys': [ownReport],
+      'dynamodb:Attributes': [...guardItem, 'holder'],
+    },
     why: "a node writes an attribute that is not the guard's",
   },
   {
     who: own,
     action: 'dynamodb:PutItem',
     resource: table,
-    context: item(mine),
+    context: item(ownReport),
     why: 'a write whose attributes are not told',
   },
   {
@@ -106,14 +109,14 @@ export const nodes: readonly Denied[] = [
     who: own,
     action: 'dynamodb:UpdateItem',
     resource: table,
-    context: item(mine),
+    context: item(ownReport),
     why: 'a node updates its report in part',
   },
   {
     who: own,
     action: 'dynamodb:DeleteItem',
     resource: table,
-    context: item(mine),
+    context: item(ownReport),
     why: 'a node deletes its report, and with it its floor',
   },
   {
@@ -163,7 +166,7 @@ export const nodes: readonly Denied[] = [
     who: own,
     action: 'dynamodb:BatchWriteItem',
     resource: table,
-    context: item(mine),
+    context: item(ownReport),
     why: 'a node writes several items at once',
   },
   {

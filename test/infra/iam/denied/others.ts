@@ -16,7 +16,10 @@ import {
   metrics,
 } from './names.ts';
 
-/** Calls of administrators, of services that act for somebody else, and ways into a role. */
+/**
+ * Denied calls by administrators and by services that act for another account, and denied attempts
+ * to assume a role.
+ */
 
 const admin = { admin: 'administrator' };
 const assume = (

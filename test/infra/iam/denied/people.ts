@@ -21,7 +21,7 @@ import {
   type Denied,
   requests,
 } from './names.ts';
-/** Calls of people, each of which is another person's. */
+/** Calls that an operator must not make, because they belong to another role. */
 
 const [requester, approver, custodian, deployer] = [
   'Requester',
@@ -33,7 +33,7 @@ const approval = `approval#${'a'.repeat(32)}`;
 const selected = { 'dynamodb:Select': 'SPECIFIC_ATTRIBUTES' };
 const lease = ['validator', 'attempt', 'version', 'term', 'phase', 'claim', 'holder'];
 const alarm = `arn:aws:cloudwatch:us-east-1:${account}:alarm:baton-NeedsPerson`;
-const starters: readonly Denied[] = [
+const requesters: readonly Denied[] = [
   { who: requester, action: 'execute-api:Invoke', resource: answers, why: 'who asks approves' },
   {
     who: requester,
@@ -231,7 +231,7 @@ const starters: readonly Denied[] = [
   },
 ];
 
-const answerers: readonly Denied[] = [
+const approvers: readonly Denied[] = [
   {
     who: approver,
     action: 'ssm:GetParameter',
@@ -331,7 +331,7 @@ const answerers: readonly Denied[] = [
   },
 ];
 
-const sealers: readonly Denied[] = [
+const custodians: readonly Denied[] = [
   {
     who: custodian,
     action: 'states:StartExecution',
@@ -613,10 +613,10 @@ const combined: readonly Denied[] = [
   },
 ];
 
-export const people: readonly Denied[] = [
-  ...starters,
-  ...answerers,
-  ...sealers,
+export const operators: readonly Denied[] = [
+  ...requesters,
+  ...approvers,
+  ...custodians,
   ...deployers,
   ...combined,
 ];
