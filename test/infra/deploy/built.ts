@@ -2,7 +2,7 @@ import { loadSamBuild } from '../../../infra/build/artifacts.ts';
 import { runDrill } from '../../../cli/drill/run.ts';
 import type { ScenarioName } from '../../../cli/drill/scenarios.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { PolicyEnforcer } from '../iam/court.ts';
+import { PolicyEnforcer } from '../iam/policy-enforcer.ts';
 import { resolveStack } from '../iam/stack.ts';
 import { finding, type Finding } from './finding.ts';
 

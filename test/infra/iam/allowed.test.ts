@@ -4,7 +4,7 @@ import { nodeReport } from '../../../core/safety/report.ts';
 import { tableClaim } from '../../../core/safety/table-identity.ts';
 import { evaluateAccess } from './ask.ts';
 import { attributes, custody, guardItem, node, stacks, table, vaulted } from './denied/names.ts';
-import { listPermissions, findUnusedPermissions } from './grains.ts';
+import { listPermissions, findUnusedPermissions } from './permissions.ts';
 import { record, stacksForCalls, type EvaluatedRequest, type Recorder } from './record.ts';
 import { unseen } from './unseen.ts';
 

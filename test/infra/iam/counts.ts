@@ -1,7 +1,7 @@
 import { evaluateAccess } from './ask.ts';
 import { denied } from './denied/index.ts';
 import { toAccessRequest, stacks } from './denied/names.ts';
-import { listPermissions, findUnusedPermissions } from './grains.ts';
+import { listPermissions, findUnusedPermissions } from './permissions.ts';
 import { record, stacksForCalls } from './record.ts';
 import { unseen } from './unseen.ts';
 

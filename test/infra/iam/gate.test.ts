@@ -13,7 +13,7 @@ import { amber, attempt, v } from '../../support/core.ts';
 import { evaluateAccess, type Identity } from './ask.ts';
 import { signs } from './denied/gate.ts';
 import { signingKeys, stacks } from './denied/names.ts';
-import { toAccessRequests } from './questions.ts';
+import { toAccessRequests } from './requests.ts';
 
 /** The calls of active-active signing, with the inputs that are really sent. */
 

@@ -7,7 +7,7 @@ import { tableName } from '../../safety/sim/guard-run.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { denied } from './denied/index.ts';
 import { toAccessRequest } from './denied/names.ts';
-import { toAccessRequests } from './questions.ts';
+import { toAccessRequests } from './requests.ts';
 import { account, toArray, collectPolicies, region, resolveStack, type Stack } from './stack.ts';
 
 /**

@@ -12,7 +12,7 @@ import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
 import { recordFenceCalls } from './fences.ts';
 import { callsOfPeople } from './people.ts';
-import { contextKeys, toAccessRequests } from './questions.ts';
+import { contextKeys, toAccessRequests } from './requests.ts';
 import { recordRelayCalls } from './relay.ts';
 import { listServiceCalls } from './services.ts';
 import { recordSlackCalls } from './slack.ts';

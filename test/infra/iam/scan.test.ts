@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { evaluateAccess } from './ask.ts';
-import { toAccessRequests } from './questions.ts';
+import { toAccessRequests } from './requests.ts';
 import { resolveStack } from './stack.ts';
 
 const stack = resolveStack();

@@ -1,5 +1,5 @@
 import type { AccessRequest } from './ask.ts';
-import { through } from './questions.ts';
+import { through } from './requests.ts';
 import { account, type Stack } from './stack.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import * as names from './denied/names.ts';
-import { openSecret } from './questions.ts';
+import { openSecret } from './requests.ts';
 
 /** Evaluates policies in combination: with AWS managed policies, and with each other. */
 

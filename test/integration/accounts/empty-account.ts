@@ -8,7 +8,7 @@ import { account, deploymentOf, region } from '../../../local/deployment.ts';
 import type { LocalMachine } from '../../../local/machines.ts';
 import { runSchedules } from '../../../local/schedules.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { PolicyEnforcer } from '../../infra/iam/court.ts';
+import { PolicyEnforcer } from '../../infra/iam/policy-enforcer.ts';
 import { collectPolicies } from '../../infra/iam/stack.ts';
 import { CloudFormation, samBucket } from './cloudformation.ts';
 import { Inventory } from './inventory.ts';

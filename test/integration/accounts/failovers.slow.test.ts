@@ -20,7 +20,7 @@ import { until } from '../../../local/until.ts';
 import { setUpNode } from '../../../cli/drill/world.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { PolicyEnforcer } from '../../infra/iam/court.ts';
+import { PolicyEnforcer } from '../../infra/iam/policy-enforcer.ts';
 import { stacksFor } from '../../infra/iam/other-stacks.ts';
 import { collectPolicies } from '../../infra/iam/stack.ts';
 

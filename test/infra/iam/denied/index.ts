@@ -4,7 +4,7 @@ import { keys } from './keys.ts';
 import type { Denied } from './names.ts';
 import { nodes } from './nodes.ts';
 import { others } from './others.ts';
-import { operators } from './people.ts';
+import { operators } from './operators.ts';
 
 /** Calls that must be denied, grouped by caller. */
 export const tables: Readonly<Record<string, readonly Denied[]>> = {

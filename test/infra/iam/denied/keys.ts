@@ -1,4 +1,4 @@
-import { contextKeys } from '../questions.ts';
+import { contextKeys } from '../requests.ts';
 import {
   account,
   custody,

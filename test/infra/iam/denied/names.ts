@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Context, AccessRequest, Identity } from '../ask.ts';
-import { contextKeys } from '../questions.ts';
+import { contextKeys } from '../requests.ts';
 import {
   account,
   file,

@@ -1,5 +1,5 @@
 import type { Context } from '../ask.ts';
-import { contextKeys } from '../questions.ts';
+import { contextKeys } from '../requests.ts';
 import {
   account,
   custody,

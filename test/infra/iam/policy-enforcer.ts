@@ -7,7 +7,7 @@ import type { Call } from '../../safety/sim/clients.ts';
 import { keyId, tableName } from '../../safety/sim/guard-run.ts';
 import { evaluateAccess, type Identity, type AccessRequest } from './ask.ts';
 import { machineContext, buildSession, combineStacks } from './other-stacks.ts';
-import { toAccessRequests } from './questions.ts';
+import { toAccessRequests } from './requests.ts';
 import type { Stack } from './stack.ts';
 
 /** Checks each call to the local cloud against the templates' policies before it is served. */
