@@ -1,7 +1,8 @@
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { hasSigningKey, memberTerm, nextVersion, type Member } from '../core/guard/member.ts';
-import { isAdmitted, reportsVoidMembership } from '../core/safety/member-table.ts';
+import { reportsDistress } from '../core/legacy-text.ts';
+import { isAdmitted } from '../core/safety/member-table.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { dutyOf } from '../core/safety/watermark.ts';
@@ -168,7 +169,8 @@ const add = async (
   const { table, reports } = await requireAdoptedTable(context, config);
   const before = await context.members.read(config.id, node.id);
   const admitted = isAdmitted(table, await context.members.readAdmission(config.id, node.id));
-  const isValid = hasSigningKey(before) && admitted && !reportsVoidMembership(reports[node.id]);
+  const isValid =
+    hasSigningKey(before) && admitted && !reportsDistress(reports[node.id], 'TableReplaced');
   // A membership is written again if its key has changed from a sealed one to one in KMS, or to
   // another KMS key.
   if (isValid && before?.kmsKey === config.kmsKey) {

@@ -6,7 +6,7 @@ import type { EvidenceKind } from '../core/safety/evidence.ts';
 import { executionName } from '../core/safety/ids.ts';
 import { utcOf } from '../core/safety/time.ts';
 import { formatAttempt } from '../core/view/attempt.ts';
-import { endingIn } from '../core/view/standing.ts';
+import { findEnding } from '../core/view/standing.ts';
 import { mapConcurrently } from '../adapters/os/map-concurrently.ts';
 import { loadConfig, parseValidator, type Context } from './context.ts';
 import type { CommandResult } from './output.ts';
@@ -28,6 +28,8 @@ interface Move {
   /** The name of the failure state, if it did not succeed. */
   readonly end: string | null;
   readonly sentence: string | null;
+  /** What happened, without the advice that `sentence` ends with. Not part of the JSON. */
+  readonly summary: string | null;
   readonly tookMs: number | null;
   readonly evidence: EvidenceKind | null;
 }
@@ -44,6 +46,7 @@ const readMove = async (
     status: null,
     end: null,
     sentence: null,
+    summary: null,
     tookMs: null,
     evidence: null,
   };
@@ -51,13 +54,15 @@ const readMove = async (
   const found = name.success ? await context.workflow.find(name.data) : undefined;
   if (!name.success || !found) return unknownMove;
   const { startedMs, stoppedMs } = found;
+  const events = await context.workflow.history(name.data);
   return {
     ...unknownMove,
     status: found.status,
     end: found.error ?? null,
     sentence: found.sentence ?? found.cause ?? null,
+    summary: findEnding(found, events).what || null,
     tookMs: startedMs === undefined || stoppedMs === undefined ? null : stoppedMs - startedMs,
-    evidence: evidenceOf(await context.workflow.history(name.data)),
+    evidence: evidenceOf(events),
   };
 };
 
@@ -72,7 +77,7 @@ const formatMove = (move: Move): string[] => {
   ];
   return [
     `${at}  ${move.execution}: ${parts.join(', ')}`,
-    ...(move.sentence === null ? [] : [`    ${endingIn(move.sentence).what}`]),
+    ...(move.summary === null ? [] : [`    ${move.summary}`]),
   ];
 };
 
@@ -130,6 +135,6 @@ export const history = async (
       shown.length === 0
         ? [`No failover of ${config.id} has been tried.`]
         : shown.flatMap(({ lines }) => lines),
-    json: { validator: config.id, attempts, moves },
+    json: { validator: config.id, attempts, moves: moves.map(({ summary: _, ...move }) => move) },
   };
 };

@@ -1,4 +1,10 @@
+import type { Attempt } from './failover/attempts.ts';
+import type { Ending } from './failover/history.ts';
+import type { NamedNode } from './failover/plan.ts';
+import { noProofPrefix, type ClientInfo } from './guard/client.ts';
 import { formatDistress, unitDead, type DistressCode } from './guard/distress.ts';
+import type { ApprovalRecord } from './safety/approval.ts';
+import { nodeId, type NodeId } from './safety/ids.ts';
 import type { NodeReport } from './safety/report.ts';
 
 /**
@@ -14,5 +20,55 @@ const parseCode = (text: string): string | null => /^(\w+):/.exec(text)?.[1] ?? 
 export const reportsDistress = (report: Report, code: DistressCode): boolean =>
   parseCode(report?.distress ?? '') === code;
 
+/** The nodes whose guards report that their active-active membership is void. */
+export const findVoidNodes = (
+  reports: Readonly<Record<NodeId, NodeReport | undefined>>,
+): NodeId[] =>
+  (Object.keys(reports) as NodeId[]).filter((node) =>
+    reportsDistress(reports[node], 'TableReplaced'),
+  );
+
 export const reportsUnitDead = (report: Report): boolean =>
   report?.distress === formatDistress(unitDead);
+
+/** Whether a client `setting` explains why the node cannot prove a stop. */
+export const isStopObstacle = (setting: ClientInfo['setting']): boolean =>
+  setting?.sentence.startsWith(noProofPrefix) === true;
+
+/**
+ * The name and the id of the node that an attestation is about, or nothing for an approval. The name
+ * is only in the message, because IAM policies list the attributes of a request that roles may read.
+ */
+export const parseAttestedNode = ({
+  node,
+  sentence,
+}: Pick<ApprovalRecord, 'node' | 'sentence'>): readonly string[] => {
+  if (node === undefined) return [];
+  const beforeId = sentence.slice(0, Math.max(0, sentence.indexOf(` (${node})`)));
+  const name = /[a-z0-9-]+$/.exec(beforeId)?.[0];
+  return name === undefined ? [node] : [name, node];
+};
+
+/** The code of the refusal or error that ended an attempt. Older items have it only in `what`. */
+export const parseEndCode = ({ code, what }: NonNullable<Attempt['end']>): string | null =>
+  code === undefined ? parseCode(what) : code;
+
+/** The words of a `next` that is a command line. Empty if it is advice in prose. */
+export const parseCommand = (next: string): readonly string[] =>
+  /^(baton|sudo) /.test(next) ? next.split(' ') : [];
+
+/** The nodes in the message of an Assess that did not return `nodes` yet. */
+export const parsePlanNodes = (message: string): NamedNode[] => {
+  const plan = /^Plan: .*?(?= Reason: |$)/s.exec(message)?.[0] ?? '';
+  return [...plan.matchAll(/([a-z0-9-]+) \(([\w-]+)\)/g)].flatMap(([, name = '', text]) => {
+    const id = nodeId.safeParse(text).data;
+    return id ? [{ name, id }] : [];
+  });
+};
+
+/** The parts of an execution's final message, for a history that lacks the output of Conclude. */
+export const parseEnding = (message: string): Ending => {
+  const [, what = message, who = null, next = null] =
+    /^(.*) Who may sign now: (.*)\. Next: (.*) \(execution [\w.-]+\)$/s.exec(message) ?? [];
+  return { what, who, next };
+};

@@ -5,7 +5,7 @@ import {
   hasValidWindow,
   invalidWindowIssue,
 } from '../core/failover/move-request.ts';
-import { plan } from '../core/failover/plan.ts';
+import { plan, namedNode } from '../core/failover/plan.ts';
 import { precondition, maxPreconditions } from '../core/failover/precondition.ts';
 import { operatorRequest, requestResponse } from '../core/failover/request.ts';
 import { decisionResponse, decisionRequest } from '../core/approvals/answer.ts';
@@ -50,6 +50,8 @@ export const assess = {
       approvalRequired: z.boolean(),
       approvalSeconds: z.number().int().min(1),
       quarantineSeconds: z.number().int().min(0),
+      /** The names of the nodes in the plan. Earlier releases omit it. */
+      nodes: z.array(namedNode).optional(),
       sentence,
       gates: preconditions,
     }),
@@ -179,6 +181,11 @@ export const verify = {
     pass,
     waitedMs,
     baseline: z.number().int().min(0).nullable(),
+    /**
+     * The operator's command if the starting watermark keeps the holder silent, else null. Earlier
+     * releases omit it.
+     */
+    next: z.string().nullable().optional(),
     sentence,
   }),
 };
@@ -216,6 +223,8 @@ export const conclude = {
     cause: moveRequest.shape.cause,
     /** The state in which the execution ends. */
     end: z.string().min(1).max(40),
+    /** The code with which Assess refused, else null. Earlier definitions omit it. */
+    refusal: z.string().max(80).nullable().optional(),
     what: z.string().overwrite(oneLine),
     /** The error that a state caught, as Step Functions reported it. */
     thrown: z.strictObject({ state: z.string(), error: z.string(), cause: z.string() }).nullable(),

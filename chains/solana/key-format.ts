@@ -4,7 +4,7 @@ import { tryParseJson } from '../../core/parse.ts';
 import { matchConfiguredKey, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
 import { configOf } from './config.ts';
-import { keysOf } from './keys.ts';
+import { keysOf, KeypairError } from './keys.ts';
 import { fetchVoteAuthorities } from './node-rpc.ts';
 
 const keypair = z.union([z.array(z.number()), z.object({ identity: z.array(z.number()) })]);
@@ -47,7 +47,7 @@ export const solanaKey: KeyFormat = {
       keys.drop();
       return { plaintext, publicKey: keys.identity, voter: keys.voter };
     } catch (error) {
-      throw invalidKey((error as Error).message.replace('KeyInvalid: ', ''));
+      throw invalidKey(error instanceof KeypairError ? error.detail : (error as Error).message);
     }
   },
   findMismatch: matchConfiguredKey(({ chain }) => configOf(chain).identity),

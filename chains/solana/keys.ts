@@ -14,6 +14,15 @@ const keyFile = z.union([
   z.strictObject({ identity: pair, voter: pair }),
 ]);
 
+export class KeypairError extends Error {
+  readonly detail: string;
+
+  constructor(detail: string) {
+    super(`KeyInvalid: ${detail}`);
+    this.detail = detail;
+  }
+}
+
 export interface SolanaKeys {
   readonly identity: string;
   readonly voter: string;
@@ -32,7 +41,7 @@ const derivePublicKey = (bytes: readonly number[]): string => {
   try {
     const derived = rawPublicKeyOf(toPrivateKey(seed));
     if (!derived.equals(Buffer.from(bytes.slice(32)))) {
-      throw new Error('KeyInvalid: the public half of the keypair is of another key');
+      throw new KeypairError('the public half of the keypair is of another key');
     }
     return base58(derived);
   } finally {
@@ -50,10 +59,10 @@ export const keysOf = (key: Buffer): SolanaKeys => {
   try {
     value = JSON.parse(key.toString('utf8'));
   } catch {
-    throw new Error('KeyInvalid: the key is not JSON');
+    throw new KeypairError('the key is not JSON');
   }
   const parsed = keyFile.safeParse(value);
-  if (!parsed.success) throw new Error('KeyInvalid: the key is no keypair of 64 numbers');
+  if (!parsed.success) throw new KeypairError('the key is no keypair of 64 numbers');
   const { identity, voter } = parsed.data;
   const publicKeys = { identity: derivePublicKey(identity), voter: derivePublicKey(voter) };
   const texts = [identity, voter].map((bytes) => Buffer.from(JSON.stringify(bytes)));

@@ -2,13 +2,10 @@ import { restoredText } from '../../adapters/aws/table.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
+import { reportsDistress, findVoidNodes } from '../../core/legacy-text.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
-import {
-  isAdmitted,
-  needsAdoption,
-  reportsVoidMembership,
-} from '../../core/safety/member-table.ts';
+import { isAdmitted, needsAdoption } from '../../core/safety/member-table.ts';
 import {
   getAdoption,
   locateGuard,
@@ -105,7 +102,7 @@ const readValidator = async (
   for (const node of config.custody === 'gate' ? config.nodes : []) {
     if (!hasSigningKey(await context.members.read(config.id, node.id, signal))) continue;
     const admission = await context.members.readAdmission(config.id, node.id, signal);
-    if (!isAdmitted(table, admission) || reportsVoidMembership(reports[node.id]))
+    if (!isAdmitted(table, admission) || reportsDistress(reports[node.id], 'TableReplaced'))
       voidMembers.push(node);
   }
   return { config, lease, reports, voidMembers };
@@ -325,7 +322,15 @@ export const adoptTable = async (
   const statuses = entries.map((entry) => buildStatus(entry, { table, without, file }));
   const unadopted = entries.filter(
     ({ config: { id, custody, nodes }, reports }) =>
-      custody === 'gate' && needsAdoption({ validator: id, nodes, table, adoption, reports }),
+      custody === 'gate' &&
+      needsAdoption({
+        validator: id,
+        nodes,
+        table,
+        adoption,
+        reports,
+        voidNodes: findVoidNodes(reports),
+      }),
   );
   // A raised arbiter is safe only if no member can still sign through the previous table.
   const toRaise = unadopted.filter(({ config }) =>

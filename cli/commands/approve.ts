@@ -6,8 +6,8 @@ import {
   type DecisionResponse,
   type DecisionRequest,
 } from '../../core/approvals/answer.ts';
-import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
 import { chainNotSeenPhrase, prefixNodeName } from '../../core/approvals/statement.ts';
+import { parseAttestedNode } from '../../core/legacy-text.ts';
 import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -62,7 +62,7 @@ const resolvePlanHash = (
  * show that they mean the node being fenced.
  */
 const promptStatement = async (context: Context, record: WaitingRecord): Promise<string> => {
-  const names = nodeNamesOf(record);
+  const names = parseAttestedNode(record);
   context.output.progress(record.sentence);
   context.output.progress(`${atStake} Attest only to what you did and checked yourself.`);
   const action = await context.ask('What did you do?');

@@ -1,10 +1,10 @@
-import { stepsOf, forPeople } from '../../core/view/steps.ts';
+import { stepsOf, listOperatorSteps } from '../../core/view/steps.ts';
 import type { ShownStep } from '../../core/view/failover.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { endingIn, formatEnding } from '../../core/view/standing.ts';
+import { formatEnding, findEnding } from '../../core/view/standing.ts';
 import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import { formatPreconditions, findPreconditions } from '../explain/preconditions.ts';
@@ -37,10 +37,10 @@ export const explain = async (
   return {
     lines: [
       `${execution}`,
-      ...forPeople(steps).map(formatStep),
+      ...listOperatorSteps(events).map(formatStep),
       ...(preconditions ? ['What Assess looked at:', ...formatPreconditions(preconditions)] : []),
       end,
-      ...(message ? [`It said${at}:`, ...formatEnding(endingIn(message))] : []),
+      ...(message ? [`It said${at}:`, ...formatEnding(findEnding(described, events))] : []),
       `How things stand now: baton status ${parseValidatorFromExecution(execution)}`,
     ],
     json: {

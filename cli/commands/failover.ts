@@ -1,5 +1,6 @@
 import type { Execution } from '../../adapters/aws/workflow.ts';
-import { forPeople } from '../../core/view/steps.ts';
+import type { Ending } from '../../core/failover/history.ts';
+import { listOperatorSteps } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
 import { hashPlanBasis } from '../../core/failover/attempts.ts';
 import { failoverName, parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
@@ -13,7 +14,7 @@ import {
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, type EpochMs } from '../../core/safety/time.ts';
 import { describePendingRequest, type PendingRequest } from '../../core/view/pending-request.ts';
-import { endingIn, formatEnding } from '../../core/view/standing.ts';
+import { formatEnding, findEnding } from '../../core/view/standing.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import {
   loadConfig,
@@ -25,7 +26,7 @@ import {
 import { exitCodes } from '../exit-codes.ts';
 import { parseAt, parseWindow, type MoveWindow } from '../failover/move-window.ts';
 import type { CommandResult } from '../output.ts';
-import { formatStep, stepsOf } from './explain.ts';
+import { formatStep } from './explain.ts';
 import { planMove, resolveTarget } from '../failover/planned-move.ts';
 
 export interface FailoverOptions {
@@ -89,6 +90,10 @@ const findSamePendingMove = async (
   return isSame && (await workflow.isRunning(open.execution)) ? open.execution : undefined;
 };
 
+export interface EndedExecution extends Execution {
+  readonly ending: Ending;
+}
+
 /**
  * Prints each step as it ends, until the execution ends.
  * @throws the abort reason of `signal`. The execution keeps running.
@@ -97,15 +102,18 @@ export const followExecution = async (
   context: Context,
   execution: ExecutionName,
   signal?: AbortSignal,
-): Promise<Execution> => {
+): Promise<EndedExecution> => {
   let printedSteps = 0;
   let promptedExpiryMs = 0;
   for (let poll = 0; poll < maxPolls; poll += 1) {
     const described = await context.workflow.describe(execution);
-    const steps = forPeople(stepsOf(await context.workflow.history(execution)));
+    const events = await context.workflow.history(execution);
+    const steps = listOperatorSteps(events);
     for (const step of steps.slice(printedSteps)) context.output.progress(formatStep(step));
     printedSteps = Math.max(printedSteps, steps.length);
-    if (described.status !== 'RUNNING') return described;
+    if (described.status !== 'RUNNING') {
+      return { ...described, ending: findEnding(described, events) };
+    }
     const question = await findOpenQuestion(context, execution);
     if (question && question.expiresAtMs !== promptedExpiryMs) {
       promptedExpiryMs = question.expiresAtMs;
@@ -116,6 +124,7 @@ export const followExecution = async (
     await context.clock.sleep(pollMs, signal);
   }
   throw new BatonError('WorkflowFailed', `${execution} is still running after ${maxPolls} checks`, {
+    reason: 'StillRunning',
     fix: `baton explain ${execution}`,
   });
 };
@@ -142,17 +151,15 @@ export const requireNodeId = (
 export const toMoveResult = (
   validator: ValidatorId,
   execution: ExecutionName,
-  ended: Execution,
+  ended: EndedExecution,
 ): CommandResult<'failover'> => {
   const succeeded = ended.status === 'SUCCEEDED';
+  const { what } = ended.ending;
+  const summary = succeeded
+    ? `Done: ${what || 'the new holder signs.'}`
+    : `${ended.error ?? ended.status}: ${what}`;
   return {
-    lines: formatEnding(
-      endingIn(
-        succeeded
-          ? `Done: ${ended.sentence ?? 'the new holder signs.'}`
-          : `${ended.error ?? ended.status}: ${ended.cause ?? ''}`,
-      ),
-    ),
+    lines: formatEnding({ ...ended.ending, what: summary }),
     json: {
       validator,
       execution,

@@ -1,11 +1,7 @@
 import { testedClients } from '../../chains/tested-clients.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
-import {
-  noProofPrefix,
-  findTestedRelease,
-  type ClientInfo,
-  type TestedClient,
-} from '../../core/guard/client.ts';
+import { findTestedRelease, type ClientInfo, type TestedClient } from '../../core/guard/client.ts';
+import { isStopObstacle } from '../../core/legacy-text.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import {
   fail,
@@ -76,7 +72,7 @@ export const checkClients = (
         checkRelease(client, tested, config.id),
       );
     const setting = observedValue(observed)?.setting;
-    const check = setting?.sentence.startsWith(noProofPrefix) ? 'stop-proof' : 'client-settings';
+    const check = isStopObstacle(setting) ? 'stop-proof' : 'client-settings';
     return [
       ...(release ? [{ check: 'client', ...subject, ...release }] : []),
       ...(setting ? [{ check, ...subject, ...checkSetting(setting) }] : []),

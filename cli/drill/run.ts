@@ -1,12 +1,12 @@
-import { stepsOf } from '../commands/explain.ts';
+import type { HistoryEvent } from '../../core/failover/history.ts';
 import { failover } from '../commands/failover.ts';
 import { lowerFloor } from '../commands/lower-floor.ts';
-import { forPeople } from '../../core/view/steps.ts';
+import { listOperatorSteps } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName, validatorId, type ExecutionName } from '../../core/safety/ids.ts';
 import { elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import { heightOf } from '../../core/safety/watermark.ts';
-import { endingIn } from '../../core/view/standing.ts';
+import { findEnding } from '../../core/view/standing.ts';
 import { stack } from '../../local/deployment.ts';
 import { consoleDeps } from '../local/web/deps.ts';
 import { startWeb } from '../local/web/server.ts';
@@ -38,6 +38,7 @@ class Drill {
   /** How the last execution ended: SUCCEEDED, or the name of its failure. */
   end = '';
   #cause = '';
+  #summary = '';
 
   constructor(options: DrillOptions, world: World, startedMs: SteadyMs) {
     this.#options = options;
@@ -175,15 +176,17 @@ class Drill {
     let told = 0;
     let releasedAt: number | null = null;
     let firstNew: Signature | null = null;
-    const tellSteps = async (): Promise<void> => {
-      const steps = forPeople(stepsOf(await workflow.history(execution))).filter(
+    const tellSteps = async (): Promise<HistoryEvent[]> => {
+      const events = await workflow.history(execution);
+      const steps = listOperatorSteps(events, { skipPolls: true }).filter(
         ({ sentence }) => sentence !== '',
       );
 
       for (const { state, sentence, tookMs } of steps.slice(told)) {
-        if (!sentence.startsWith('No ')) this.tell(`${state}: ${sentence} (${tookMs} ms)`);
+        this.tell(`${state}: ${sentence} (${tookMs} ms)`);
       }
       told = Math.max(told, steps.length);
+      return events;
     };
     const ended = await until(
       this.#options.clock,
@@ -203,7 +206,7 @@ class Drill {
     );
     this.end = ended.status === 'SUCCEEDED' ? 'SUCCEEDED' : (ended.error ?? ended.status);
     this.#cause = ended.cause ?? ended.sentence ?? '';
-    await tellSteps();
+    this.#summary = findEnding(ended, await tellSteps()).what;
     return firstNew;
   }
 
@@ -222,7 +225,7 @@ class Drill {
     }
     this.tell(
       this.end === 'SUCCEEDED'
-        ? `Done: ${endingIn(this.#cause).what}`
+        ? `Done: ${this.#summary}`
         : `It ended in ${this.end}: ${this.#cause}`,
     );
     return takeover;

@@ -99,17 +99,17 @@ export const scenarios = [
   {
     when: 'the watch finds it failing',
     kind: 'failover',
-    cause: { kind: 'verdict', by: 'watch', reason: 'supposed' },
+    cause: { kind: 'verdict', by: 'watch', reason: '' },
   },
   {
     when: 'a person asks for a failover',
     kind: 'failover',
-    cause: { kind: 'operator', by: 'you', reason: 'supposed' },
+    cause: { kind: 'operator', by: 'you', reason: '' },
   },
   {
     when: 'a person asks for a switchover',
     kind: 'switchover',
-    cause: { kind: 'operator', by: 'you', reason: 'supposed' },
+    cause: { kind: 'operator', by: 'you', reason: '' },
   },
 ] as const;
 
@@ -133,7 +133,7 @@ const describeOutcome = (state: AssessState, scenario: (typeof scenarios)[number
         when,
         decision: assessment.decision,
         code: null,
-        sentence: assessment.sentence.replace(/ Reason: supposed$/, ''),
+        sentence: assessment.sentence,
         next: null,
         asksPeople: assessment.approvalRequired,
       }

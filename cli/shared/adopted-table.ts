@@ -1,5 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
+import { findVoidNodes } from '../../core/legacy-text.ts';
 import { checkSoleArbiter, type MemberTableStatus } from '../../core/safety/member-table.ts';
 import type { TableFacts } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -34,7 +35,14 @@ export const requireAdoptedTable = async (
     context.tableCheck.adoption(signal),
     readPlacedReports(context, config, signal),
   ]);
-  const status = { validator: config.id, nodes: config.nodes, table, adoption, reports };
+  const status = {
+    validator: config.id,
+    nodes: config.nodes,
+    table,
+    adoption,
+    reports,
+    voidNodes: findVoidNodes(reports),
+  };
   const refusal = checkSoleArbiter(status);
   if (refusal === null) return status;
   throw new BatonError('TableReplaced', refusal.sentence, { fix: refusal.next });

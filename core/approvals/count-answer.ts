@@ -1,3 +1,4 @@
+import { parseAttestedNode } from '../legacy-text.ts';
 import { type Decision, type ApprovalRecord, personOf, isApprover } from '../safety/approval.ts';
 import { isSameStatement, checkStatement } from './statement.ts';
 
@@ -12,21 +13,6 @@ export type DecideOutcome =
       readonly code: 'ApprovalInvalid' | 'ApprovalExpired' | 'ApproverNotAllowed';
       readonly reason: string;
     };
-
-/**
- * The name and the id of the node that an attestation is about, or nothing for an approval. Records
- * of every version contain the name only in their `sentence`, in the format of `nodeLabel`.
- */
-export const nodeNamesOf = ({
-  node,
-  sentence,
-}: Pick<ApprovalRecord, 'node' | 'sentence'>): readonly string[] => {
-  if (node === undefined) return [];
-  const name = /[a-z0-9-]+$/.exec(
-    sentence.slice(0, Math.max(0, sentence.indexOf(` (${node})`))),
-  )?.[0];
-  return name === undefined ? [node] : [name, node];
-};
 
 type DecisionRefusal = Extract<DecideOutcome, { outcome: 'refused' }>;
 const refuse = (code: DecisionRefusal['code'], reason: string): DecisionRefusal => ({
@@ -66,7 +52,7 @@ const checkAttestationStatement = (
   { statement }: Decision,
 ): string | null => {
   if (statement === undefined) return 'an attestation needs a statement of what was done';
-  const problem = checkStatement(statement, nodeNamesOf(record));
+  const problem = checkStatement(statement, parseAttestedNode(record));
   if (problem !== null) return problem;
   const duplicate = record.decisions.find(
     (earlier) => earlier.statement !== undefined && isSameStatement(earlier.statement, statement),

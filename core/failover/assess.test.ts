@@ -368,6 +368,10 @@ test('the complete plan', () => {
   );
   expect(found).toStrictEqual({
     decision: 'proceed',
+    nodes: [
+      { id: birch, name: 'birch' },
+      { id: amber, name: 'amber' },
+    ],
     plan: {
       validator: 'hub-1',
       kind: 'failover',

@@ -1,11 +1,12 @@
 import { hashOf } from '../canonical.ts';
+import { nodeName } from '../config/config.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
 import { computeNextTerm } from '../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
 import { chooseCandidate, checkLowering } from './candidate.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
-import type { Plan } from './plan.ts';
+import { type Plan, type NamedNode } from './plan.ts';
 import type { Precondition, PreconditionResult, Refusal } from './precondition.ts';
 import {
   refuseNothingToMove,
@@ -23,6 +24,7 @@ export type Assessment = (
       readonly approvalRequired: boolean;
       readonly approvalSeconds: number;
       readonly quarantineSeconds: number;
+      readonly nodes: NamedNode[];
       readonly sentence: string;
     }
   | {
@@ -48,17 +50,17 @@ const describePlan = (
   { validator, holder, candidate, cause, lower }: Plan,
   { config, lease, reports, here }: AssessInput,
 ): string => {
-  const label = (id: NodeId): string =>
-    `${config.nodes.find((node) => node.id === id)?.name ?? id} (${id})`;
-  const reason = `Reason: ${cause.reason}`;
+  const label = (id: NodeId): string => `${nodeName(config, id)} (${id})`;
+  // A hypothetical request has no reason.
+  const reason = cause.reason === '' ? '' : ` Reason: ${cause.reason}`;
   if (lower) {
-    return `Plan: let ${label(holder)} sign for ${validator} from a lower floor in a new term. ${describeLoweringRisk(lower)} ${reason}`;
+    return `Plan: let ${label(holder)} sign for ${validator} from a lower floor in a new term. ${describeLoweringRisk(lower)}${reason}`;
   }
   const action =
     candidate === holder
       ? `give ${label(holder)}, which has given up its term, a new one`
       : `fence ${label(holder)}, then let ${label(candidate)} sign`;
-  return `Plan: ${action} for ${validator} in term ${computeNextTerm(lease as Lease, here?.reports ?? Object.values(reports))}. ${reason}`;
+  return `Plan: ${action} for ${validator} in term ${computeNextTerm(lease as Lease, here?.reports ?? Object.values(reports))}.${reason}`;
 };
 
 /** Returns the plan for approvers and TakeTerm, or the reason why there is none. */
@@ -127,6 +129,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
     approvalRequired,
     approvalSeconds: approvalSeconds(input),
     quarantineSeconds: Math.ceil(config.timing.quarantineMs / 1_000),
+    nodes: [plan.holder, plan.candidate].map((id) => ({ id, name: nodeName(config, id) })),
     sentence: describePlan(plan, input),
     gates: toPreconditions(results),
   };

@@ -31,6 +31,8 @@ export const attempt = z.object({
     .object({
       /** The workflow's last state. */
       name: z.string(),
+      /** The code of the refusal or error, or null for none. Absent in older items. */
+      code: z.string().nullable().optional(),
       atMs: z.number(),
       what: z.string().overwrite(oneLine),
       next: z.string(),

@@ -15,6 +15,14 @@ export interface Execution {
   readonly stoppedMs?: number;
 }
 
+/** How an execution ended. `who` and `next` are null if it was stopped before it could report them. */
+export interface Ending {
+  readonly what: string;
+  /** Who may sign now. */
+  readonly who: string | null;
+  readonly next: string | null;
+}
+
 /** A history event, reduced to the parts that operators are shown. */
 export interface HistoryEvent {
   readonly type: string;

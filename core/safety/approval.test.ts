@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { alex, amber, recordOf, robin, run, sam, v } from '../../test/support/core.ts';
-import { countDecision, nodeNamesOf, type DecideOutcome } from '../approvals/count-answer.ts';
+import { countDecision, type DecideOutcome } from '../approvals/count-answer.ts';
+import { parseAttestedNode } from '../legacy-text.ts';
 import {
   checkApproval,
   isApprover,
@@ -235,13 +236,16 @@ test('a second attester only needs a statement of their own', () => {
 test('a request from before an upgrade, which names its node only in its text, can still be decided', () => {
   const message = `Nothing proves that amber (${amber}) cannot sign for hub-1. State what you did so that it cannot (power cut, disk out).`;
   const before = recordOf({ purpose: 'attestation', node: amber, sentence: message });
-  expect(nodeNamesOf(before)).toEqual(['amber', amber]);
+  expect(parseAttestedNode(before)).toEqual(['amber', amber]);
   expect(
     countDecision(before, approvalBy(alex, { statement: 'Power of amber cut at the PDU.' })),
   ).toMatchObject({
     outcome: 'counted',
   });
-  expect([nodeNamesOf(recordOf()), nodeNamesOf(recordOf({ node: amber }))]).toEqual([[], [amber]]);
+  expect([parseAttestedNode(recordOf()), parseAttestedNode(recordOf({ node: amber }))]).toEqual([
+    [],
+    [amber],
+  ]);
 });
 
 describe('isApprover', () => {

@@ -6,7 +6,6 @@ import {
   memberAdmission,
   memberBinding,
   needsAdoption,
-  reportsVoidMembership,
   checkSoleArbiter,
   checkMembership,
   type MemberTableStatus,
@@ -44,20 +43,13 @@ test.each([
   },
 );
 
-test('only the code TableReplaced reports a void membership', () => {
-  expect(reportsVoidMembership({ distress: 'TableReplaced: it is void.' })).toBe(true);
-  for (const report of [undefined, { distress: null }, { distress: 'ValidatorDown: 5 s.' }]) {
-    expect(reportsVoidMembership(report)).toBe(false);
-  }
-});
-
 describe('the arbiter of a table', () => {
   const status = (
     table: TableFacts,
     {
       adoptedFor = [] as (typeof v)[],
       birchUses = table.id,
-      distress = null as string | null,
+      voidNodes = [] as (typeof birch)[],
     } = {},
   ): MemberTableStatus => ({
     validator: v,
@@ -67,9 +59,10 @@ describe('the arbiter of a table', () => {
     ],
     table,
     adoption: { table: table.id, validators: adoptedFor, without: [], by: 'kim', atMs: 0 },
+    voidNodes,
     reports: {
       [amber]: reportOf({ rest: { table: table.id, term: 0 } }),
-      [birch]: reportOf({ node: birch, distress, rest: { table: birchUses, term: 0 } }),
+      [birch]: reportOf({ node: birch, rest: { table: birchUses, term: 0 } }),
     },
   });
 
@@ -80,7 +73,7 @@ describe('the arbiter of a table', () => {
   test.each([
     ['the table was restored', status(copy)],
     ['a node uses another table', status(original, { birchUses: 'other' })],
-    ['a guard reports a void membership', status(original, { distress: 'TableReplaced: x' })],
+    ['a guard reports a void membership', status(original, { voidNodes: [birch] })],
   ])('needs adoption if %s', (_, stored) => {
     expect(needsAdoption(stored)).toBe(true);
     expect(checkSoleArbiter(stored)).toEqual({

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { NodeReport } from './report.ts';
+import type { NodeId } from './ids.ts';
 import {
   adoptCommand,
   getAdoption,
@@ -71,24 +71,21 @@ export const checkMembership = (membership: {
   return version <= binding.voidVersion ? 'it has used another table since it was added' : null;
 };
 
-/** A guard whose membership is void reports the code `TableReplaced`. */
-export const reportsVoidMembership = (report: Pick<NodeReport, 'distress'> | undefined): boolean =>
-  report?.distress?.startsWith('TableReplaced:') === true;
-
-export type MemberTableStatus = Omit<TableStatus, 'lease' | 'relinquishes'>;
+export interface MemberTableStatus extends Omit<TableStatus, 'lease' | 'relinquishes'> {
+  /** The nodes whose guards report that their membership is void. */
+  readonly voidNodes: readonly NodeId[];
+}
 
 /**
  * True if this arbiter may have missed duties. DynamoDB does not mark a table that was copied item
  * by item as restored, so the guards' reports count too.
  */
 export const needsAdoption = (status: MemberTableStatus): boolean => {
-  const { validator, nodes, table, adoption, reports } = status;
+  const { validator, nodes, table, adoption, reports, voidNodes } = status;
   if (getAdoption(table, adoption)?.validators.includes(validator) === true) return false;
   return (
     table.restored !== null ||
-    nodes.some(
-      ({ id }) => locateGuard(reports[id], table) !== 'here' || reportsVoidMembership(reports[id]),
-    )
+    nodes.some(({ id }) => locateGuard(reports[id], table) !== 'here' || voidNodes.includes(id))
   );
 };
 

@@ -314,12 +314,6 @@ export const findLostTerm = (
 };
 
 /**
- * The code that a guard reports when the lease gives it a term that it has already given up. Only a
- * new term lets this node sign again.
- */
-export const recordLostCode = 'RecordLost';
-
-/**
  * True if the record of the last duty was lost in the most recently opened term, so that the duty
  * on disk cannot be trusted.
  */

@@ -18,7 +18,7 @@ export interface CouldMove {
   readonly next: string | null;
 }
 
-export const hypotheticalCause: Cause = { kind: 'operator', by: 'you', reason: 'supposed' };
+export const hypotheticalCause: Cause = { kind: 'operator', by: 'you', reason: '' };
 
 /** What Assess would decide if the chain is as Watch last saw it. The plan is not stored. */
 export const simulateAssess = (

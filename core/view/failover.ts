@@ -1,6 +1,6 @@
 import type { Attempt } from '../failover/attempts.ts';
+import type { Ending } from '../failover/history.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
-import type { Ending } from './standing.ts';
 import type { ValidatorStatus } from './status.ts';
 
 /**

@@ -1,4 +1,5 @@
 import { decideRepeat, hasYielded } from '../failover/repeat-request.ts';
+import { parseCommand, parseEndCode } from '../legacy-text.ts';
 import { personOf } from '../safety/approval.ts';
 import { utcOf } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
@@ -88,6 +89,11 @@ export const describeOutlook = (snapshot: ValidatorSnapshot): string => {
   return atMs === null ? 'No failover is running.' : `Baton asks again from ${utcOf(atMs)}.`;
 };
 
+const isWatermarkAdvice = (next: string): boolean => {
+  const [, subcommand, , option] = parseCommand(next);
+  return subcommand === 'lower-floor' || (subcommand === 'failover' && option === '--to');
+};
+
 /**
  * For a validator that is down or has an unfinished term, with no running execution: what was
  * tried, and how to proceed.
@@ -107,8 +113,7 @@ const describeStall = (snapshot: ValidatorSnapshot, { health, couldMove }: Evalu
   // fail back.
   const watermarkAdvice =
     unfinished?.phase === 'RELEASED'
-      ? tried.find(({ end }) => /^baton (lower-floor|failover \S+ --to) /.test(end?.next ?? ''))
-          ?.end?.next
+      ? tried.find(({ end }) => isWatermarkAdvice(end?.next ?? ''))?.end?.next
       : undefined;
   const parts = [
     last && `Tried ${last.execution}: ${last.end?.what ?? 'It stopped before its end.'}`,
@@ -116,9 +121,10 @@ const describeStall = (snapshot: ValidatorSnapshot, { health, couldMove }: Evalu
     describeOutlook(snapshot),
     couldMove.answer === 'no' && watermarkAdvice === undefined && couldMove.reason,
   ];
-  const move = last?.end?.what.startsWith('DryRun:')
-    ? last.end.next
-    : `baton failover ${validator}`;
+  const move =
+    last?.end && parseEndCode(last.end) === 'DryRun'
+      ? last.end.next
+      : `baton failover ${validator}`;
   const command = watermarkAdvice ?? couldMove.next ?? move;
   const level = snapshot.pause ? warn : act;
   return level(health === 'failing' ? 'down' : 'stuck', parts.filter(Boolean).join(' '), command);

@@ -1,5 +1,15 @@
+import * as z from 'zod';
 import type { ValidatorConfig } from '../config/config.ts';
+import {
+  findStateExits,
+  type Ending,
+  type Execution,
+  type HistoryEvent,
+} from '../failover/history.ts';
+import { parseEnding } from '../legacy-text.ts';
+import { tryParseJson } from '../parse.ts';
 import type { Lease } from '../safety/lease.ts';
+import { oneLine } from '../safety/text.ts';
 import { utcOf } from '../safety/time.ts';
 import { getOngoingOutage, type Outage } from '../watch/outage.ts';
 import type { VerdictState } from '../watch/verdict.ts';
@@ -115,20 +125,22 @@ export const formatSigningStatus = (facts: HealthFacts, nowMs: number): string =
 export const formatDeadline = (expiresAtMs: number, nowMs: number): string =>
   `Answer by ${utcOf(expiresAtMs)}, ${formatDuration(expiresAtMs - nowMs)} from now.`;
 
-export interface Ending {
-  readonly what: string;
-  readonly who: string | null;
-  readonly next: string | null;
-}
+const line = z.string().overwrite(oneLine);
+const concluded = z.union([
+  z
+    .object({ sentence: line, who: line, next: line })
+    .transform(({ sentence, ...rest }) => ({ what: sentence, ...rest })),
+  // The workflow's own fallback, when the function fails.
+  z.object({ what: line, who: line, next: line }),
+]);
 
-/**
- * Splits an execution's final message into its three parts. It also reads those of earlier
- * releases.
- */
-export const endingIn = (text: string): Ending => {
-  const [, what = text, who = null, next = null] =
-    /^(.*) Who may sign now: (.*)\. Next: (.*) \(execution [\w.-]+\)$/s.exec(text) ?? [];
-  return { what, who, next };
+/** Reads the output of Conclude. An execution that was stopped has only the cause of the stop. */
+export const findEnding = (execution: Execution, events: readonly HistoryEvent[]): Ending => {
+  const hasConcluded = execution.status === 'SUCCEEDED' || execution.status === 'FAILED';
+  const output = hasConcluded ? findStateExits(events, 'Conclude').at(-1)?.output : undefined;
+  return (
+    tryParseJson(concluded, output) ?? parseEnding(execution.cause ?? execution.sentence ?? '')
+  );
 };
 
 export const formatEnding = ({ what, who, next }: Ending): string[] => [

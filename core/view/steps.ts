@@ -1,9 +1,17 @@
+import * as z from 'zod';
 import { parseOutputMessage, type HistoryEvent } from '../failover/history.ts';
-import { nodeId } from '../safety/ids.ts';
+import { namedNode } from '../failover/plan.ts';
+import { parsePlanNodes } from '../legacy-text.ts';
+import { tryParseJson } from '../parse.ts';
 import { describeStateFailure, replaceIdsWithNames } from './format.ts';
 import type { ShownStep } from './failover.ts';
 
 /** What an execution did, from the events of its history. */
+
+interface Step extends ShownStep {
+  output: string | undefined;
+  sentence: string;
+}
 
 const describeFailure = (state: string, { type, error = '', cause = '' }: HistoryEvent): string =>
   type === 'ExecutionFailed' ? `${error}: ${cause}` : describeStateFailure(state, error, cause);
@@ -13,9 +21,9 @@ const describeFailure = (state: string, { type, error = '', cause = '' }: Histor
  * come from Step Functions.
  * @param nowMs if given, the current state is included with its duration so far.
  */
-export const stepsOf = (events: readonly HistoryEvent[], nowMs?: number): ShownStep[] => {
-  const steps: ShownStep[] = [];
-  let open: { state: string; startedMs: number; sentence: string } | undefined;
+const readSteps = (events: readonly HistoryEvent[], nowMs?: number): Step[] => {
+  const steps: Step[] = [];
+  let open: Omit<Step, 'tookMs'> | undefined;
   const firstMs = events[0]?.atMs ?? 0;
   const close = (atMs: number): void => {
     if (open) {
@@ -24,6 +32,7 @@ export const stepsOf = (events: readonly HistoryEvent[], nowMs?: number): ShownS
         startedMs: open.startedMs - firstMs,
         tookMs: atMs - open.startedMs,
         sentence: open.sentence,
+        output: open.output,
       });
     }
     open = undefined;
@@ -31,10 +40,11 @@ export const stepsOf = (events: readonly HistoryEvent[], nowMs?: number): ShownS
   for (const event of events) {
     if (event.type.endsWith('StateEntered')) {
       close(event.atMs);
-      open = { state: event.state ?? '?', startedMs: event.atMs, sentence: '' };
+      open = { state: event.state ?? '?', startedMs: event.atMs, sentence: '', output: undefined };
       continue;
     }
     if (open) {
+      open.output = event.output ?? open.output;
       open.sentence =
         parseOutputMessage(event.output) ??
         (event.error === undefined ? open.sentence : describeFailure(open.state, event));
@@ -63,22 +73,35 @@ const taskStates: readonly string[] = [
   'Rejoin',
 ];
 
+const assessed = z.object({ nodes: z.array(namedNode) });
+const unfinished = z.object({ state: z.enum(['pending', 'exhausted']) });
+
+/** Every state that the execution entered. */
+export const stepsOf = (events: readonly HistoryEvent[]): ShownStep[] =>
+  readSteps(events).map(({ output: _, ...step }) => step);
+
 /**
  * The steps to show to operators. Choice and end states are omitted, because they repeat earlier
  * messages. Node ids are replaced with the names from the plan.
+ * @param options.skipPolls omits the runs of Fence and Verify that found nothing.
  */
-export const forPeople = (steps: readonly ShownStep[]): ShownStep[] => {
-  const plans = steps.filter(({ sentence }) => sentence.startsWith('Plan: '));
-  const labels = plans.flatMap(({ sentence }) => [
-    ...sentence.replace(/ Reason: .*/s, '').matchAll(/([a-z0-9-]+) \(([\w-]+)\)/g),
-  ]);
-  const nodes = labels.flatMap(([, name = '', text]) => {
-    const id = nodeId.safeParse(text).data;
-    return id ? [{ name, id }] : [];
-  });
+export const listOperatorSteps = (
+  events: readonly HistoryEvent[],
+  {
+    nowMs,
+    skipPolls = false,
+  }: { readonly nowMs?: number | undefined; readonly skipPolls?: boolean } = {},
+): ShownStep[] => {
+  const steps = readSteps(events, nowMs);
+  const nodes = steps
+    .filter(({ state }) => state === 'Assess' || state === 'Reassess')
+    .flatMap(
+      ({ output, sentence }) => tryParseJson(assessed, output)?.nodes ?? parsePlanNodes(sentence),
+    );
   return steps
     .filter(({ state }) => taskStates.includes(state) || waitStates.includes(state))
-    .map((step) => ({
+    .filter(({ output }) => !(skipPolls && tryParseJson(unfinished, output)))
+    .map(({ output: _, ...step }) => ({
       ...step,
       sentence: waitStates.includes(step.state)
         ? ''

@@ -7,10 +7,10 @@ import {
 } from '../../core/failover/history.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import { validatorId } from '../../core/safety/ids.ts';
-import { endingIn } from '../../core/view/standing.ts';
+import { findEnding } from '../../core/view/standing.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { formatDuration } from '../../core/view/format.ts';
-import { stepsOf, forPeople } from '../../core/view/steps.ts';
+import { listOperatorSteps } from '../../core/view/steps.ts';
 import type { FailoverView, Milestone, ShownStep } from '../../core/view/failover.ts';
 
 /** Builds the view of one execution: its steps, milestones and outcome. */
@@ -101,12 +101,12 @@ export const buildFailoverView = (
 ): FailoverView => {
   const status = described?.status ?? 'UNKNOWN';
   const running = status === 'RUNNING';
-  const steps = forPeople(stepsOf(events, running ? atMs : undefined));
+  const steps = listOperatorSteps(events, { nowMs: running ? atMs : undefined });
   const { marks, evidence } = findMilestones(events);
   const startedMs = events[0]?.atMs ?? described?.startedMs ?? null;
   const lengthMs = steps.reduce((max, step) => Math.max(max, step.startedMs + step.tookMs), 0);
   const validator = validatorId.safeParse(execution.split('.')[0]);
-  const end = described?.cause || described?.sentence || 'It stopped before its end.';
+  const ending = running || !described ? null : findEnding(described, events);
   return {
     atMs,
     execution,
@@ -115,7 +115,7 @@ export const buildFailoverView = (
     headline: described
       ? buildHeadline(described, steps, lengthMs)
       : 'Step Functions has no such execution. It keeps executions for 90 days.',
-    end: running || !described ? null : endingIn(end),
+    end: ending && { ...ending, what: ending.what || 'It stopped before its end.' },
     now,
     startedMs,
     lengthMs,

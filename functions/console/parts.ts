@@ -1,3 +1,4 @@
+import { parseCommand } from '../../core/legacy-text.ts';
 import type { CouldMove } from '../../core/view/could-move.ts';
 import type { Level } from '../../core/view/remarks.ts';
 import type { DisplayHealth } from '../../core/view/standing.ts';
@@ -41,7 +42,7 @@ export const levelTag = (level: Level): Html => tag(...levelSigns[level]);
  * commands.
  */
 export const command = (line: string): Html =>
-  /^(baton|sudo) /.test(line)
+  parseCommand(line).length > 0
     ? html`<span class="line"><code class="cmd">${line}</code></span>`
     : html`<span class="dim">${line}</span>`;
 

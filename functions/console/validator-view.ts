@@ -84,7 +84,7 @@ const previewAssessments = (
   config: ValidatorConfig,
   row: ValidatorStatus,
 ): SimulatedRequest[] => {
-  const byWatch = { kind: 'verdict' as const, by: 'watch', reason: 'supposed' };
+  const byWatch = { kind: 'verdict' as const, by: 'watch', reason: '' };
   const now = row.health;
   const cases = [
     { when: 'the watch finds it failing', kind: 'failover', health: 'failing', cause: byWatch },
@@ -117,9 +117,7 @@ const previewAssessments = (
     return {
       when,
       code: null,
-      sentence:
-        approvalNote +
-        replaceIdsWithNames(snapshot, assessment.sentence.replace(/ Reason: supposed$/, '')),
+      sentence: approvalNote + replaceIdsWithNames(snapshot, assessment.sentence),
       next: null,
     };
   });

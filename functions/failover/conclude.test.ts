@@ -13,7 +13,11 @@ import {
 import { never, World } from '../../test/support/deps.ts';
 import { conclude } from './conclude.ts';
 
-const end = (world: World, name = 'StaleTerm') =>
+const end = (
+  world: World,
+  name = 'StaleTerm',
+  overrides: Partial<Parameters<typeof conclude>[0]> = {},
+) =>
   conclude(
     {
       validator: v,
@@ -24,6 +28,7 @@ const end = (world: World, name = 'StaleTerm') =>
       thrown: null,
       next: 'baton status hub-1',
       answeredBy: ['slack/T/U/alex'],
+      ...overrides,
     },
     world.deps(),
     never,
@@ -73,4 +78,21 @@ test('records the attempt once, and resolves the page of its open approval reque
   expect(world.journal.attempts).toMatchObject([
     { askedBy: robin, end: { name: 'Expired', answeredBy: ['alex'], downMs: null } },
   ]);
+});
+
+test.each([
+  ['a refusal', { refusal: 'DryRun' }, 'DryRun'],
+  [
+    'an error',
+    { refusal: null, thrown: { state: 'TakeTerm', error: 'Paused', cause: '' } },
+    'Paused',
+  ],
+  ['neither', { refusal: null }, null],
+  ['an execution of an earlier release', {}, undefined],
+])('stores the code of the ending: %s', async (_, input, code) => {
+  const world = new World();
+  await end(world, 'Refused', input);
+  const [attempt] = await world.deps().records.journal.readAttempts(v);
+  expect(attempt?.end).toMatchObject({ name: 'Refused' });
+  expect(attempt?.end?.code).toBe(code);
 });

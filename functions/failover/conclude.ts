@@ -1,4 +1,5 @@
 import { createAttempt, truncateText, upsertAttempt } from '../../core/failover/attempts.ts';
+import { parseCommand } from '../../core/legacy-text.ts';
 import { personOf } from '../../core/safety/approval.ts';
 import { oneLine } from '../../core/safety/text.ts';
 import { getNextRequestMs, describeOutlook } from '../../core/view/remarks.ts';
@@ -47,6 +48,10 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
   );
   const end = {
     name: input.end,
+    // An execution that an earlier release started passes no `refusal`.
+    ...(input.refusal !== undefined && {
+      code: input.refusal ?? thrown?.error.slice(0, 80) ?? null,
+    }),
     atMs: snapshot.atMs,
     what: truncateText(summary, 600),
     next: replaceIdsWithNames(snapshot, input.next),
@@ -80,11 +85,10 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
     finalSnapshot.lease?.claim === execution && finalSnapshot.lease.phase === 'HELD';
   if (isSettled) return { sentence: summary, who: signer, next: end.next };
 
-  const isGenericAdvice = /^baton (status|failover) /.test(end.next);
-  const advice =
-    topFinding?.level === 'act' && topFinding.command?.startsWith('baton ')
-      ? topFinding.command
-      : end.next;
+  const [, subcommand] = parseCommand(end.next);
+  const isGenericAdvice = subcommand === 'status' || subcommand === 'failover';
+  const urgent = topFinding?.level === 'act' ? topFinding.command : null;
+  const advice = urgent && parseCommand(urgent)[0] === 'baton' ? urgent : end.next;
   const outlook = getNextRequestMs(finalSnapshot) === null ? null : describeOutlook(finalSnapshot);
   return {
     sentence: [summary, outage, outlook].filter(Boolean).join(' '),

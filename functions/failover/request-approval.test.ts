@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
 import { hashOf } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
+import { parseAttestedNode } from '../../core/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { amber, birch, robin, run, t, v } from '../../test/support/core.ts';
 import { never, World } from '../../test/support/deps.ts';
@@ -83,7 +83,7 @@ describe('an approval request is posted to Slack', () => {
   test("with the node's name in the text, and with a baseline probe of the chain", async () => {
     const world = new World();
     const { record } = await request(world, attestation);
-    expect(nodeNamesOf(record as ApprovalRecord)).toEqual(['amber', amber]);
+    expect(parseAttestedNode(record as ApprovalRecord)).toEqual(['amber', amber]);
     expect(Object.keys(world.looks.get(record?.id ?? '') ?? {})).toEqual(['east', 'west']);
   });
   test('without a one-click approve button if it is an attestation', async () => {

@@ -61,6 +61,8 @@ test('a holder blocked by its watermark is reported as such, with the remedy', a
   expect(await getMessage(0)).not.toContain('lower-floor');
   expect(await getMessage(1_000_000)).toContain('The chain waits for height 101, round 0, step 2');
   expect(await getMessage(1_000_000)).toContain('(baton lower-floor hub-1)');
+  const overdue = verify({ ...input, waitedMs: 1_000_000 }, world.deps(), never, () => 30_000);
+  expect((await world.clock.run(overdue)).next).toBe('baton lower-floor hub-1');
   world.awaited = { ...watermark, height: 104 };
   expect(await getMessage(1_000_000)).not.toContain('lower-floor');
 });

@@ -23,20 +23,22 @@ const explainWatermarkBlock = async (
   deps: Pick<Deps, 'chains' | 'records'>,
   { config, lease }: { readonly config: ValidatorConfig; readonly lease: Lease },
   signal: AbortSignal,
-): Promise<string> => {
+): Promise<{ readonly message: string; readonly next: string } | null> => {
   const watermark = lease.watermark;
   const awaited = watermark && (await deps.chains.findAwaitedDuty(config, signal));
-  if (!awaited || awaited.kind !== watermark.kind || !covers(watermark, awaited)) return '';
+  if (!awaited || awaited.kind !== watermark.kind || !covers(watermark, awaited)) return null;
   const explanation = `The chain waits for ${dutyOf(awaited)}, and the holder may sign nothing up to ${dutyOf(watermark)}.`;
   const input = await readLoweringInput(deps, { config, lease }, signal);
   const lowering = planLowering(input);
-  // The state machine takes the command in brackets as the operator's next step.
+  // The definitions of earlier releases take the command from the brackets, so keep them.
   if ('lower' in lowering) {
-    return ` ${explanation} Two people can lower that floor (baton lower-floor ${config.id}).`;
+    const next = `baton lower-floor ${config.id}`;
+    return { message: `${explanation} Two people can lower that floor (${next}).`, next };
   }
   const advice = adviseFailBack(config, input);
-  const command = advice?.command ?? `baton status ${config.id}`;
-  return ` ${explanation} The floor stays: ${lowering.why} (${command}).${advice ? ` ${advice.message}` : ''}`;
+  const next = advice?.command ?? `baton status ${config.id}`;
+  const message = `${explanation} The floor stays: ${lowering.why} (${next}).`;
+  return { message: advice ? `${message} ${advice.message}` : message, next };
 };
 
 /**
@@ -89,13 +91,14 @@ export const verify: Task<
     above === null
       ? 'Too few vantages show the chain.'
       : `No signature above ${above} yet, after ${Math.round(waitedMs() / 1_000)} s.`;
-  const sentence = `${progress}${isOverdue ? await explainWatermarkBlock(deps, { config, lease }, signal) : ''}`;
+  const block = isOverdue ? await explainWatermarkBlock(deps, { config, lease }, signal) : null;
   return {
     state: isOverdue ? 'exhausted' : 'pending',
     pass: input.pass + 1,
     waitedMs: waitedMs(),
     baseline,
-    sentence,
+    next: block?.next ?? null,
+    sentence: block ? `${progress} ${block.message}` : progress,
   };
 };
 

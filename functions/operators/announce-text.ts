@@ -1,7 +1,7 @@
 import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import { evidenceOf, signingAfterMs } from '../../core/failover/history.ts';
 import { escaped, marked, plain, section, type SlackMessage } from '../../core/slack/message.ts';
-import { endingIn, signerLabel } from '../../core/view/standing.ts';
+import { signerLabel, findEnding } from '../../core/view/standing.ts';
 
 /** Builds the Slack thread replies: notices, alarm summaries, and the result of a failover. */
 
@@ -51,7 +51,7 @@ export const buildEndMessage = ({
   found,
   events,
 }: EndedExecution): SlackMessage => {
-  const { what, who, next } = endingIn(found.cause ?? found.sentence ?? '');
+  const { what, who, next } = findEnding(found, events);
   const evidence = evidenceOf(events);
   const tookMs = signingAfterMs(events);
   const statusCommand = `baton status ${validator}`;

@@ -1,7 +1,7 @@
 import { getRecheckDelay } from '../../chains/still-signing.ts';
 import { BatonError } from '../../core/errors.ts';
-import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
 import { acknowledgesChainNotSeen, chainNotSeenPhrase } from '../../core/approvals/statement.ts';
+import { parseAttestedNode } from '../../core/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
@@ -71,7 +71,7 @@ export const requireStopped = async (
   if (signs.state === 'stopped') return;
   // Without the saved probes, the next attempt only takes longer.
   await deps.approvals.keepLooks(record.id, compared, signal).catch(() => undefined);
-  const [name = 'the node'] = nodeNamesOf(record);
+  const [name = 'the node'] = parseAttestedNode(record);
   const command = `baton attest ${record.validator}`;
   if (signs.state === 'signs' || signs.state === 'open') {
     const problem =

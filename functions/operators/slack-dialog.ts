@@ -1,7 +1,7 @@
 import type { InputBlock, ModalView, PlainTextInput } from '@slack/types';
 import type { BatonError } from '../../core/errors.ts';
-import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
 import { longestStatement, shortestStatement } from '../../core/approvals/statement.ts';
+import { parseAttestedNode } from '../../core/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { escaped, momentOf, plain, section } from '../../core/slack/message.ts';
 import {
@@ -51,7 +51,7 @@ export const buildAttestDialog = (
   blocks: [
     { type: 'section', text: plain(record.sentence, 3_000) },
     section(
-      `*Node* ${escaped(nodeNamesOf(record).join(', ') || 'not known', 100)}\n*Validator* ${escaped(record.validator, 100)}\n` +
+      `*Node* ${escaped(parseAttestedNode(record).join(', ') || 'not known', 100)}\n*Validator* ${escaped(record.validator, 100)}\n` +
         `*Asked by* ${formatApprover(record.requester)}\n*Until* ${momentOf(record.expiresAtMs)}`,
     ),
     section(`${atStake} Attest only what you did and checked yourself.`),

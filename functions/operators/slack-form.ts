@@ -1,7 +1,7 @@
 import type { ModalView } from '@slack/types';
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
-import { nodeNamesOf } from '../../core/approvals/count-answer.ts';
+import { parseAttestedNode } from '../../core/legacy-text.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { statementField, statementOf, wrongIn, type SlackForm } from '../../core/slack/request.ts';
 import { ErrorWithReply } from '../middleware/http.ts';
@@ -48,7 +48,7 @@ const recordAttestation = async (
       { fix: `baton status ${record.validator}` },
     );
   }
-  const errors = wrongIn(form, nodeNamesOf(record));
+  const errors = wrongIn(form, parseAttestedNode(record));
   const invalidFields = Object.keys(errors);
   if (invalidFields.length > 0) {
     return {

@@ -421,7 +421,7 @@ describe('a new holder that does not sign', () => {
   );
 });
 
-test('who is kept silent by its floor is told that way out', async () => {
+test("the command in the message of an earlier release's Verify becomes the advice", async () => {
   const sentence = 'Two people can lower that floor (baton lower-floor hub-1).';
   const { result } = await execute({
     Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence }],
@@ -433,9 +433,10 @@ test('who is kept silent by its floor is told that way out', async () => {
 });
 
 test('a holder whose floor is a recorded vote ends with the advice to fail back', async () => {
-  const sentence = 'The floor stays (baton failover hub-1 --to amber). Fail back to amber.';
+  const sentence = 'The floor stays. Fail back to amber.';
+  const next = 'baton failover hub-1 --to amber';
   const { result, states } = await execute({
-    Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence }],
+    Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, next, sentence }],
   });
   expect(states).not.toContain('Reassess');
   expect(result).toMatchObject({
@@ -532,4 +533,36 @@ describe('the definition', () => {
 
 afterAll(() => {
   expect(Object.keys(definition.States).filter((name) => !reached.has(name))).toEqual([]);
+});
+
+describe('the ending is data', () => {
+  const refusal = {
+    decision: 'refused',
+    code: 'DryRun',
+    sentence: 'Nothing was done.',
+    next: 'Deploy.',
+    gates: [],
+  };
+
+  test('Conclude receives the code of a refusal, and null otherwise', async () => {
+    for (const [script, code] of [
+      [{ Assess: [refusal] }, 'DryRun'],
+      [{}, null],
+    ] as const) {
+      const { calls } = await execute(script);
+      expect(calls.find(({ state }) => state === 'Conclude')?.args).toMatchObject({
+        Payload: { refusal: code },
+      });
+    }
+  });
+
+  test('a command in the message of Verify is no advice when `next` is null', async () => {
+    const sentence = 'A vantage said: (baton lower-floor hub-1)';
+    const { states } = await execute({
+      Verify: [
+        { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, next: null, sentence },
+      ],
+    });
+    expect(states).toContain('Reassess');
+  });
 });

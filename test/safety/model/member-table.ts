@@ -176,6 +176,7 @@ const readStatus = (world: World): MemberTableStatus => {
     nodes: nodes.map((_, index) => ({ id: idOf(index), name: nodeNames[index] ?? '' })),
     table,
     adoption: isAdopted ? adoption : undefined,
+    voidNodes: [],
     reports: Object.fromEntries(reports.map((report) => [report.node, report])),
   };
 };

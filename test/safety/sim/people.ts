@@ -18,7 +18,7 @@ import {
   type DecisionResponse,
   type DecisionRequest,
 } from '../../../core/approvals/answer.ts';
-import { nodeNamesOf } from '../../../core/approvals/count-answer.ts';
+import { parseAttestedNode } from '../../../core/legacy-text.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { BatonError, errorCodes } from '../../../core/errors.ts';
 import { chainNotSeenPhrase } from '../../../core/approvals/statement.ts';
@@ -251,7 +251,7 @@ export class People {
           record,
           'honest',
           'approve',
-          `I cut the power of ${nodeNamesOf(record)[0] ?? ''} at the rack.`,
+          `I cut the power of ${parseAttestedNode(record)[0] ?? ''} at the rack.`,
         );
       });
     });

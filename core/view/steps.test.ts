@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { amber } from '../../test/support/core.ts';
+import type { HistoryEvent } from '../failover/history.ts';
+import { findEnding } from './standing.ts';
+import { listOperatorSteps } from './steps.ts';
+
+const task = (state: string, output: object): HistoryEvent[] => [
+  { type: 'TaskStateEntered', atMs: 0, state },
+  { type: 'TaskStateExited', atMs: 1, state, output: JSON.stringify(output) },
+];
+
+test.each([
+  ['its field', { sentence: 'Reworded.', nodes: [{ id: amber, name: 'amber' }] }],
+  ['the message of an earlier release', { sentence: `Plan: fence amber (${amber}).` }],
+])('Assess names the nodes through %s', (_, assessment) => {
+  const events = [
+    ...task('Assess', assessment),
+    ...task('Fence', { sentence: `${amber} is off.` }),
+  ];
+  expect(listOperatorSteps(events).at(-1)?.sentence).toBe('amber is off.');
+});
+
+test('polls are recognised by their state', () => {
+  const events = [
+    ...task('Fence', { state: 'pending', sentence: 'Waiting.' }),
+    ...task('Fence', { state: 'fenced', sentence: 'No power.' }),
+  ];
+  expect(listOperatorSteps(events)).toHaveLength(2);
+  expect(listOperatorSteps(events, { skipPolls: true })).toMatchObject([{ sentence: 'No power.' }]);
+});
+
+test('the ending is the output of Conclude, unless the execution was stopped', () => {
+  const ending = { what: 'It failed.', who: 'nobody', next: 'baton status hub-1' };
+  const concluded = task('Conclude', { sentence: ending.what, who: ending.who, next: ending.next });
+  const failed = { status: 'FAILED', cause: 'Reworded.' };
+  expect(findEnding(failed, concluded)).toEqual(ending);
+  expect(findEnding(failed, task('Conclude', ending))).toEqual(ending);
+  expect(findEnding(failed, []).what).toBe('Reworded.');
+  expect(findEnding({ status: 'ABORTED', cause: 'Stopped.' }, concluded).what).toBe('Stopped.');
+});
