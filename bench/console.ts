@@ -9,7 +9,7 @@ import { closeServer, listen } from '../local/loopback.ts';
 import { headers } from '../cli/local/web/server.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { launch } from '../test/system/browser/chromium.ts';
-import { fleetOf, nowMs } from '../test/support/console.ts';
+import { makeFleet, nowMs } from '../test/support/console.ts';
 
 /**
  * How fast the page of a thousand validators is: made, sent, drawn, and answered by, each beside a
@@ -21,7 +21,7 @@ const validators = 1_000;
 const runs = 5;
 const typed = 'hub-77';
 
-const seen = fleetOf(validators);
+const seen = makeFleet(validators);
 const view = {
   page: 'fleet',
   view: buildFleetView(seen, { watchAlive: true, atMs: nowMs, dryRun: false }),

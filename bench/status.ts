@@ -7,7 +7,7 @@ import { durationMs } from '../core/safety/time.ts';
 import { closeServer, listen } from '../local/loopback.ts';
 import { systemClock as clock } from '../adapters/os/clock.ts';
 import { root } from '../adapters/os/installation.ts';
-import { largeFleet } from '../test/support/large-fleet.ts';
+import { makeLargeFleet } from '../test/support/large-fleet.ts';
 
 /**
  * The built `baton status`, from its start to its exit, against a table that takes 20 ms a call.
@@ -23,7 +23,7 @@ interface Asked {
   };
 }
 
-let items = largeFleet(0, 0);
+let items = makeLargeFleet(0, 0);
 const counts = { calls: 0, keys: 0 };
 
 const answerTo = ({ Key, RequestItems }: Asked): object => {
@@ -56,7 +56,7 @@ const env = {
 const medianMs = async (count: number): Promise<number> => {
   const times: number[] = [];
   for (let run = 0; run < runs; run += 1) {
-    items = largeFleet(count, clock.epochMs());
+    items = makeLargeFleet(count, clock.epochMs());
     Object.assign(counts, { calls: 0, keys: 0 });
     const startedMs = clock.steadyMs();
     const { stdout } = await promisify(execFile)(

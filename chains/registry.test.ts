@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { validatorConfig } from '../core/config/config.ts';
 import { buildChainSchema } from '../core/config/validators-file.ts';
 import { yaml } from '../test/support/core.ts';
-import { holdsRows, long } from '../test/support/schema.ts';
+import { testSchemaRows, long } from '../test/support/schema.ts';
 import { getChain, registry } from './registry.ts';
 
 const base = (): Record<string, unknown> => {
@@ -51,7 +51,7 @@ test('each chain describes its risks, with sources', () => {
 });
 
 describe('chain', () => {
-  holdsRows(schema, base, [
+  testSchemaRows(schema, base, [
     ['chain.kind', ['cometbft'], ['', 'dogecoin']],
     ['chain.chainId', ['x', long(50)], ['', long(51)]],
     [
@@ -70,7 +70,7 @@ describe('chain', () => {
       headPointer: '/d',
     },
   });
-  holdsRows(
+  testSchemaRows(
     schema,
     systemd,
     ['progressPath', 'progressPointer', 'headPath', 'headPointer'].map((field) => [
@@ -79,7 +79,7 @@ describe('chain', () => {
       ['', 'x', 'x/', `/${long(300)}`],
     ]),
   );
-  holdsRows(schema, systemd, [['chain.kind', ['systemd'], ['']]]);
+  testSchemaRows(schema, systemd, [['chain.kind', ['systemd'], ['']]]);
   const key = (fill: string): string => `0x${fill.repeat(48)}`;
   const ethereum = (): unknown => ({
     ...base(),
@@ -92,7 +92,7 @@ describe('chain', () => {
     },
   });
   const roots = [`0x${'0A'.repeat(32)}`, `0x${'0a'.repeat(31)}`, '0a'.repeat(32)];
-  holdsRows(schema, ethereum, [
+  testSchemaRows(schema, ethereum, [
     ['chain.mode', ['signer', 'keymanager'], ['', 'gate']],
     [
       'chain.publicKeys',

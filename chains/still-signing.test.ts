@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { probeForSignatures } from '../functions/queries/still-signing.ts';
-import { beaconWorld, serveBeacon } from '../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../test/support/beacon.ts';
 import { configOf } from '../test/support/core.ts';
 import { chainRoot, publicKeys } from '../test/support/ethereum.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
@@ -14,7 +14,7 @@ import { getRequiredSilence } from './still-signing.ts';
  * not show its vote.
  */
 
-const world = beaconWorld();
+const world = makeBeaconState();
 const [key = ''] = publicKeys;
 let close: () => Promise<void>;
 let config: ValidatorConfig;
@@ -34,7 +34,7 @@ beforeAll(async () => {
 });
 afterAll(() => close());
 beforeEach(() => {
-  Object.assign(world, beaconWorld(), { keys: new Map([[3, key]]) });
+  Object.assign(world, makeBeaconState(), { keys: new Map([[3, key]]) });
 });
 const never = new AbortController().signal;
 /** Probes at each of these heads in turn. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import {
   amber,
   birch,
-  fenceOutputOf,
+  makeFenceOutput,
   leaseOf,
   proof,
   recordOf,
@@ -10,7 +10,7 @@ import {
   run,
   t,
 } from '../test/support/core.ts';
-import { holdsRows, largest, long, many } from '../test/support/schema.ts';
+import { testSchemaRows, largest, long, many } from '../test/support/schema.ts';
 import { plan } from './failover/plan.ts';
 import { approvalRecord, displayRecord, waitingRecord } from './safety/approval.ts';
 import { evidence } from './safety/evidence.ts';
@@ -100,13 +100,13 @@ describe('identifiers', () => {
 
 describe('watermark', () => {
   const consensus = (): unknown => ({ kind: 'consensus', height: 5, round: 0, step: 1 });
-  holdsRows(watermark, consensus, [
+  testSchemaRows(watermark, consensus, [
     ['kind', ['consensus'], ['', 'epoch']],
     ['height', [0, largest], [-1, largest + 1, 0.5, undefined]],
     ['round', [0, 2_147_483_647], [-1, 2_147_483_648, 0.5]],
     ['step', [0, 1, 2, 3], [-1, 4, 0.5]],
   ]);
-  holdsRows(watermark, () => ({ kind: 'slot', slot: 5 }), [
+  testSchemaRows(watermark, () => ({ kind: 'slot', slot: 5 }), [
     ['slot', [0, largest], [-1, largest + 1, 0.5, undefined]],
   ]);
   test('neither kind accepts a field of the other', () => {
@@ -120,7 +120,7 @@ describe('watermark', () => {
 const slotWatermark = { kind: 'slot', slot: 1 };
 
 describe('evidence', () => {
-  holdsRows(evidence, proof, [
+  testSchemaRows(evidence, proof, [
     ['kind', ['relinquished', 'stopped', 'powered-off', 'lapsed', 'attested'], ['', 'timeout']],
     ['node', [birch], ['', undefined]],
     ['term', [1], [0]],
@@ -132,7 +132,7 @@ describe('evidence', () => {
 });
 
 describe('node report', () => {
-  holdsRows(nodeReport, reportOf, [
+  testSchemaRows(nodeReport, reportOf, [
     ['validator', ['hub-2'], ['']],
     ['node', [birch], ['']],
     ['sequence', [0, 1], [-1, 0.5]],
@@ -160,7 +160,7 @@ describe('node report', () => {
 const seal = { node: birch, term: 2, box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
 
 describe('lease', () => {
-  holdsRows(lease, () => ({ ...leaseOf(), sealed: seal }), [
+  testSchemaRows(lease, () => ({ ...leaseOf(), sealed: seal }), [
     ['validator', ['hub-2'], ['']],
     ['term', [1], [0]],
     ['holder', [birch], ['']],
@@ -188,7 +188,7 @@ describe('lease', () => {
 const decision = { by: 'x', answer: 'approve', atMs: 1 };
 
 describe('approval record', () => {
-  holdsRows(approvalRecord, () => ({ ...recordOf(), decisions: [decision] }), [
+  testSchemaRows(approvalRecord, () => ({ ...recordOf(), decisions: [decision] }), [
     [
       'id',
       ['0123456789abcdef0123456789abcdef'],
@@ -250,7 +250,7 @@ describe('plan', () => {
     approval: { required: true, quorum: 1, approvers: ['role/approver'] },
     config: 'c'.repeat(64),
   });
-  holdsRows(plan, base, [
+  testSchemaRows(plan, base, [
     ['validator', ['hub-2'], ['']],
     ['kind', ['failover', 'switchover'], ['', 'reinstate']],
     ['execution', ['two'], ['']],
@@ -270,8 +270,8 @@ describe('plan', () => {
 });
 
 describe('output of the document fence', () => {
-  const base = (): unknown => fenceOutputOf({});
-  holdsRows(fenceOutput, base, [
+  const base = (): unknown => makeFenceOutput({});
+  testSchemaRows(fenceOutput, base, [
     ['baton', ['fence'], ['', 'rejoin']],
     ['unitActive', ['inactive', 'failed'], ['', 'active', 'activating', 'unknown']],
     ['unitMasked', [true], [false]],

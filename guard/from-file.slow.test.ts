@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { closeServer, listen } from '../local/loopback.ts';
-import { guardFileOf, guardFiles } from '../test/support/guard-files.ts';
+import { makeGuardFile, guardFiles } from '../test/support/guard-files.ts';
 
 /**
  * A guard starts from the file that `baton init` writes, for each chain and custody. None of its
@@ -68,7 +68,7 @@ test.each(guardFiles)(
   async (...one) => {
     const waits = 'The table has not answered yet';
     const file = join(root, 'guard.json');
-    writeFileSync(file, await guardFileOf(one, { root, url }), { mode: 0o600 });
+    writeFileSync(file, await makeGuardFile(one, { root, url }), { mode: 0o600 });
     expect(await run(file, waits)).toContain(waits);
   },
   30_000,

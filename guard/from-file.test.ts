@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { registry } from '../chains/registry.ts';
-import { guardFileOf, guardFiles } from '../test/support/guard-files.ts';
+import { makeGuardFile, guardFiles } from '../test/support/guard-files.ts';
 import { parseGuardConfig } from './config.ts';
 
 /**
@@ -11,7 +11,7 @@ import { parseGuardConfig } from './config.ts';
 test.each(guardFiles)('%s, custody %s', async (...one) => {
   const [, custody] = one;
   const { chain, custody: read } = parseGuardConfig(
-    await guardFileOf(one, { root: '/x', url: 'http://127.0.0.1:9' }),
+    await makeGuardFile(one, { root: '/x', url: 'http://127.0.0.1:9' }),
     'guard.json',
   );
   expect(read).toBe(custody);

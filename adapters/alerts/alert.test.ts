@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { alarmOf, snsOf } from '../../test/support/sns.ts';
+import { makeAlarmMessage, makeSnsMessage } from '../../test/support/sns.ts';
 import { toAlert, truncate } from './alert.ts';
 
 const id = '95df01b4-ee98-5cb9-9903-4c221d41eb5e';
@@ -17,7 +17,10 @@ describe('a notice', () => {
     (kind, severity, over) => {
       expect(
         toAlert(
-          snsOf({ message: 'm' }, { kind, validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' }),
+          makeSnsMessage(
+            { message: 'm' },
+            { kind, validator: 'hub-1', execution: 'hub-1.t7.0a1b2c3d' },
+          ),
           'baton',
         ),
       ).toEqual({
@@ -44,17 +47,19 @@ describe('a notice', () => {
     },
   );
   test('about only a validator is keyed by that validator', () => {
-    const found = toAlert(snsOf({}, { kind: 'trouble', validator: 'hub-1' }), 'baton');
+    const found = toAlert(makeSnsMessage({}, { kind: 'trouble', validator: 'hub-1' }), 'baton');
     expect([found.key, found.links]).toEqual(['baton:validator:hub-1', []]);
   });
   test('without a subject is keyed by its message id', () => {
-    expect(toAlert(snsOf({}, { kind: 'trouble' }), 'baton').key).toBe(`baton:message:${id}`);
+    expect(toAlert(makeSnsMessage({}, { kind: 'trouble' }), 'baton').key).toBe(
+      `baton:message:${id}`,
+    );
   });
   test.each([
     [{ kind: 'test' }, `baton:test:${id}`],
     [{ kind: 'test', test: '0a1b2c3d4e5f6071', validator: 'hub-1' }, 'baton:test:0a1b2c3d4e5f6071'],
   ])('for a test %j has its own key', (attributes, key) => {
-    expect(toAlert(snsOf({}, attributes), 'baton')).toMatchObject({
+    expect(toAlert(makeSnsMessage({}, attributes), 'baton')).toMatchObject({
       kind: 'test',
       severity: 'info',
       over: false,
@@ -63,7 +68,7 @@ describe('a notice', () => {
   });
   test('drops an attribute that is too long', () => {
     const found = toAlert(
-      snsOf({}, { kind: 'trouble', validator: 'v'.repeat(41), execution: 'e'.repeat(81) }),
+      makeSnsMessage({}, { kind: 'trouble', validator: 'v'.repeat(41), execution: 'e'.repeat(81) }),
       'baton',
     );
     expect([found.validator, found.execution, found.key]).toEqual([
@@ -76,7 +81,7 @@ describe('a notice', () => {
 
 describe('an alarm', () => {
   test('in state ALARM becomes an open alert', () => {
-    expect(toAlert(alarmOf('baton-ValidatorNeedsHuman'), 'baton')).toEqual({
+    expect(toAlert(makeAlarmMessage('baton-ValidatorNeedsHuman'), 'baton')).toEqual({
       ...common,
       kind: 'alarm',
       over: false,
@@ -95,8 +100,8 @@ describe('an alarm', () => {
   });
   test('that returns to OK is resolved under the same key', () => {
     const [firing, recovered] = [
-      alarmOf('baton-ValidatorNeedsHuman'),
-      alarmOf('baton-ValidatorNeedsHuman', 'OK'),
+      makeAlarmMessage('baton-ValidatorNeedsHuman'),
+      makeAlarmMessage('baton-ValidatorNeedsHuman', 'OK'),
     ].map((one) => toAlert(one, 'baton'));
     expect([recovered?.over, recovered?.key, recovered?.subject]).toEqual([
       true,
@@ -110,10 +115,12 @@ describe('an alarm', () => {
     ['other-ValidatorNeedsHuman', 'error'],
     ['disk full', 'error'],
   ])('%s is %s', (name, severity) => {
-    expect(toAlert(alarmOf(name), 'baton')).toMatchObject({ alarm: name, severity });
+    expect(toAlert(makeAlarmMessage(name), 'baton')).toMatchObject({ alarm: name, severity });
   });
   test('with insufficient data is not resolved', () => {
-    expect(toAlert(alarmOf('baton-DeadLetters', 'INSUFFICIENT_DATA'), 'baton').over).toBe(false);
+    expect(toAlert(makeAlarmMessage('baton-DeadLetters', 'INSUFFICIENT_DATA'), 'baton').over).toBe(
+      false,
+    );
   });
   test('without a description or reason is still an alarm', () => {
     const message = JSON.stringify({
@@ -122,7 +129,7 @@ describe('an alarm', () => {
       AlarmDescription: null,
       NewStateReason: '',
     });
-    expect(toAlert(snsOf({ message }), 'baton').text).toBe('a is ALARM.');
+    expect(toAlert(makeSnsMessage({ message }), 'baton').text).toBe('a is ALARM.');
   });
 });
 
@@ -130,7 +137,7 @@ describe('a message that is neither a notice nor an alarm', () => {
   test.each(['Somebody typed this.', '{"AlarmName":"a"}', '[]', 'null', '{'])(
     'is forwarded unchanged: %s',
     (message) => {
-      expect(toAlert(snsOf({ message }, { kind: 'shout' }), 'baton')).toMatchObject({
+      expect(toAlert(makeSnsMessage({ message }, { kind: 'shout' }), 'baton')).toMatchObject({
         kind: 'other',
         severity: 'warning',
         over: false,
@@ -144,14 +151,14 @@ describe('a message that is neither a notice nor an alarm', () => {
     ['  ', 'First line', 'First line'],
     [null, '  ', 'baton: a message without words'],
   ])('with the subject %j still gets a subject', (subject, message, shown) => {
-    expect(toAlert(snsOf({ subject, message }), 'baton').subject).toBe(shown);
+    expect(toAlert(makeSnsMessage({ subject, message }), 'baton').subject).toBe(shown);
   });
   test.each([{}, { kind: 'ended' }])(
     'with an empty body uses its subject as text',
     (attributes) => {
-      expect(toAlert(snsOf({ subject: 'Look', message: ' ' }, attributes), 'baton').text).toBe(
-        'Look',
-      );
+      expect(
+        toAlert(makeSnsMessage({ subject: 'Look', message: ' ' }, attributes), 'baton').text,
+      ).toBe('Look');
     },
   );
 });
@@ -165,11 +172,16 @@ describe('lengths', () => {
       truncate('\uD83D', 5),
     ]).toEqual(['abc', 'ab…', 'a…', '\uFFFD']);
     expect(truncate('a\u0000b\tc\nd\r\u001Be\u007F', 20)).toBe('a b\tc\nd  e ');
-    const found = toAlert(snsOf({ message: '😀'.repeat(100_000) }, { kind: 'ended' }), 'baton');
+    const found = toAlert(
+      makeSnsMessage({ message: '😀'.repeat(100_000) }, { kind: 'ended' }),
+      'baton',
+    );
     expect([found.text.length, found.text.isWellFormed()]).toEqual([5_999, true]);
   });
   test('of keys are limited, and two long keys stay distinct', () => {
-    const keys = ['a', 'b'].map((end) => toAlert(alarmOf('n'.repeat(254) + end), 'baton').key);
+    const keys = ['a', 'b'].map(
+      (end) => toAlert(makeAlarmMessage('n'.repeat(254) + end), 'baton').key,
+    );
     expect(keys.map((key) => key.length)).toEqual([255, 255]);
     expect(keys[0]).not.toBe(keys[1]);
   });

@@ -7,7 +7,7 @@ import {
   oldHookSecret,
   routingKey,
 } from '../../test/support/relay.ts';
-import { alarmOf, snsOf } from '../../test/support/sns.ts';
+import { makeAlarmMessage, makeSnsMessage } from '../../test/support/sns.ts';
 import { toAlert } from './alert.ts';
 import { bindDestination, publicHosts, relaySettings, type Destination } from './index.ts';
 import { signWebhook } from './webhook.ts';
@@ -15,12 +15,15 @@ import { signWebhook } from './webhook.ts';
 const nowSeconds = 1_764_302_400;
 const id = '95df01b4-ee98-5cb9-9903-4c221d41eb5e';
 const about = { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.e' };
-const waiting = toAlert(snsOf({ subject: 'Approve?', message: 'a < b & c' }, about), 'baton');
-const answered = toAlert(
-  snsOf({ subject: 'Approved', message: 'By alex.' }, { ...about, kind: 'answered' }),
+const waiting = toAlert(
+  makeSnsMessage({ subject: 'Approve?', message: 'a < b & c' }, about),
   'baton',
 );
-const recovered = toAlert(alarmOf('baton-ValidatorNeedsHuman', 'OK'), 'baton');
+const answered = toAlert(
+  makeSnsMessage({ subject: 'Approved', message: 'By alex.' }, { ...about, kind: 'answered' }),
+  'baton',
+);
+const recovered = toAlert(makeAlarmMessage('baton-ValidatorNeedsHuman', 'OK'), 'baton');
 const executionLink = [
   'https://eu-central-1.console.aws.amazon.com/states/home#/v2/executions/details/',
   'arn%3Aaws%3Astates%3Aeu-central-1%3A123456789012%3Aexecution%3Abaton-failover%3Ahub-1.t7.e',
@@ -117,9 +120,9 @@ describe('opsgenie', () => {
     expect(buildRequest({ ...opsgenie, region }, waiting).url).toBe(url);
   });
   test.each([
-    [toAlert(alarmOf('baton-TwoSignersSuspected'), 'baton'), 'P1'],
-    [toAlert(alarmOf('baton-FleetNeedsCare'), 'baton'), 'P3'],
-    [toAlert(snsOf({}, { kind: 'test' }), 'baton'), 'P5'],
+    [toAlert(makeAlarmMessage('baton-TwoSignersSuspected'), 'baton'), 'P1'],
+    [toAlert(makeAlarmMessage('baton-FleetNeedsCare'), 'baton'), 'P3'],
+    [toAlert(makeSnsMessage({}, { kind: 'test' }), 'baton'), 'P5'],
   ])('maps severities to priorities', (alert, priority) => {
     expect(buildRequest(opsgenie, alert).body).toMatchObject({ priority, entity: 'baton' });
   });
@@ -141,7 +144,7 @@ describe('telegram', () => {
   });
   test('is silent for resolved alerts and tests', () => {
     expect(
-      [answered, recovered, toAlert(snsOf({}, { kind: 'test' }), 'baton')].map(
+      [answered, recovered, toAlert(makeSnsMessage({}, { kind: 'test' }), 'baton')].map(
         (one) => buildRequest(telegram, one).body['disable_notification'],
       ),
     ).toEqual([true, true, true]);

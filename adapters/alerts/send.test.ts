@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { everySecret, Receivers, type Script } from '../../test/support/relay.ts';
-import { alarmOf, snsOf } from '../../test/support/sns.ts';
+import { makeAlarmMessage, makeSnsMessage } from '../../test/support/sns.ts';
 import { toAlert, type Alert } from './alert.ts';
 import { publicHosts, type Destination, type AlertScope } from './index.ts';
 import { post } from './post.ts';
@@ -26,7 +26,10 @@ const clock: Clock = {
 };
 const never = new AbortController().signal;
 const waiting = toAlert(
-  snsOf({ subject: 'Approve?' }, { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.e' }),
+  makeSnsMessage(
+    { subject: 'Approve?' },
+    { kind: 'waiting', validator: 'hub-1', execution: 'hub-1.t7.e' },
+  ),
   'baton',
 );
 
@@ -76,16 +79,19 @@ describe('each service', () => {
   const monsters = [
     waiting,
     toAlert(
-      snsOf(
+      makeSnsMessage(
         { subject: '<b>&amp; "\u{1F600}'.repeat(20), message: '<script>&'.repeat(20_000) },
         { kind: 'ended', validator: 'hub-1' },
       ),
       'baton',
     ),
-    toAlert(snsOf({ subject: null, message: `\uD83D ${'\u{1F600}'.repeat(90_000)}` }), 'baton'),
-    toAlert(alarmOf(`baton-${'n'.repeat(249)}`), 'baton'),
-    toAlert(alarmOf('baton-FleetNeedsCare'), 'baton'),
-    toAlert(snsOf({}, { kind: 'test', test: '0a1b2c3d' }), 'baton'),
+    toAlert(
+      makeSnsMessage({ subject: null, message: `\uD83D ${'\u{1F600}'.repeat(90_000)}` }),
+      'baton',
+    ),
+    toAlert(makeAlarmMessage(`baton-${'n'.repeat(249)}`), 'baton'),
+    toAlert(makeAlarmMessage('baton-FleetNeedsCare'), 'baton'),
+    toAlert(makeSnsMessage({}, { kind: 'test', test: '0a1b2c3d' }), 'baton'),
   ];
   test.each(kinds)('%s accepts any alert content', async (kind) => {
     for (const alert of monsters) {
@@ -102,8 +108,8 @@ describe('each service', () => {
     ['opsgenie', (): number => receivers.opsgenie.size],
   ] as const)('%s keeps one alert per key, and resolves it', async (kind, open) => {
     const [firing, recovered] = [
-      alarmOf('baton-ValidatorNeedsHuman'),
-      alarmOf('baton-ValidatorNeedsHuman', 'OK'),
+      makeAlarmMessage('baton-ValidatorNeedsHuman'),
+      makeAlarmMessage('baton-ValidatorNeedsHuman', 'OK'),
     ].map((one) => toAlert(one, 'baton')) as [Alert, Alert];
     await send(destinationFor(kind), firing);
     await send(destinationFor(kind), { ...firing, id: 'another-message' });

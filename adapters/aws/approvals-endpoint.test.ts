@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import type { DecisionResponse, DecisionRequest } from '../../core/approvals/answer.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { run, v } from '../../test/support/core.ts';
-import { authorizationOf } from '../../test/support/sigv4.ts';
+import { computeAuthorization } from '../../test/support/sigv4.ts';
 import { ApprovalsEndpoint, type EndpointOptions } from './approvals-endpoint.ts';
 
 const url = 'https://abc123.execute-api.eu-central-1.amazonaws.com';
@@ -96,7 +96,7 @@ describe('a request', () => {
       'x-amz-date': '20261125T073005Z',
       'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),
     };
-    const authorization = authorizationOf(
+    const authorization = computeAuthorization(
       { method: 'POST', path: '/answers', headers, body },
       { ...keys, region: 'eu-central-1', service: 'execute-api' },
     );

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../core/safety/time.ts';
 import { run } from '../../test/support/core.ts';
-import { LimitsWorld } from '../../test/support/limits-world.ts';
+import { FakeLimits } from '../../test/support/limits-world.ts';
 
 const nowMs = epochMs(1_700_000_000_000);
 const names = (from: number, count: number) =>
@@ -9,7 +9,7 @@ const names = (from: number, count: number) =>
 
 describe('the count of a chain', () => {
   test('grants no more slots to concurrent processes than to a single one', async () => {
-    const world = new LimitsWorld();
+    const world = new FakeLimits();
     const processes = Array.from({ length: 20 }, () => world.make(() => undefined));
     const places = await Promise.all(
       processes.flatMap((limits, index) =>
@@ -19,7 +19,7 @@ describe('the count of a chain', () => {
     expect(places.filter((one) => one !== null)).toHaveLength(5);
   });
   test("handles one process's concurrent requests with one read", async () => {
-    const world = new LimitsWorld();
+    const world = new FakeLimits();
     let calls = 0;
     const limits = world.make(() => (calls += 1));
     await Promise.all(names(0, 300).map((execution) => limits.count('hub', { execution, nowMs })));
@@ -30,7 +30,7 @@ describe('the count of a chain', () => {
     expect(calls).toBe(3);
   });
   test('recovers after the table was unreachable', async () => {
-    const world = new LimitsWorld();
+    const world = new FakeLimits();
     let down = true;
     const limits = world.make(() => {
       if (down) throw new Error('no answer');
@@ -44,7 +44,7 @@ describe('the count of a chain', () => {
     });
   });
   test('gives up under constant contention, and counts nothing', async () => {
-    const world = new LimitsWorld();
+    const world = new FakeLimits();
     let version = 1;
     const limits = world.make(() => {
       version += 1;
@@ -65,7 +65,7 @@ describe('the count of a chain', () => {
 });
 
 test('lets only one of two concurrent callers notify operators', async () => {
-  const world = new LimitsWorld();
+  const world = new FakeLimits();
   const markNotified = (id: string) =>
     world.make(() => undefined).markNotified('hub', { telling: { id, by: 'limit' }, nowMs });
   expect(

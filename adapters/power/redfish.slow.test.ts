@@ -4,9 +4,9 @@ import { BatonError } from '../../core/errors.ts';
 import { provePoweredOff } from '../../core/safety/power-proof.ts';
 import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { Bmc, chassisPath, uuid } from '../../test/support/bmc.ts';
-import { selfSigned } from '../../test/support/certificate.ts';
+import { createSelfSigned } from '../../test/support/certificate.ts';
 import { cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
-import { SeenOn } from '../../test/support/sightings.ts';
+import { FakePowerOnLog } from '../../test/support/sightings.ts';
 import { Redfish } from './redfish.ts';
 import { redfishSecret, type RedfishSecret } from './redfish-session.ts';
 
@@ -34,10 +34,10 @@ const clock: Clock = {
   timeout: () => new AbortController().signal,
 };
 const never = new AbortController().signal;
-let sightings = new SeenOn();
+let sightings = new FakePowerOnLog();
 
 beforeEach(async () => {
-  sightings = new SeenOn();
+  sightings = new FakePowerOnLog();
   [nowMs, slept, secret, loopback, onSleep] = [0, [], {}, true, () => undefined];
   bmc = new Bmc();
   await bmc.start();
@@ -459,7 +459,7 @@ describe('a redirect', () => {
 describe('the server', () => {
   test('with another certificate never receives the login', async () => {
     const reported = await client().state(
-      powerRequest({ fingerprint: selfSigned().fingerprint }),
+      powerRequest({ fingerprint: createSelfSigned().fingerprint }),
       never,
     );
     expect(reported).toEqual({

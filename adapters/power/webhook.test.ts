@@ -5,7 +5,7 @@ import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { signWebhook } from '../alerts/webhook.ts';
 import { cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../../test/support/power-hook.ts';
-import { SeenOn } from '../../test/support/sightings.ts';
+import { FakePowerOnLog } from '../../test/support/sightings.ts';
 import { parseResponse, WebhookSwitch } from './webhook.ts';
 
 /**
@@ -25,10 +25,10 @@ const clock: Clock = {
   timeout: () => new AbortController().signal,
 };
 const never = new AbortController().signal;
-let sightings = new SeenOn();
+let sightings = new FakePowerOnLog();
 
 beforeEach(async () => {
-  sightings = new SeenOn();
+  sightings = new FakePowerOnLog();
   [nowMs, count, secrets, broken] = [0, 0, [secretOne], undefined];
   hook = new PowerHook();
   await hook.start();

@@ -6,7 +6,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
   consensusState,
   voterAddresses,
-  type RoundShown,
+  type RoundFixture,
 } from '../../test/support/cometbft-round.ts';
 import { configOf } from '../../test/support/core.ts';
 import { chains } from '../index.ts';
@@ -19,7 +19,7 @@ const own = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const never = new AbortController().signal;
 let server: Server;
 let config: ValidatorConfig;
-let servedRound: RoundShown | null = null;
+let servedRound: RoundFixture | null = null;
 let requests = 0;
 let inSet = true;
 
@@ -66,7 +66,10 @@ beforeEach(() => {
 });
 
 /** The probe's result after the head has stalled this long. The validator signed the last block. */
-const probeAfterStall = async (stillMs: number, round: RoundShown | null): Promise<ProbeResult> => {
+const probeAfterStall = async (
+  stillMs: number,
+  round: RoundFixture | null,
+): Promise<ProbeResult> => {
   servedRound = round;
   const memory = { head: 15, lastSigned: 15, stillMs: 0, observation: 'signing' } as const;
   return (await chains.probe(config, 'east', { memory, agoMs: stillMs }, never)).result;
@@ -115,7 +118,7 @@ describe('a stalled head', () => {
     servedRound = null;
     expect(await chains.findAwaitedDuty(config, never)).toBe(null);
   });
-  test.each<[string, RoundShown | null]>([
+  test.each<[string, RoundFixture | null]>([
     [
       'sees too few votes of others: it may be cut off',
       { ...waits, prevotes: voterAddresses.slice(0, 1) },

@@ -5,9 +5,9 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import {
   consensusState,
   voterAddresses,
-  type RoundShown,
+  type RoundFixture,
 } from '../../test/support/cometbft-round.ts';
-import { statusOf } from '../../test/support/cometbft-rpc.ts';
+import { makeStatus } from '../../test/support/cometbft-rpc.ts';
 import { VirtualClock } from '../../test/support/virtual-clock.ts';
 import { VoteReplay } from './vote-replay.ts';
 
@@ -19,14 +19,14 @@ const at = (height: number, round: number, step: number): Watermark => ({
   round,
   step,
 });
-const prevote: RoundShown = { height: 16, step: 4, prevotes: voterAddresses };
+const prevote: RoundFixture = { height: 16, step: 4, prevotes: voterAddresses };
 
 /**
  * Checks twice a second for the given time. Returns when the node was restarted, and the last
  * fault.
  */
 const runChecks = async (of: {
-  round: (atMs: number) => RoundShown | null;
+  round: (atMs: number) => RoundFixture | null;
   last?: Watermark | null;
   head?: (atMs: number) => number;
   forMs?: number;
@@ -41,7 +41,7 @@ const runChecks = async (of: {
     address: own,
     fetchJson: async (_, path) => {
       if (path === '/status') {
-        const result = statusOf({ head: 15, power: of.power ?? '10' });
+        const result = makeStatus({ head: 15, power: of.power ?? '10' });
         return of.bare ? result : { result };
       }
       const shown = of.round(clock.steadyMs());
@@ -92,7 +92,7 @@ describe('a node whose vote is missing from a stalled round', () => {
     expect((await runChecks({ round: () => prevote, power: '0', bare: true })).starts).toEqual([]);
   });
   test('is left alone if the vote is only late', async () => {
-    const late = (atMs: number): RoundShown =>
+    const late = (atMs: number): RoundFixture =>
       atMs % 1_000 === 0 ? prevote : { ...prevote, prevotes: [own] };
     expect((await runChecks({ round: late })).starts).toEqual([]);
   });

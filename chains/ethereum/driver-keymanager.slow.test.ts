@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { formatDistress } from '../../core/guard/distress.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../test/support/beacon.ts';
 import {
   chainRoot,
   floor,
@@ -89,7 +89,7 @@ describe('proposer settings', () => {
     [second]: { feeRecipient: own, graffiti: 'ours' },
   };
   const distressAfterImport = async (): Promise<string | null> => {
-    const beacon = await serveBeacon(beaconWorld());
+    const beacon = await serveBeacon(makeBeaconState());
     const driver = await activatedDriver({ proposers, beacon: beacon.url });
     return formatDistress((await driver.health(true, signal).finally(beacon.close)).distress);
   };
@@ -254,7 +254,7 @@ describe('a starting watermark in a client that held the keys before', () => {
     }
   });
   test('in a resumed term is at the head after a power cut, because the client may have lost its last signatures', async () => {
-    const { url, close } = await serveBeacon({ ...beaconWorld(), head: 40 });
+    const { url, close } = await serveBeacon({ ...makeBeaconState(), head: 40 });
     await taken(floor);
     client.sign(first, { slot: 33, source: 3, target: 4 });
     await client.unit.kill();

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../test/support/beacon.ts';
 import { t } from '../../test/support/core.ts';
 import {
   blockOf,
@@ -34,7 +34,7 @@ let driver: Driver;
 let maySign: boolean;
 let beaconUrl: string;
 let closeBeacon: () => Promise<void>;
-const world = beaconWorld();
+const world = makeBeaconState();
 
 const createDriver = async (chain: Record<string, unknown>): Promise<Driver> => {
   const make = await registry['ethereum']?.driver();
@@ -69,7 +69,7 @@ const start = async (more: object = {}): Promise<void> => {
 
 beforeEach(async () => {
   ({ url: beaconUrl, close: closeBeacon } = await serveBeacon(world));
-  Object.assign(world, beaconWorld());
+  Object.assign(world, makeBeaconState());
   port = await freePort();
   maySign = true;
   await start();

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { selfSigned } from '../../test/support/certificate.ts';
+import { createSelfSigned } from '../../test/support/certificate.ts';
 import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../test/support/ethereum.ts';
 import { TlsServer } from '../../test/support/tls-server.ts';
 import { node } from './config.ts';
@@ -12,7 +12,7 @@ import { Keymanager } from './keymanager.ts';
 useEthereumFolder();
 
 describe('a keymanager behind TLS', () => {
-  const own = selfSigned();
+  const own = createSelfSigned();
   const holds = async (trusted: string | undefined): Promise<string[]> => {
     const server = new TlsServer(own, (_, response) => {
       response.end(JSON.stringify({ data: [{ validating_pubkey: publicKeys[0] }] }));
@@ -31,7 +31,7 @@ describe('a keymanager behind TLS', () => {
     expect(await holds(own.cert)).toEqual([publicKeys[0]]);
   });
   test.each([
-    ['another certificate', selfSigned(2).cert],
+    ['another certificate', createSelfSigned(2).cert],
     ['no caFile', undefined],
   ])('is refused with %s', async (_, trusted) => {
     await expect(holds(trusted)).rejects.toThrow('certificate');

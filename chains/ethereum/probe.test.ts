@@ -2,7 +2,7 @@ import { createServer } from 'node:http';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { closeServer, listen } from '../../local/loopback.ts';
-import { beaconWorld, serveBeacon } from '../../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../test/support/beacon.ts';
 import { configOf } from '../../test/support/core.ts';
 import { chainRoot, publicKeys } from '../../test/support/ethereum.ts';
 import { chains } from '../index.ts';
@@ -14,7 +14,7 @@ import recorded from './fixtures/prysm.json' with { type: 'json' };
  * votes in slot 3, and key 6 in slot 6.
  */
 
-const world = beaconWorld();
+const world = makeBeaconState();
 const signal = new AbortController().signal;
 let close: () => Promise<void>;
 let config: ValidatorConfig;
@@ -39,7 +39,7 @@ beforeAll(async () => {
 });
 afterAll(() => close());
 beforeEach(() => {
-  Object.assign(world, beaconWorld(), {
+  Object.assign(world, makeBeaconState(), {
     keys: new Map(publicKeys.map((key, at) => [at === 0 ? 3 : 6, key])),
   });
 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
-import { badWays, refusal, RpcWorld } from '../../test/support/rpc-world.ts';
+import { badResponses, rpcError, FakeRpc } from '../../test/support/rpc-world.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { config } from './config.ts';
@@ -35,7 +35,7 @@ const probeConfig = {
   chain: config.parse({ kind: 'near', chainId: 'testnet', accountId: account }),
 };
 const signal = new AbortController().signal;
-const world = new RpcWorld();
+const world = new FakeRpc();
 const top = 187_456_272;
 let replies: Replies;
 
@@ -185,7 +185,7 @@ describe('a probe', () => {
     ],
     [
       'that refuses',
-      () => Object.assign(replies, { validators: refusal(-32_000, 'Server error') }),
+      () => Object.assign(replies, { validators: rpcError(-32_000, 'Server error') }),
       '-32000: Server error',
     ],
   ])('a vantage %s is unobservable', async (_, change, message) => {
@@ -200,7 +200,7 @@ describe('a probe', () => {
     ownValidator().num_produced_endorsements -= 5;
     expect((await probe(after(first))).result.observation).toBe('unobservable');
   });
-  test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
+  test.each(badResponses)('a vantage that is %s is unobservable', async (_, way) => {
     world.bad = way;
     expect((await probe()).result.observation).toBe('unobservable');
     expect(await nearProbe.findSignature(probeConfig, world.url, 1, signal)).toEqual({
@@ -238,13 +238,13 @@ describe('finding a signature', () => {
       head: top,
       whole: true,
     });
-    replies.chunk = refusal(-32_000, 'UNKNOWN_CHUNK');
+    replies.chunk = rpcError(-32_000, 'UNKNOWN_CHUNK');
     expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
       signed: false,
       head: top,
       whole: false,
     });
-    replies.block = refusal(-32_000, 'UNKNOWN_BLOCK');
+    replies.block = rpcError(-32_000, 'UNKNOWN_BLOCK');
     expect(await nearProbe.findSignature(probeConfig, world.url, top - 1, signal)).toEqual({
       signed: false,
       head: top,
@@ -274,13 +274,13 @@ describe('windows', () => {
     replies.maintenance_windows = replies.maintenance_windows_of_openapi;
     expect(await fetchMaintenanceWindows({ url: world.url, account }, signal)).toEqual(windows);
     world.answers = {
-      maintenance_windows: refusal(-32_601, 'Method not found'),
+      maintenance_windows: rpcError(-32_601, 'Method not found'),
       EXPERIMENTAL_maintenance_windows: [[1, 2]],
     };
     expect(await fetchMaintenanceWindows({ url: world.url, account }, signal)).toEqual([
       { start: 1, end: 2 },
     ]);
-    world.answers = { maintenance_windows: refusal(-32_000, 'Server error') };
+    world.answers = { maintenance_windows: rpcError(-32_000, 'Server error') };
     await expect(fetchMaintenanceWindows({ url: world.url, account }, signal)).rejects.toThrow(
       '-32000',
     );
@@ -321,7 +321,7 @@ describe('the delay until a quiet window', () => {
     setWindows([-5, 300]);
     replies.status.chain_id = 'mainnet';
     expect(await quietIn()).toBe(null);
-    for (const [, bad] of badWays) {
+    for (const [, bad] of badResponses) {
       world.bad = bad;
       expect(await quietIn()).toBe(null);
     }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { RpcError, serveRpc, type Endpoint } from '../../test/system/chains/fakes/rpc-server.ts';
 import { configOf } from '../../test/support/core.ts';
-import { badWays, RpcWorld } from '../../test/support/rpc-world.ts';
+import { badResponses, FakeRpc } from '../../test/support/rpc-world.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { config } from './config.ts';
@@ -52,7 +52,7 @@ const world = {
   disabled: null as string | null,
 };
 let endpoint: Endpoint;
-const bad = new RpcWorld();
+const bad = new FakeRpc();
 beforeAll(async () => {
   endpoint = await serveRpc((method, params) => {
     const [first] = params as string[];
@@ -215,7 +215,7 @@ describe('a probe', () => {
     expect(result.sentence).toContain(message);
     expect(result.sentence.length).toBeLessThanOrEqual(300);
   });
-  test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
+  test.each(badResponses)('a vantage that is %s is unobservable', async (_, way) => {
     bad.bad = way;
     expect(
       (await polkadotProbe.observe(validator, createEndpoint(bad.url, signal), null)).result

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
-import { badWays, refusal, RpcWorld } from '../../test/support/rpc-world.ts';
+import { badResponses, rpcError, FakeRpc } from '../../test/support/rpc-world.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { callRpc } from '../rpc.ts';
@@ -39,7 +39,7 @@ const chain = config.parse({
 });
 const validator = { ...configOf(), chain };
 const signal = new AbortController().signal;
-const world = new RpcWorld();
+const world = new FakeRpc();
 let replies: Replies;
 
 beforeAll(() => world.open());
@@ -166,7 +166,9 @@ describe('a probe', () => {
     [
       'that is behind',
       () =>
-        Object.assign(replies, { getHealth: refusal(replies.behind.code, replies.behind.message) }),
+        Object.assign(replies, {
+          getHealth: rpcError(replies.behind.code, replies.behind.message),
+        }),
       '-32005: Node is behind by 42 slots',
     ],
     [
@@ -184,7 +186,7 @@ describe('a probe', () => {
     expect(result.sentence).toContain(message);
     expect(result.sentence.length).toBeLessThanOrEqual(300);
   });
-  test.each(badWays)('a vantage that is %s is unobservable', async (_, way) => {
+  test.each(badResponses)('a vantage that is %s is unobservable', async (_, way) => {
     world.bad = way;
     expect((await probe()).result.observation).toBe('unobservable');
     expect(await solanaProbe.findSignature(validator, world.url, 1, signal)).toEqual({
@@ -281,7 +283,7 @@ describe('the delay until a window without leader slots', () => {
     plan({ head: start + 100, slots: [] });
     Object.assign(replies, { getGenesisHash: 'B97CCUW3AEZFGy6uUg6zUdnNYvnVq5VG8PUtb2HayTDD' });
     expect(await quietIn()).toBe(null);
-    for (const [, bad] of badWays) {
+    for (const [, bad] of badResponses) {
       world.bad = bad;
       expect(await quietIn()).toBe(null);
     }
@@ -314,7 +316,7 @@ describe('after the migration to Alpenglow', () => {
     expect(world.asked.at(-1)?.params).toEqual([vote, { commitment: 'confirmed' }]);
     replies.getBalance.value += 1;
     expect((await reading()).sentence).not.toContain('LowTicket');
-    Object.assign(replies, { getBalance: refusal(-32603, 'Internal error') });
+    Object.assign(replies, { getBalance: rpcError(-32603, 'Internal error') });
     expect((await reading()).observation).toBe('signing');
   });
   test('a vote account that is not admitted in this epoch does not count as failing', async () => {

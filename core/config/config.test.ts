@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { validatorsFile } from '../../chains/registry.ts';
 import { amber, configOf, yaml } from '../../test/support/core.ts';
-import { holdsRows, long, many } from '../../test/support/schema.ts';
+import { testSchemaRows, long, many } from '../../test/support/schema.ts';
 import { nodeLabel, policy, validatorConfig } from './config.ts';
 
 const base = (): Record<string, unknown> => {
@@ -15,7 +15,7 @@ const messageAt = (of: Record<string, unknown>): string | undefined =>
   validatorConfig.safeParse({ ...base(), ...of }).error?.issues[0]?.message;
 
 describe('one validator', () => {
-  holdsRows(validatorConfig, base, [
+  testSchemaRows(validatorConfig, base, [
     ['id', ['hub-2'], ['']],
     ['chain.kind', ['cometbft', 'a-chain-of-another-version'], ['', 'A', 3]],
     ['custody', ['release', 'gate', undefined], ['both', '']],
@@ -107,7 +107,7 @@ describe('one validator', () => {
 });
 
 describe('policy', () => {
-  holdsRows(policy, () => ({}), [
+  testSchemaRows(policy, () => ({}), [
     ['mode', ['watch', 'approve', 'auto', undefined], ['', 'off']],
     ['approvers', [[], many(50, long(200)), ['x']], [many(51, 'x'), [''], [long(201)]]],
     ['quorum', [1, 10], [0, 11, 1.5]],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { seenOf } from '../../test/support/console.ts';
+import { makeSnapshot } from '../../test/support/console.ts';
 import {
   amber,
   birch,
@@ -22,7 +22,7 @@ const cause = (kind: 'operator' | 'drill' | 'verdict') => ({ kind, by: 'robin', 
 /** birch has the key and does not sign; amber is further ahead than cedar. */
 const assess = (change: Partial<AssessInput> = {}, request: Partial<AssessInput['request']> = {}) =>
   assessRequest({
-    ...seenOf(),
+    ...makeSnapshot(),
     config,
     configHash: 'c',
     lease: leaseOf({ holder: birch, term: t(2), phase: 'RELEASED' }),

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, configOf, leaseOf, proof, run, t } from '../../test/support/core.ts';
-import { judgementOf } from '../../test/support/looks.ts';
+import { makeSurveyResult } from '../../test/support/looks.ts';
 import { failoverName } from '../failover/execution-names.ts';
 import { validatorId, type ValidatorId } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
@@ -33,7 +33,7 @@ const subject = (name = 'hub-1', of: Overrides = {}): DrillSubject => {
     lease: leaseOf({ validator: id(name) }),
     verdict: 'healthy',
     history: [],
-    judgement: judgementOf({ validator: id(name), ...judgement }),
+    judgement: makeSurveyResult({ validator: id(name), ...judgement }),
     ...rest,
   };
 };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, configOf, v } from '../../test/support/core.ts';
-import { inspectOutputOf } from '../../test/support/remote-power.ts';
+import { makeInspectOutput } from '../../test/support/remote-power.ts';
 import {
   listFailedFences,
   fenceTestRecord,
@@ -66,13 +66,13 @@ describe('the output of the document inspect', () => {
   const codeFor = (output: unknown) =>
     checkInspectOutput({ validator: v, nonce: 'n', output }).code;
   test.each([
-    ['works', inspectOutputOf()],
-    ['works', inspectOutputOf({ unitLoad: 'masked', more: 1 })],
-    ['UnitMissing', inspectOutputOf({ unitLoad: 'notfound' })],
-    ['CommandUnusable', inspectOutputOf({ nonce: 'm' })],
-    ['CommandUnusable', inspectOutputOf({ validator: 'hub-2' })],
-    ['CommandUnusable', inspectOutputOf({ baton: 'fence' })],
-    ['CommandUnusable', { ...inspectOutputOf(), ok: false }],
+    ['works', makeInspectOutput()],
+    ['works', makeInspectOutput({ unitLoad: 'masked', more: 1 })],
+    ['UnitMissing', makeInspectOutput({ unitLoad: 'notfound' })],
+    ['CommandUnusable', makeInspectOutput({ nonce: 'm' })],
+    ['CommandUnusable', makeInspectOutput({ validator: 'hub-2' })],
+    ['CommandUnusable', makeInspectOutput({ baton: 'fence' })],
+    ['CommandUnusable', { ...makeInspectOutput(), ok: false }],
     ['CommandUnusable', undefined],
   ])('%s', (code, output) => {
     expect(codeFor(output)).toBe(code);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch } from '../../test/support/core.ts';
-import { judgementOf } from '../../test/support/looks.ts';
+import { makeSurveyResult } from '../../test/support/looks.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { formatSurveySummary, computeTotals, type FleetFacts } from './survey-totals.ts';
 
@@ -11,7 +11,7 @@ const fleetFacts = (of: Partial<FleetFacts> = {}): FleetFacts => ({
   table: { state: 'safe', sentence: 'The table has one Region.' },
   ...of,
 });
-const withFindings = judgementOf({
+const withFindings = makeSurveyResult({
   guardsSilent: [amber, birch],
   guardUnarmed: true,
   standbyNotReady: true,
@@ -24,7 +24,7 @@ const hub2 = 'hub-2' as ValidatorId;
 
 describe('the metrics', () => {
   test('of a healthy fleet', () => {
-    expect(computeTotals([judgementOf(), judgementOf()], fleetFacts())).toStrictEqual({
+    expect(computeTotals([makeSurveyResult(), makeSurveyResult()], fleetFacts())).toStrictEqual({
       SurveyDone: 1,
       Validators: 2,
       ValidatorsPaused: 0,
@@ -41,7 +41,7 @@ describe('the metrics', () => {
     });
   });
   test('count each guard, each validator once, and the longest wait', () => {
-    const other = judgementOf({
+    const other = makeSurveyResult({
       guardsSilent: [amber],
       approvalWaitingSeconds: 70,
       drillAgeDays: 5,
@@ -77,19 +77,19 @@ describe('the metrics', () => {
     });
   });
   test('of a fully or partly paused fleet', () => {
-    const paused = judgementOf({ paused: true });
+    const paused = makeSurveyResult({ paused: true });
     expect(computeTotals([paused, paused], fleetFacts())).toMatchObject({
       ValidatorsPaused: 2,
       FleetPaused: 1,
     });
-    expect(computeTotals([paused, judgementOf()], fleetFacts())).toMatchObject({
+    expect(computeTotals([paused, makeSurveyResult()], fleetFacts())).toMatchObject({
       ValidatorsPaused: 1,
       FleetPaused: 0,
     });
   });
   test('of an incomplete survey report it as not done, and count no unseen validator as paused', () => {
     expect(
-      computeTotals([judgementOf({ paused: true })], fleetFacts({ unseen: ['hub-2'] })),
+      computeTotals([makeSurveyResult({ paused: true })], fleetFacts({ unseen: ['hub-2'] })),
     ).toMatchObject({
       SurveyDone: 0,
       Validators: 2,
@@ -106,7 +106,7 @@ describe('the metrics', () => {
 
 describe('the summary', () => {
   test('of a healthy fleet is short', () => {
-    expect(formatSurveySummary([judgementOf(), judgementOf()], fleetFacts())).toBe(
+    expect(formatSurveySummary([makeSurveyResult(), makeSurveyResult()], fleetFacts())).toBe(
       'Looked at 2 of 2 validators.',
     );
   });
@@ -114,7 +114,7 @@ describe('the summary', () => {
     const table = { state: 'unsafe', sentence: 'The table is no lock.' } as const;
     expect(
       formatSurveySummary(
-        [judgementOf({ validator: hub2, paused: true }), withFindings],
+        [makeSurveyResult({ validator: hub2, paused: true }), withFindings],
         fleetFacts({ unseen: ['hub-3'], table }),
       ),
     ).toBe(
@@ -151,10 +151,11 @@ describe('the summary', () => {
   });
   test("never exceeds the contract's length limit", () => {
     expect(
-      formatSurveySummary([judgementOf({ needsPerson: 'x'.repeat(3_000) })], fleetFacts()),
+      formatSurveySummary([makeSurveyResult({ needsPerson: 'x'.repeat(3_000) })], fleetFacts()),
     ).toMatch(/^Looked at 1 of 1 validators\. Needs a person: hub-1 \(x{1900,}$/);
     expect(
-      formatSurveySummary([judgementOf({ needsPerson: 'x'.repeat(3_000) })], fleetFacts()).length,
+      formatSurveySummary([makeSurveyResult({ needsPerson: 'x'.repeat(3_000) })], fleetFacts())
+        .length,
     ).toBe(2_000);
   });
 });

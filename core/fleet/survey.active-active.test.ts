@@ -1,24 +1,36 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, configOf } from '../../test/support/core.ts';
-import { both, judgementOf, lookAt } from '../../test/support/looks.ts';
+import { makeBothSigning, makeSurveyResult, makeReports } from '../../test/support/looks.ts';
 import { evaluateActiveActive, shouldPollAgain, type ReportSnapshot } from './survey.ts';
 
-const noFindings = judgementOf();
+const noFindings = makeSurveyResult();
 
 describe('custody gate', () => {
   const activeActive = (polls: readonly ReportSnapshot[], paused = false) =>
     evaluateActiveActive({ config: configOf(), polls }, { paused });
   test('several signers are expected', () => {
-    expect(activeActive([both(1), both(2), both(3), both(4)])).toEqual(noFindings);
+    expect(
+      activeActive([
+        makeBothSigning(1),
+        makeBothSigning(2),
+        makeBothSigning(3),
+        makeBothSigning(4),
+      ]),
+    ).toEqual(noFindings);
   });
   test('one signer is too few, and a silent member does not count as signing', () => {
-    expect(activeActive([lookAt(1), lookAt(2)])).toEqual({ ...noFindings, standbyNotReady: true });
-    expect(activeActive([both(1), both(2, { birch: { sequence: 1 } })])).toEqual({
+    expect(activeActive([makeReports(1), makeReports(2)])).toEqual({
+      ...noFindings,
+      standbyNotReady: true,
+    });
+    expect(
+      activeActive([makeBothSigning(1), makeBothSigning(2, { birch: { sequence: 1 } })]),
+    ).toEqual({
       ...noFindings,
       standbyNotReady: true,
       guardsSilent: [birch],
     });
-    expect(activeActive([both(1, { birch: null }), lookAt(2)])).toEqual({
+    expect(activeActive([makeBothSigning(1, { birch: null }), makeReports(2)])).toEqual({
       ...noFindings,
       standbyNotReady: true,
     });
@@ -26,7 +38,11 @@ describe('custody gate', () => {
   test('a guard that has reported since the previous survey is alive', () => {
     const one = (sequence: number) =>
       evaluateActiveActive(
-        { config: configOf(), before: both(1), polls: [both(2, { birch: { sequence } })] },
+        {
+          config: configOf(),
+          before: makeBothSigning(1),
+          polls: [makeBothSigning(2, { birch: { sequence } })],
+        },
         { paused: false },
       );
     expect(one(2)).toEqual(noFindings);
@@ -34,36 +50,51 @@ describe('custody gate', () => {
   });
   test('another poll is needed for a guard that has not reported, but not for several signers', () => {
     const nodes = [amber, birch];
-    expect(shouldPollAgain(nodes, { polls: [both(1), both(2)] }, true)).toBe(false);
-    expect(shouldPollAgain(nodes, { before: both(1), polls: [both(2)] }, true)).toBe(false);
-    expect(shouldPollAgain(nodes, { polls: [both(1)] }, true)).toBe(true);
+    expect(shouldPollAgain(nodes, { polls: [makeBothSigning(1), makeBothSigning(2)] }, true)).toBe(
+      false,
+    );
     expect(
-      shouldPollAgain(nodes, { polls: [both(1), both(2, { birch: { sequence: 1 } })] }, true),
+      shouldPollAgain(nodes, { before: makeBothSigning(1), polls: [makeBothSigning(2)] }, true),
+    ).toBe(false);
+    expect(shouldPollAgain(nodes, { polls: [makeBothSigning(1)] }, true)).toBe(true);
+    expect(
+      shouldPollAgain(
+        nodes,
+        { polls: [makeBothSigning(1), makeBothSigning(2, { birch: { sequence: 1 } })] },
+        true,
+      ),
     ).toBe(true);
   });
   test('a live member in distress is named', () => {
     const help = { birch: { distress: 'ArbiterSilent: no answer' } };
-    expect(activeActive([both(1), both(2, help)])).toEqual({
+    expect(activeActive([makeBothSigning(1), makeBothSigning(2, help)])).toEqual({
       ...noFindings,
       needsPerson: `birch (${birch}) asks for help: ArbiterSilent: no answer`,
     });
-    expect(activeActive([both(1, help), both(1, help)]).needsPerson).toBe(null);
+    expect(activeActive([makeBothSigning(1, help), makeBothSigning(1, help)]).needsPerson).toBe(
+      null,
+    );
   });
   test('a member that never reported is neither signing nor in distress', () => {
     expect(activeActive([])).toEqual({ ...noFindings, standbyNotReady: true });
-    expect(activeActive([lookAt(1, { birch: null })])).toEqual({
+    expect(activeActive([makeReports(1, { birch: null })])).toEqual({
       ...noFindings,
       standbyNotReady: true,
     });
   });
   test('the last poll counts', () => {
-    expect(activeActive([both(1), lookAt(2), both(3)])).toEqual(noFindings);
-    expect(activeActive([both(1), both(2), lookAt(3)])).toEqual({
+    expect(activeActive([makeBothSigning(1), makeReports(2), makeBothSigning(3)])).toEqual(
+      noFindings,
+    );
+    expect(activeActive([makeBothSigning(1), makeBothSigning(2), makeReports(3)])).toEqual({
       ...noFindings,
       standbyNotReady: true,
     });
   });
   test('a pause silences all findings', () => {
-    expect(activeActive([lookAt(1), lookAt(1)], true)).toEqual({ ...noFindings, paused: true });
+    expect(activeActive([makeReports(1), makeReports(1)], true)).toEqual({
+      ...noFindings,
+      paused: true,
+    });
   });
 });

@@ -1,6 +1,6 @@
 import { expect, describe, test } from 'vitest';
 import { amber, birch, configOf, leaseOf } from '../../test/support/core.ts';
-import { both, judgementOf, lookAt } from '../../test/support/looks.ts';
+import { makeBothSigning, makeSurveyResult, makeReports } from '../../test/support/looks.ts';
 import { epochMs } from '../safety/time.ts';
 import {
   evaluateValidator,
@@ -11,7 +11,7 @@ import {
 
 const nodes = [amber, birch];
 const now = epochMs(1_700_000_000_000);
-const noFindings = judgementOf();
+const noFindings = makeSurveyResult();
 const evaluate = (of: ReportSnapshots) =>
   evaluateValidator(
     {
@@ -29,46 +29,64 @@ const evaluate = (of: ReportSnapshots) =>
 describe('shouldPollAgain, with a previous survey', () => {
   test.each<[string, ReportSnapshot[], boolean]>([
     ['follows none', [], true],
-    ['is not needed when all have risen since', [lookAt(2)], false],
+    ['is not needed when all have risen since', [makeReports(2)], false],
     [
       'is not needed when one is silent, for it was watched long enough',
-      [lookAt(2, { birch: { sequence: 1 } })],
+      [makeReports(2, { birch: { sequence: 1 } })],
       false,
     ],
-    ['may rule out the second signer', [both(2)], true],
-    ['is not needed when the second signer is ruled out', [both(2), lookAt(3)], false],
-    ['ends with the fourth', [both(2), both(3), both(4), both(5)], false],
+    ['may rule out the second signer', [makeBothSigning(2)], true],
+    [
+      'is not needed when the second signer is ruled out',
+      [makeBothSigning(2), makeReports(3)],
+      false,
+    ],
+    [
+      'ends with the fourth',
+      [makeBothSigning(2), makeBothSigning(3), makeBothSigning(4), makeBothSigning(5)],
+      false,
+    ],
   ])('%s', (_, polls, expected) => {
-    expect(shouldPollAgain(nodes, { before: both(1), polls })).toBe(expected);
+    expect(shouldPollAgain(nodes, { before: makeBothSigning(1), polls })).toBe(expected);
   });
 });
 
 describe("the previous survey's snapshot", () => {
   test('lets a single poll establish liveness', () => {
-    expect(evaluate({ before: lookAt(1), polls: [lookAt(2)] })).toStrictEqual(noFindings);
+    expect(evaluate({ before: makeReports(1), polls: [makeReports(2)] })).toStrictEqual(noFindings);
     expect(
-      evaluate({ before: lookAt(1), polls: [lookAt(2, { birch: { sequence: 1 } })] }),
+      evaluate({ before: makeReports(1), polls: [makeReports(2, { birch: { sequence: 1 } })] }),
     ).toMatchObject({
       guardsSilent: [birch],
       standbyNotReady: true,
     });
     expect(
-      evaluate({ before: lookAt(1, { birch: { sequence: 1 } }), polls: [lookAt(2), lookAt(2)] })
-        .guardsSilent,
+      evaluate({
+        before: makeReports(1, { birch: { sequence: 1 } }),
+        polls: [makeReports(2), makeReports(2)],
+      }).guardsSilent,
     ).toEqual([]);
   });
   test("provides the holder's height for checking a standby's lag", () => {
     const lags = (height: number): boolean =>
       evaluate({
-        before: lookAt(1, { amber: { height: 100 } }),
-        polls: [lookAt(2, { amber: { height: 200 }, birch: { height } })],
+        before: makeReports(1, { amber: { height: 100 } }),
+        polls: [makeReports(2, { amber: { height: 200 }, birch: { height } })],
       }).standbyNotReady;
     expect([lags(95), lags(94)]).toEqual([false, true]);
   });
   test('does not count towards detecting two signers', () => {
-    expect(evaluate({ before: both(1), polls: [both(2), both(3), both(4)] }).signers).toEqual([]);
     expect(
-      evaluate({ before: lookAt(1), polls: [both(2), both(3), both(4), both(5)] }).signers,
+      evaluate({
+        before: makeBothSigning(1),
+        polls: [makeBothSigning(2), makeBothSigning(3), makeBothSigning(4)],
+      }).signers,
+    ).toEqual([]);
+    expect(
+      evaluate({
+        before: makeReports(1),
+        polls: [makeBothSigning(2), makeBothSigning(3), makeBothSigning(4), makeBothSigning(5)],
+      }).signers,
     ).toEqual([amber, birch]);
   });
 });

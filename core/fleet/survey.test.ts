@@ -11,7 +11,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { both, judgementOf, lookAt } from '../../test/support/looks.ts';
+import { makeBothSigning, makeSurveyResult, makeReports } from '../../test/support/looks.ts';
 import type { ValidatorConfig } from '../config/config.ts';
 import { getReportIntervalMs } from '../guard/pace.ts';
 import type { NodeReport } from '../safety/report.ts';
@@ -39,7 +39,7 @@ const surveyed = (of: Partial<SurveyedValidator> = {}): SurveyedValidator => ({
   config: configOf(),
   lease: leaseOf(),
   claimRunning: true,
-  polls: [lookAt(1), lookAt(2)],
+  polls: [makeReports(1), makeReports(2)],
   quarantined: [],
   open: undefined,
   history: [{ atMs: now }],
@@ -47,7 +47,7 @@ const surveyed = (of: Partial<SurveyedValidator> = {}): SurveyedValidator => ({
 });
 const evaluate = (of: Partial<SurveyedValidator> = {}) =>
   evaluateValidator(surveyed(of), { paused: false, nowMs: now });
-const noFindings = judgementOf();
+const noFindings = makeSurveyResult();
 
 test('a healthy fleet has no findings', () => {
   expect(evaluate()).toStrictEqual(noFindings);
@@ -72,12 +72,16 @@ test('the polls last longer than a live guard can be silent', () => {
 
 describe('a silent guard', () => {
   test.each<[string, ReportSnapshot[], string[]]>([
-    ['rose between the first look and the last', [lookAt(1), lookAt(1), lookAt(2)], []],
-    ['stood still', [lookAt(1), lookAt(2, { amber: { sequence: 1 } })], [amber]],
-    ['went back', [lookAt(2), lookAt(3, { birch: { sequence: 1 } })], [birch]],
-    ['never reported', [lookAt(1, { birch: null }), lookAt(2, { birch: null })], [birch]],
-    ['reported for the first time', [lookAt(1, { birch: null }), lookAt(2)], []],
-    ['is not told from one look', [lookAt(1)], []],
+    [
+      'rose between the first look and the last',
+      [makeReports(1), makeReports(1), makeReports(2)],
+      [],
+    ],
+    ['stood still', [makeReports(1), makeReports(2, { amber: { sequence: 1 } })], [amber]],
+    ['went back', [makeReports(2), makeReports(3, { birch: { sequence: 1 } })], [birch]],
+    ['never reported', [makeReports(1, { birch: null }), makeReports(2, { birch: null })], [birch]],
+    ['reported for the first time', [makeReports(1, { birch: null }), makeReports(2)], []],
+    ['is not told from one look', [makeReports(1)], []],
     ['is not told from none', [], []],
   ])('%s', (_, polls, silent) => {
     expect(findSilentNodes(nodes, polls)).toEqual(silent);
@@ -86,7 +90,7 @@ describe('a silent guard', () => {
 });
 
 describe('two signers', () => {
-  const four = [both(1), both(2), both(3), both(4)];
+  const four = [makeBothSigning(1), makeBothSigning(2), makeBothSigning(3), makeBothSigning(4)];
   test('are suspected if both report signing in four polls, each time in a new report', () => {
     expect(evaluate({ polls: four }).signers).toEqual([amber, birch]);
     expect(
@@ -96,28 +100,53 @@ describe('two signers', () => {
   test.each<[string, ReportSnapshot[]]>([
     ['from one look', four.slice(3)],
     ['from three looks', four.slice(1)],
-    ['when one of them is alone', [lookAt(1), lookAt(2), lookAt(3), lookAt(4)]],
-    ['when one closed in the first look', [lookAt(1), ...four.slice(1)]],
-    ['when one closed in between', [both(1), lookAt(2), both(3), both(4)]],
-    ['when one closed at last', [...four.slice(0, 3), lookAt(4)]],
-    ['when one is missing', [...four.slice(0, 3), lookAt(4, { birch: null })]],
+    ['when one of them is alone', [makeReports(1), makeReports(2), makeReports(3), makeReports(4)]],
+    ['when one closed in the first look', [makeReports(1), ...four.slice(1)]],
+    [
+      'when one closed in between',
+      [makeBothSigning(1), makeReports(2), makeBothSigning(3), makeBothSigning(4)],
+    ],
+    ['when one closed at last', [...four.slice(0, 3), makeReports(4)]],
+    ['when one is missing', [...four.slice(0, 3), makeReports(4, { birch: null })]],
     [
       'when one did not rise at first',
-      [both(1), both(2, { birch: { sequence: 1 } }), both(3), both(4)],
+      [
+        makeBothSigning(1),
+        makeBothSigning(2, { birch: { sequence: 1 } }),
+        makeBothSigning(3),
+        makeBothSigning(4),
+      ],
     ],
     [
       'when one did not rise in the middle',
-      [both(1), both(2), both(3, { birch: { sequence: 2 } }), both(4)],
+      [
+        makeBothSigning(1),
+        makeBothSigning(2),
+        makeBothSigning(3, { birch: { sequence: 2 } }),
+        makeBothSigning(4),
+      ],
     ],
     [
       'when one did not rise at last',
-      [both(1), both(2), both(3), both(4, { birch: { sequence: 3 } })],
+      [
+        makeBothSigning(1),
+        makeBothSigning(2),
+        makeBothSigning(3),
+        makeBothSigning(4, { birch: { sequence: 3 } }),
+      ],
     ],
   ])('are not suspected %s', (_, polls) => {
     expect(evaluate({ polls }).signers).toEqual([]);
   });
   test('the sequence must advance between consecutive polls, not just since the first', () => {
-    expect(findContinuousSigners(nodes, [both(1), both(5), both(3), both(6)])).toEqual([]);
+    expect(
+      findContinuousSigners(nodes, [
+        makeBothSigning(1),
+        makeBothSigning(5),
+        makeBothSigning(3),
+        makeBothSigning(6),
+      ]),
+    ).toEqual([]);
   });
   test('of three nodes only those that sign are named', () => {
     const config = configOf((one) => {
@@ -136,15 +165,31 @@ describe('two signers', () => {
 describe('shouldPollAgain', () => {
   test.each<[string, ReportSnapshot[], boolean]>([
     ['follows none', [], true],
-    ['follows the first', [lookAt(1)], true],
-    ['is not needed when all have risen', [lookAt(1), lookAt(2)], false],
-    ['may see the silent one rise', [lookAt(1), lookAt(2, { birch: { sequence: 1 } })], true],
-    ['may rule out the second signer', [both(1), both(2), both(3)], true],
-    ['is not needed when the second signer is ruled out', [both(1), lookAt(2)], false],
-    ['ends with the fourth', [both(1), both(2), both(3), both(4)], false],
+    ['follows the first', [makeReports(1)], true],
+    ['is not needed when all have risen', [makeReports(1), makeReports(2)], false],
+    [
+      'may see the silent one rise',
+      [makeReports(1), makeReports(2, { birch: { sequence: 1 } })],
+      true,
+    ],
+    [
+      'may rule out the second signer',
+      [makeBothSigning(1), makeBothSigning(2), makeBothSigning(3)],
+      true,
+    ],
+    [
+      'is not needed when the second signer is ruled out',
+      [makeBothSigning(1), makeReports(2)],
+      false,
+    ],
+    [
+      'ends with the fourth',
+      [makeBothSigning(1), makeBothSigning(2), makeBothSigning(3), makeBothSigning(4)],
+      false,
+    ],
     [
       'ends with the fourth, whoever is silent',
-      [lookAt(1), lookAt(1), lookAt(1), lookAt(1)],
+      [makeReports(1), makeReports(1), makeReports(1), makeReports(1)],
       false,
     ],
   ])('%s', (_, polls, expected) => {
@@ -153,18 +198,24 @@ describe('shouldPollAgain', () => {
 });
 
 test.each<[string, ReportSnapshot[], boolean]>([
-  ['after one look', [lookAt(1)], true],
-  ['while one is silent in three', [lookAt(1), lookAt(1), lookAt(1)], true],
-  ['when all have risen', [lookAt(1), lookAt(2)], false],
-  ['when one is silent in all four', [lookAt(1), lookAt(1), lookAt(1), lookAt(1)], false],
+  ['after one look', [makeReports(1)], true],
+  ['while one is silent in three', [makeReports(1), makeReports(1), makeReports(1)], true],
+  ['when all have risen', [makeReports(1), makeReports(2)], false],
+  [
+    'when one is silent in all four',
+    [makeReports(1), makeReports(1), makeReports(1), makeReports(1)],
+    false,
+  ],
 ])('liveness is unknown %s: %o', (_, polls, unknown) => {
   expect(isLivenessUnknown(nodes, { polls })).toBe(unknown);
-  expect(isLivenessUnknown(nodes, { before: lookAt(0), polls })).toBe(false);
+  expect(isLivenessUnknown(nodes, { before: makeReports(0), polls })).toBe(false);
 });
 
 describe("a standby's lag", () => {
-  const lags = (first: Parameters<typeof lookAt>[1], last: Parameters<typeof lookAt>[1]): boolean =>
-    evaluate({ polls: [lookAt(1, first), lookAt(2, last)] }).standbyNotReady;
+  const lags = (
+    first: Parameters<typeof makeReports>[1],
+    last: Parameters<typeof makeReports>[1],
+  ): boolean => evaluate({ polls: [makeReports(1, first), makeReports(2, last)] }).standbyNotReady;
   test("compares its last report with the holder's height at the first poll", () => {
     expect(
       lags({ amber: { height: 100 } }, { amber: { height: 200 }, birch: { height: 95 } }),
@@ -183,7 +234,8 @@ describe("a standby's lag", () => {
 
 describe('an unarmed guard', () => {
   const unarmed = (of: Partial<NodeReport>, more: Partial<SurveyedValidator> = {}): boolean =>
-    evaluate({ polls: [lookAt(1), lookAt(2), lookAt(3, { amber: of })], ...more }).guardUnarmed;
+    evaluate({ polls: [makeReports(1), makeReports(2), makeReports(3, { amber: of })], ...more })
+      .guardUnarmed;
   test('is one that is not armed, or is armed for another term', () => {
     expect(unarmed({})).toBe(false);
     expect(unarmed({ armed: false })).toBe(true);
@@ -195,16 +247,18 @@ describe('an unarmed guard', () => {
   });
   test('is reported only for the holder', () => {
     expect(
-      evaluate({ polls: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed,
+      evaluate({ polls: [makeReports(1), makeReports(2, { birch: { armed: false } })] })
+        .guardUnarmed,
     ).toBe(false);
     const lease = leaseOf({ holder: birch });
     expect(
-      evaluate({ lease, polls: [lookAt(1), lookAt(2, { birch: { armed: false } })] }).guardUnarmed,
+      evaluate({ lease, polls: [makeReports(1), makeReports(2, { birch: { armed: false } })] })
+        .guardUnarmed,
     ).toBe(true);
   });
   test('is reported only as silent if it never reported', () => {
     expect(
-      evaluate({ polls: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }),
+      evaluate({ polls: [makeReports(1, { amber: null }), makeReports(2, { amber: null })] }),
     ).toMatchObject({ guardsSilent: [amber], guardUnarmed: false });
     expect(evaluate({ polls: [] }).guardUnarmed).toBe(false);
   });
@@ -224,7 +278,7 @@ describe('a standby', () => {
     of: Partial<NodeReport> | null,
     more: Partial<SurveyedValidator> = {},
   ): boolean =>
-    evaluate({ polls: [lookAt(1, { birch: of }), lookAt(2, { birch: of })], ...more })
+    evaluate({ polls: [makeReports(1, { birch: of }), makeReports(2, { birch: of })], ...more })
       .standbyNotReady;
   test.each<[string, Partial<NodeReport> | null]>([
     ['never reported', null],
@@ -242,7 +296,9 @@ describe('a standby', () => {
     expect(evaluate({ quarantined: [amber] }).standbyNotReady).toBe(false);
   });
   test('whose guard is silent is not ready', () => {
-    expect(evaluate({ polls: [lookAt(1), lookAt(2, { birch: { sequence: 1 } })] })).toMatchObject({
+    expect(
+      evaluate({ polls: [makeReports(1), makeReports(2, { birch: { sequence: 1 } })] }),
+    ).toMatchObject({
       guardsSilent: [birch],
       standbyNotReady: true,
     });
@@ -251,28 +307,29 @@ describe('a standby', () => {
     expect(
       evaluate({
         polls: [
-          lookAt(1, { birch: { synced: false } }),
-          lookAt(2, { birch: { synced: false } }),
-          lookAt(3),
+          makeReports(1, { birch: { synced: false } }),
+          makeReports(2, { birch: { synced: false } }),
+          makeReports(3),
         ],
       }).standbyNotReady,
     ).toBe(false);
   });
   test('is not compared with the height of a holder that is silent or never reported', () => {
     const stale = { amber: { sequence: 1, height: 1_000 } };
-    expect(evaluate({ polls: [lookAt(1, stale), lookAt(2, stale)] })).toMatchObject({
+    expect(evaluate({ polls: [makeReports(1, stale), makeReports(2, stale)] })).toMatchObject({
       guardsSilent: [amber],
       standbyNotReady: false,
     });
     expect(
-      evaluate({ polls: [lookAt(1, { amber: null }), lookAt(2, { amber: null })] }).standbyNotReady,
+      evaluate({ polls: [makeReports(1, { amber: null }), makeReports(2, { amber: null })] })
+        .standbyNotReady,
     ).toBe(false);
   });
   test('is never the holder itself', () => {
     expect(
       evaluate({
         lease: leaseOf({ holder: birch }),
-        polls: [lookAt(1, { amber: null }), lookAt(2, { amber: null })],
+        polls: [makeReports(1, { amber: null }), makeReports(2, { amber: null })],
       }).standbyNotReady,
     ).toBe(true);
   });
@@ -304,20 +361,25 @@ describe('an operator', () => {
   });
   test("is needed if the holder reports distress, while a standby's distress only disqualifies it", () => {
     const distress = 'DiskFull: no space.';
-    expect(evaluate({ polls: [lookAt(1), lookAt(2, { amber: { distress } })] }).needsPerson).toBe(
-      `${amber} asks for help: DiskFull: no space.`,
-    );
-    expect(evaluate({ polls: [lookAt(1, { amber: { distress } }), lookAt(2)] }).needsPerson).toBe(
-      null,
-    );
-    expect(evaluate({ polls: [lookAt(1), lookAt(2, { birch: { distress } })] })).toStrictEqual({
+    expect(
+      evaluate({ polls: [makeReports(1), makeReports(2, { amber: { distress } })] }).needsPerson,
+    ).toBe(`${amber} asks for help: DiskFull: no space.`);
+    expect(
+      evaluate({ polls: [makeReports(1, { amber: { distress } }), makeReports(2)] }).needsPerson,
+    ).toBe(null);
+    expect(
+      evaluate({ polls: [makeReports(1), makeReports(2, { birch: { distress } })] }),
+    ).toStrictEqual({
       ...noFindings,
       standbyNotReady: true,
     });
-    expect(evaluate({ polls: [lookAt(1), lookAt(2, { amber: null })] }).needsPerson).toBe(null);
+    expect(evaluate({ polls: [makeReports(1), makeReports(2, { amber: null })] }).needsPerson).toBe(
+      null,
+    );
     expect(evaluate({ polls: [] }).needsPerson).toBe(null);
     expect(
-      evaluate({ polls: [lookAt(1), lookAt(2, { amber: { distress } }), lookAt(3)] }).needsPerson,
+      evaluate({ polls: [makeReports(1), makeReports(2, { amber: { distress } }), makeReports(3)] })
+        .needsPerson,
     ).toBe(null);
   });
   test('is needed for an unreadable item, and two signers are still detected', () => {
@@ -325,7 +387,7 @@ describe('an operator', () => {
       validator: v,
       reason: 'lease#hub-1: term is 0',
       nodes,
-      polls: [both(1), both(2), both(3), both(4)],
+      polls: [makeBothSigning(1), makeBothSigning(2), makeBothSigning(3), makeBothSigning(4)],
     };
     expect(evaluateBroken({ ...broken, paused: false })).toStrictEqual({
       ...noFindings,
@@ -383,7 +445,10 @@ describe('the last drill', () => {
 });
 
 test('a pause silences every finding except two signers', () => {
-  const polls = [lookAt(1, { birch: null }), lookAt(1, { birch: null, amber: { armed: false } })];
+  const polls = [
+    makeReports(1, { birch: null }),
+    makeReports(1, { birch: null, amber: { armed: false } }),
+  ];
   const open = recordOf({ expiresAtMs: now + 60_000 });
   const loud = surveyed({ polls, open, history: [], lease: leaseOf() });
   expect(evaluateValidator(loud, { paused: false, nowMs: now })).toStrictEqual({

@@ -3,7 +3,7 @@ import {
   alex,
   amber,
   birch,
-  fenceOutputOf,
+  makeFenceOutput,
   fencing,
   recordOf,
   reportOf,
@@ -87,7 +87,7 @@ describe('relinquished', () => {
 });
 
 describe('stopped', () => {
-  const output = fenceOutputOf({ nonce, guardActive: 'failed', watermark: lastDuty });
+  const output = makeFenceOutput({ nonce, guardActive: 'failed', watermark: lastDuty });
   const given = { instance: amber, nonce, commandId: 'c-1', output, report: undefined, atMs: 5 };
   const evidence = {
     kind: 'stopped',

@@ -3,7 +3,7 @@ import {
   alex,
   amber,
   birch,
-  fenceOutputOf,
+  makeFenceOutput,
   fencing,
   recordOf,
   reportOf,
@@ -24,7 +24,7 @@ import { durationMs } from './time.ts';
 
 const lease = fencing();
 const nonce = 'd4e2f6bc177ef2a37a12beadb6d3903e';
-const output = fenceOutputOf({
+const output = makeFenceOutput({
   nonce,
   guardActive: 'failed',
   watermark: { kind: 'consensus', height: 12, round: 0, step: 3 },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { holdsRows, type Row } from '../../test/support/schema.ts';
+import { testSchemaRows, type Row } from '../../test/support/schema.ts';
 import {
   explainAskTiming,
   explainTiming,
@@ -59,7 +59,7 @@ describe('limits', () => {
     quarantineMs: 86_400_000,
     coolDownMs: 86_400_000,
   };
-  holdsRows(timing, () => ({}), [
+  testSchemaRows(timing, () => ({}), [
     ...Object.entries(maxima).map(([field, max]): Row => [field, [1, max], [0, max + 1, 1.5]]),
     ['drift', [0, 0.2], [-0.01, 0.21]],
     ['quietWaitMs', [0, 3_600_000], [-1, 3_600_001, 1.5]],

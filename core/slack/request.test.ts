@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  formOf,
-  payloadOf,
+  toFormBody,
+  makeClickPayload,
   signatureOf,
   signingSecret,
-  submissionOf,
+  makeSubmission,
 } from '../../test/support/slack.ts';
 import { BatonError } from '../errors.ts';
 import {
@@ -113,8 +113,8 @@ describe('a signature', () => {
 });
 
 const parseClick = (of: Readonly<Record<string, unknown>>) =>
-  parseSlackRequest(bytes(formOf(payloadOf(of))));
-const [action] = payloadOf()['actions'] as [Record<string, unknown>];
+  parseSlackRequest(bytes(toFormBody(makeClickPayload(of))));
+const [action] = makeClickPayload()['actions'] as [Record<string, unknown>];
 const catchFailure = (work: () => unknown): unknown => {
   try {
     return work();
@@ -273,12 +273,12 @@ describe('a button press', () => {
     ['another field', bytes('ssl_check=1'), 'does not have exactly one payload field'],
     [
       'two payloads',
-      bytes(`${formOf(payloadOf())}&${formOf(payloadOf())}`),
+      bytes(`${toFormBody(makeClickPayload())}&${toFormBody(makeClickPayload())}`),
       'does not have exactly one payload field',
     ],
     [
       'JSON without a form',
-      bytes(JSON.stringify(payloadOf())),
+      bytes(JSON.stringify(makeClickPayload())),
       'does not have exactly one payload field',
     ],
   ])('that is %s is refused', (_, payload, message) => {
@@ -303,8 +303,8 @@ describe('a button press', () => {
   });
 });
 
-const parseSubmission = (of: Parameters<typeof submissionOf>[0]) =>
-  parseSlackRequest(bytes(formOf(submissionOf(of))));
+const parseSubmission = (of: Parameters<typeof makeSubmission>[0]) =>
+  parseSlackRequest(bytes(toFormBody(makeSubmission(of))));
 
 describe('a dialog submission', () => {
   const form = {
@@ -356,10 +356,10 @@ describe('a dialog submission', () => {
     });
   });
   const metadata = String(
-    (submissionOf({})['view'] as Record<string, unknown>)['private_metadata'],
+    (makeSubmission({})['view'] as Record<string, unknown>)['private_metadata'],
   );
   const values = { statement: { statement: { type: 'plain_text_input', value: 'x' } } };
-  test.each<[string, Parameters<typeof submissionOf>[0], string]>([
+  test.each<[string, Parameters<typeof makeSubmission>[0], string]>([
     ['no team', { more: { team: undefined } }, 'team'],
     ['a user of another form', { more: { user: { id: 'B0ALEX' } } }, 'user.id'],
     ['another dialog', { view: { callback_id: 'baton_approve' } }, 'view.callback_id'],

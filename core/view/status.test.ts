@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import {
-  fleetOf,
+  makeFleet,
   nowMs,
-  outageOf,
-  type SeenChange,
-  seenOf,
+  makeOutage,
+  type SnapshotOverrides,
+  makeSnapshot,
   states,
 } from '../../test/support/console.ts';
 import { amber, birch, configOf, leaseOf, reportOf, run, t } from '../../test/support/core.ts';
@@ -14,7 +14,7 @@ import { buildValidatorStatus } from './status.ts';
 
 const viewIn = (state: string, validator = 'hub-1') =>
   buildValidatorStatus(states[state]!(validator));
-const viewWith = (change: SeenChange) => buildValidatorStatus(seenOf(change));
+const viewWith = (change: SnapshotOverrides) => buildValidatorStatus(makeSnapshot(change));
 const standby = reportOf({ node: birch, signing: false });
 const ended = (name: string, what: string, next = 'baton failover hub-1'): Attempt => ({
   execution: run('hub-1.t1.e'),
@@ -99,8 +99,8 @@ describe('a validator that is down', () => {
     },
   );
   test('stays down through one inconclusive check, but not once it is healthy', () => {
-    expect(viewWith({ verdict: 'unobservable', outage: outageOf() }).health).toBe('failing');
-    expect(viewWith({ verdict: 'healthy', outage: outageOf() }).health).toBe('healthy');
+    expect(viewWith({ verdict: 'unobservable', outage: makeOutage() }).health).toBe('failing');
+    expect(viewWith({ verdict: 'healthy', outage: makeOutage() }).health).toBe('healthy');
   });
   test('shows what was tried, and when Baton requests approval again', () => {
     const view = viewWith({ verdict: 'failing', attempts: [ended('Expired', 'Nobody approved.')] });
@@ -113,10 +113,10 @@ describe('a validator that is down', () => {
       },
     ]);
   });
-  test.each<[string, SeenChange]>([
+  test.each<[string, SnapshotOverrides]>([
     ['it was denied', { attempts: [ended('Denied', 'No.')] }],
     ['the fleet is frozen', { frozen: { open: [], last: 1, sentence: 'Frozen.' } }],
-    ['that was an earlier outage', { outage: outageOf({ beganMs: nowMs - 1 }) }],
+    ['that was an earlier outage', { outage: makeOutage({ beganMs: nowMs - 1 }) }],
   ])('announces no new request when %s', (_, change) => {
     const view = viewWith({
       verdict: 'failing',
@@ -125,7 +125,7 @@ describe('a validator that is down', () => {
     });
     expect(view.remarks[0]?.text).toContain('No failover is running.');
   });
-  test.each<[SeenChange, string]>([
+  test.each<[SnapshotOverrides, string]>([
     [{ quarantined: [birch] }, 'baton readmit hub-1 birch'],
     [{ silent: [birch] }, doctor],
     [{ frozen: { open: [], last: 1, sentence: 'Frozen.' } }, 'baton breaker'],
@@ -158,7 +158,7 @@ describe('a report', () => {
   test('shows its age', () => {
     expect(viewIn('healthy').nodes[0]?.text).toMatch(/^gate open, .* \(at most 1 min 2 s old\)$/);
   });
-  test.each<[SeenChange, string]>([
+  test.each<[SnapshotOverrides, string]>([
     [{ silent: [amber] }, 'no report for 1 min 2 s'],
     [{ notes: [] }, 'report of unknown age'],
     [{ atMs: nowMs + 100_000 }, 'report of unknown age'],
@@ -189,14 +189,15 @@ describe('a report', () => {
 
 test('never advises restarting a node that is being fenced or is in quarantine', () => {
   const { lease, open } = states['attestation']!('hub-1');
-  const commands = (change: SeenChange) => viewWith(change).remarks.map(({ command }) => command);
+  const commands = (change: SnapshotOverrides) =>
+    viewWith(change).remarks.map(({ command }) => command);
   expect(commands({ lease, open, silent: [amber] })).toEqual(['baton attest hub-1']);
   expect(commands({ quarantined: [birch], silent: [birch] })).toEqual([
     'baton readmit hub-1 birch',
   ]);
 });
 
-test.each<SeenChange>([
+test.each<SnapshotOverrides>([
   { watchAlive: false },
   { watchAlive: null },
   { verdict: null },
@@ -251,7 +252,7 @@ describe('a fleet', () => {
   });
   test('shows pending requests first, each on its own card', () => {
     const cards = buildCards([
-      ...fleetOf(16).map(buildValidatorStatus),
+      ...makeFleet(16).map(buildValidatorStatus),
       viewIn('approval', 'hub-99'),
     ]);
     expect(cards.slice(0, 3).map(({ title, members }) => [title, members[0].validator])).toEqual([

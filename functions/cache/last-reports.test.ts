@@ -3,7 +3,7 @@ import { validatorId } from '../../core/safety/ids.ts';
 import { steadyMs } from '../../core/safety/time.ts';
 import { idleReportTimeoutMs } from '../queries/reports.ts';
 import { v } from '../../test/support/core.ts';
-import { lookAt } from '../../test/support/looks.ts';
+import { makeReports } from '../../test/support/looks.ts';
 import { LastReports } from './last-reports.ts';
 
 describe('the previous snapshot', () => {
@@ -18,14 +18,16 @@ describe('the previous snapshot', () => {
     ['is forgotten after that', 150_001, false],
   ])('%s', (_, agoMs, counts) => {
     const cache = new LastReports();
-    cache.save(v, lookAt(1), steadyMs(7_000));
-    expect(cache.getPrevious(v, steadyMs(7_000 + agoMs))).toEqual(counts ? lookAt(1) : undefined);
+    cache.save(v, makeReports(1), steadyMs(7_000));
+    expect(cache.getPrevious(v, steadyMs(7_000 + agoMs))).toEqual(
+      counts ? makeReports(1) : undefined,
+    );
   });
   test('is the last one saved for this validator', () => {
     const cache = new LastReports();
-    cache.save(v, lookAt(1), steadyMs(0));
-    cache.save(v, lookAt(2), steadyMs(0));
-    expect(cache.getPrevious(v, steadyMs(60_000))).toEqual(lookAt(2));
+    cache.save(v, makeReports(1), steadyMs(0));
+    cache.save(v, makeReports(2), steadyMs(0));
+    expect(cache.getPrevious(v, steadyMs(60_000))).toEqual(makeReports(2));
     expect(cache.getPrevious(validatorId.parse('other-1'), steadyMs(60_000))).toBe(undefined);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { eventsOf, nowMs } from '../../test/support/console.ts';
+import { makeFailoverEvents, nowMs } from '../../test/support/console.ts';
 import { buildFailoverView } from './failover-view.ts';
 import { toHtmlString } from './html.ts';
 import { buildLanes, getTicks, renderTimeline } from './timeline.ts';
@@ -9,11 +9,11 @@ const ended = () =>
   buildFailoverView(
     name,
     { status: 'SUCCEEDED', sentence: 'birch signs.' },
-    eventsOf(false),
+    makeFailoverEvents(false),
     nowMs + 60_000,
   );
 const running = (atMs = nowMs + 29_000) =>
-  buildFailoverView(name, { status: 'RUNNING' }, eventsOf(true), atMs);
+  buildFailoverView(name, { status: 'RUNNING' }, makeFailoverEvents(true), atMs);
 
 describe('a failover', () => {
   test('that succeeded', () => {
@@ -56,7 +56,7 @@ describe('a failover', () => {
     );
   });
   test('that failed before the release shows that', () => {
-    const events = eventsOf(false).slice(0, 5);
+    const events = makeFailoverEvents(false).slice(0, 5);
     const view = buildFailoverView(
       name,
       { status: 'FAILED', error: 'Denied', cause: 'alex said no.' },
@@ -79,7 +79,7 @@ describe('a failover', () => {
     });
   });
   test('whose outputs are not JSON has no milestones', () => {
-    const events = eventsOf(false).map((one) =>
+    const events = makeFailoverEvents(false).map((one) =>
       one.output === undefined ? one : { ...one, output: '{' },
     );
     expect(

@@ -1,6 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
-import { eventsOf, fleetOf, nowMs, seenOf, states } from '../../test/support/console.ts';
+import {
+  makeFailoverEvents,
+  makeFleet,
+  nowMs,
+  makeSnapshot,
+  states,
+} from '../../test/support/console.ts';
 import { configOf, recordOf } from '../../test/support/core.ts';
 import { buildFailoverView } from './failover-view.ts';
 import { defaultFilter } from './fleet.ts';
@@ -26,14 +32,19 @@ const one = (snapshots: ValidatorSnapshot): PageView => ({
 });
 const failover: PageView = {
   page: 'failover',
-  view: buildFailoverView('hub-1.t1.9c2e', { status: 'RUNNING' }, eventsOf(true), nowMs + 29_000),
+  view: buildFailoverView(
+    'hub-1.t1.9c2e',
+    { status: 'RUNNING' },
+    makeFailoverEvents(true),
+    nowMs + 29_000,
+  ),
 };
 const errorPage: PageView = {
   page: 'trouble',
   view: { atMs: nowMs, code: 'LeaseUnreachable', message: 'no answer', next: 'baton status' },
 };
 const all: readonly [string, PageView][] = [
-  ['fleet', fleet(fleetOf(17))],
+  ['fleet', fleet(makeFleet(17))],
   ['empty fleet', fleet([])],
   ...Object.entries(states).map(([state, make]): [string, PageView] => [
     `validator that is ${state}`,
@@ -72,7 +83,7 @@ describe.each(all)('the page of a %s', (_, view) => {
 
 describe('hostile text', () => {
   const hostile = '</td><script>alert(1)</script><img src=x onerror=alert(2)>"\'`';
-  const base = seenOf();
+  const base = makeSnapshot();
   const { token: _token, ...record } = recordOf({ sentence: hostile, expiresAtMs: nowMs + 1_000 });
   const snapshots: ValidatorSnapshot = {
     ...base,
@@ -119,9 +130,11 @@ describe('hostile text', () => {
 
 describe('the fleet', () => {
   test('a search shows the validators that match every word', () => {
-    const text = renderWidget(fleet(fleetOf(40), { find: 'HUB-4 birch' }), mode);
+    const text = renderWidget(fleet(makeFleet(40), { find: 'HUB-4 birch' }), mode);
     expect(text).toContain('Showing 0 of 40.');
-    expect(renderWidget(fleet(fleetOf(40), { find: 'HUB-4' }), mode)).toContain('Showing 2 of 40.');
+    expect(renderWidget(fleet(makeFleet(40), { find: 'HUB-4' }), mode)).toContain(
+      'Showing 2 of 40.',
+    );
   });
   test.each([
     ['attention', 11],
@@ -129,11 +142,11 @@ describe('the fleet', () => {
     ['waiting', 2],
     ['all', 12],
   ] as const)('shows %s', (show, count) => {
-    expect(renderWidget(fleet(fleetOf(12), { show }), mode)).toContain(`Showing ${count} of 12.`);
+    expect(renderWidget(fleet(makeFleet(12), { show }), mode)).toContain(`Showing ${count} of 12.`);
   });
   test('is sorted in the requested order', () => {
     const order = (sort: FleetFilter['sort']): string[] =>
-      [...renderWidget(fleet(fleetOf(12), { sort }), mode).matchAll(/data-find="(\S+)/g)].map(
+      [...renderWidget(fleet(makeFleet(12), { sort }), mode).matchAll(/data-find="(\S+)/g)].map(
         ([, name = '']) => name,
       );
     expect(order('attention').slice(0, 3)).toEqual(['hub-10', 'hub-11', 'hub-2']);
@@ -146,15 +159,15 @@ describe('the fleet', () => {
       ...states['broken']!(`validator-with-a-long-name-${index}`),
       trouble: { broken: long, unseen: false },
     }));
-    expect(Buffer.byteLength(renderWidget(fleet(fleetOf(1_000)), mode))).toBeLessThan(1_300_000);
+    expect(Buffer.byteLength(renderWidget(fleet(makeFleet(1_000)), mode))).toBeLessThan(1_300_000);
     expect(Buffer.byteLength(renderWidget(fleet(worst), mode))).toBeLessThan(2_000_000);
   });
   test('shows a banner when health is unknown', () => {
-    const view = buildFleetView([seenOf()], { ...of, watchAlive: false });
+    const view = buildFleetView([makeSnapshot()], { ...of, watchAlive: false });
     expect(renderWidget({ page: 'fleet', view }, mode)).toContain('The watch is not running.');
   });
   test('shows a banner in a dry run', () => {
-    const view = buildFleetView([seenOf()], { ...of, dryRun: true });
+    const view = buildFleetView([makeSnapshot()], { ...of, dryRun: true });
     expect(renderWidget({ page: 'fleet', view }, mode)).toContain(
       '<b>‖ Dry run.</b> Baton reports what it would do and moves nothing.',
     );

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { findFreeze, createOperatorStop, addSuspicion } from '../../core/failover/breaker.ts';
-import { nowMs, seenOf } from '../../test/support/console.ts';
+import { nowMs, makeSnapshot } from '../../test/support/console.ts';
 import { robin } from '../../test/support/core.ts';
 import { buildFleetView } from './fleet-view.ts';
 
@@ -8,7 +8,7 @@ test('the page starts with the reason why all failovers are stopped, shown once 
   const none = { suspicions: undefined, clearance: undefined };
   const stop = createOperatorStop({ by: robin, reason: 'A wrong view.', atMs: nowMs });
   const frozen = findFreeze({ ...none, suspicions: addSuspicion(none, stop) ?? undefined });
-  const view = buildFleetView([seenOf({ frozen }), seenOf({ frozen })], {
+  const view = buildFleetView([makeSnapshot({ frozen }), makeSnapshot({ frozen })], {
     watchAlive: true,
     atMs: nowMs,
     dryRun: false,

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { alex } from '../../test/support/core.ts';
-import { makersOf, World } from '../../test/support/deps.ts';
+import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import { alertTest as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { alertTest } from './alert-test.ts';
 
-const start = (world: World, sent: Notice[], accepted = true) => {
+const start = (world: FakeWorld, sent: Notice[], accepted = true) => {
   const deps = world.deps();
   const notify = {
     send: async (notice: Notice): Promise<boolean> => {
@@ -17,14 +17,14 @@ const start = (world: World, sent: Notice[], accepted = true) => {
   const handler = createHandler(
     { name: 'AlertTest', ...contract },
     alertTest,
-    makersOf({ ...deps, notify }),
+    toFactories({ ...deps, notify }),
   );
   return handler({ any: 'thing' }, { getRemainingTimeInMillis: () => 10_000 }, undefined as never);
 };
 
 describe('the schedule', () => {
   test('sends a test whose code appears only in the message', async () => {
-    const [world, sent] = [new World(), [] as Notice[]];
+    const [world, sent] = [new FakeWorld(), [] as Notice[]];
     const acknowledged = { code: 'ffffffff', atMs: 1, by: alex };
     world.alertTest = { code: 'ffffffff', sentAtMs: 0, by: alex, acknowledged };
     expect(await start(world, sent)).toEqual({
@@ -49,10 +49,10 @@ describe('the schedule', () => {
     });
   });
   test('fails when the topic rejects the message, so that it is retried', async () => {
-    await expect(start(new World(), [], false)).rejects.toMatchObject({ code: 'AlertFailed' });
+    await expect(start(new FakeWorld(), [], false)).rejects.toMatchObject({ code: 'AlertFailed' });
   });
   test('sends nothing if the test cannot be recorded', async () => {
-    const [world, sent] = [new World(), [] as Notice[]];
+    const [world, sent] = [new FakeWorld(), [] as Notice[]];
     world.down.add('alert-test');
     await expect(start(world, sent)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(sent).toEqual([]);

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../core/safety/time.ts';
 import { amber, birch, configOf, leaseOf, proof, run, t } from '../../test/support/core.ts';
-import { makersOf, never, type World } from '../../test/support/deps.ts';
-import { remaining, wellWorld } from '../../test/support/survey.ts';
+import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
+import { remaining, makeHealthyWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { drill } from './drill.ts';
@@ -11,17 +11,17 @@ const dayMs = 86_400_000;
 /** Open all day except for the last minute, so that the window never affects a test. */
 const allDay = { everyDays: 30, window: { from: '00:00', to: '23:59' } };
 
-const dueWorld = (policy: Record<string, unknown> = {}): World => {
-  const world = wellWorld();
+const dueWorld = (policy: Record<string, unknown> = {}): FakeWorld => {
+  const world = makeHealthyWorld();
   world.config = configOf((one) => {
     one['policy'] = { approvers: ['role/approver'], drill: allDay, ...policy };
   });
   world.history = [{ execution: 'one', atMs: world.clock.epochMs() - 30 * dayMs }];
   return world;
 };
-const runDrill = (world: World, remainingMs: () => number = remaining) =>
+const runDrill = (world: FakeWorld, remainingMs: () => number = remaining) =>
   world.clock.run(drill({}, world.deps(), never, remainingMs));
-const getNameSuffix = (world: World): string =>
+const getNameSuffix = (world: FakeWorld): string =>
   new Date(world.clock.epochMs()).toISOString().slice(0, 10).replaceAll('-', '');
 
 describe('a drill', () => {
@@ -86,7 +86,7 @@ describe('nothing is started', () => {
     });
     expect(world.clock.steadyMs()).toBe(0);
   });
-  test.each<[string, (world: World) => void, string]>([
+  test.each<[string, (world: FakeWorld) => void, string]>([
     [
       'while anything runs',
       (world) => void world.listed.push({ name: 'hub-9.t1.a', status: 'RUNNING', startedMs: 1 }),
@@ -155,7 +155,7 @@ test('the handler accepts the scheduled event', async () => {
   const handler = createHandler(
     { name: 'Drill', ...contract.drill },
     drill,
-    makersOf(world.deps()),
+    toFactories(world.deps()),
   );
   const context = { getRemainingTimeInMillis: () => 60_000 } as never;
   expect(await world.clock.run(handler({}, context))).toMatchObject({

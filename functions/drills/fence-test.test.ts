@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, configOf, leaseOf, v } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
-import { inspectOutputOf } from '../../test/support/remote-power.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
+import { makeInspectOutput } from '../../test/support/remote-power.ts';
 import { fenceTest } from './fence-test.ts';
 
-const call = (world: World, input: Parameters<typeof fenceTest>[0] = {}) =>
+const call = (world: FakeWorld, input: Parameters<typeof fenceTest>[0] = {}) =>
   world.clock.run(fenceTest(input, world.deps(), never, () => 500_000));
-const createWorld = (): World => {
-  const world = new World();
+const createWorld = (): FakeWorld => {
+  const world = new FakeWorld();
   world.lease = leaseOf();
   return world;
 };
-const codes = (world: World): string[] =>
+const codes = (world: FakeWorld): string[] =>
   (world.fences.record?.results ?? []).map(({ node, kind, code }) => `${node} ${kind} ${code}`);
 
 describe('fence-test', () => {
@@ -41,12 +41,12 @@ describe('fence-test', () => {
       'CommandUnusable',
       { outcome: 'failed', reason: 'no facts about this validator on this node' },
     ],
-    ['CommandUnusable', { outcome: 'done', output: inspectOutputOf({ nonce: 'f'.repeat(32) }) }],
+    ['CommandUnusable', { outcome: 'done', output: makeInspectOutput({ nonce: 'f'.repeat(32) }) }],
     ['UnitMissing', undefined],
   ] as const)('a command result of %s is a failure', async (code, result) => {
     const world = createWorld();
     world.fences.inspect = (nonce) =>
-      result ?? { outcome: 'done', output: inspectOutputOf({ nonce, unitLoad: 'notfound' }) };
+      result ?? { outcome: 'done', output: makeInspectOutput({ nonce, unitLoad: 'notfound' }) };
     const { failed, sentence } = await call(world);
     expect(failed).toBe(2);
     expect(sentence).toContain(`hub-1 ${amber} stopped (${code})`);

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { amber, birch, cedar, configOf, reportOf, run, v } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
-import { figureOf, look } from '../../test/support/survey.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
+import { getMetric, runSurvey } from '../../test/support/survey.ts';
 import { startOnAlarm } from '../watch/start-on-alarm.ts';
 import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
 
 /** How the functions treat an active-active validator (`custody: gate`), which has no lease. */
 
-const activeActive = (): World => {
-  const world = new World();
+const activeActive = (): FakeWorld => {
+  const world = new FakeWorld();
   world.config = configOf((one) => {
     one['custody'] = 'gate';
     const nodes = one['nodes'] as unknown[];
@@ -86,7 +86,7 @@ test('when no signature lands, Watch starts nothing and pages operators once wit
 
 test('Survey measures it without a lease, and three concurrent signers are normal', async () => {
   const world = activeActive();
-  await look(world);
+  await runSurvey(world);
   for (const name of [
     'TwoSigners',
     'NeedsPerson',
@@ -94,7 +94,7 @@ test('Survey measures it without a lease, and three concurrent signers are norma
     'StandbysNotReady',
     'GuardsUnarmed',
   ]) {
-    expect(figureOf(world, name)).toBe(0);
+    expect(getMetric(world, name)).toBe(0);
   }
   expect(world.measured.figures).not.toContain('LeaseTerm/hub-1 1');
 });
@@ -105,8 +105,8 @@ test('Survey reports which member is down', async () => {
     birch,
     reportOf({ node: birch, signing: true, distress: 'ArbiterSilent: no answer' }),
   );
-  await look(world);
-  expect(figureOf(world, 'GuardsSilent')).toBe(1);
-  expect(figureOf(world, 'NeedsPerson')).toBe(1);
-  expect(figureOf(world, 'StandbysNotReady')).toBe(0);
+  await runSurvey(world);
+  expect(getMetric(world, 'GuardsSilent')).toBe(1);
+  expect(getMetric(world, 'NeedsPerson')).toBe(1);
+  expect(getMetric(world, 'StandbysNotReady')).toBe(0);
 });

@@ -12,7 +12,7 @@ import {
   run,
   t,
 } from '../../test/support/core.ts';
-import { never, World as Plain } from '../../test/support/deps.ts';
+import { never, FakeWorld as Plain } from '../../test/support/deps.ts';
 import { assess as contract, executionInput } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { assess } from './assess.ts';

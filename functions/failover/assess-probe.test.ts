@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, reportOf, robin, run } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
 
 /**
@@ -13,10 +13,10 @@ import { assess } from './assess.ts';
 const operator = { kind: 'operator', by: robin, reason: 'It is dead.' } as const;
 const verdict = { kind: 'verdict', by: 'watch', reason: 'It is dead.' } as const;
 const runAssess = async (
-  change: (world: World) => void,
+  change: (world: FakeWorld) => void,
   of: { kind?: 'failover' | 'switchover'; cause?: typeof operator | typeof verdict } = {},
 ) => {
-  const world = new World();
+  const world = new FakeWorld();
   change(world);
   const input = {
     validator: world.config.id,
@@ -33,7 +33,7 @@ const runAssess = async (
  * The latest commits contain the validator's signature until the next block arrives after
  * `blockMs`.
  */
-const signedUntil = (blockMs: number, then: 'signing' | 'failing') => (world: World) => {
+const signedUntil = (blockMs: number, then: 'signing' | 'failing') => (world: FakeWorld) => {
   world.observe = () => (world.head === 100 ? 'signing' : then);
   void world.clock.sleep(durationMs(blockMs)).then(() => {
     world.head = 101;
@@ -72,10 +72,10 @@ test.each(['failover', 'switchover'] as const)(
 );
 
 describe('a first probe', () => {
-  const dead = (world: World): void => {
+  const dead = (world: FakeWorld): void => {
     world.reports.set(amber, reportOf({ distress: formatDistress(unitDead) }));
   };
-  const quickly = (change: (world: World) => void) => (world: World) => {
+  const quickly = (change: (world: FakeWorld) => void) => (world: FakeWorld) => {
     // The chain has no new block for a minute.
     world.observe = () => (world.clock.steadyMs() === 0 ? 'failing' : 'unobservable');
     change(world);

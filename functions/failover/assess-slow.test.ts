@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { birch, reportOf } from '../../test/support/core.ts';
-import { never, verdictRequest, World } from '../../test/support/deps.ts';
+import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
 
 test('a synced standby is not reported as lagging just because the verdict took long', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   world.observe = () => {
     const seconds = Math.floor(world.clock.steadyMs() / 1_000);
     world.head = 100 + seconds;

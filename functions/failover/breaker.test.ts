@@ -14,8 +14,8 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, verdictRequest, World } from '../../test/support/deps.ts';
-import { look, wellWorld } from '../../test/support/survey.ts';
+import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
+import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
 import type { Action } from '../middleware/handler.ts';
 import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
@@ -26,11 +26,11 @@ import { takeTerm } from './take-term.ts';
 /** Checks the fleet's breaker at every point that could let a node sign. */
 
 const remaining = (): number => 100_000;
-const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, remaining));
 const day = 86_400_000;
 const suspect = (
-  world: World,
+  world: FakeWorld,
   of: { kind?: 'two-signers' | 'slashed'; validator?: string } = {},
 ): void => {
   const { kind = 'slashed', validator = 'hub-9' } = of;
@@ -39,7 +39,7 @@ const suspect = (
   ];
   world.breaker = { suspicions: { last: 1, found }, clearance: undefined };
 };
-const clear = (world: World): void => {
+const clear = (world: FakeWorld): void => {
   world.breaker = {
     ...world.breaker,
     clearance: { through: 1, history: [{ through: 1, by: robin, reason: 'Looked.', atMs: 1 }] },
@@ -49,18 +49,18 @@ const manualTrip = {
   ...verdictRequest,
   cause: { kind: 'operator' as const, by: robin, reason: 'Two sign.' },
 };
-const failing = (): World => {
-  const world = new World();
+const failing = (): FakeWorld => {
+  const world = new FakeWorld();
   world.observe = () => 'failing';
   return world;
 };
 const driven = { validator: v, term: t(2), claim: run('one') };
-const fenced = (): World => {
-  const world = new World();
+const fenced = (): FakeWorld => {
+  const world = new FakeWorld();
   world.lease = fencing({ phase: 'FENCED', evidence: proof() });
   return world;
 };
-const release = (world: World) => call(world, releaseKey, { ...driven, candidate: birch });
+const release = (world: FakeWorld) => call(world, releaseKey, { ...driven, candidate: birch });
 
 describe('a frozen fleet: no failover starts', () => {
   test('for any validator or requester', async () => {
@@ -106,7 +106,7 @@ describe('a frozen fleet: no failover starts', () => {
 });
 
 describe('a frozen fleet: no term is taken', () => {
-  const planned = async (world: World, request: typeof manualTrip | typeof verdictRequest) => {
+  const planned = async (world: FakeWorld, request: typeof manualTrip | typeof verdictRequest) => {
     world.config = { ...world.config, policy: { ...world.config.policy, mode: 'auto' } };
     const found = await call(world, assess, request);
     if (found.decision !== 'proceed') throw new Error(found.code);
@@ -149,16 +149,16 @@ describe('a frozen fleet: no term is taken', () => {
 
 describe('a frozen fleet: no key is released', () => {
   test.each([
-    ['frozen', (world: World) => suspect(world), 'FleetFrozen'],
-    ['not to be read', (world: World) => void world.broken.add('breaker'), 'FleetFrozen'],
-    ['out of reach', (world: World) => void world.down.add('breaker'), 'LeaseUnreachable'],
+    ['frozen', (world: FakeWorld) => suspect(world), 'FleetFrozen'],
+    ['not to be read', (world: FakeWorld) => void world.broken.add('breaker'), 'FleetFrozen'],
+    ['out of reach', (world: FakeWorld) => void world.down.add('breaker'), 'LeaseUnreachable'],
   ])('when it is %s', async (_, make, code) => {
     const world = fenced();
     const before = world.lease;
     make(world);
     await expect(release(world)).rejects.toMatchObject({ code });
     expect(world.lease).toBe(before);
-    const alive = new World();
+    const alive = new FakeWorld();
     alive.lease = fencing();
     make(alive);
     await expect(call(alive, reinstate, { ...driven, holder: amber })).rejects.toMatchObject({
@@ -190,9 +190,9 @@ describe('a frozen fleet: no key is released', () => {
 
 describe('what freezes the fleet', () => {
   test('Survey freezes it once on two signers, and needs an operator until it is cleared', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.reports.set(birch, reportOf({ node: birch }));
-    await look(world);
+    await runSurvey(world);
     expect(world.breaker.suspicions).toMatchObject({
       last: 1,
       found: [
@@ -204,23 +204,23 @@ describe('what freezes the fleet', () => {
         },
       ],
     });
-    expect((await look(world)).sentence).toContain('The fleet is frozen: 1. hub-1');
+    expect((await runSurvey(world)).sentence).toContain('The fleet is frozen: 1. hub-1');
     expect(world.breaker.suspicions?.last).toBe(1);
     expect(world.measured.figures).toContain('NeedsPerson 1');
   });
   test('Survey fails if it cannot write the freeze, so that its alarm fires', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.reports.set(birch, reportOf({ node: birch }));
     const deps = world.deps();
     deps.records.suspect = async () => {
       throw new Error('no answer');
     };
-    await expect(look(world, deps)).rejects.toThrow('no answer');
+    await expect(runSurvey(world, deps)).rejects.toThrow('no answer');
     expect(world.measured.figures).toContain('TwoSigners 1');
   });
   test('Watch freezes it on slashing evidence and notifies once, whether or not the validator signs', async () => {
     for (const observed of ['signing', 'failing'] as const) {
-      const world = new World();
+      const world = new FakeWorld();
       world.observe = () => observed;
       world.slashed = 'Block 9 holds evidence.';
       await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.steadyMs()));

@@ -10,11 +10,11 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { conclude } from './conclude.ts';
 
 const end = (
-  world: World,
+  world: FakeWorld,
   name = 'StaleTerm',
   overrides: Partial<Parameters<typeof conclude>[0]> = {},
 ) =>
@@ -55,7 +55,7 @@ test.each([
     'failover',
   ],
 ])('who may sign comes from the lease: %s', async (_, lease, who, command) => {
-  const world = Object.assign(new World(), { lease, running: true });
+  const world = Object.assign(new FakeWorld(), { lease, running: true });
   expect(await end(world)).toEqual({
     sentence: 'amber hangs.',
     who,
@@ -64,13 +64,13 @@ test.each([
 });
 
 test('names no signer if the lease cannot be read', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   world.down.add('lease');
   expect((await end(world)).who).toMatch(/^not known/);
 });
 
 test('records the attempt once, and resolves the page of its open approval request', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   world.approvals.set('a', recordOf());
   await end(world, 'Expired');
   expect(world.notices).toEqual(['Baton: approval of hub-1 is closed']);
@@ -90,7 +90,7 @@ test.each([
   ['neither', { refusal: null }, null],
   ['an execution of an earlier release', {}, undefined],
 ])('stores the code of the ending: %s', async (_, input, code) => {
-  const world = new World();
+  const world = new FakeWorld();
   await end(world, 'Refused', input);
   const [attempt] = await world.deps().records.journal.readAttempts(v);
   expect(attempt?.end).toMatchObject({ name: 'Refused' });

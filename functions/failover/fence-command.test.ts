@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import { deriveFenceNonce } from '../../core/failover/fence-nonce.ts';
-import { amber, fenceOutputOf, fencing, run } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { amber, makeFenceOutput, fencing, run } from '../../test/support/core.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import {
   maxFenceCommands,
   readSentCommands,
@@ -15,7 +15,7 @@ import {
  * proof only for its own command.
  */
 
-let world: World;
+let world: FakeWorld;
 /** SSM's result for each command, by id. */
 let results: Record<string, CommandResult>;
 const timedOut: CommandResult = { outcome: 'unknown', reason: 'SSM says TimedOut' };
@@ -23,7 +23,7 @@ const nonces = (count: number): string[] =>
   Array.from({ length: count }, (_, attempt) => deriveFenceNonce(fencing(), attempt));
 const done = (attempt: number): CommandResult => ({
   outcome: 'done',
-  output: fenceOutputOf({ nonce: deriveFenceNonce(fencing(), attempt) }),
+  output: makeFenceOutput({ nonce: deriveFenceNonce(fencing(), attempt) }),
 });
 
 /** One poll, as the first of a new invocation. */
@@ -43,7 +43,7 @@ const poll = async (waitedMs: number, commands?: SentCommands) => {
 const sent = (): string[] => world.sent.map((one) => one.replace(`${amber}/`, ''));
 
 beforeEach(() => {
-  world = new World();
+  world = new FakeWorld();
   results = {};
 });
 

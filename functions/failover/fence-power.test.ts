@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Ec2InstanceState } from '../../core/safety/power-proof.ts';
 import { amber, configOf, fencing, run, t, v } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { fence } from './fence.ts';
 
 /** How a whole Fence pass treats a machine that is reported as powered off. */
@@ -18,8 +18,8 @@ const input = {
 };
 const remaining = (): number => 100_000;
 
-const createWorld = (): World => {
-  const world = new World();
+const createWorld = (): FakeWorld => {
+  const world = new FakeWorld();
   world.lease = fencing();
   world.config = configOf((one) => {
     one['policy'] = { approvers: ['role/approver'], evidence: ['powered-off'] };

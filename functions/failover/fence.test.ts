@@ -6,7 +6,7 @@ import {
   amber,
   birch,
   configOf,
-  fenceOutputOf,
+  makeFenceOutput,
   fencing,
   recordOf,
   reportOf,
@@ -14,12 +14,12 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import type { Action } from '../middleware/handler.ts';
 import { fence } from './fence.ts';
 
 const remaining = (): number => 100_000;
-const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, remaining));
 const driven = { validator: v, term: t(2), claim: run('one') };
 
@@ -34,8 +34,8 @@ describe('fence', () => {
   };
   const createWorld = (
     policy: Record<string, unknown> = { approvers: ['role/approver'] },
-  ): World => {
-    const world = new World();
+  ): FakeWorld => {
+    const world = new FakeWorld();
     world.config = configOf((one) => {
       one['policy'] = policy;
     });
@@ -43,7 +43,7 @@ describe('fence', () => {
     return world;
   };
   const goodOutput = (of: Record<string, unknown> = {}) =>
-    fenceOutputOf({ nonce: deriveFenceNonce(fencing()), unit: 'x.service', ...of });
+    makeFenceOutput({ nonce: deriveFenceNonce(fencing()), unit: 'x.service', ...of });
   test('accepts a relinquish immediately, before sending any command', async () => {
     const world = createWorld();
     world.reports.set(amber, reportOf({ relinquished: { term: t(2), watermark: null } }));
@@ -307,8 +307,8 @@ describe('a power switch outside EC2', () => {
     waitedMs: 20_000,
     approvalId: null,
   };
-  const remote = (evidence: string[] = ['relinquished', 'powered-off']): World => {
-    const world = new World();
+  const remote = (evidence: string[] = ['relinquished', 'powered-off']): FakeWorld => {
+    const world = new FakeWorld();
     world.lease = fencing();
     world.config = configOf((one) => {
       one['policy'] = { approvers: ['role/approver'], evidence };
@@ -329,8 +329,8 @@ describe('a power switch outside EC2', () => {
     wasOn: true,
   };
   const withPower = (
-    world: World,
-    webhook: Partial<ReturnType<World['deps']>['remotePower']['webhook']>,
+    world: FakeWorld,
+    webhook: Partial<ReturnType<FakeWorld['deps']>['remotePower']['webhook']>,
   ) => {
     const deps = world.deps();
     return {

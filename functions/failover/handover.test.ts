@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { amber, birch, fencing, proof, reportOf, run, t, v } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import type { Action } from '../middleware/handler.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 
 /** How the fenced holder's handover data reaches the next holder. */
 
-const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, () => 100_000));
 const driven = { validator: v, term: t(2), claim: run('one') };
 const tower = (signedIn: number, term = 2) =>
@@ -23,7 +23,7 @@ test('the handover data goes with the key if the holder relinquished in this ter
     of: Parameters<typeof proof>[0],
     report = tower(1),
   ): Promise<unknown> => {
-    const world = new World();
+    const world = new FakeWorld();
     world.lease = fencing({ phase: 'FENCED', evidence: proof(of) });
     world.reports.set(amber, report);
     await call(world, releaseKey, { ...driven, candidate: birch });
@@ -36,7 +36,7 @@ test('the handover data goes with the key if the holder relinquished in this ter
   expect(await sealedAfter({}, reportOf())).toBe(undefined);
 });
 test('the handover data returns to a holder that is reinstated', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   world.lease = fencing();
   world.reports.set(amber, tower(1));
   await call(world, reinstate, { ...driven, holder: amber });

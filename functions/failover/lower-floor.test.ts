@@ -14,7 +14,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
 import { reinstate } from './reinstate.ts';
 import { takeTerm } from './take-term.ts';
@@ -38,8 +38,8 @@ const operator = { kind: 'operator', by: robin, reason: 'birch burned down.' } a
  * Amber was released with a watermark above the duty that the chain waits for, and was never seen
  * signing.
  */
-const stuck = (change: (world: World) => void = () => undefined): World => {
-  const world = new World();
+const stuck = (change: (world: FakeWorld) => void = () => undefined): FakeWorld => {
+  const world = new FakeWorld();
   Object.assign(world, {
     observe: () => 'failing',
     waitsFor: 'validator',
@@ -51,7 +51,7 @@ const stuck = (change: (world: World) => void = () => undefined): World => {
   return world;
 };
 
-const runAssess = (world: World, cause: Parameters<typeof assess>[0]['cause'] = operator) =>
+const runAssess = (world: FakeWorld, cause: Parameters<typeof assess>[0]['cause'] = operator) =>
   world.clock.run(
     assess(
       { validator: v, kind: 'failover', lowerFloor: true, execution: run('one'), cause },
@@ -61,7 +61,7 @@ const runAssess = (world: World, cause: Parameters<typeof assess>[0]['cause'] = 
     ),
   );
 
-const getPlan = async (world: World): Promise<Plan> => {
+const getPlan = async (world: FakeWorld): Promise<Plan> => {
   const found = await runAssess(world);
   if (found.decision !== 'proceed') throw new Error(found.sentence);
   return found.plan as Plan;
@@ -87,7 +87,7 @@ describe('Assess', () => {
     });
     expect(found.sentence).toContain('may have signed one more vote that nobody has seen');
   });
-  test.each<[string, (world: World) => void, Parameters<typeof assess>[0]['cause']?]>([
+  test.each<[string, (world: FakeWorld) => void, Parameters<typeof assess>[0]['cause']?]>([
     [
       'the chain goes on',
       (world) => Object.assign(world, { observe: () => 'signing', waitsFor: null }),
@@ -118,8 +118,8 @@ describe('Assess', () => {
 /** Runs the workflow up to Reinstate, with approvals from the given approvers. */
 const runReinstate = async (of: {
   approvedBy: readonly string[];
-  change?: (world: World, plan: Plan) => Plan | undefined;
-  later?: (world: World) => void;
+  change?: (world: FakeWorld, plan: Plan) => Plan | undefined;
+  later?: (world: FakeWorld) => void;
 }) => {
   const world = stuck();
   const plan = await getPlan(world);
@@ -179,7 +179,7 @@ describe('Reinstate', () => {
       lowerFloor: { term: 5, from: high, to: at(101, 0, 1) },
     });
   });
-  test.each<[string, (world: World) => void]>([
+  test.each<[string, (world: FakeWorld) => void]>([
     ['the chain has gone on since', (world) => (world.head = 101)],
     ['the vantages agree on it no more', (world) => (world.awaited = null)],
     ['they show another duty', (world) => (world.awaited = at(101, 1, 2))],
@@ -204,7 +204,7 @@ describe('Reinstate', () => {
     expect(found).toMatchObject({ term: 5, order: '' });
   });
   test('accepts only the watermark that was approved', async () => {
-    const change = (_: World, plan: Plan): Plan => ({
+    const change = (_: FakeWorld, plan: Plan): Plan => ({
       ...plan,
       lower: { from: high, to: at(90, 0, 1), head: 100 },
     });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Plan } from '../../core/failover/plan.ts';
 import { alex, configOf, recordOf, robin } from '../../test/support/core.ts';
-import { never, verdictRequest as request, World } from '../../test/support/deps.ts';
-import { look, wellWorld } from '../../test/support/survey.ts';
+import { never, verdictRequest as request, FakeWorld } from '../../test/support/deps.ts';
+import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
 import { watch } from '../watch/watch.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
@@ -12,7 +12,7 @@ import { takeTerm } from './take-term.ts';
 const remaining = (): number => 100_000;
 
 /** Ends this long from now, on the reader's clock. */
-const pausedFor = (world: World, lengthMs: number): void => {
+const pausedFor = (world: FakeWorld, lengthMs: number): void => {
   world.paused = {
     by: robin,
     reason: 'Upgrade.',
@@ -20,8 +20,8 @@ const pausedFor = (world: World, lengthMs: number): void => {
     untilMs: world.clock.epochMs() + lengthMs,
   };
 };
-const failing = (): World => {
-  const world = new World();
+const failing = (): FakeWorld => {
+  const world = new FakeWorld();
   world.observe = () => 'failing';
   return world;
 };
@@ -38,9 +38,9 @@ describe('a pause that has not ended', () => {
     });
   });
   test('is counted', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     pausedFor(world, 60_000);
-    expect((await look(world)).sentence).toBe('Looked at 1 of 1 validators, 1 paused.');
+    expect((await runSurvey(world)).sentence).toBe('Looked at 1 of 1 validators, 1 paused.');
   });
   test('that began after approval blocks TakeTerm until it ends', async () => {
     const world = failing();
@@ -75,8 +75,8 @@ describe('a pause that has ended', () => {
     });
   });
   test('is not counted', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     pausedFor(world, 0);
-    expect((await look(world)).sentence).toBe('Looked at 1 of 1 validators.');
+    expect((await runSurvey(world)).sentence).toBe('Looked at 1 of 1 validators.');
   });
 });

@@ -11,7 +11,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, verdictRequest, World } from '../../test/support/deps.ts';
+import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
 import type { Action } from '../middleware/handler.ts';
 import { assess } from './assess.ts';
 import { rejoin } from './rejoin.ts';
@@ -19,15 +19,15 @@ import { releaseKey } from './release-key.ts';
 
 /** A fenced node is not a candidate until Rejoin or an operator has readmitted it. */
 
-const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, () => 100_000));
 const driven = { validator: v, term: t(2), claim: run('one') };
-const fenced = (): World => {
-  const world = new World();
+const fenced = (): FakeWorld => {
+  const world = new FakeWorld();
   world.lease = fencing({ phase: 'FENCED', evidence: proof() });
   return world;
 };
-const release = (world: World) => call(world, releaseKey, { ...driven, candidate: birch });
+const release = (world: FakeWorld) => call(world, releaseKey, { ...driven, candidate: birch });
 const record = { term: t(1), kind: 'relinquished' as const, atMs: 1 };
 
 describe('a node that was fenced', () => {
@@ -50,7 +50,7 @@ describe('a node that was fenced', () => {
     expect(down.lease?.phase).toBe('FENCED');
   });
   test('is not a candidate, however healthy its guard is', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     world.lease = leaseOf({ holder: birch, candidate: birch });
     world.silent = new Set([birch]);
@@ -83,10 +83,10 @@ describe('a node that was fenced', () => {
 
 describe('a node that rejoins', () => {
   const rejoining = async (
-    before: Parameters<World['quarantines']['set']>[1] | undefined,
+    before: Parameters<FakeWorld['quarantines']['set']>[1] | undefined,
     done = true,
-  ): Promise<World> => {
-    const world = new World();
+  ): Promise<FakeWorld> => {
+    const world = new FakeWorld();
     world.lease = fencing({ phase: 'HELD', holder: birch });
     if (before) world.quarantines.set(amber, before);
     world.rejoinResult = done

@@ -18,7 +18,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from './assess.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
@@ -40,8 +40,8 @@ const estimate = at(102, 2_147_483_647, 3);
 const cause = { kind: 'operator', by: robin, reason: 'The chain waits.' } as const;
 const remaining = () => 100_000;
 
-const haltedWorld = (): World => {
-  const world = new World();
+const haltedWorld = (): FakeWorld => {
+  const world = new FakeWorld();
   world.config = {
     ...world.config,
     policy: { ...world.config.policy, mode: 'auto', evidence: [...evidenceKinds] },
@@ -54,9 +54,9 @@ const haltedWorld = (): World => {
   });
 };
 
-const driven = ({ lease }: World) => ({ validator: v, term: lease!.term, claim: lease!.claim });
+const driven = ({ lease }: FakeWorld) => ({ validator: v, term: lease!.term, claim: lease!.claim });
 
-const take = async (world: World, candidate: NodeId) => {
+const take = async (world: FakeWorld, candidate: NodeId) => {
   const { term, phase, holder } = world.lease!;
   const plan: Plan = {
     validator: v,
@@ -75,30 +75,35 @@ const take = async (world: World, candidate: NodeId) => {
   await world.clock.run(takeTerm(input, world.deps(), never, remaining));
 };
 
-const prove = (world: World, kind: EvidenceKind, watermark?: Watermark) => {
+const prove = (world: FakeWorld, kind: EvidenceKind, watermark?: Watermark) => {
   const { holder: node, term } = world.lease!;
   const evidence = proof({ kind, node, term, ...(watermark && { watermark }) });
   world.write(recordProof(driven(world), { evidence, attempt: attempt(`proof/${term}`) }));
 };
 
-const release = async (world: World) => {
+const release = async (world: FakeWorld) => {
   world.quarantines.clear();
   const input = { ...driven(world), candidate: world.lease!.candidate };
   await world.clock.run(releaseKey(input, world.deps(), never, remaining));
 };
 
-const failOver = async (world: World, to: NodeId, kind: EvidenceKind, watermark?: Watermark) => {
+const failOver = async (
+  world: FakeWorld,
+  to: NodeId,
+  kind: EvidenceKind,
+  watermark?: Watermark,
+) => {
   await take(world, to);
   prove(world, kind, watermark);
   await release(world);
 };
 
-const reinstateHolder = (world: World) =>
+const reinstateHolder = (world: FakeWorld) =>
   world.clock.run(
     reinstate({ ...driven(world), holder: world.lease!.holder }, world.deps(), never, remaining),
   );
 
-const requestLowering = (world: World) =>
+const requestLowering = (world: FakeWorld) =>
   world.clock.run(
     assess(
       { validator: v, kind: 'failover', lowerFloor: true, execution: run('lower'), cause },
@@ -108,18 +113,18 @@ const requestLowering = (world: World) =>
     ),
   );
 
-const verifyMessage = async (world: World) => {
+const verifyMessage = async (world: FakeWorld) => {
   const input = { ...driven(world), holder: birch, pass: 1, waitedMs: 1_000_000, baseline: null };
   return (await world.clock.run(verify(input, world.deps(), never, remaining))).sentence;
 };
 
-const relinquish = (world: World, watermark: Watermark, vote?: Watermark) => {
+const relinquish = (world: FakeWorld, watermark: Watermark, vote?: Watermark) => {
   const handover = vote && { term: t(1), bytes: btoa(`${JSON.stringify(vote)}\n{}\n`) };
   const relinquished = { term: t(2), watermark, ...(handover && { handover }) };
   world.reports.set(amber, reportOf({ relinquished }));
 };
 
-describe.each<[string, (world: World) => Promise<unknown>]>([
+describe.each<[string, (world: FakeWorld) => Promise<unknown>]>([
   ['a stopped proof', (world) => failOver(world, birch, 'stopped', prevote)],
   ['a relinquish without a handover', (world) => failOver(world, birch, 'relinquished', prevote)],
   ['a proof of a later step', (world) => failOver(world, birch, 'stopped', at(101, 0, 3))],
@@ -203,7 +208,7 @@ describe.each<[string, (world: World) => Promise<unknown>]>([
 });
 
 describe('the watermark stays, with no node to fail back to,', () => {
-  test.each<[string, (world: World) => void]>([
+  test.each<[string, (world: FakeWorld) => void]>([
     [
       'for the vote in an imported sign state',
       (world) => {
@@ -252,7 +257,7 @@ test('after a fail-back, the watermark is lowered to the recorded vote and no fu
 });
 
 describe('the watermark may be lowered', () => {
-  test.each<[string, (world: World) => Promise<unknown>]>([
+  test.each<[string, (world: FakeWorld) => Promise<unknown>]>([
     ['when no proof names a vote', (world) => failOver(world, birch, 'powered-off')],
     [
       'when the recorded vote is an earlier one',

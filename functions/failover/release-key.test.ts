@@ -11,7 +11,7 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import type { Action } from '../middleware/handler.ts';
 import { reinstate } from './reinstate.ts';
 import { rejoin } from './rejoin.ts';
@@ -20,14 +20,14 @@ import { settle } from './settle.ts';
 import { verify } from './verify.ts';
 
 const remaining = (): number => 100_000;
-const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, remaining));
 const driven = { validator: v, term: t(2), claim: run('one') };
 
 describe('release-key', () => {
   const input = { ...driven, candidate: birch };
-  const fenced = (of: Parameters<typeof proof>[0] = {}): World => {
-    const world = new World();
+  const fenced = (of: Parameters<typeof proof>[0] = {}): FakeWorld => {
+    const world = new FakeWorld();
     world.lease = fencing({ phase: 'FENCED', evidence: proof(of) });
     return world;
   };
@@ -133,7 +133,7 @@ describe('release-key', () => {
       watermark: { height: 200, round: 0, step: 1 },
     });
   });
-  test.each<[string, (world: World) => void, string]>([
+  test.each<[string, (world: FakeWorld) => void, string]>([
     [
       'FENCING',
       (world) => {
@@ -244,8 +244,8 @@ describe('release-key', () => {
 });
 
 describe('after the release', () => {
-  const released = (): World => {
-    const world = new World();
+  const released = (): FakeWorld => {
+    const world = new FakeWorld();
     world.lease = fencing({ phase: 'RELEASED', holder: birch, releasedTerm: t(2) });
     return world;
   };
@@ -333,7 +333,7 @@ describe('after the release', () => {
     expect(await getBounds('stopped', birch)).toEqual([{ Least: 'none', Most: 'slot-102' }]);
   });
   test('reinstate gives the holder a new term, once', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.lease = fencing();
     world.loseReply = true;
     await expect(call(world, reinstate, { ...driven, holder: amber })).rejects.toMatchObject({
@@ -352,7 +352,7 @@ describe('after the release', () => {
     });
   });
   test('reinstate applies only to the holder', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.lease = fencing();
     await expect(call(world, reinstate, { ...driven, holder: birch })).rejects.toMatchObject({
       name: 'StaleTerm',

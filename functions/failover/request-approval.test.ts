@@ -5,7 +5,7 @@ import type { Plan } from '../../core/failover/plan.ts';
 import { parseAttestedNode } from '../../core/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { amber, birch, robin, run, t, v } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import type { requestApproval as contract } from '../contract.ts';
 import { buildExecutionUrl } from '../operators/slack-update.ts';
 import { requestApproval } from './request-approval.ts';
@@ -36,12 +36,12 @@ const attestation: Input = {
   seconds: 900,
   token,
 };
-const request = async (world: World, input: Input = approval) => {
+const request = async (world: FakeWorld, input: Input = approval) => {
   const { approvalId, sentence } = await requestApproval(input, world.deps(), never, () => 10_000);
   return { approvalId, sentence, record: world.approvals.get(approvalId) };
 };
-const withSlack = (): World => {
-  const world = new World();
+const withSlack = (): FakeWorld => {
+  const world = new FakeWorld();
   world.slack.up = true;
   return world;
 };
@@ -81,7 +81,7 @@ describe('an approval request is posted to Slack', () => {
     );
   });
   test("with the node's name in the text, and with a baseline probe of the chain", async () => {
-    const world = new World();
+    const world = new FakeWorld();
     const { record } = await request(world, attestation);
     expect(parseAttestedNode(record as ApprovalRecord)).toEqual(['amber', amber]);
     expect(Object.keys(world.looks.get(record?.id ?? '') ?? {})).toEqual(['east', 'west']);
@@ -102,7 +102,7 @@ describe('an approval request is posted to Slack', () => {
 
 describe('an approval request is stored and announced', () => {
   test('when Slack rejects it', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     const { record, sentence } = await request(world);
     expect([record?.version, world.slack.threads.size, world.notices.length, sentence]).toEqual([
       1,

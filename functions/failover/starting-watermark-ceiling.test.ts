@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { PlacedReport } from '../../core/safety/table-identity.ts';
 import { amber, configOf, leaseOf, proof, reportOf, t } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
 
 /** Ethereum after a crash in epoch 100, when the chain has justified nothing since epoch 40. */
@@ -25,7 +25,7 @@ interface Case {
 }
 
 const getStartingWatermark = (of: Case) => {
-  const world = new World();
+  const world = new FakeWorld();
   const ceiling = { term: t(2), source: 40 };
   world.reports.set(amber, {
     ...reportOf({ node: amber, height: 3_200, floor: 2, ceiling }),

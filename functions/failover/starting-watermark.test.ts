@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { amber, leaseOf, proof, t } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
 
 /**
@@ -26,7 +26,7 @@ const getStartingWatermark = (of: {
   mark?: Watermark;
   before?: Watermark;
 }): Promise<Watermark> => {
-  const world = new World();
+  const world = new FakeWorld();
   const lease = leaseOf({
     term: t(2),
     phase: 'FENCED',

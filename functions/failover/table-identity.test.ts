@@ -16,8 +16,8 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
-import { look, wellWorld } from '../../test/support/survey.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
+import { runSurvey, makeHealthyWorld } from '../../test/support/survey.ts';
 import { assess } from './assess.ts';
 import { fence } from './fence.ts';
 import { reinstate } from './reinstate.ts';
@@ -32,8 +32,8 @@ import { takeTerm } from './take-term.ts';
 const copy: TableFacts = { id: 'table-2', restored: { from: null, atMs: 0 } };
 const driven = { validator: v, term: t(2), claim: run('one') };
 
-const restoredWorld = (missing: typeof amber = birch): World => {
-  const world = new World();
+const restoredWorld = (missing: typeof amber = birch): FakeWorld => {
+  const world = new FakeWorld();
   world.identity = copy;
   world.adoption = { table: copy.id, validators: [v], without: [], by: 'sam', atMs: 1 };
   for (const node of [amber, birch]) {
@@ -50,7 +50,7 @@ const restoredWorld = (missing: typeof amber = birch): World => {
 };
 const fenced = leaseOf({ ...fencing(), phase: 'FENCED', evidence: proof({ kind: 'stopped' }) });
 
-const buildPlan = (world: World): Plan => ({
+const buildPlan = (world: FakeWorld): Plan => ({
   validator: v,
   kind: 'failover',
   execution: run('one'),
@@ -63,7 +63,7 @@ const buildPlan = (world: World): Plan => ({
   approval: { required: false, quorum: 1, approvers: ['role/approver'] },
   config: hashOf(world.config),
 });
-const take = (world: World) => {
+const take = (world: FakeWorld) => {
   world.config = { ...world.config, policy: { ...world.config.policy, mode: 'auto' } };
   const plan = buildPlan(world);
   return takeTerm(
@@ -73,11 +73,11 @@ const take = (world: World) => {
     () => 20_000,
   );
 };
-const release = (world: World) => {
+const release = (world: FakeWorld) => {
   world.lease = fenced;
   return releaseKey({ ...driven, candidate: birch }, world.deps(), never, () => 20_000);
 };
-const runReinstate = (world: World) => {
+const runReinstate = (world: FakeWorld) => {
   world.lease = fencing();
   return reinstate({ ...driven, holder: amber }, world.deps(), never, () => 20_000);
 };
@@ -98,7 +98,7 @@ describe.each([
     expect([before?.term, 2]).toContain(world.lease?.term);
   });
   test("while the table's identity cannot be read", async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.identity = null;
     await expect(act(world)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(world.released).toEqual([]);
@@ -154,7 +154,7 @@ test('Assess refuses before any node is fenced, and names the command to run', a
 });
 
 describe('a holder that has relinquished its term', () => {
-  const runAssess = async (of: (world: World) => void, to?: typeof amber) => {
+  const runAssess = async (of: (world: FakeWorld) => void, to?: typeof amber) => {
     const world = restoredWorld(cedar);
     world.silent.clear();
     world.reports.set(
@@ -170,7 +170,7 @@ describe('a holder that has relinquished its term', () => {
     const request = { validator: v, kind: 'failover' as const, to, cause, execution: run('one') };
     return world.clock.run(assess(request, world.deps(), never, () => 40_000));
   };
-  const alone = (world: World): void => {
+  const alone = (world: FakeWorld): void => {
     const [only] = world.config.nodes;
     world.config = { ...world.config, nodes: only ? [only] : [] };
   };
@@ -191,7 +191,7 @@ describe('a holder that has relinquished its term', () => {
       decision: 'proceed',
       plan: { candidate: birch },
     });
-    const holds = (world: World): void =>
+    const holds = (world: FakeWorld): void =>
       void world.reports.set(amber, reportOf({ rest: { table: copy.id, term: 1 } }));
     expect(await runAssess(holds, amber)).toMatchObject({
       decision: 'refused',
@@ -201,13 +201,13 @@ describe('a holder that has relinquished its term', () => {
 });
 
 test('Survey reports the next command and raises the alarm', async () => {
-  const world = wellWorld();
+  const world = makeHealthyWorld();
   world.table = {
     state: 'unsafe',
     sentence: 'The table was restored.',
     next: 'baton adopt-table validators.yaml',
   };
-  expect((await look(world)).sentence).toBe(
+  expect((await runSurvey(world)).sentence).toBe(
     'Looked at 1 of 1 validators. The table was restored. Next: baton adopt-table validators.yaml.',
   );
   expect(world.measured.figures).toContain('TableUnsafe 1');

@@ -13,7 +13,7 @@ import {
   run,
   t,
 } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { takeTerm as contract } from '../contract.ts';
 import { assess } from './assess.ts';
 import { takeTerm } from './take-term.ts';
@@ -30,10 +30,10 @@ const systemd = {
   headPointer: '/h',
 };
 const setUp = async (
-  change: (world: World) => void = () => undefined,
+  change: (world: FakeWorld) => void = () => undefined,
   kind: 'switchover' | 'failover' = 'switchover',
 ) => {
-  const world = new World();
+  const world = new FakeWorld();
   world.config = configOf((one) => {
     one['policy'] = { mode: 'auto' };
     one['timing'] = { quietWaitMs: 60_000 };
@@ -86,7 +86,7 @@ describe('a switchover', () => {
     await paused;
     expect(late.world.lease).toMatchObject({ term: 1, phase: 'HELD' });
   });
-  test.each<[string, number, (world: World) => void]>([
+  test.each<[string, number, (world: FakeWorld) => void]>([
     ['right after the next block', 75, (world) => (world.heads = [100, 100, 100, 101])],
     ['though no block comes for eight seconds', 8_000, () => undefined],
     ['at once where the chain is not seen', 0, (world) => (world.heads = [null])],

@@ -16,17 +16,17 @@ import {
   run,
   t,
 } from '../../test/support/core.ts';
-import { never, verdictRequest as request, World } from '../../test/support/deps.ts';
+import { never, verdictRequest as request, FakeWorld } from '../../test/support/deps.ts';
 import type { Action } from '../middleware/handler.ts';
 import { assess } from './assess.ts';
 import { requestApproval } from './request-approval.ts';
 import { takeTerm } from './take-term.ts';
 
 const remaining = (): number => 100_000;
-const call = <In, Out>(world: World, act: Action<In, Out>, input: In): Promise<Out> =>
+const call = <In, Out>(world: FakeWorld, act: Action<In, Out>, input: In): Promise<Out> =>
   world.clock.run(act(input, world.deps(), never, remaining));
 
-const planned = async (world: World): Promise<{ plan: Plan; planHash: string }> => {
+const planned = async (world: FakeWorld): Promise<{ plan: Plan; planHash: string }> => {
   world.observe = () => 'failing';
   const found = await call(world, assess, request);
   if (found.decision !== 'proceed') throw new Error(found.code);
@@ -43,7 +43,7 @@ const approvedFor = (planHash: string, plan: Plan) =>
 
 describe('assess', () => {
   test('in a dry run, reports what it would do', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     world.settings = { dryRun: true, approvalRequired: true };
     expect(await call(world, assess, request)).toMatchObject({
@@ -52,7 +52,7 @@ describe('assess', () => {
     });
   });
   test('requires approval if the stack does, even when the policy does not', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     world.config = configOf((one) => {
       one['policy'] = { mode: 'auto' };
@@ -65,7 +65,7 @@ describe('assess', () => {
     });
   });
   test('probes until a signature is missing, then makes a plan', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     let probes = 0;
     world.observe = () => ((probes += 1) > 6 ? 'failing' : 'unobservable');
     expect(await call(world, assess, request)).toMatchObject({
@@ -74,7 +74,7 @@ describe('assess', () => {
     });
   });
   test('returns a refusal if the validator signs again or is unobservable', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     expect(await call(world, assess, request)).toMatchObject({
       decision: 'refused',
       code: 'Recovered',
@@ -86,7 +86,7 @@ describe('assess', () => {
     });
   });
   test('a standby whose report does not change is not ready, however good the report is', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     world.silent.add(birch);
     expect(await call(world, assess, request)).toMatchObject({
@@ -107,20 +107,20 @@ describe('assess', () => {
     });
   });
   test('wakes the guards before it waits for their reports', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     await call(world, assess, request);
     expect(world.calls).toEqual(['hub-1']);
   });
   test('waits no longer than a woken guard may need', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     world.silent.add(birch);
     await call(world, assess, request);
     expect(world.clock.steadyMs()).toBe(6_000);
   });
   test('a standby whose guard reports during the wait is ready', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     world.silent.add(birch);
     const report = world.reports.get(birch);
@@ -137,7 +137,7 @@ describe('assess', () => {
     expect((await found)[0]).toMatchObject({ decision: 'proceed' });
   });
   test('checks whether the claiming execution is still running', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.lease = fencing({ claim: run('other') });
     world.running = true;
     world.observe = () => 'failing';
@@ -152,10 +152,10 @@ describe('assess', () => {
 
 describe('take-term', () => {
   const setUp = async (): Promise<{
-    world: World;
+    world: FakeWorld;
     input: { plan: Plan; planHash: string; approvalId: string | null };
   }> => {
-    const world = new World();
+    const world = new FakeWorld();
     const { plan, planHash } = await planned(world);
     world.approvals.set('a'.repeat(32), approvedFor(planHash, plan));
     return { world, input: { plan, planHash, approvalId: 'a'.repeat(32) } };
@@ -185,7 +185,10 @@ describe('take-term', () => {
   test.each<
     [
       string,
-      (world: World, input: { plan: Plan; planHash: string; approvalId: string | null }) => void,
+      (
+        world: FakeWorld,
+        input: { plan: Plan; planHash: string; approvalId: string | null },
+      ) => void,
       string,
     ]
   >([
@@ -276,7 +279,7 @@ describe('take-term', () => {
     ).rejects.toMatchObject({ name: 'ApprovalInvalid' });
   });
   test('requires approval if the stack does, even when the policy does not', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.config = configOf((one) => {
       one['policy'] = { mode: 'auto' };
     });
@@ -294,7 +297,7 @@ describe('take-term', () => {
 });
 
 test('request-approval stores one record per token and notifies approvers without the token', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   const { plan, planHash } = await planned(world);
   const input = {
     purpose: 'approval' as const,

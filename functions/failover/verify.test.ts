@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { birch, leaseOf, run, t, v } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { verify } from './verify.ts';
 
 const input = {
@@ -15,7 +15,7 @@ const input = {
 
 /** The chain's newest commit with the validator's signature, from whichever node. */
 const verifyWith = (newest: number) => {
-  const world = new World();
+  const world = new FakeWorld();
   world.lease = leaseOf({
     term: t(2),
     phase: 'RELEASED',
@@ -44,7 +44,7 @@ test('a signature above the starting watermark counts', async () => {
 });
 
 test('a holder blocked by its watermark is reported as such, with the remedy', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   const watermark = { kind: 'consensus', height: 103, round: 0, step: 3 } as const;
   world.lease = leaseOf({
     term: t(2),

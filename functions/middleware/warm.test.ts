@@ -5,7 +5,7 @@ import { templateFile } from '../../infra/build/built.ts';
 import { bytesOf, closeServer, listen } from '../../local/loopback.ts';
 import { handlerFiles } from '../../test/infra/deploy/function-names.ts';
 import { run, t, v } from '../../test/support/core.ts';
-import { makersOf, World } from '../../test/support/deps.ts';
+import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import * as contract from '../contract.ts';
 import type { Deps } from './deps.ts';
 import { createHandler } from './handler.ts';
@@ -127,8 +127,8 @@ describe('the template', () => {
   });
 });
 
-const settleIn = (change: (world: World, deps: Deps) => void = () => undefined) => {
-  const world = new World();
+const settleIn = (change: (world: FakeWorld, deps: Deps) => void = () => undefined) => {
+  const world = new FakeWorld();
   const deps = world.deps();
   change(world, deps);
   const acts: unknown[] = [];
@@ -139,7 +139,7 @@ const settleIn = (change: (world: World, deps: Deps) => void = () => undefined) 
   const handler = createHandler(
     { name: 'Settle', ...contract.settle, warm: 'config' },
     act,
-    makersOf(deps),
+    toFactories(deps),
   ) as unknown as Handler;
   return { handler, acts, figures: world.measured.figures };
 };
@@ -153,7 +153,7 @@ describe('a warm-up ignores failures', () => {
     const records = () => {
       throw new Error('no variable');
     };
-    const makers = { ...makersOf(new World().deps()), records };
+    const makers = { ...toFactories(new FakeWorld().deps()), records };
     const handler = createHandler(
       { name: 'Settle', ...contract.settle, warm: 'config' },
       async () => ({ sentence: 'Settled.' }),
@@ -201,7 +201,7 @@ describe('only the scheduled event is a warm-up', () => {
       { name: 'Slack', ...contract.settle },
       read,
       async () => ({ sentence: 'Settled.' }),
-      makersOf(new World().deps()),
+      toFactories(new FakeWorld().deps()),
     );
     const request = { requestContext: {}, body: JSON.stringify(warm) };
     expect(await (handler as unknown as Handler)(request, context)).toMatchObject({

@@ -2,20 +2,20 @@ import { describe, expect, test } from 'vitest';
 import type { WorkflowEvent } from '../../adapters/aws/workflow.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {
-  blocksOf,
-  edits,
-  ended,
+  getPostedBlocks,
+  listEdits,
+  makeEndEvent,
   execution,
   id,
   link,
   message,
   nowMs,
-  posted,
-  shownIn,
-  tell,
-  waiting,
+  listPosts,
+  makeThread,
+  invokeAnnounce,
+  makeWaitingWorld,
 } from '../../test/support/announced.ts';
-import type { World } from '../../test/support/deps.ts';
+import type { FakeWorld } from '../../test/support/deps.ts';
 
 describe('a failover that ended', () => {
   const exit = (state: string, atMs: number, output: unknown): WorkflowEvent => ({
@@ -30,8 +30,8 @@ describe('a failover that ended', () => {
     exit('Fence', nowMs + 3_000, { state: 'fenced', kind: 'powered-off' }),
     exit('Verify', nowMs + 41_250, { state: 'signing' }),
   ];
-  const done = (of: Partial<ApprovalRecord> = {}): World => {
-    const world = waiting({ state: 'approved', ...of });
+  const done = (of: Partial<ApprovalRecord> = {}): FakeWorld => {
+    const world = makeWaitingWorld({ state: 'approved', ...of });
     world.described = {
       status: 'SUCCEEDED',
       sentence:
@@ -42,17 +42,17 @@ describe('a failover that ended', () => {
   };
   test('is summarized in its thread: the signer, the proof, the duration and the next command', async () => {
     const world = done();
-    expect(await tell(world, ended())).toEqual({
+    expect(await invokeAnnounce(world, makeEndEvent())).toEqual({
       posted: 1,
       edited: 1,
       sentence: 'hub-1.t1.e ended SUCCEEDED: the result is posted.',
     });
-    expect([posted(world), world.slack.under, edits(world)]).toEqual([
+    expect([listPosts(world), world.slack.under, listEdits(world)]).toEqual([
       ['hub-1: failed over'],
       [message],
       [[message, 'Approved: hub-1']],
     ]);
-    const shown = blocksOf(world);
+    const shown = getPostedBlocks(world);
     for (const line of [
       '*Who may sign now* birch, in term 2',
       '*What proved the fence* powered-off',
@@ -65,32 +65,32 @@ describe('a failover that ended', () => {
   });
   test('is posted once, and again only if it ends again', async () => {
     const world = done();
-    await tell(world, ended());
-    expect((await tell(world, ended())).sentence).toBe(
+    await invokeAnnounce(world, makeEndEvent());
+    expect((await invokeAnnounce(world, makeEndEvent())).sentence).toBe(
       'hub-1.t1.e ended SUCCEEDED: the result was already posted.',
     );
-    expect(posted(world).length).toBe(1);
-    await tell(world, ended({ stopDate: nowMs + 90_000 }));
-    expect(posted(world).length).toBe(2);
+    expect(listPosts(world).length).toBe(1);
+    await invokeAnnounce(world, makeEndEvent({ stopDate: nowMs + 90_000 }));
+    expect(listPosts(world).length).toBe(2);
   });
   test('without an approval request is posted to the channel', async () => {
     const world = done();
     world.slack.threads.clear();
-    await tell(world, ended());
-    expect([posted(world), world.slack.under, edits(world)]).toEqual([
+    await invokeAnnounce(world, makeEndEvent());
+    expect([listPosts(world), world.slack.under, listEdits(world)]).toEqual([
       ['hub-1: failed over'],
       [undefined],
       [],
     ]);
   });
   test('in failure reports what happened, who may sign and what to do next', async () => {
-    const world = waiting({ state: 'approved' });
+    const world = makeWaitingWorld({ state: 'approved' });
     const cause =
       'No <proof>. Who may sign now: nobody new; i-0a must stop. Next: Stop i-0a, then: baton failover hub-1 (execution hub-1.t1.e)';
     world.described = { status: 'FAILED', error: 'Unfenceable', cause };
-    await tell(world, ended({ status: 'FAILED' }));
-    expect(posted(world)).toEqual(['hub-1: FAILED Unfenceable']);
-    const shown = blocksOf(world);
+    await invokeAnnounce(world, makeEndEvent({ status: 'FAILED' }));
+    expect(listPosts(world)).toEqual(['hub-1: FAILED Unfenceable']);
+    const shown = getPostedBlocks(world);
     for (const line of [
       '"No &lt;proof&gt;."',
       '*Who may sign now* nobody new; i-0a must stop',
@@ -104,35 +104,35 @@ describe('a failover that ended', () => {
   test.each(['TIMED_OUT', 'ABORTED'])(
     'as %s withdraws the open approval request',
     async (status) => {
-      const world = waiting();
+      const world = makeWaitingWorld();
       world.described = { status };
-      await tell(world, ended({ status }));
-      expect([edits(world), posted(world)]).toEqual([
+      await invokeAnnounce(world, makeEndEvent({ status }));
+      expect([listEdits(world), listPosts(world)]).toEqual([
         [[message, 'Withdrawn: hub-1']],
         [`hub-1: ${status}`],
       ]);
-      expect(blocksOf(world)).toContain('*Who may sign now* ask: baton status hub-1');
-      expect(world.slack.threads.get(execution)?.messages).toEqual(shownIn(id, true).messages);
+      expect(getPostedBlocks(world)).toContain('*Who may sign now* ask: baton status hub-1');
+      expect(world.slack.threads.get(execution)?.messages).toEqual(makeThread(id, true).messages);
     },
   );
   test('as FAILED without a Slack message is posted only through its notice', async () => {
-    const world = waiting();
+    const world = makeWaitingWorld();
     world.slack.threads.clear();
-    expect((await tell(world, ended({ status: 'FAILED' }))).posted).toBe(0);
+    expect((await invokeAnnounce(world, makeEndEvent({ status: 'FAILED' }))).posted).toBe(0);
     expect(world.slack.posted).toEqual([]);
   });
   test('by expiry shows that it expired', async () => {
-    const world = waiting({ expiresAtMs: nowMs - 1 });
+    const world = makeWaitingWorld({ expiresAtMs: nowMs - 1 });
     world.described = {
       status: 'FAILED',
       error: 'Expired',
       cause: 'Nobody approved the plan in time.',
     };
-    await tell(world, ended({ status: 'FAILED' }));
-    expect([edits(world), blocksOf(world).includes('Nobody approved the plan in time.')]).toEqual([
-      [[message, 'Expired: hub-1']],
-      true,
-    ]);
+    await invokeAnnounce(world, makeEndEvent({ status: 'FAILED' }));
+    expect([
+      listEdits(world),
+      getPostedBlocks(world).includes('Nobody approved the plan in time.'),
+    ]).toEqual([[[message, 'Expired: hub-1']], true]);
   });
   test.each([
     ['no input', null],
@@ -140,16 +140,16 @@ describe('a failover that ended', () => {
     ['another input', '{"validator":"<hub>"}'],
   ])('with %s takes the validator from the execution name', async (_, input) => {
     const world = done();
-    await tell(world, ended({ input }));
-    expect(posted(world)).toEqual(['hub-1: failed over']);
+    await invokeAnnounce(world, makeEndEvent({ input }));
+    expect(listPosts(world)).toEqual(['hub-1: failed over']);
   });
   test('is posted on redelivery if Slack rejected it', async () => {
     const world = done();
     world.slack.up = false;
-    expect((await tell(world, ended())).sentence).toBe(
+    expect((await invokeAnnounce(world, makeEndEvent())).sentence).toBe(
       'hub-1.t1.e ended SUCCEEDED: Slack did not accept the result.',
     );
     world.slack.up = true;
-    expect(await tell(world, ended())).toMatchObject({ posted: 1, edited: 1 });
+    expect(await invokeAnnounce(world, makeEndEvent())).toMatchObject({ posted: 1, edited: 1 });
   });
 });

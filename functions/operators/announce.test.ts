@@ -1,44 +1,47 @@
 import { describe, expect, test } from 'vitest';
 import {
-  blocksOf,
-  edits,
-  ended,
+  getPostedBlocks,
+  listEdits,
+  makeEndEvent,
   execution,
   id,
   link,
   message,
-  notice,
+  makeNoticeEvent,
   nowMs,
-  posted,
-  shownIn,
-  tell,
-  waiting,
+  listPosts,
+  makeThread,
+  invokeAnnounce,
+  makeWaitingWorld,
 } from '../../test/support/announced.ts';
 import { alex, recordOf, run, sam } from '../../test/support/core.ts';
-import { never, type World } from '../../test/support/deps.ts';
+import { never, type FakeWorld } from '../../test/support/deps.ts';
 import { announce } from './announce.ts';
 
 describe('a message published to the topic', () => {
   test.each(['trouble', 'ended', 'test'])(
     "%s is posted in its execution's thread",
     async (kind) => {
-      const world = waiting();
-      const result = await tell(
+      const world = makeWaitingWorld();
+      const result = await invokeAnnounce(
         world,
-        notice({ attributes: { kind, validator: 'hub-1', execution } }),
+        makeNoticeEvent({ attributes: { kind, validator: 'hub-1', execution } }),
       );
       expect(result).toEqual({ posted: 1, edited: 0, sentence: 'Baton: trouble: posted.' });
-      expect([posted(world), world.slack.under]).toEqual([['Baton: trouble'], [message]]);
-      expect(blocksOf(world)).toContain('hub-1 signs nothing.');
-      expect(blocksOf(world)).toContain(link);
+      expect([listPosts(world), world.slack.under]).toEqual([['Baton: trouble'], [message]]);
+      expect(getPostedBlocks(world)).toContain('hub-1 signs nothing.');
+      expect(getPostedBlocks(world)).toContain(link);
     },
   );
   test("is posted in the thread of its validator's open request if it names no execution", async () => {
-    const world = waiting();
-    await tell(world, notice({ attributes: { kind: 'trouble', validator: 'hub-1' } }));
+    const world = makeWaitingWorld();
+    await invokeAnnounce(
+      world,
+      makeNoticeEvent({ attributes: { kind: 'trouble', validator: 'hub-1' } }),
+    );
     expect(world.slack.under).toEqual([message]);
   });
-  test.each<[string, (world: World) => void, Record<string, string>]>([
+  test.each<[string, (world: FakeWorld) => void, Record<string, string>]>([
     ['nothing waits', (world) => world.approvals.clear(), { kind: 'trouble', validator: 'hub-1' }],
     [
       'what waited has expired',
@@ -54,43 +57,46 @@ describe('a message published to the topic', () => {
       { kind: 'ended', validator: 'hub-1', execution },
     ],
   ])('is posted to the channel when %s', async (_, change, attributes) => {
-    const world = waiting();
+    const world = makeWaitingWorld();
     change(world);
-    expect((await tell(world, notice({ attributes }))).posted).toBe(1);
+    expect((await invokeAnnounce(world, makeNoticeEvent({ attributes }))).posted).toBe(1);
     expect(world.slack.under).toEqual([undefined]);
   });
   test('is not posted a second time if it is an approval request', async () => {
-    const world = waiting();
-    const result = await tell(
+    const world = makeWaitingWorld();
+    const result = await invokeAnnounce(
       world,
-      notice({ attributes: { kind: 'waiting', validator: 'hub-1', execution } }),
+      makeNoticeEvent({ attributes: { kind: 'waiting', validator: 'hub-1', execution } }),
     );
-    expect([result, posted(world), edits(world)]).toEqual([
+    expect([result, listPosts(world), listEdits(world)]).toEqual([
       { posted: 0, edited: 0, sentence: 'RequestApproval posts open questions.' },
       [],
       [],
     ]);
   });
   test('is posted as a summary if it is a CloudWatch alarm', async () => {
-    const world = waiting();
+    const world = makeWaitingWorld();
     const alarm = {
       AlarmName: 'baton-<GuardSilent>',
       AlarmDescription: 'baton status - A guard is silent.',
       NewStateValue: 'ALARM',
       NewStateReason: 'x',
     };
-    await tell(
+    await invokeAnnounce(
       world,
-      notice({ subject: 'ALARM: "baton-GuardSilent" in US East', message: JSON.stringify(alarm) }),
+      makeNoticeEvent({
+        subject: 'ALARM: "baton-GuardSilent" in US East',
+        message: JSON.stringify(alarm),
+      }),
     );
-    expect([posted(world), world.slack.under]).toEqual([
+    expect([listPosts(world), world.slack.under]).toEqual([
       ['ALARM: baton-&lt;GuardSilent&gt;'],
       [undefined],
     ]);
-    expect(blocksOf(world)).toContain('baton status - A guard is silent.');
-    await tell(
+    expect(getPostedBlocks(world)).toContain('baton status - A guard is silent.');
+    await invokeAnnounce(
       world,
-      notice({
+      makeNoticeEvent({
         id: 'm-2',
         message: JSON.stringify({
           ...alarm,
@@ -99,7 +105,7 @@ describe('a message published to the topic', () => {
         }),
       }),
     );
-    expect(blocksOf(world)).toContain('Threshold crossed.');
+    expect(getPostedBlocks(world)).toContain('Threshold crossed.');
   });
   test.each([
     ['no subject', { subject: null }, 'Baton'],
@@ -113,43 +119,45 @@ describe('a message published to the topic', () => {
       '&lt;!channel&gt;',
     ],
   ])('with %s is posted unchanged, as text', async (_, of, head) => {
-    const world = waiting();
-    expect((await tell(world, notice(of))).posted).toBe(1);
-    expect(posted(world)).toEqual([head]);
-    expect(blocksOf(world)).not.toMatch(/<(?!https:\/\/us-east-1\.console)/);
+    const world = makeWaitingWorld();
+    expect((await invokeAnnounce(world, makeNoticeEvent(of))).posted).toBe(1);
+    expect(listPosts(world)).toEqual([head]);
+    expect(getPostedBlocks(world)).not.toMatch(/<(?!https:\/\/us-east-1\.console)/);
   });
   test('is posted once, however often it is delivered', async () => {
-    const world = waiting();
-    const event = notice({ attributes: { kind: 'ended', validator: 'hub-1', execution } });
-    await tell(world, event);
-    expect(await tell(world, event)).toEqual({
+    const world = makeWaitingWorld();
+    const event = makeNoticeEvent({ attributes: { kind: 'ended', validator: 'hub-1', execution } });
+    await invokeAnnounce(world, event);
+    expect(await invokeAnnounce(world, event)).toEqual({
       posted: 0,
       edited: 0,
       sentence: 'Baton: trouble: it was posted before.',
     });
-    expect(posted(world).length).toBe(1);
-    await tell(
+    expect(listPosts(world).length).toBe(1);
+    await invokeAnnounce(
       world,
-      notice({ id: 'm-2', attributes: { kind: 'ended', validator: 'hub-1', execution } }),
+      makeNoticeEvent({ id: 'm-2', attributes: { kind: 'ended', validator: 'hub-1', execution } }),
     );
-    expect(posted(world).length).toBe(2);
+    expect(listPosts(world).length).toBe(2);
   });
   test('that Slack rejects causes no failure, and is posted on redelivery', async () => {
-    const world = waiting();
+    const world = makeWaitingWorld();
     world.slack.up = false;
-    const event = notice({ attributes: { kind: 'ended', validator: 'hub-1', execution } });
-    expect(await tell(world, event)).toEqual({
+    const event = makeNoticeEvent({ attributes: { kind: 'ended', validator: 'hub-1', execution } });
+    expect(await invokeAnnounce(world, event)).toEqual({
       posted: 0,
       edited: 0,
       sentence: 'Baton: trouble: Slack did not accept it.',
     });
     world.slack.up = true;
-    expect((await tell(world, event)).posted).toBe(1);
+    expect((await invokeAnnounce(world, event)).posted).toBe(1);
   });
   test('is retried by Lambda if the table is unreachable, and is never posted without a claim', async () => {
-    const world = waiting();
+    const world = makeWaitingWorld();
     world.down.add('threads');
-    await expect(tell(world, notice({ attributes: { kind: 'test' } }))).rejects.toMatchObject({
+    await expect(
+      invokeAnnounce(world, makeNoticeEvent({ attributes: { kind: 'test' } })),
+    ).rejects.toMatchObject({
       code: 'LeaseUnreachable',
     });
     expect(world.slack.posted).toEqual([]);
@@ -157,71 +165,78 @@ describe('a message published to the topic', () => {
 });
 
 describe('a decision made on the command line', () => {
-  const answered = notice({ attributes: { kind: 'answered', validator: 'hub-1', execution } });
+  const answered = makeNoticeEvent({
+    attributes: { kind: 'answered', validator: 'hub-1', execution },
+  });
   test('updates the message, for the last time once the request is closed', async () => {
-    const world = waiting({
+    const world = makeWaitingWorld({
       state: 'approved',
       decisions: [{ by: alex, answer: 'approve', atMs: nowMs }],
     });
-    expect(await tell(world, answered)).toEqual({
+    expect(await invokeAnnounce(world, answered)).toEqual({
       posted: 0,
       edited: 1,
       sentence: 'Answered: 1 messages show it.',
     });
-    expect([edits(world), posted(world)]).toEqual([[[message, 'Approved: hub-1']], []]);
+    expect([listEdits(world), listPosts(world)]).toEqual([[[message, 'Approved: hub-1']], []]);
     expect(JSON.stringify(world.slack.updated)).toContain('Approved by alex, ');
-    expect(world.slack.threads.get(execution)).toEqual(shownIn(id, true));
-    expect((await tell(world, answered)).edited).toBe(0);
+    expect(world.slack.threads.get(execution)).toEqual(makeThread(id, true));
+    expect((await invokeAnnounce(world, answered)).edited).toBe(0);
   });
   test('keeps the buttons if a second approval is needed', async () => {
-    const world = waiting({ quorum: 2, decisions: [{ by: sam, answer: 'approve', atMs: nowMs }] });
-    await tell(world, answered);
-    expect([edits(world), world.slack.threads.get(execution)]).toEqual([
+    const world = makeWaitingWorld({
+      quorum: 2,
+      decisions: [{ by: sam, answer: 'approve', atMs: nowMs }],
+    });
+    await invokeAnnounce(world, answered);
+    expect([listEdits(world), world.slack.threads.get(execution)]).toEqual([
       [[message, 'Approve or deny: hub-1']],
-      shownIn(),
+      makeThread(),
     ]);
     expect(JSON.stringify(world.slack.updated)).toContain('1 of 2 have approved');
   });
   test('whose update is lost is shown later', async () => {
-    const world = waiting({ state: 'denied' });
+    const world = makeWaitingWorld({ state: 'denied' });
     world.slack.up = false;
-    expect((await tell(world, answered)).edited).toBe(0);
-    expect(world.slack.threads.get(execution)).toEqual(shownIn());
+    expect((await invokeAnnounce(world, answered)).edited).toBe(0);
+    expect(world.slack.threads.get(execution)).toEqual(makeThread());
     world.slack.up = true;
     world.executions = [execution];
-    expect((await tell(world, { refresh: true })).edited).toBe(1);
+    expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(1);
   });
   test('changes nothing if there is no Slack message', async () => {
-    const world = waiting();
+    const world = makeWaitingWorld();
     world.approvals.clear();
-    expect((await tell(world, answered)).edited).toBe(0);
-    expect((await tell(world, notice({ attributes: { kind: 'answered' } }))).edited).toBe(0);
+    expect((await invokeAnnounce(world, answered)).edited).toBe(0);
+    expect(
+      (await invokeAnnounce(world, makeNoticeEvent({ attributes: { kind: 'answered' } }))).edited,
+    ).toBe(0);
     expect(world.slack.updated).toEqual([]);
   });
 });
 
 describe('each minute', () => {
   test('the remaining time is updated, for running executions only', async () => {
-    const world = waiting();
+    const world = makeWaitingWorld();
     world.executions = [execution, run('hub-2.t7.e')];
-    expect(await tell(world, { refresh: true })).toEqual({
+    expect(await invokeAnnounce(world, { refresh: true })).toEqual({
       posted: 0,
       edited: 1,
       sentence: 'Checked 2 of 2 running executions. Messages edited: 1.',
     });
     expect(JSON.stringify(world.slack.updated)).toContain('in about 15 min');
     world.executions = [];
-    expect((await tell(world, { refresh: true })).edited).toBe(0);
+    expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(0);
   });
   test('an expired request is shown as closed, once', async () => {
-    const world = waiting({ expiresAtMs: nowMs });
+    const world = makeWaitingWorld({ expiresAtMs: nowMs });
     world.executions = [execution];
-    expect((await tell(world, { refresh: true })).edited).toBe(1);
-    expect(edits(world)).toEqual([[message, 'Expired: hub-1']]);
-    expect((await tell(world, { refresh: true })).edited).toBe(0);
+    expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(1);
+    expect(listEdits(world)).toEqual([[message, 'Expired: hub-1']]);
+    expect((await invokeAnnounce(world, { refresh: true })).edited).toBe(0);
   });
   test('stops before the invocation times out', async () => {
-    const world = waiting();
+    const world = makeWaitingWorld();
     world.executions = [execution];
     const result = await announce({ refresh: true }, world.deps(), never, () => 12_999);
     expect([result.sentence, world.slack.updated]).toEqual([
@@ -230,9 +245,9 @@ describe('each minute', () => {
     ]);
   });
   test('fails if the running executions cannot be listed', async () => {
-    const world = waiting();
+    const world = makeWaitingWorld();
     world.down.add('workflow');
-    await expect(tell(world, { refresh: true })).rejects.toMatchObject({
+    await expect(invokeAnnounce(world, { refresh: true })).rejects.toMatchObject({
       code: 'LeaseUnreachable',
     });
   });
@@ -242,11 +257,11 @@ test.each([
   ['nothing', {}],
   ['another schedule', { refresh: 1 }],
   ['no record', { Records: [] }],
-  ['an event of another service', { ...ended(), source: 'aws.ec2' }],
-  ['an end that is none', ended({ status: 'RUNNING' })],
-  ['a name that is none', ended({ name: 'x y' })],
+  ['an event of another service', { ...makeEndEvent(), source: 'aws.ec2' }],
+  ['an end that is none', makeEndEvent({ status: 'RUNNING' })],
+  ['a name that is none', makeEndEvent({ name: 'x y' })],
 ])('%s is refused', async (_, event) => {
-  const world = waiting();
-  await expect(tell(world, event)).rejects.toMatchObject({ code: 'InputInvalid' });
+  const world = makeWaitingWorld();
+  await expect(invokeAnnounce(world, event)).rejects.toMatchObject({ code: 'InputInvalid' });
   expect([world.slack.posted, world.slack.updated]).toEqual([[], []]);
 });

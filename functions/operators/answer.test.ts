@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { alex, recordOf, robin, v } from '../../test/support/core.ts';
-import { makersOf, World } from '../../test/support/deps.ts';
+import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import { answer as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
 import { answer, parseEvent } from './answer.ts';
@@ -29,20 +29,20 @@ const buildEvent = (
   isBase64Encoded: false,
   ...of,
 });
-const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): World => {
-  const world = new World();
+const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): FakeWorld => {
+  const world = new FakeWorld();
   world.approvals.set(id, recordOf({ expiresAtMs: 2_000_000_000_000, token: secret, ...of }));
   return world;
 };
 const call = async (
-  world: World,
+  world: FakeWorld,
   event: unknown,
 ): Promise<HttpResponse & { told: Record<string, unknown> }> => {
   const handler = createHttpHandler(
     { name: 'Answer', ...contract },
     parseEvent,
     answer,
-    makersOf(world.deps()),
+    toFactories(world.deps()),
   );
   const response = (await handler(event, lambda, undefined as never)) as HttpResponse;
   expect(response.headers).toEqual({
@@ -204,7 +204,7 @@ describe('the request body is validated', () => {
 });
 
 describe('every refusal has its status', () => {
-  test.each<[number, string, string, (world: World) => void, unknown]>([
+  test.each<[number, string, string, (world: FakeWorld) => void, unknown]>([
     [403, 'ApproverNotAllowed', robin, () => undefined, approval],
     [404, 'ApprovalUnknown', alex, (world) => void world.approvals.clear(), approval],
     [
@@ -289,7 +289,7 @@ test('a second invocation of the same container measures its own time', async ()
     { name: 'Answer', ...contract },
     parseEvent,
     answer,
-    makersOf(world.deps()),
+    toFactories(world.deps()),
   );
   await handler(buildEvent(alex, approval), lambda, undefined as never);
   await world.clock.run(world.clock.sleep(90_000 as never));

@@ -1,9 +1,9 @@
 import type { Context } from 'aws-lambda';
 import { describe, expect, test } from 'vitest';
-import { eventsOf } from '../../test/support/console.ts';
+import { makeFailoverEvents } from '../../test/support/console.ts';
 import { amber, leaseOf, proof, recordOf, run } from '../../test/support/core.ts';
-import { makersOf, type World } from '../../test/support/deps.ts';
-import { fleetOf, wellWorld } from '../../test/support/survey.ts';
+import { toFactories, type FakeWorld } from '../../test/support/deps.ts';
+import { makeFleetDeps, makeHealthyWorld } from '../../test/support/survey.ts';
 import { console as contract } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
 import { consolePage } from './console.ts';
@@ -17,8 +17,8 @@ const context = (remainingMs = 25_000) =>
   }) as unknown as Context;
 
 /** A fixture whose watcher runs a round every second. */
-const watched = (): { world: World; deps: Deps } => {
-  const world = wellWorld();
+const watched = (): { world: FakeWorld; deps: Deps } => {
+  const world = makeHealthyWorld();
   const deps = world.deps();
   deps.records.readWatcher = async () => ({
     owner: 'w',
@@ -31,13 +31,13 @@ const watched = (): { world: World; deps: Deps } => {
 
 const show = async (
   event: unknown,
-  { world, deps }: { world: World; deps: Deps } = watched(),
+  { world, deps }: { world: FakeWorld; deps: Deps } = watched(),
   remainingMs?: number,
 ): Promise<string> => {
   const handler = createWidgetHandler(
     { name: 'Console', ...contract },
     consolePage,
-    makersOf(deps),
+    toFactories(deps),
   ) as unknown as (event: unknown, context: Context) => Promise<string>;
   return world.clock.run(handler(event, context(remainingMs)));
 };
@@ -58,13 +58,13 @@ describe('the fleet', () => {
     expect(at.world.clock.steadyMs()).toBe(0);
   });
   test('has unknown health if the watcher is dead, however healthy it was', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     const text = await show({}, { world, deps: world.deps() });
     expect(text).toContain('hub-1 is in an unknown state.');
     expect(text).toContain('The watch is not running.');
   });
   test('links to the runbooks if the stack has their URL', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     const deps = { ...world.deps(), runbooks: 'https://wiki.example.com/baton/' };
     expect(await show({}, { world, deps })).toContain(
       'href="https://wiki.example.com/baton/WatcherSilent.md"',
@@ -75,7 +75,7 @@ describe('the fleet', () => {
   });
   test('of a thousand has a bounded page, and is read twenty at a time', async () => {
     const at = watched();
-    const deps = fleetOf(at.world, 1_000);
+    const deps = makeFleetDeps(at.world, 1_000);
     deps.records.readWatcher = (vantage) => at.deps.records.readWatcher(vantage);
     let [now, peak] = [0, 0];
     const read: Deps['lease']['read'] = (id) => deps.lease.read(id);
@@ -125,7 +125,7 @@ describe('secrets never appear on a page', () => {
       at.world.approvals.set(record.id, record);
       at.world.execution = { status: 'RUNNING' };
       at.world.running = true;
-      at.world.events = eventsOf(true).map((one, id) => ({
+      at.world.events = makeFailoverEvents(true).map((one, id) => ({
         id,
         ...one,
         input: '{"token":"TASK-TOKEN"}',
@@ -143,7 +143,7 @@ describe('a failover', () => {
   test('is rendered from its history', async () => {
     const at = watched();
     at.world.execution = { status: 'SUCCEEDED', sentence: 'birch signs.' };
-    at.world.events = eventsOf(false).map((one, id) => ({ id, ...one }));
+    at.world.events = makeFailoverEvents(false).map((one, id) => ({ id, ...one }));
     expect(await show({ page: 'failover', execution: run('hub-1.t1.9c2e') }, at)).toContain(
       'Timeline of hub-1.t1.9c2e',
     );
@@ -186,7 +186,7 @@ describe('an error is rendered as a page', () => {
     expect(text).not.toMatch(/<script/);
   });
   test.each(['fleet', 'breaker', 'executions'])('%s is unreachable', async (service) => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.down.add(service);
     const text = await show(
       service === 'executions' ? { page: 'failover', execution: 'one' } : {},
@@ -210,7 +210,7 @@ describe('an error is rendered as a page', () => {
     expect(text).toContain('Cannot be read: lease cannot be read.');
   });
   test('an unreadable watcher item is treated as unknown', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.broken.add('watcher');
     expect(await show({}, { world, deps: world.deps() })).toContain('Health is unknown.');
   });

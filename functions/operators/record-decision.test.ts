@@ -5,8 +5,8 @@ import type { DecisionRequest } from '../../core/approvals/answer.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { alex, amber, recordOf, robin, run, sam, t, v } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
-import { stopped } from '../../test/support/stopped.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
+import { stopSigning } from '../../test/support/stopped.ts';
 import { recordDecision } from './record-decision.ts';
 
 const id = 'a'.repeat(32);
@@ -18,12 +18,12 @@ const approval: DecisionRequest = {
   answer: 'approve',
   plan: 'f'.repeat(12),
 };
-const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): World => {
-  const world = new World();
+const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): FakeWorld => {
+  const world = new FakeWorld();
   world.approvals.set(id, recordOf({ expiresAtMs: later, ...of }));
   return world;
 };
-const submit = (world: World, by: string, of: Partial<DecisionRequest> = {}) =>
+const submit = (world: FakeWorld, by: string, of: Partial<DecisionRequest> = {}) =>
   recordDecision({ by, request: { ...approval, ...of } }, world.deps(), never);
 /** As RequestApproval writes it. */
 const attestation = {
@@ -98,7 +98,7 @@ describe('a decision', () => {
     expect(world.measured.figures).toEqual([]);
   });
   test('on an attestation stores the statement', async () => {
-    const world = stopped(withOpenRequest(attestation));
+    const world = stopSigning(withOpenRequest(attestation));
     await expect(submit(world, alex, { purpose: 'attestation' })).rejects.toMatchObject({
       code: 'ApprovalInvalid',
       message: 'an attestation needs a statement of what was done',
@@ -225,7 +225,7 @@ describe('refused decisions', () => {
     });
   });
   test('a decision is refused if approval was never requested', async () => {
-    await expect(submit(new World(), alex)).rejects.toMatchObject({ code: 'ApprovalUnknown' });
+    await expect(submit(new FakeWorld(), alex)).rejects.toMatchObject({ code: 'ApprovalUnknown' });
   });
   test('a decision that the table rejected sends no notification', async () => {
     const world = withOpenRequest();
@@ -339,12 +339,12 @@ describe('an attestation is checked against the chain', () => {
     purpose: 'attestation',
     statement: 'I cut the power of amber at the PDU.',
   } as const;
-  const attest = (world: World, of: Partial<DecisionRequest> = {}) =>
+  const attest = (world: FakeWorld, of: Partial<DecisionRequest> = {}) =>
     world.clock.run(submit(world, alex, { ...input, ...of }));
   const stake =
     'If it can still sign, two nodes sign: the stake is slashed, and the validator may be shut out for good.';
   /** One block per second. */
-  const moving = (world: World, observe: World['observe']): World => {
+  const moving = (world: FakeWorld, observe: FakeWorld['observe']): FakeWorld => {
     Object.defineProperty(world, 'head', {
       get: () => 100 + Math.floor(world.clock.steadyMs() / 1_000),
     });
@@ -380,7 +380,7 @@ describe('an attestation is checked against the chain', () => {
       message: `Baton cannot tell yet whether amber has stopped. It has not been silent for long enough to tell. ${stake}`,
     });
   });
-  test.each<[string, World['observe'], RegExp]>([
+  test.each<[string, FakeWorld['observe'], RegExp]>([
     ['that stands still', () => 'halted', /The chain has halted\. east: halted west: halted/],
     ['that nobody sees', () => 'unobservable', /Too few vantages can tell whether it signs/],
   ])(
@@ -426,7 +426,7 @@ describe('an attestation is checked against the chain', () => {
     });
   });
   test('the same statement after a lost response needs no further probe', async () => {
-    const world = stopped(withOpenRequest(attestation));
+    const world = stopSigning(withOpenRequest(attestation));
     world.handOver = [lost];
     await expect(attest(world)).rejects.toMatchObject({ code: 'WorkflowFailed' });
     world.observe = () => 'signing';

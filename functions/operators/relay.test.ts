@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { robin } from '../../test/support/core.ts';
-import { makersOf, World } from '../../test/support/deps.ts';
+import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import { everySecret, Receivers } from '../../test/support/relay.ts';
-import { alarmOf, eventOf, snsOf } from '../../test/support/sns.ts';
+import { makeAlarmMessage, makeSnsEvent, makeSnsMessage } from '../../test/support/sns.ts';
 import { relay as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { relay } from './relay.ts';
@@ -12,14 +12,14 @@ import { relay } from './relay.ts';
  */
 
 let receivers: Receivers;
-let world: World;
+let world: FakeWorld;
 let logged: string[] = [];
 const spies: { mockRestore(): void }[] = [];
 
 beforeEach(async () => {
   receivers = new Receivers();
   await receivers.start();
-  world = new World();
+  world = new FakeWorld();
   world.relay = { hosts: receivers.hosts(), settings: receivers.settings(), taken: new Map() };
   logged = [];
   // The logger writes to the streams directly, bypassing the console that tests usually spy on.
@@ -42,7 +42,7 @@ interface Delivery {
   readonly code?: string;
 }
 const deliver = async (event: unknown, remainingMs = 28_000): Promise<Delivery> => {
-  const handler = createHandler({ name: 'Relay', ...contract }, relay, makersOf(world.deps()));
+  const handler = createHandler({ name: 'Relay', ...contract }, relay, toFactories(world.deps()));
   const work = Promise.resolve(
     handler(event, { getRemainingTimeInMillis: () => remainingMs }, undefined as never),
   );
@@ -66,8 +66,8 @@ const deliveryCounts = (): number[] => [
   receivers.telegram.length,
   receivers.hooks.size,
 ];
-const ended = eventOf(
-  snsOf(
+const ended = makeSnsEvent(
+  makeSnsMessage(
     { subject: 'Baton: hub-1 Unfenceable' },
     { kind: 'ended', validator: 'hub-1', execution: 'hub-1.t7.e' },
   ),
@@ -93,9 +93,14 @@ describe('an alert', () => {
     ]);
   });
   test('from CloudWatch is opened and resolved', async () => {
-    await deliver(eventOf(alarmOf('baton-ValidatorNeedsHuman')));
+    await deliver(makeSnsEvent(makeAlarmMessage('baton-ValidatorNeedsHuman')));
     expect([...receivers.pagerduty.keys()]).toEqual(['baton:alarm:baton-ValidatorNeedsHuman']);
-    await deliver(eventOf({ ...alarmOf('baton-ValidatorNeedsHuman', 'OK'), MessageId: 'another' }));
+    await deliver(
+      makeSnsEvent({
+        ...makeAlarmMessage('baton-ValidatorNeedsHuman', 'OK'),
+        MessageId: 'another',
+      }),
+    );
     expect(deliveryCounts()).toEqual([0, 0, 2, 2]);
   });
   test('that is delivered twice is sent once', async () => {
@@ -105,9 +110,9 @@ describe('an alert', () => {
   });
   test('is sent for each record of an event', async () => {
     await deliver(
-      eventOf(
-        snsOf({ id: 'a' }, { kind: 'trouble', validator: 'hub-1' }),
-        snsOf({ id: 'b' }, { kind: 'trouble', validator: 'hub-2' }),
+      makeSnsEvent(
+        makeSnsMessage({ id: 'a' }, { kind: 'trouble', validator: 'hub-1' }),
+        makeSnsMessage({ id: 'b' }, { kind: 'trouble', validator: 'hub-2' }),
       ),
     );
     expect(deliveryCounts()).toEqual([2, 2, 2, 2]);
@@ -167,8 +172,8 @@ describe('a destination that rejects an alert', () => {
 
 describe('an alert test', () => {
   const id = '0a1b2c3d4e5f6071';
-  const event = eventOf(
-    snsOf(
+  const event = makeSnsEvent(
+    makeSnsMessage(
       { subject: 'Baton: alert test', message: 'Type: baton alert-test --ack 0123abcd' },
       { kind: 'test', test: id },
     ),

@@ -3,19 +3,19 @@ import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import { amber, recordOf, robin, sam, t } from '../../test/support/core.ts';
-import { makersOf, World } from '../../test/support/deps.ts';
+import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import {
   botToken,
   channel,
-  eventOf,
-  formOf,
-  payloadOf,
+  makeSlackEvent,
+  toFormBody,
+  makeClickPayload,
   signingSecret,
-  submissionOf,
+  makeSubmission,
   team,
   view as asSlackTakesIt,
 } from '../../test/support/slack.ts';
-import { stopped } from '../../test/support/stopped.ts';
+import { stopSigning } from '../../test/support/stopped.ts';
 import { slack as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
 import { parseEvent, getReply, slack } from './slack.ts';
@@ -35,8 +35,8 @@ const lambda = { getRemainingTimeInMillis: () => 10_000 };
 const message = { channel, ts: '1700000000.000100' };
 const typedStatement = 'I pulled the plug of rack 7.';
 
-const withOpenRequest = (of: Partial<ApprovalRecord> = {}): World => {
-  const world = new World();
+const withOpenRequest = (of: Partial<ApprovalRecord> = {}): FakeWorld => {
+  const world = new FakeWorld();
   world.slack.up = true;
   world.slack.settings = settings;
   const approvers = [alexInSlack, samInSlack, 'slack/T0BATON/U0ROBIN/robin'];
@@ -52,18 +52,18 @@ const withOpenRequest = (of: Partial<ApprovalRecord> = {}): World => {
     id,
     recordOf({ ...attestation, expiresAtMs: nowMs + 60_000, token: secret, ...of }),
   );
-  return stopped(world);
+  return stopSigning(world);
 };
-const send = async (world: World, payload: Record<string, unknown>) => {
+const send = async (world: FakeWorld, payload: Record<string, unknown>) => {
   const handler = createHttpHandler(
     { name: 'Slack', ...contract },
     parseEvent,
     slack,
-    makersOf(world.deps()),
+    toFactories(world.deps()),
     getReply,
   );
   const response = (await handler(
-    eventOf(formOf(payload), nowMs),
+    makeSlackEvent(toFormBody(payload), nowMs),
     lambda,
     undefined as never,
   )) as HttpResponse;
@@ -73,31 +73,37 @@ const send = async (world: World, payload: Record<string, unknown>) => {
     body: response.body === '' ? '' : (JSON.parse(response.body) as unknown),
   };
 };
-const [button] = payloadOf()['actions'] as [Record<string, unknown>];
-const click = (world: World, of: { user?: string; action?: string; value?: string } = {}) =>
+const [button] = makeClickPayload()['actions'] as [Record<string, unknown>];
+const click = (world: FakeWorld, of: { user?: string; action?: string; value?: string } = {}) =>
   send(
     world,
-    payloadOf({
+    makeClickPayload({
       user: { id: of.user ?? 'U0ALEX', team_id: team },
       actions: [
         { ...button, action_id: of.action ?? 'baton_attest', value: of.value ?? `${id}.${plan}` },
       ],
     }),
   );
-const submit = (world: World, of: Parameters<typeof submissionOf>[0] & { user?: string } = {}) =>
+const submit = (
+  world: FakeWorld,
+  of: Parameters<typeof makeSubmission>[0] & { user?: string } = {},
+) =>
   send(
     world,
-    submissionOf({ ...of, more: { user: { id: of.user ?? 'U0ALEX', team_id: team }, ...of.more } }),
+    makeSubmission({
+      ...of,
+      more: { user: { id: of.user ?? 'U0ALEX', team_id: team }, ...of.more },
+    }),
   );
-const counted = (world: World) =>
+const counted = (world: FakeWorld) =>
   (world.approvals.get(id)?.decisions ?? []).map(({ by, answer, statement }) => [
     by,
     answer,
     statement,
   ]);
-const headers = (world: World): string[] =>
+const headers = (world: FakeWorld): string[] =>
   world.slack.updated.map(({ message: { text } }) => text);
-const replies = (world: World): string[] => world.slack.replies.map(({ text }) => text);
+const replies = (world: FakeWorld): string[] => world.slack.replies.map(({ text }) => text);
 
 describe('a click on Attest', () => {
   test('opens the dialog, and records and edits nothing', async () => {
@@ -188,12 +194,14 @@ describe('a click on Attest', () => {
       { name: 'Slack', ...contract },
       parseEvent,
       slack,
-      makersOf(deps),
+      toFactories(deps),
       getReply,
     );
-    const body = formOf(payloadOf({ actions: [{ ...button, action_id: 'baton_attest' }] }));
+    const body = toFormBody(
+      makeClickPayload({ actions: [{ ...button, action_id: 'baton_attest' }] }),
+    );
     expect(
-      ((await handler(eventOf(body, nowMs), lambda, undefined as never)) as HttpResponse)
+      ((await handler(makeSlackEvent(body, nowMs), lambda, undefined as never)) as HttpResponse)
         .statusCode,
     ).toBe(503);
     expect(replies(world)).toEqual([
@@ -340,7 +348,7 @@ describe('a submitted dialog', () => {
     expect(await submit(world)).toEqual({ status: 200, body: { response_action: 'clear' } });
     expect([counted(world).length, world.handed.length]).toEqual([1, 1]);
   });
-  test.each<[string, World['observe'], string]>([
+  test.each<[string, FakeWorld['observe'], string]>([
     [
       'the chain shows that it signs',
       () => 'signing',
@@ -361,7 +369,7 @@ describe('a submitted dialog', () => {
       errors: { statement: expect.stringContaining(reason) as string },
     });
     expect([counted(world), world.handed]).toEqual([[], []]);
-    stopped(world).head = 100;
+    stopSigning(world).head = 100;
     expect((await submit(world)).body).toEqual({ response_action: 'clear' });
   });
   test('counts even if Slack rejects the edit', async () => {

@@ -2,16 +2,16 @@ import { describe, expect, test, vi } from 'vitest';
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError } from '../../core/errors.ts';
 import { alex, recordOf, robin, sam, t } from '../../test/support/core.ts';
-import { makersOf, World } from '../../test/support/deps.ts';
+import { toFactories, FakeWorld } from '../../test/support/deps.ts';
 import {
   botToken,
   channel,
-  eventOf,
-  formOf,
-  payloadOf,
+  makeSlackEvent,
+  toFormBody,
+  makeClickPayload,
   signatureOf,
   signingSecret,
-  submissionOf,
+  makeSubmission,
   team,
 } from '../../test/support/slack.ts';
 import { slack as contract } from '../contract.ts';
@@ -29,8 +29,8 @@ const robinInSlack = 'slack/T0BATON/U0ROBIN/robin';
 const lambda = { getRemainingTimeInMillis: () => 10_000 };
 const message = { channel, ts: '1700000000.000100' };
 
-const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): World => {
-  const world = new World();
+const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): FakeWorld => {
+  const world = new FakeWorld();
   world.slack.up = true;
   world.slack.settings = settings;
   const approvers = ['role/approver', alexInSlack, samInSlack, robinInSlack];
@@ -40,7 +40,7 @@ const withOpenRequest = (of: Parameters<typeof recordOf>[0] = {}): World => {
   );
   return world;
 };
-const [button] = payloadOf()['actions'] as [Record<string, unknown>];
+const [button] = makeClickPayload()['actions'] as [Record<string, unknown>];
 const clickPayload = (
   of: {
     user?: string;
@@ -49,8 +49,8 @@ const clickPayload = (
     more?: Record<string, unknown>;
   } = {},
 ): string =>
-  formOf(
-    payloadOf({
+  toFormBody(
+    makeClickPayload({
       user: { id: of.user ?? 'U0ALEX', team_id: team },
       actions: [
         {
@@ -62,16 +62,16 @@ const clickPayload = (
       ...of.more,
     }),
   );
-const buildHandler = (world: World) =>
+const buildHandler = (world: FakeWorld) =>
   createHttpHandler(
     { name: 'Slack', ...contract },
     parseEvent,
     slack,
-    makersOf(world.deps()),
+    toFactories(world.deps()),
     getReply,
   );
 const send = async (
-  world: World,
+  world: FakeWorld,
   event: unknown,
 ): Promise<{ status: number; told: Record<string, unknown> }> => {
   const response = (await buildHandler(world)(event, lambda, undefined as never)) as HttpResponse;
@@ -86,17 +86,17 @@ const send = async (
   };
 };
 const click = (
-  world: World,
+  world: FakeWorld,
   of: Parameters<typeof clickPayload>[0] = {},
-  event: Parameters<typeof eventOf>[2] = {},
-) => send(world, eventOf(clickPayload(of), nowMs, event));
-const decisions = (world: World): string[] =>
+  event: Parameters<typeof makeSlackEvent>[2] = {},
+) => send(world, makeSlackEvent(clickPayload(of), nowMs, event));
+const decisions = (world: FakeWorld): string[] =>
   (world.approvals.get(id)?.decisions ?? []).map(({ by, answer }) => `${by} ${answer}`);
-const expectUnchanged = (world: World): void => {
+const expectUnchanged = (world: FakeWorld): void => {
   expect([decisions(world), world.handed, world.slack.posted]).toEqual([[], [], []]);
   expect(world.approvals.get(id)?.version ?? 1).toBe(1);
 };
-const headers = (world: World): unknown[] =>
+const headers = (world: FakeWorld): unknown[] =>
   world.slack.updated.map(({ at, message: { text, blocks } }) => [
     at,
     text,
@@ -183,7 +183,7 @@ describe('an accepted click', () => {
   });
   test('counts once if it is doubled or redelivered by Slack', async () => {
     const world = withOpenRequest({ quorum: 2 });
-    const body = eventOf(clickPayload(), nowMs, {
+    const body = makeSlackEvent(clickPayload(), nowMs, {
       headers: { 'x-slack-retry-num': '1', 'x-slack-retry-reason': 'http_timeout' },
     });
     await click(world);
@@ -208,13 +208,13 @@ describe('an accepted click', () => {
 });
 
 describe('nothing is parsed unless Slack has signed it', () => {
-  const good = (): ReturnType<typeof eventOf> => eventOf(clickPayload(), nowMs);
+  const good = (): ReturnType<typeof makeSlackEvent> => makeSlackEvent(clickPayload(), nowMs);
   const headers = (of: Record<string, unknown>) => ({
     ...good(),
     headers: { ...(good()['headers'] as Record<string, unknown>), ...of },
   });
   const at = (offsetMs: number) =>
-    eventOf(clickPayload(), nowMs, { timestamp: String((nowMs + offsetMs) / 1_000) });
+    makeSlackEvent(clickPayload(), nowMs, { timestamp: String((nowMs + offsetMs) / 1_000) });
   test.each<[string, unknown]>([
     ['no signature', headers({ 'x-slack-signature': undefined })],
     ['an empty signature', headers({ 'x-slack-signature': '' })],
@@ -223,8 +223,11 @@ describe('nothing is parsed unless Slack has signed it', () => {
       headers({ 'x-slack-signature': [signatureOf(signingSecret, '1700000000', clickPayload())] }),
     ],
     ['no time', headers({ 'x-slack-request-timestamp': undefined })],
-    ['another secret', eventOf(clickPayload(), nowMs, { secret: 'another-secret-0123456789' })],
-    ['the bot token as secret', eventOf(clickPayload(), nowMs, { secret: botToken })],
+    [
+      'another secret',
+      makeSlackEvent(clickPayload(), nowMs, { secret: 'another-secret-0123456789' }),
+    ],
+    ['the bot token as secret', makeSlackEvent(clickPayload(), nowMs, { secret: botToken })],
     ['an old request', at(-301_000)],
     ['a request from further ahead', at(301_000)],
     ['another time than was signed', headers({ 'x-slack-request-timestamp': '1700000001' })],
@@ -242,7 +245,7 @@ describe('nothing is parsed unless Slack has signed it', () => {
       'a signature by AWS alone',
       { ...good(), headers: {}, requestContext: { authorizer: { iam: { userArn: alex } } } },
     ],
-    ['what is no form', eventOf('{', nowMs, { secret: 'another-secret-0123456789' })],
+    ['what is no form', makeSlackEvent('{', nowMs, { secret: 'another-secret-0123456789' })],
     ['nothing at all', undefined],
     ['no object', 'POST'],
   ])('%s is 401', async (_, event) => {
@@ -296,16 +299,20 @@ describe('nothing is parsed unless Slack has signed it', () => {
 describe('a signed request that is not a click on a Baton message is 400', () => {
   test.each<[string, string, string]>([
     ['half a payload', 'payload=%7B', 'body'],
-    ['a shortcut', formOf({ type: 'shortcut', team: { id: team } }), 'type'],
+    ['a shortcut', toFormBody({ type: 'shortcut', team: { id: team } }), 'type'],
     [
       'another button',
-      formOf(payloadOf({ actions: [{ ...button, action_id: 'other' }] })),
+      toFormBody(makeClickPayload({ actions: [{ ...button, action_id: 'other' }] })),
       'actions.0.action_id',
     ],
-    ['a dialog that was closed', formOf(submissionOf({ more: { type: 'view_closed' } })), 'type'],
+    [
+      'a dialog that was closed',
+      toFormBody(makeSubmission({ more: { type: 'view_closed' } })),
+      'type',
+    ],
   ])('%s', async (_, body, field) => {
     const world = withOpenRequest();
-    expect(await send(world, eventOf(body, nowMs))).toMatchObject({
+    expect(await send(world, makeSlackEvent(body, nowMs))).toMatchObject({
       status: 400,
       told: { code: 'InputInvalid', field },
     });

@@ -3,15 +3,15 @@ import { formatDistress, unitDead } from '../../core/guard/distress.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { amber, birch, configOf, fencing, reportOf } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { watch } from './watch.ts';
 
 /** The validator fails just after a round. Regular rounds alone would detect that 14.9 s later. */
 
 const faultMs = 5_100;
 
-const failing = async (change: (world: World) => void, sendsWakeUp = true) => {
-  const world = new World();
+const failing = async (change: (world: FakeWorld) => void, sendsWakeUp = true) => {
+  const world = new FakeWorld();
   const deps = world.deps();
   const start = deps.workflow.start.bind(deps.workflow);
   let afterMs: number | null = null;
@@ -36,12 +36,12 @@ const failing = async (change: (world: World) => void, sendsWakeUp = true) => {
   return { world, afterMs, states };
 };
 
-const reports = (report: Partial<NodeReport>) => (world: World) => {
+const reports = (report: Partial<NodeReport>) => (world: FakeWorld) => {
   world.silent.clear();
   world.reports.set(amber, reportOf(report));
 };
 
-test.each<[string, (world: World) => void, number, string]>([
+test.each<[string, (world: FakeWorld) => void, number, string]>([
   ['is silent', () => undefined, 3_450, 'does not answer'],
   [
     'knows its node dead',
@@ -89,7 +89,7 @@ test('the operator’s K of N rule applies to fast probes too', async () => {
   expect(afterMs).toBe(150 + 5 * 500);
 });
 
-test.each<[string, (world: World) => void]>([
+test.each<[string, (world: FakeWorld) => void]>([
   [
     'the chain shows its signatures',
     (world) => Object.assign(world, { observe: () => 'signing', signedAbove: true }),
@@ -122,7 +122,7 @@ test.each<[string, (world: World) => void]>([
 });
 
 test('a wake-up signal from before this watcher started is ignored', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   world.journal.bell = reportOf();
   await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.steadyMs()));
   expect(world.calls).toEqual([]);

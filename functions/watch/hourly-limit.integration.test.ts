@@ -8,7 +8,7 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf, leaseOf, reportOf, robin, run } from '../../test/support/core.ts';
-import { never, verdictRequest, World } from '../../test/support/deps.ts';
+import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { assess } from '../failover/assess.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -28,8 +28,8 @@ const hub = chainLabel(configOf().chain);
 /**
  * Many validators on one chain. Each call of `deps` is a separate process, and all share the table.
  */
-const createChain = (count: number, change: (world: World) => void = () => undefined) => {
-  const world = new World();
+const createChain = (count: number, change: (world: FakeWorld) => void = () => undefined) => {
+  const world = new FakeWorld();
   world.observe = () => 'failing';
   change(world);
   const notices: Notice[] = [];
@@ -122,14 +122,14 @@ describe('two vantages with the same fault', () => {
     expect(chain.world.started).toHaveLength(10);
   });
   test("move as many as the stack's setting allows", async () => {
-    const chain = createChain(30, (world) => (world.limits.most = 12));
+    const chain = createChain(30, (world) => (world.limits.maxPerHour = 12));
     await chain.world.clock.run(runWatch(chain, 42_000));
     expect(chain.world.started).toHaveLength(12);
   });
 });
 
 describe('a page without a failover', () => {
-  test.each<[string, (world: World) => void, string]>([
+  test.each<[string, (world: FakeWorld) => void, string]>([
     ['a chain that stands still', (world) => (world.observe = () => 'halted'), 'halted'],
     ['a chain that nobody sees', (world) => (world.observe = () => 'unobservable'), 'unobservable'],
     [
@@ -253,15 +253,15 @@ describe('the count', () => {
 
 describe('assess', () => {
   const of = (execution: ExecutionName) => ({ ...verdictRequest, execution });
-  const counted = async (world: World) => (await world.deps().limits.read(hub))?.started ?? [];
-  const failing = (change: (world: World) => void = () => undefined): World => {
-    const world = new World();
+  const counted = async (world: FakeWorld) => (await world.deps().limits.read(hub))?.started ?? [];
+  const failing = (change: (world: FakeWorld) => void = () => undefined): FakeWorld => {
+    const world = new FakeWorld();
     world.observe = () => 'failing';
-    world.limits.most = 1;
+    world.limits.maxPerHour = 1;
     change(world);
     return world;
   };
-  const runAssess = (world: World, request: Parameters<typeof assess>[0]) =>
+  const runAssess = (world: FakeWorld, request: Parameters<typeof assess>[0]) =>
     world.clock.run(assess(request, world.deps(), never, () => 60_000));
   test('counts what a watcher of an earlier release started, and refuses what is over the limit', async () => {
     const world = failing();
@@ -282,7 +282,7 @@ describe('assess', () => {
     };
     expect(await runAssess(world, byHand)).toMatchObject({ decision: 'proceed' });
   });
-  test.each<[string, (world: World) => void, boolean]>([
+  test.each<[string, (world: FakeWorld) => void, boolean]>([
     ['that the validator signs after all', (world) => (world.observe = () => 'signing'), false],
     ['a pause', (world) => (world.paused = { by: robin, reason: 'x', atMs: 1 }), false],
     ['a dry run', (world) => (world.settings.dryRun = true), true],
@@ -345,7 +345,7 @@ describe('300 simultaneous alarms', () => {
 });
 
 describe('while an operator has stopped all failovers', () => {
-  const stop = (world: World): void => {
+  const stop = (world: FakeWorld): void => {
     const suspicions = addSuspicion(
       world.breaker,
       createOperatorStop({ by: robin, reason: 'The explorer shows every signature.', atMs: 0 }),
@@ -373,7 +373,7 @@ describe('while an operator has stopped all failovers', () => {
 });
 
 test('a failed notification is sent by the next caller', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   const deps = world.deps();
   const sent: string[] = [];
   let works = false;

@@ -4,8 +4,8 @@ import { hashOf } from '../../core/canonical.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf, leaseOf } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
-import { measuring } from '../../test/support/measure.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
+import { createFakeMetrics } from '../../test/support/measure.ts';
 import { watch as contract } from '../contract.ts';
 import { watch } from './watch.ts';
 
@@ -32,7 +32,7 @@ const tenEach = (validator: ValidatorId): number => Math.floor(Number(validator.
 
 /** Watchers over one table and one clock. Every hundredth validator fails. */
 const createHarness = (fleet: readonly ValidatorId[]) => {
-  const world = new World();
+  const world = new FakeWorld();
   const watchers = new Map<
     string,
     { owner: string; plan?: string | undefined; generation: number; round: number }
@@ -85,7 +85,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
         };
       },
     };
-    const measured = measuring();
+    const measured = createFakeMetrics();
     const own = {
       ...deps,
       chains,
@@ -124,7 +124,7 @@ describe('ten watchers', () => {
   test('probe each of 10,000 validators once per round, always from the same watcher, and find all failures', async () => {
     const fleet = buildFleet(10_000);
     const { world, looks, start, failing } = createHarness(fleet);
-    world.limits.most = failing.size;
+    world.limits.maxPerHour = failing.size;
     const ten = Array.from({ length: 10 }, (_, shard) => start({ shard, shards: 10 }, 41_000));
     const results = await world.clock.run(Promise.all(ten));
     // They start together after 10 s, and know of each other from their second round.

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { advancedHead, unchangedHead } from '../../chains/probe.ts';
 import { amber, reportOf, robin, run } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { assess } from '../failover/assess.ts';
 import { watch } from './watch.ts';
 
@@ -10,22 +10,22 @@ import { watch } from './watch.ts';
  * the vantages cannot tell.
  */
 
-const halted = (change: (world: World) => void = () => undefined): World => {
-  const world = new World();
+const halted = (change: (world: FakeWorld) => void = () => undefined): FakeWorld => {
+  const world = new FakeWorld();
   world.observe = () => 'halted';
   world.silent = new Set();
   change(world);
   return world;
 };
-const distressed = (distress: string) => (world: World) => {
+const distressed = (distress: string) => (world: FakeWorld) => {
   world.reports.set(amber, reportOf({ distress }));
 };
-const silent = (world: World): void => {
+const silent = (world: FakeWorld): void => {
   world.silent = new Set([amber]);
 };
 
 describe('Watch', () => {
-  const startedIn = async (world: World): Promise<string[]> => {
+  const startedIn = async (world: FakeWorld): Promise<string[]> => {
     await world.clock.run(watch({}, world.deps(), never, () => 60_000 - world.clock.steadyMs()));
     return world.started;
   };
@@ -73,7 +73,7 @@ describe('Watch', () => {
 describe('Assess', () => {
   const operator = { kind: 'operator', by: robin, reason: 'It is dead.' } as const;
   const verdict = { kind: 'verdict', by: 'watch', reason: 'It is dead.' } as const;
-  const runAssess = async (world: World, cause: typeof operator | typeof verdict) => {
+  const runAssess = async (world: FakeWorld, cause: typeof operator | typeof verdict) => {
     const input = {
       validator: world.config.id,
       execution: run('one'),
@@ -94,7 +94,7 @@ describe('Assess', () => {
     expect(await runAssess(halted(), operator)).toBe('proceed');
   });
   test('trusts Watch about a halt that takes longer to detect than Assess may probe', async () => {
-    const withVerdict = (state: 'halted' | 'suspect') => (world: World) => {
+    const withVerdict = (state: 'halted' | 'suspect') => (world: FakeWorld) => {
       silent(world);
       // The latest commits keep showing its signature until a new block arrives.
       world.observe = () => 'signing';

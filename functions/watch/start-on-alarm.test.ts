@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { configOf, fencing, leaseOf, run, t } from '../../test/support/core.ts';
-import { makersOf, never, World } from '../../test/support/deps.ts';
+import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
 import { startOnAlarm } from './start-on-alarm.ts';
@@ -27,11 +27,11 @@ const alarmEvent = (of: { id?: string; name?: string; value?: string; reason?: s
       previousState: { value: 'OK' },
     },
   });
-const start = (world: World, event = alarmEvent()) =>
+const start = (world: FakeWorld, event = alarmEvent()) =>
   startOnAlarm(event, world.deps(), never, () => 10_000);
 
 test('an alarm starts an execution with its name and reason as the cause', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   const result = await start(world);
   expect(result).toEqual({
     execution: result.execution,
@@ -50,7 +50,7 @@ test('an alarm starts an execution with its name and reason as the cause', async
 
 describe('one event', () => {
   test('delivered twice starts one execution', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     const first = await start(world);
     expect(await start(world)).toEqual({
       execution: first.execution,
@@ -62,7 +62,7 @@ describe('one event', () => {
     ['in motion', fencing()],
     ['settled', leaseOf({ term: t(2) })],
   ])('delivered again when its own term is %s starts nothing more', async (_, lease) => {
-    const world = new World();
+    const world = new FakeWorld();
     const first = await start(world);
     world.lease = { ...lease, claim: run(first.execution ?? '') };
     expect(await start(world)).toEqual({
@@ -72,7 +72,7 @@ describe('one event', () => {
     expect(world.started).toEqual([first.execution]);
   });
   test('does not suppress the next event, which starts its own execution', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     await start(world);
     await start(world, alarmEvent({ id: 'another' }));
     expect(new Set(world.started).size).toBe(2);
@@ -82,7 +82,7 @@ describe('one event', () => {
 test.each(['OK', 'INSUFFICIENT_DATA'])(
   'the state %s starts nothing, for any alarm',
   async (value) => {
-    const world = new World();
+    const world = new FakeWorld();
     expect(await start(world, alarmEvent({ value, name: 'x' }))).toEqual({
       execution: null,
       sentence: `The alarm x is ${value}: nothing to do.`,
@@ -96,7 +96,7 @@ test.each([
   ['one that is longer than a cause may be', 'x'.repeat(1_023), 'x'.repeat(1_000)],
   ['one that is cut within a character', `${'x'.repeat(999)}😀`, `${'x'.repeat(999)}\u{fffd}`],
 ])('a reason that is %s is normalized', async (_, given, expected) => {
-  const world = new World();
+  const world = new FakeWorld();
   await start(world, alarmEvent({ reason: given }));
   expect(world.inputs).toMatchObject([{ cause: { reason: expected } }]);
 });
@@ -109,7 +109,7 @@ describe('nothing is started', () => {
     'hub-1',
     `baton-failover-${'x'.repeat(41)}`,
   ])('by the alarm %s, which names no validator', async (name) => {
-    const world = new World();
+    const world = new FakeWorld();
     await expect(start(world, alarmEvent({ name }))).rejects.toMatchObject({
       code: 'ValidatorUnknown',
       message: `the alarm ${name} names no validator`,
@@ -119,7 +119,7 @@ describe('nothing is started', () => {
     expect(world.inputs).toEqual([]);
   });
   test('for a validator that is not configured, or not enrolled', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.lease = undefined;
     await expect(start(world)).rejects.toMatchObject({
       code: 'LeaseMissing',
@@ -135,7 +135,7 @@ describe('nothing is started', () => {
   test.each(['config', 'lease', 'workflow'])(
     'when a service is unreachable (%s), which throws so that the event is redelivered',
     async (service) => {
-      const world = new World();
+      const world = new FakeWorld();
       world.down.add(service);
       await expect(start(world)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
       expect(world.started).toEqual([]);
@@ -144,7 +144,7 @@ describe('nothing is started', () => {
 });
 
 test('the policy is not evaluated here', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   world.config = configOf((one) => {
     one['policy'] = { mode: 'watch' };
   });
@@ -157,7 +157,7 @@ describe('an event', () => {
   const handler = createHandler(
     { name: 'StartOnAlarm', ...contract },
     startOnAlarm,
-    makersOf(new World().deps()),
+    toFactories(new FakeWorld().deps()),
   );
   const invoke = (event: unknown) =>
     handler(event, { getRemainingTimeInMillis: () => 10_000 }, undefined as never);

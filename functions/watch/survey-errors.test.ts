@@ -2,42 +2,47 @@ import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { birch, fencing, leaseOf, reportOf } from '../../test/support/core.ts';
-import { figureOf, fleetOf, look, wellWorld } from '../../test/support/survey.ts';
+import {
+  getMetric,
+  makeFleetDeps,
+  runSurvey,
+  makeHealthyWorld,
+} from '../../test/support/survey.ts';
 import type { Deps } from '../middleware/deps.ts';
 
 describe('read errors', () => {
   test.each(['config', 'pause', 'history', 'watch', 'approvals', 'reports'])(
     'a malformed item (%s) needs an operator',
     async (service) => {
-      const world = wellWorld();
+      const world = makeHealthyWorld();
       world.broken.add(service);
-      expect((await look(world)).sentence).toContain(
+      expect((await runSurvey(world)).sentence).toContain(
         `Needs a person: hub-1 (${service} cannot be read)`,
       );
-      expect([figureOf(world, 'NeedsPerson'), figureOf(world, 'SurveyDone')]).toEqual([1, 1]);
+      expect([getMetric(world, 'NeedsPerson'), getMetric(world, 'SurveyDone')]).toEqual([1, 1]);
     },
   );
   test.each(['config', 'pause', 'lease', 'history', 'watch', 'approvals', 'reports'])(
     'a failed read (%s) is not a finding, and the survey counts as incomplete',
     async (service) => {
-      const world = wellWorld();
+      const world = makeHealthyWorld();
       world.down.add(service);
-      expect((await look(world)).sentence).toBe(
+      expect((await runSurvey(world)).sentence).toBe(
         'Looked at 0 of 1 validators. Could not be checked: hub-1.',
       );
       expect(
-        ['NeedsPerson', 'SurveyDone', 'Validators'].map((name) => figureOf(world, name)),
+        ['NeedsPerson', 'SurveyDone', 'Validators'].map((name) => getMetric(world, name)),
       ).toEqual([0, 0, 1]);
     },
   );
   test('an unreachable Step Functions leaves it unknown whether an execution has ended', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.down.add('workflow');
     world.lease = fencing();
-    await look(world);
-    expect(['NeedsPerson', 'SurveyDone'].map((name) => figureOf(world, name))).toEqual([0, 0]);
+    await runSurvey(world);
+    expect(['NeedsPerson', 'SurveyDone'].map((name) => getMetric(world, name))).toEqual([0, 0]);
     world.lease = leaseOf();
-    await look(world);
+    await runSurvey(world);
     expect(world.measured.figures).toContain('SurveyDone 1');
   });
   test.each<[string, (deps: Deps) => Deps, string]>([
@@ -67,32 +72,32 @@ describe('read errors', () => {
       'lease#hub-1: term is 0',
     ],
   ])('a validator without a %s needs an operator', async (_, change, reason) => {
-    const world = wellWorld();
-    expect((await look(world, change(world.deps()))).sentence).toContain(
+    const world = makeHealthyWorld();
+    expect((await runSurvey(world, change(world.deps()))).sentence).toContain(
       `Needs a person: hub-1 (${reason}).`,
     );
-    expect(figureOf(world, 'NeedsPerson')).toBe(1);
+    expect(getMetric(world, 'NeedsPerson')).toBe(1);
   });
   test('a lease that cannot be read does not hide two signers', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.reports.set(birch, reportOf({ node: birch }));
     const deps = world.deps();
     const read = () => Promise.reject(new BatonError('LeaseInvalid', 'x', { fix: 'x' }));
-    await look(world, { ...deps, lease: { ...deps.lease, read } });
-    expect(['TwoSigners', 'NeedsPerson'].map((name) => figureOf(world, name))).toEqual([1, 1]);
+    await runSurvey(world, { ...deps, lease: { ...deps.lease, read } });
+    expect(['TwoSigners', 'NeedsPerson'].map((name) => getMetric(world, name))).toEqual([1, 1]);
   });
   test('reports that become unreadable during polling are not a finding', async () => {
-    const world = wellWorld();
-    const work = look(world);
+    const world = makeHealthyWorld();
+    const work = runSurvey(world);
     await world.clock.sleep(durationMs(1_000)).then(() => world.down.add('reports'));
     expect((await work).sentence).toContain('Could not be checked: hub-1.');
   });
   test.each(['down', 'broken'] as const)(
     'on the verdict (%s) give no verdict metric',
     async (how) => {
-      const world = wellWorld();
+      const world = makeHealthyWorld();
       world[how].add('watch');
-      await look(world);
+      await runSurvey(world);
       expect(world.measured.figures.filter((one) => one.includes('/'))).toEqual([
         'LeaseTerm/hub-1 1',
         'LeasePhase/hub-1 0',
@@ -100,14 +105,14 @@ describe('read errors', () => {
     },
   );
   test('on the lease omit the lease metrics', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.down.add('lease');
-    await look(world);
+    await runSurvey(world);
     expect(world.measured.figures.filter((one) => one.includes('/'))).toEqual([]);
   });
   test('for one validator do not affect the others', async () => {
-    const world = wellWorld();
-    const deps = fleetOf(world, 30);
+    const world = makeHealthyWorld();
+    const deps = makeFleetDeps(world, 30);
     const readPause = deps.records.readPause.bind(deps.records);
     deps.records.readPause = async (id) => {
       if (id === 'hub-3') {
@@ -116,34 +121,34 @@ describe('read errors', () => {
       if (id === 'hub-4') throw new Error('socket hang up');
       return readPause(id);
     };
-    expect(await look(world, deps)).toEqual({
+    expect(await runSurvey(world, deps)).toEqual({
       validators: 30,
       sentence:
         'Looked at 29 of 30 validators. Needs a person: hub-3 (pause#hub-3: by is 5). Could not be checked: hub-4.',
     });
   });
   test('on the alert test: a malformed item counts as no test, and a failed read throws', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.broken.add('alert-test');
-    await look(world);
-    expect(figureOf(world, 'AlertTestAgeDays')).toBe(9_999);
-    const down = wellWorld();
+    await runSurvey(world);
+    expect(getMetric(world, 'AlertTestAgeDays')).toBe(9_999);
+    const down = makeHealthyWorld();
     down.down.add('alert-test');
-    await expect(look(down)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+    await expect(runSurvey(down)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(down.measured.figures).toEqual([]);
   });
   test("on the fleet list throw, so that the survey's silence raises an alarm", async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.down.add('fleet');
-    await expect(look(world)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+    await expect(runSurvey(world)).rejects.toMatchObject({ code: 'LeaseUnreachable' });
     expect(world.measured.figures).toEqual([]);
   });
 });
 
 describe('a large fleet', () => {
   test('is read twenty at a time, and only the first fifty get their own metrics', async () => {
-    const world = wellWorld();
-    const deps = fleetOf(world, 75);
+    const world = makeHealthyWorld();
+    const deps = makeFleetDeps(world, 75);
     let [now, peak] = [0, 0];
     deps.records.readPause = async () => {
       now += 1;
@@ -152,7 +157,7 @@ describe('a large fleet', () => {
       now -= 1;
       return undefined;
     };
-    expect(await look(world, deps)).toEqual({
+    expect(await runSurvey(world, deps)).toEqual({
       validators: 75,
       sentence: 'Looked at 75 of 75 validators.',
     });
@@ -165,22 +170,22 @@ describe('a large fleet', () => {
     ]);
   });
   test('is reported as not seen if time runs out', async () => {
-    const world = wellWorld();
-    expect((await look(world, world.deps(), () => 9_999)).sentence).toBe(
+    const world = makeHealthyWorld();
+    expect((await runSurvey(world, world.deps(), () => 9_999)).sentence).toBe(
       'Looked at 0 of 1 validators. Could not be checked: hub-1.',
     );
     expect(world.clock.steadyMs()).toBe(0);
   });
   test('is polled only while there is time, and validators with too few polls are not reported on', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.silent = new Set([birch]);
-    await look(world, world.deps(), () => 40_000 - world.clock.steadyMs());
+    await runSurvey(world, world.deps(), () => 40_000 - world.clock.steadyMs());
     expect(world.clock.steadyMs()).toBe(24_000);
-    expect([figureOf(world, 'GuardsSilent'), figureOf(world, 'SurveyDone')]).toEqual([0, 0]);
-    const longer = wellWorld();
+    expect([getMetric(world, 'GuardsSilent'), getMetric(world, 'SurveyDone')]).toEqual([0, 0]);
+    const longer = makeHealthyWorld();
     longer.silent = new Set([birch]);
-    await look(longer, longer.deps(), () => 60_000 - longer.clock.steadyMs());
+    await runSurvey(longer, longer.deps(), () => 60_000 - longer.clock.steadyMs());
     expect(longer.clock.steadyMs()).toBe(36_000);
-    expect([figureOf(longer, 'GuardsSilent'), figureOf(longer, 'SurveyDone')]).toEqual([1, 1]);
+    expect([getMetric(longer, 'GuardsSilent'), getMetric(longer, 'SurveyDone')]).toEqual([1, 1]);
   });
 });

@@ -3,12 +3,12 @@ import type { Notice } from '../../core/approvals/notice.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { birch, robin } from '../../test/support/core.ts';
 import { never } from '../../test/support/deps.ts';
-import { fleetOf, wellWorld } from '../../test/support/survey.ts';
+import { makeFleetDeps, makeHealthyWorld } from '../../test/support/survey.ts';
 import { survey } from './survey.ts';
 
 const createHarness = async () => {
-  const world = wellWorld();
-  const deps = fleetOf(world, 30);
+  const world = makeHealthyWorld();
+  const deps = makeFleetDeps(world, 30);
   const fleet = await deps.records.readFleet();
   const state = { silent: new Set<string>(), down: new Set<string>(), takes: true };
   const report = deps.records.readReport.bind(deps.records);

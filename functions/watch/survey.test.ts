@@ -11,8 +11,8 @@ import {
   run,
   t,
 } from '../../test/support/core.ts';
-import { makersOf, never, type World } from '../../test/support/deps.ts';
-import { figureOf, look, remaining, wellWorld } from '../../test/support/survey.ts';
+import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
+import { getMetric, runSurvey, remaining, makeHealthyWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
 import { fenceTest } from '../drills/fence-test.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -22,8 +22,11 @@ import { survey } from './survey.ts';
 const dayMs = 86_400_000;
 
 test('a healthy fleet produces every metric', async () => {
-  const world = wellWorld();
-  expect(await look(world)).toEqual({ validators: 1, sentence: 'Looked at 1 of 1 validators.' });
+  const world = makeHealthyWorld();
+  expect(await runSurvey(world)).toEqual({
+    validators: 1,
+    sentence: 'Looked at 1 of 1 validators.',
+  });
   expect(world.measured.figures).toEqual([
     'SurveyDone 1',
     'Validators 1',
@@ -51,120 +54,120 @@ test('a healthy fleet produces every metric', async () => {
 
 describe('the second survey of a process', () => {
   const twice = async (
-    world: World,
+    world: FakeWorld,
     restMs: number,
     between: () => void = () => undefined,
   ): Promise<number> => {
     const deps = world.deps();
-    await look(world, deps);
+    await runSurvey(world, deps);
     between();
     await world.clock.run(world.clock.sleep(durationMs(restMs)));
     world.measured.figures.length = 0;
     const startedMs = world.clock.steadyMs();
-    await look(world, deps);
+    await runSurvey(world, deps);
     return world.clock.steadyMs() - startedMs;
   };
   test('does not wait for guards that have reported since the first survey', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     expect(await twice(world, 48_000)).toBe(0);
     expect(
-      ['SurveyDone', 'GuardsSilent', 'StandbysNotReady'].map((name) => figureOf(world, name)),
+      ['SurveyDone', 'GuardsSilent', 'StandbysNotReady'].map((name) => getMetric(world, name)),
     ).toEqual([1, 0, 0]);
   });
   test('does not wait for guards that have not reported either', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     expect(await twice(world, 48_000, () => world.silent.add(birch))).toBe(0);
-    expect(figureOf(world, 'GuardsSilent')).toBe(1);
+    expect(getMetric(world, 'GuardsSilent')).toBe(1);
   });
   test('polls like the first survey if it runs late', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     expect(await twice(world, 200_000, () => world.silent.add(birch))).toBe(36_000);
-    expect(figureOf(world, 'GuardsSilent')).toBe(1);
+    expect(getMetric(world, 'GuardsSilent')).toBe(1);
   });
   test('polls four times when two nodes sign', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     expect(
       await twice(world, 48_000, () => world.reports.set(birch, reportOf({ node: birch }))),
     ).toBe(36_000);
-    expect(figureOf(world, 'TwoSigners')).toBe(1);
+    expect(getMetric(world, 'TwoSigners')).toBe(1);
   });
 });
 
 test('an empty fleet is surveyed too', async () => {
-  const world = wellWorld();
+  const world = makeHealthyWorld();
   const deps = world.deps();
   deps.records.readFleet = async () => [];
-  expect(await look(world, deps)).toEqual({
+  expect(await runSurvey(world, deps)).toEqual({
     validators: 0,
     sentence: 'Looked at 0 of 0 validators.',
   });
-  expect(figureOf(world, 'SurveyDone')).toBe(1);
+  expect(getMetric(world, 'SurveyDone')).toBe(1);
   expect(world.clock.steadyMs()).toBe(0);
 });
 
 describe('findings for operators', () => {
   test('guards that are silent, unarmed, and a standby that is not ready', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.silent = new Set([birch]);
     world.reports.set(amber, reportOf({ armedTerm: t(3) }));
-    expect((await look(world)).sentence).toBe(
+    expect((await runSurvey(world)).sentence).toBe(
       `Looked at 1 of 1 validators. Guards silent: hub-1 (${birch}). Guard not armed: hub-1. No standby ready: hub-1.`,
     );
     expect(
-      ['GuardsSilent', 'GuardsUnarmed', 'StandbysNotReady'].map((name) => figureOf(world, name)),
+      ['GuardsSilent', 'GuardsUnarmed', 'StandbysNotReady'].map((name) => getMetric(world, name)),
     ).toEqual([1, 1, 1]);
     // It polled for the full time.
     expect(world.clock.steadyMs()).toBe(36_000);
   });
   test('two nodes that sign', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.reports.set(birch, reportOf({ node: birch }));
-    expect((await look(world)).sentence).toContain(
+    expect((await runSurvey(world)).sentence).toContain(
       `Two signers suspected: hub-1 (${amber}, ${birch}).`,
     );
-    expect(figureOf(world, 'TwoSigners')).toBe(1);
+    expect(getMetric(world, 'TwoSigners')).toBe(1);
   });
   test('a handover during polling is not two signers', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.reports.set(birch, reportOf({ node: birch }));
-    const work = look(world);
+    const work = runSurvey(world);
     await world.clock
       .sleep(durationMs(7_000))
       .then(() => world.reports.set(amber, reportOf({ signing: false })));
     await work;
-    expect(figureOf(world, 'TwoSigners')).toBe(0);
+    expect(getMetric(world, 'TwoSigners')).toBe(0);
   });
   test.each([
     ['has ended', false, 1],
     ['runs', true, 0],
   ])('a term whose execution %s', async (_, running, needsPerson) => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.lease = fencing();
     world.running = running;
-    await look(world);
-    expect(figureOf(world, 'NeedsPerson')).toBe(needsPerson);
+    await runSurvey(world);
+    expect(getMetric(world, 'NeedsPerson')).toBe(needsPerson);
     expect(world.measured.figures).toContain('LeasePhase/hub-1 1');
   });
   test('a term that was settled after it was read needs no operator', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     const deps = world.deps();
     const reads = [fencing({ phase: 'RELEASED', version: 4 }), leaseOf({ term: t(2), version: 5 })];
-    await look(world, { ...deps, lease: { ...deps.lease, read: async () => reads.shift() } });
-    expect(figureOf(world, 'NeedsPerson')).toBe(0);
+    await runSurvey(world, { ...deps, lease: { ...deps.lease, read: async () => reads.shift() } });
+    expect(getMetric(world, 'NeedsPerson')).toBe(0);
     expect(reads).toEqual([]);
   });
   test('a pending approval, measured from when it was requested', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     const nowMs = world.clock.epochMs();
     world.approvals.set(
       'a',
       recordOf({ createdAtMs: nowMs - 55_000, expiresAtMs: nowMs + 600_000 }),
     );
-    expect((await look(world)).sentence).toContain('Waiting for a person: hub-1 (67 s).');
-    expect(figureOf(world, 'ApprovalWaitingSeconds')).toBe(67);
+    expect((await runSurvey(world)).sentence).toContain('Waiting for a person: hub-1 (67 s).');
+    expect(getMetric(world, 'ApprovalWaitingSeconds')).toBe(67);
   });
   test('drills and alert tests that are old or never ran', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     const agoMs = world.clock.epochMs() - 12 * dayMs;
     world.history = [{ execution: 'one', atMs: agoMs }];
     world.alertTest = {
@@ -173,26 +176,26 @@ describe('findings for operators', () => {
       by: robin,
       acknowledged: { code: '0123abcd', atMs: agoMs - dayMs, by: robin },
     };
-    await look(world);
-    expect([figureOf(world, 'DrillAgeDays'), figureOf(world, 'AlertTestAgeDays')]).toEqual([
+    await runSurvey(world);
+    expect([getMetric(world, 'DrillAgeDays'), getMetric(world, 'AlertTestAgeDays')]).toEqual([
       12, 13,
     ]);
-    const none = wellWorld();
+    const none = makeHealthyWorld();
     none.history = [];
     none.alertTest = { code: 'ffffffff', sentAtMs: agoMs, by: robin };
-    await look(none);
-    expect([figureOf(none, 'DrillAgeDays'), figureOf(none, 'AlertTestAgeDays')]).toEqual([
+    await runSurvey(none);
+    expect([getMetric(none, 'DrillAgeDays'), getMetric(none, 'AlertTestAgeDays')]).toEqual([
       9_999, 9_999,
     ]);
-    const ancient = wellWorld();
+    const ancient = makeHealthyWorld();
     ancient.alertTest = {
       code: 'ffffffff',
       sentAtMs: 0,
       by: robin,
       acknowledged: { code: 'ffffffff', atMs: 0, by: robin },
     };
-    await look(ancient);
-    expect(figureOf(ancient, 'AlertTestAgeDays')).toBe(9_999);
+    await runSurvey(ancient);
+    expect(getMetric(ancient, 'AlertTestAgeDays')).toBe(9_999);
   });
   test.each([
     [71, 71],
@@ -201,7 +204,7 @@ describe('findings for operators', () => {
     [-5, 0],
     [2_000_000, 9_999],
   ])('an alert test that has been unacknowledged for %d hours', async (hours, expected) => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     const nowMs = world.clock.epochMs();
     expect(world.alertTest).toBeDefined();
     if (world.alertTest) {
@@ -212,25 +215,27 @@ describe('findings for operators', () => {
         unansweredSinceMs: nowMs - hours * 3_600_000,
       };
     }
-    await look(world);
+    await runSurvey(world);
     expect([
-      figureOf(world, 'AlertTestUnansweredHours'),
-      figureOf(world, 'AlertTestAgeDays'),
+      getMetric(world, 'AlertTestUnansweredHours'),
+      getMetric(world, 'AlertTestAgeDays'),
     ]).toEqual([expected, 0]);
   });
   test('an acknowledged alert test is not pending', async () => {
-    const world = wellWorld();
-    await look(world);
-    expect(figureOf(world, 'AlertTestUnansweredHours')).toBe(0);
+    const world = makeHealthyWorld();
+    await runSurvey(world);
+    expect(getMetric(world, 'AlertTestUnansweredHours')).toBe(0);
   });
   test('a table that is unsafe as a lock', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.table = { state: 'unsafe', sentence: 'The table is no lock.' };
-    expect((await look(world)).sentence).toBe('Looked at 1 of 1 validators. The table is no lock.');
-    expect(figureOf(world, 'TableUnsafe')).toBe(1);
+    expect((await runSurvey(world)).sentence).toBe(
+      'Looked at 1 of 1 validators. The table is no lock.',
+    );
+    expect(getMetric(world, 'TableUnsafe')).toBe(1);
   });
   test('the verdict that the watcher of the named vantage stored', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     const deps = world.deps();
     const vantages: string[] = [];
     deps.records.readWatch = async (_, vantage) => {
@@ -245,12 +250,12 @@ describe('findings for operators', () => {
 });
 
 test('for a paused validator, only two signers are reported', async () => {
-  const world = wellWorld();
+  const world = makeHealthyWorld();
   world.paused = { by: robin, reason: 'Upgrade.', atMs: 1 };
   world.silent = new Set([birch]);
   world.lease = fencing();
   world.history = [];
-  expect((await look(world)).sentence).toBe('Looked at 1 of 1 validators, 1 paused.');
+  expect((await runSurvey(world)).sentence).toBe('Looked at 1 of 1 validators, 1 paused.');
   expect(world.measured.figures.filter((one) => !/ 0$/.test(one))).toEqual([
     'SurveyDone 1',
     'Validators 1',
@@ -260,25 +265,25 @@ test('for a paused validator, only two signers are reported', async () => {
     'LeaseTerm/hub-1 2',
     'LeasePhase/hub-1 1',
   ]);
-  const both = wellWorld();
+  const both = makeHealthyWorld();
   both.paused = world.paused;
   both.reports.set(birch, reportOf({ node: birch }));
-  await look(both);
-  expect([figureOf(both, 'TwoSigners'), figureOf(both, 'FleetPaused')]).toEqual([1, 1]);
+  await runSurvey(both);
+  expect([getMetric(both, 'TwoSigners'), getMetric(both, 'FleetPaused')]).toEqual([1, 1]);
 });
 
 test('it reads no task token', async () => {
-  const world = wellWorld();
+  const world = makeHealthyWorld();
   const deps = world.deps();
   const { waiting } = deps.approvals as unknown as { waiting: () => Promise<undefined> };
   expect(
-    await look(world, { ...deps, approvals: { waiting } as unknown as Deps['approvals'] }),
+    await runSurvey(world, { ...deps, approvals: { waiting } as unknown as Deps['approvals'] }),
   ).toMatchObject({ validators: 1 });
-  expect(figureOf(world, 'SurveyDone')).toBe(1);
+  expect(getMetric(world, 'SurveyDone')).toBe(1);
 });
 
 test('it changes nothing', async () => {
-  const world = wellWorld();
+  const world = makeHealthyWorld();
   world.lease = fencing({ claim: run('one') });
   const before = JSON.stringify([
     world.lease,
@@ -288,7 +293,7 @@ test('it changes nothing', async () => {
     world.notices,
     world.sent,
   ]);
-  await look(world);
+  await runSurvey(world);
   expect(
     JSON.stringify([
       world.lease,
@@ -302,11 +307,11 @@ test('it changes nothing', async () => {
 });
 
 test('the scheduled event is accepted, and an overlong vantage name is not', async () => {
-  const world = wellWorld();
+  const world = makeHealthyWorld();
   const handler = createHandler(
     { name: 'Survey', ...contract.survey },
     survey,
-    makersOf(world.deps()),
+    toFactories(world.deps()),
   );
   const context = { getRemainingTimeInMillis: remaining } as never;
   const invoked = Promise.resolve(handler({}, context, undefined as never)) as Promise<unknown>;
@@ -321,23 +326,23 @@ test('the scheduled event is accepted, and an overlong vantage name is not', asy
 });
 
 describe('the fences', () => {
-  const tested = async (world: World): Promise<void> => {
+  const tested = async (world: FakeWorld): Promise<void> => {
     const deps = world.deps();
     await world.clock.run(fenceTest({}, deps, never, () => 500_000));
   };
-  const figures = (world: World) => [
-    figureOf(world, 'FencesFailed'),
-    figureOf(world, 'FenceTestAgeHours'),
+  const figures = (world: FakeWorld) => [
+    getMetric(world, 'FencesFailed'),
+    getMetric(world, 'FenceTestAgeHours'),
   ];
   test('that were never tested have the maximum age', async () => {
-    const world = wellWorld();
-    await look(world);
+    const world = makeHealthyWorld();
+    await runSurvey(world);
     expect(figures(world)).toEqual([0, 9_999]);
   });
   test('are as old as their last success, and a failure counts immediately', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     await tested(world);
-    await look(world);
+    await runSurvey(world);
     expect(figures(world)).toEqual([0, 0]);
     world.fences.powerTest = { works: false, code: 'PowerUnreachable', how: 'No.' };
     await tested(world);
@@ -347,10 +352,10 @@ describe('the fences', () => {
     expect(figures(world)).toEqual([2, 27]);
   });
   test('produce no metrics if their record cannot be read', async () => {
-    const world = wellWorld();
+    const world = makeHealthyWorld();
     world.down.add('fence-tests');
-    await look(world);
+    await runSurvey(world);
     expect(figures(world)).toEqual([NaN, NaN]);
-    expect(figureOf(world, 'SurveyDone')).toBe(1);
+    expect(getMetric(world, 'SurveyDone')).toBe(1);
   });
 });

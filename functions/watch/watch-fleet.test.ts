@@ -4,7 +4,7 @@ import { hashOf } from '../../core/canonical.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
-import { never, World } from '../../test/support/deps.ts';
+import { never, FakeWorld } from '../../test/support/deps.ts';
 import { watch } from './watch.ts';
 import { FleetWatcher } from './watch-fleet.ts';
 
@@ -15,7 +15,7 @@ const roundMs = durationMs(5_000);
 
 /** A fixture with many validators, in which probing the slow ones takes `takesMs`. */
 const slowWorld = (slow: ReadonlySet<string>, takesMs: number) => {
-  const world = new World();
+  const world = new FakeWorld();
   const deps = world.deps();
   const probeCounts = new Map<string, number>();
   deps.records.readFleet = async () => fleet;
@@ -83,7 +83,7 @@ test('when many fail together, at most ten fast probes run at a time', async () 
  * requests fail.
  */
 const failing = async (failedStarts = 0) => {
-  const world = new World();
+  const world = new FakeWorld();
   world.observe = () => 'failing';
   const deps = world.deps();
   let requests = 0;
@@ -109,7 +109,7 @@ test('an execution that failed to start is requested again', async () => {
 });
 
 test('a steady state is written only until its samples stop changing', async () => {
-  const world = new World();
+  const world = new FakeWorld();
   world.observe = () => 'halted';
   const deps = world.deps();
   let writes = 0;

@@ -2,8 +2,8 @@ import { describe, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { birch, configOf, fencing, robin, run, t, v } from '../../test/support/core.ts';
-import { makersOf, never, World } from '../../test/support/deps.ts';
-import { measuring, type Measured } from '../../test/support/measure.ts';
+import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
+import { createFakeMetrics, type FakeMetrics } from '../../test/support/measure.ts';
 import * as contract from '../contract.ts';
 import { settle } from '../failover/settle.ts';
 import { createHandler, type Action } from '../middleware/handler.ts';
@@ -13,10 +13,10 @@ import { watch } from './watch.ts';
 const driven = { validator: v, term: t(2), claim: run('one') };
 
 describe('watch', () => {
-  const runWatch = (world: World, remainingMs: () => number) =>
+  const runWatch = (world: FakeWorld, remainingMs: () => number) =>
     watch({}, world.deps(), never, remainingMs);
   test('three bad rounds of four start one execution, and only one, for the episode', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     const startMs = world.clock.steadyMs();
     const left = (): number => 60_000 - (world.clock.steadyMs() - startMs);
@@ -32,7 +32,7 @@ describe('watch', () => {
   });
   test('logs a configuration that it cannot read, and keeps running', async () => {
     const warn = vi.spyOn(logger, 'warn').mockReturnValue();
-    const world = new World();
+    const world = new FakeWorld();
     const deps = world.deps();
     const error = new BatonError('LeaseUnreachable', 'no answer', {
       fix: '',
@@ -50,7 +50,7 @@ describe('watch', () => {
     warn.mockRestore();
   });
   test('hands over without a gap or an overlap', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     const owners: string[] = [];
     const deps = world.deps();
     const keep = deps.records.keepWatcher.bind(deps.records);
@@ -78,7 +78,7 @@ describe('watch', () => {
     expect(new Set(names).size).toBe(2);
     expect(names.toSorted((a, b) => names.indexOf(a) - names.indexOf(b))).toEqual(names);
   });
-  test.each<[string, (world: World) => void, number]>([
+  test.each<[string, (world: FakeWorld) => void, number]>([
     [
       'a pause starts nothing',
       (world) => {
@@ -129,14 +129,14 @@ describe('watch', () => {
     ],
     ['health is not stored', () => undefined, 0],
   ])('%s', async (_, change, pages) => {
-    const world = new World();
+    const world = new FakeWorld();
     change(world);
     const result = await world.clock.run(runWatch(world, () => 60_000 - world.clock.steadyMs()));
     expect(result.started).toEqual([]);
     expect(world.notices.length).toBe(pages);
   });
   test('the guards are woken at the first bad round, at the verdict and every 15 s after, but never while healthy', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     await world.clock.run(runWatch(world, () => 22_000 - world.clock.steadyMs()));
     expect(world.calls).toEqual([]);
     world.observe = () => 'failing';
@@ -152,7 +152,7 @@ describe('watch', () => {
     ],
     ['what is not well is judged by what is configured now', 'failing', 19],
   ])('%s', async (_, observed, reads) => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => observed;
     const deps = world.deps();
     const read = vi.spyOn(deps.records, 'readConfig');
@@ -163,7 +163,7 @@ describe('watch', () => {
     expect(read).toHaveBeenCalledTimes(reads);
   });
   test('a change to mode watch takes effect before the verdict', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => (world.clock.steadyMs() < 20_000 ? 'signing' : 'failing');
     const deps = world.deps();
     const read = deps.records.readConfig.bind(deps.records);
@@ -180,7 +180,7 @@ describe('watch', () => {
     expect(world.notices).toHaveLength(1);
   });
   test('an unhealthy streak is passed to the next watcher, and deleted when it ends', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     await world.clock.run(runWatch(world, () => 22_000 - world.clock.steadyMs()));
     const episode = world.watched.get('hub-1')?.episode;
@@ -192,8 +192,8 @@ describe('watch', () => {
 });
 
 describe('the metrics of a round', () => {
-  const collectMetrics = async (change: (world: World) => void): Promise<string[]> => {
-    const world = new World();
+  const collectMetrics = async (change: (world: FakeWorld) => void): Promise<string[]> => {
+    const world = new FakeWorld();
     change(world);
     await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.steadyMs()));
     return [...new Set(world.measured.figures.filter((one) => /^Fleet.* 1$/.test(one)))];
@@ -205,7 +205,7 @@ describe('the metrics of a round', () => {
     ]);
   });
   test('one that cannot be read is not counted as healthy', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     const deps = world.deps();
     deps.records.readConfig = () => Promise.reject(new Error('broken'));
     await world.clock.run(watch({}, deps, never, () => 12_000 - world.clock.steadyMs()));
@@ -222,17 +222,17 @@ describe('the metrics of a round', () => {
     expect(figures).toEqual([]);
   });
   test("each probe's duration is measured", async () => {
-    const world = new World();
+    const world = new FakeWorld();
     await world.clock.run(watch({}, world.deps(), never, () => 12_000 - world.clock.steadyMs()));
     expect(world.measured.figures.slice(0, 2)).toEqual(['ProbeMs 0', 'WatchRounds 1']);
   });
 });
 
 describe('a vantage', () => {
-  const watchFrom = (world: World, vantage: string) =>
+  const watchFrom = (world: FakeWorld, vantage: string) =>
     world.clock.run(watch({ vantage }, world.deps(), never, () => 22_000 - world.clock.steadyMs()));
   test('that sees the same streak as home starts the same execution', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     world.watched.set('hub-1', {
       samples: [],
@@ -244,12 +244,12 @@ describe('a vantage', () => {
     expect(started).toEqual(['hub-1.t1.feedbeef']);
   });
   test('that sees a failure which home does not see starts one of its own', async () => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     const { started } = await watchFrom(world, 'north');
     expect(started).toEqual([`hub-1.t1.${world.watched.get('hub-1#north')?.episode}`]);
     world.started = [];
-    const other = new World();
+    const other = new FakeWorld();
     other.observe = () => 'failing';
     other.watched.set('hub-1', { samples: [], state: 'suspect', episode: '', paged: false });
     expect((await watchFrom(other, 'north')).started[0]).toMatch(/^hub-1\.t1\.[a-f0-9]{8}$/);
@@ -259,12 +259,12 @@ describe('a vantage', () => {
 describe('the handler middleware', () => {
   const context = { getRemainingTimeInMillis: (): number => 30_000 };
   const invoke = async (event: unknown): Promise<unknown> => {
-    const world = new World();
+    const world = new FakeWorld();
     world.lease = fencing({ phase: 'RELEASED', holder: birch });
     const handler = createHandler(
       { name: 'Settle', ...contract.settle },
       settle,
-      makersOf(world.deps()),
+      toFactories(world.deps()),
     );
     return handler(event, context);
   };
@@ -293,13 +293,13 @@ describe('the handler middleware', () => {
     },
   );
   test("a handler's metrics are flushed with those of the middleware", async () => {
-    const made: Measured[] = [];
-    const measure = (): Measured => {
-      const one = measuring();
+    const made: FakeMetrics[] = [];
+    const measure = (): FakeMetrics => {
+      const one = createFakeMetrics();
       made.push(one);
       return one;
     };
-    const { clock } = new World().deps();
+    const { clock } = new FakeWorld().deps();
     const act: Action<unknown, { sentence: string }, 'measure'> = async (_, deps) => {
       deps.measure.add('ReleaseToSignatureMs', 7);
       return { sentence: 'Seen.' };
@@ -316,7 +316,7 @@ describe('the handler middleware', () => {
     const handler = createHandler(
       { name: 'Settle', ...contract.settle },
       async () => ({ sentence: '' }),
-      makersOf(new World().deps()),
+      toFactories(new FakeWorld().deps()),
     );
     await expect(handler(driven, context as never)).rejects.toMatchObject({
       name: 'InputInvalid',
@@ -331,7 +331,7 @@ test.each([
 ])(
   'the canary watcher for %s probes only those, under its own name, and counts no round',
   async (canaries, started) => {
-    const world = new World();
+    const world = new FakeWorld();
     world.observe = () => 'failing';
     const deps = world.deps();
     const [taken, added] = [vi.spyOn(deps.records, 'takeWatcher'), vi.fn()];

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   actions,
-  Bench,
+  WorkspaceHarness,
   modal,
   plain,
   secret,
@@ -10,9 +10,9 @@ import {
 } from '../../test/support/slack-workspace.ts';
 import { signatureOf } from './signature.ts';
 
-let bench: Bench;
+let bench: WorkspaceHarness;
 beforeEach(async () => {
-  bench = new Bench();
+  bench = new WorkspaceHarness();
   await bench.start();
 });
 afterEach(() => bench.close());
@@ -121,7 +121,7 @@ describe('a press', () => {
   test.each([201, 302, 400, 500])(
     'that the app answers with %i is shown as a warning, and not sent again',
     async (status) => {
-      bench.says = { status };
+      bench.appResponse = { status };
       expect(await press()).toEqual({
         warning: 'Baton did not answer within three seconds, or said that it failed.',
       });
@@ -280,7 +280,7 @@ describe('a dialog that is sent', () => {
   });
   test('stays with the errors that the app names', async () => {
     const id = await open();
-    bench.says = {
+    bench.appResponse = {
       status: 200,
       body: JSON.stringify({ response_action: 'errors', errors: { what: 'Not so.' } }),
     };
@@ -290,15 +290,21 @@ describe('a dialog that is sent', () => {
   test('becomes another, lies under another, or goes with all of them', async () => {
     const id = await open();
     const next = modal({ title: plain('Next') });
-    bench.says = { status: 200, body: JSON.stringify({ response_action: 'update', view: next }) };
+    bench.appResponse = {
+      status: 200,
+      body: JSON.stringify({ response_action: 'update', view: next }),
+    };
     await submit(id, 'words');
     expect([shown()?.id, shown()?.sent.title.text]).toEqual([id, 'Next']);
-    bench.says = { status: 200, body: JSON.stringify({ response_action: 'push', view: next }) };
+    bench.appResponse = {
+      status: 200,
+      body: JSON.stringify({ response_action: 'push', view: next }),
+    };
     await submit(id, 'words');
     const above = shown()?.id ?? '';
     expect([above === id, shown()?.previousId, shown()?.rootId]).toEqual([false, id, id]);
     expect(await submit(id, 'words')).toBe(404);
-    bench.says = { status: 200, body: JSON.stringify({ response_action: 'clear' }) };
+    bench.appResponse = { status: 200, body: JSON.stringify({ response_action: 'clear' }) };
     expect([await submit(above, 'words'), shown()]).toEqual([{}, undefined]);
   });
   test.each<[string, { status: number; body?: string }]>([
@@ -322,7 +328,7 @@ describe('a dialog that is sent', () => {
     ],
   ])('stays with a warning when the app answers %s', async (_, says) => {
     const id = await open();
-    bench.says = says;
+    bench.appResponse = says;
     expect(await submit(id, 'words')).toMatchObject({
       warning: expect.stringMatching(/^We had some trouble connecting\. Try again\?/) as string,
     });

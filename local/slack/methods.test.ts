@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   actions,
-  Bench,
+  WorkspaceHarness,
   modal,
   plain,
   section,
   token,
 } from '../../test/support/slack-workspace.ts';
 
-let bench: Bench;
+let bench: WorkspaceHarness;
 beforeEach(async () => {
-  bench = new Bench();
+  bench = new WorkspaceHarness();
   await bench.start();
 });
 afterEach(() => bench.close());

@@ -1,8 +1,8 @@
 import { request } from 'node:http';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { actions, Bench, token } from '../../test/support/slack-workspace.ts';
+import { actions, WorkspaceHarness, token } from '../../test/support/slack-workspace.ts';
 
-const bench = new Bench();
+const bench = new WorkspaceHarness();
 beforeAll(async () => {
   await bench.start();
   await bench.call('chat.postMessage', { channel: 'C0BATON', text: 'x', blocks: [actions()] });

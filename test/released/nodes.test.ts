@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parseSlackRequest } from '../../core/slack/request.ts';
 import { FakeNode } from '../integration/documents/fake-node.ts';
-import { formOf, payloadOf, submissionOf } from '../support/slack.ts';
+import { toFormBody, makeClickPayload, makeSubmission } from '../support/slack.ts';
 import { restoreFolder, sample, sampleFile, type StoredFolder } from './stored.ts';
 import { releases } from './tree.ts';
 
@@ -45,10 +45,10 @@ describe.each(releases)('%s', (release) => {
       value: string;
       metadata: string;
     }>(release, 'slack.json');
-    const bytes = (payload: unknown): Uint8Array => new TextEncoder().encode(formOf(payload));
+    const bytes = (payload: unknown): Uint8Array => new TextEncoder().encode(toFormBody(payload));
     const about = { approvalId: 'a'.repeat(32), plan: 'f'.repeat(64) };
     test.each(Object.entries(actions))('can be answered: %s', (expected, action) => {
-      const press = payloadOf({ actions: [{ type: 'button', action_id: action, value }] });
+      const press = makeClickPayload({ actions: [{ type: 'button', action_id: action, value }] });
       expect(parseSlackRequest(bytes(press))).toMatchObject({
         kind: 'click',
         action: expected,
@@ -56,7 +56,7 @@ describe.each(releases)('%s', (release) => {
       });
     });
     test('has a dialog that is accepted', () => {
-      const sent = submissionOf({});
+      const sent = makeSubmission({});
       const view = {
         ...(sent['view'] as object),
         callback_id: actions['attest'],

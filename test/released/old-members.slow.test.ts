@@ -15,8 +15,8 @@ import { guardMain, guardUnitOf } from '../../cli/drill/world.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { client, dir, dynamo, records, useCli } from '../support/cli-bench.ts';
-import { statusOf } from '../support/cometbft-rpc.ts';
-import { RpcWorld } from '../support/rpc-world.ts';
+import { makeStatus } from '../support/cometbft-rpc.ts';
+import { FakeRpc } from '../support/rpc-world.ts';
 import { startStack, type StoredKeys } from './stack.ts';
 import { restoreItems, sample } from './stored.ts';
 import { releasedTree, releases } from './tree.ts';
@@ -132,10 +132,10 @@ test.each(releases)(
     const keys = sample<StoredKeys>(release, 'keys.json');
     await restoreItems(client, release);
     const { aws, baton } = await startStack(keys);
-    const rpc = new RpcWorld();
+    const rpc = new FakeRpc();
     await rpc.open();
     onTestFinished(() => rpc.close());
-    rpc.pages['/status'] = { result: statusOf({ head }) };
+    rpc.pages['/status'] = { result: makeStatus({ head }) };
     const shared = { aws, keyId: keys.keyId, rpc: rpc.url };
     const [oldSigns, newSigns] = await Promise.all([
       startMember(ids.birch, { ...shared, main: join(releasedTree(release), 'guard', 'main.ts') }),

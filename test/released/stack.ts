@@ -7,7 +7,7 @@ import { createOutput } from '../../cli/output.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../local/aws/server.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { contextFor } from '../support/cli-bench.ts';
+import { createTestContext } from '../support/cli-bench.ts';
 
 /** The current command line, on the table of `useCli` and with a custody key from the samples. */
 
@@ -56,7 +56,7 @@ export const startStack = async ({ keyId, master }: CustodyKey): Promise<Stack> 
     { json: false, verbose: false },
     { out: print, err: print, setExitCode, terminal: false },
   );
-  const context = { ...contextFor(output), keys: new Keys({ keyId, client }) };
+  const context = { ...createTestContext(output), keys: new Keys({ keyId, client }) };
   const baton: Stack['baton'] = async (...args) => {
     result = { exitCode: 0, text: '' };
     await buildProgram(

@@ -13,8 +13,8 @@ export const readLease = (id: string = hub): Promise<Lease | undefined> =>
   new LeaseStore({ client, table: 'baton' }).read(id as ValidatorId);
 
 /** @returns `ok`, or the error code. */
-export const run = async (...words: string[]): Promise<string> => {
-  const exitCode = await baton(...words);
+export const run = async (...args: string[]): Promise<string> => {
+  const exitCode = await baton(...args);
   return exitCode === 0
     ? 'ok'
     : ((told['error'] as { code: string } | undefined)?.code ?? `exit ${exitCode}`);
@@ -45,7 +45,7 @@ export const enrolKey = async (
   return run('apply', path, '--yes', '--attest', statement, ...more);
 };
 
-/** A chain that makes a block for each probe, on which only these keys sign. */
+/** Sets up a chain that produces one block per probe, on which only these keys sign. */
 export const chainSignedBy = (...keys: (typeof hubKey)[]): void => {
   const heads: Record<string, number> = {};
   set({
@@ -63,7 +63,10 @@ export const chainSignedBy = (...keys: (typeof hubKey)[]): void => {
   });
 };
 
-/** The holder's guard: it signs while the lease allows it, and relinquishes a term that fences it. */
+/**
+ * Acts as the holder's guard: signs while the lease allows it, and relinquishes the term when it is
+ * fenced.
+ */
 export const runGuard = async (
   id: string = hub,
   watermark: Watermark | null = null,

@@ -2,23 +2,23 @@ import type { AlertTest } from '../../adapters/aws/alert-test.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { publicHosts, type Hosts, type RelaySettings } from '../../adapters/alerts/index.ts';
 
-/** The part of the world of handlers that alerts and their tests take. */
+/** Fake handler dependencies for alerts and alert tests. */
 
-/** Where alerts are passed on to, and who has taken which message. */
-interface RelayWorld {
+/** The relay's destinations, and which of them has accepted which message. */
+interface RelayState {
   readonly hosts: Hosts;
   readonly settings: RelaySettings;
   readonly taken: Map<string, readonly string[]>;
 }
-export const noRelay = (): RelayWorld => ({
+export const noRelay = (): RelayState => ({
   hosts: publicHosts,
   settings: { destinations: [] },
   taken: new Map(),
 });
 
-/** @param up throws when the service of this name gives no answer. */
+/** @param up throws if the test has taken the named service down. */
 export const alertDeps = (
-  world: { alertTest: AlertTest | undefined; readonly relay: RelayWorld },
+  world: { alertTest: AlertTest | undefined; readonly relay: RelayState },
   up: (service: string) => void,
 ): Pick<Deps, 'alertTests' | 'relay' | 'relayLog'> => ({
   alertTests: {

@@ -4,33 +4,33 @@ import { announce as contract } from '../../functions/contract.ts';
 import { createHandler } from '../../functions/middleware/handler.ts';
 import { announce } from '../../functions/operators/announce.ts';
 import { recordOf, run } from './core.ts';
-import { makersOf, World } from './deps.ts';
+import { toFactories, FakeWorld } from './deps.ts';
 import { blocks as asSlackTakesThem } from './slack.ts';
 
-/** What Announce is told, and what it then tells. */
+/** Events for the Announce function, and helpers that read what it posted. */
 
 export const id = 'a'.repeat(32);
 export const nowMs = 1_700_000_000_000;
 export const execution = run('hub-1.t1.e');
 export const message = { channel: 'C0BATON', ts: '1700000000.000100' };
-export const shownIn = (approval = id, closed = false) => ({
+export const makeThread = (approval = id, closed = false) => ({
   messages: [{ ...message, approval, closed }],
   said: [],
 });
 
-export const waiting = (of: Partial<ApprovalRecord> = {}): World => {
-  const world = new World();
+export const makeWaitingWorld = (of: Partial<ApprovalRecord> = {}): FakeWorld => {
+  const world = new FakeWorld();
   world.slack.up = true;
   world.approvals.set(id, recordOf({ execution, expiresAtMs: nowMs + 900_000, ...of }));
-  world.slack.threads.set(execution, shownIn());
+  world.slack.threads.set(execution, makeThread());
   return world;
 };
-/** By the real frame: what comes in and goes out is held to the contract. */
-export const tell = (world: World, event: unknown) => {
+/** Invokes Announce through the real middleware, which validates its input and output. */
+export const invokeAnnounce = (world: FakeWorld, event: unknown) => {
   const handler = createHandler(
     { name: 'Announce', ...contract },
     announce,
-    makersOf(world.deps()),
+    toFactories(world.deps()),
   );
   return handler(event, { getRemainingTimeInMillis: () => 45_000 }, undefined as never) as Promise<{
     posted: number;
@@ -38,7 +38,7 @@ export const tell = (world: World, event: unknown) => {
     sentence: string;
   }>;
 };
-export const notice = (of: {
+export const makeNoticeEvent = (of: {
   id?: string;
   subject?: string | null;
   message?: string;
@@ -62,7 +62,7 @@ export const notice = (of: {
     },
   ],
 });
-export const ended = (of: Record<string, unknown> = {}) => ({
+export const makeEndEvent = (of: Record<string, unknown> = {}) => ({
   version: '0',
   id: 'event-1',
   source: 'aws.states',
@@ -80,10 +80,10 @@ export const ended = (of: Record<string, unknown> = {}) => ({
     ...of,
   },
 });
-export const posted = (world: World): string[] => world.slack.posted.map(({ text }) => text);
-export const edits = (world: World): unknown[] =>
+export const listPosts = (world: FakeWorld): string[] => world.slack.posted.map(({ text }) => text);
+export const listEdits = (world: FakeWorld): unknown[] =>
   world.slack.updated.map(({ at, message: { text } }) => [at, text]);
-export const blocksOf = (world: World): string => {
+export const getPostedBlocks = (world: FakeWorld): string => {
   for (const { blocks } of world.slack.posted) {
     expect(asSlackTakesThem.safeParse(blocks).error?.issues).toBe(undefined);
   }

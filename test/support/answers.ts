@@ -6,19 +6,22 @@ import {
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { recordDecision } from '../../functions/operators/record-decision.ts';
 
-/** The endpoint in this process: what the Answer function does, for whoever `whoAmI` says. */
-type Needs = Pick<
+/** An in-process approvals endpoint: runs the Answer function's logic for the given caller. */
+type DecisionDeps = Pick<
   Deps,
   'clock' | 'records' | 'chains' | 'approvals' | 'answers' | 'measure' | 'notify'
 >;
 
-export const answersOf = (deps: Needs, whoAmI: () => Promise<string>): DecisionClient => ({
+export const createDecisionClient = (
+  deps: DecisionDeps,
+  getCaller: () => Promise<string>,
+): DecisionClient => ({
   submit: async (request) => {
-    const { sentence: _sentence, ...told } = await recordDecision(
-      { by: await whoAmI(), request: decisionRequest.parse(request) },
+    const { sentence: _sentence, ...result } = await recordDecision(
+      { by: await getCaller(), request: decisionRequest.parse(request) },
       deps,
       new AbortController().signal,
     );
-    return decisionResponse.parse(told);
+    return decisionResponse.parse(result);
   },
 });

@@ -5,22 +5,22 @@ import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import type { Baselines } from '../../core/watch/still-signing.ts';
 
 /**
- * What waits, for handlers: judged by core's own `decide`.
- * @param mustBeUp throws where the test lets the table give no answer.
+ * An in-memory approval store for handlers. Decisions are counted by core's `countDecision`.
+ * @param mustBeUp throws if the test has taken the table down.
  */
-export const approvalsIn = (
+export const createFakeApprovals = (
   records: Map<string, ApprovalRecord>,
   mustBeUp: (service: string) => void,
-  looks = new Map<string, Baselines>(),
+  baselines = new Map<string, Baselines>(),
 ): Approvals => {
   const newest = async (id: string): Promise<ApprovalRecord | undefined> => {
     mustBeUp('approvals');
     return [...records.values()].findLast(({ validator }) => validator === id);
   };
   const approvals: Partial<Approvals> = {
-    looks: async (id) => looks.get(id),
+    looks: async (id) => baselines.get(id),
     keepLooks: async (id, compared) => {
-      looks.set(id, compared);
+      baselines.set(id, compared);
     },
     read: async (id) => records.get(id),
     findOpen: newest,
@@ -45,19 +45,22 @@ export const approvalsIn = (
       return shown;
     },
     decide: async (id, given) => {
-      const judged = countDecision(records.get(id) as ApprovalRecord, given);
-      if (judged.outcome === 'refused') {
-        throw new BatonError(judged.code, judged.reason, { fix: 'x' });
+      const counted = countDecision(records.get(id) as ApprovalRecord, given);
+      if (counted.outcome === 'refused') {
+        throw new BatonError(counted.code, counted.reason, { fix: 'x' });
       }
-      records.set(id, judged.record);
-      return judged.record;
+      records.set(id, counted.record);
+      return counted.record;
     },
   };
   return approvals as Approvals;
 };
 
-/** Stores a record and makes it its validator's question, whatever was asked before. */
-export const putQuestion = async (approvals: Approvals, record: ApprovalRecord): Promise<void> => {
+/** Stores a record and makes it its validator's pending request, replacing any earlier request. */
+export const putPendingApproval = async (
+  approvals: Approvals,
+  record: ApprovalRecord,
+): Promise<void> => {
   if (await approvals.store(record)) {
     await approvals.setLatest(record, await approvals.readLatestId(record.validator));
   }

@@ -3,17 +3,17 @@ import { closeServer, listen } from '../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
 
 /**
- * A beacon node that can tell the truth, nothing, or nonsense. Replies have the shapes that
- * Prysm gives. Each validator of the test is the only one that votes in its slot of each epoch:
- * validator n in slot n of 8; two committees a slot, it is third in the second one.
+ * A fake beacon node that can respond correctly, not at all, or with garbage. Responses have
+ * Prysm's shapes. Test validator n is the only voter in slot n of each 8-slot epoch. Each slot has
+ * two committees, and the validator is the third member of the second.
  */
 
-/** test/system/ethereum/stand-ins.test.ts holds it to a recording of this client. */
-export const beaconStandsFor = 'Prysm v7.1.2';
+/** test/system/ethereum/stand-ins.test.ts compares this fake with a recording of this client. */
+export const recordedBeaconVersion = 'Prysm v7.1.2';
 
-export interface BeaconWorld {
+export interface BeaconState {
   head: number;
-  /** Slots that passed since the head. */
+  /** The number of slots since the head. */
   behind: number;
   syncing: boolean;
   optimistic: boolean;
@@ -24,12 +24,12 @@ export interface BeaconWorld {
   readonly keys: Map<number, string>;
   readonly slashed: Set<number>;
   readonly exited: Set<number>;
-  /** Slots whose vote landed, in the block after. */
+  /** Slots whose vote was included in the next block. */
   readonly voted: Set<number>;
-  /** Slots of blocks that one of them proposed. */
+  /** Slots in which a test validator proposed the block. */
   readonly proposed: Set<number>;
   readonly empty: Set<number>;
-  /** Since Electra. */
+  /** Whether to use the formats of the Electra fork. */
   electra: boolean;
   live: boolean | null;
   broken: string | null;
@@ -38,7 +38,7 @@ export interface BeaconWorld {
 
 export const slotsPerEpoch = 8;
 
-export const beaconWorld = (): BeaconWorld => ({
+export const makeBeaconState = (): BeaconState => ({
   head: 40,
   behind: 0,
   syncing: false,
@@ -59,35 +59,35 @@ export const beaconWorld = (): BeaconWorld => ({
 });
 
 const root = `0x${'01'.repeat(32)}`;
-const place = { committee: 1, sizes: [5, 4], member: 2 };
+const seat = { committee: 1, sizes: [5, 4], member: 2 };
 
-/** Bits of these places, then the end of the list. */
+/** An SSZ bitlist with these positions set, followed by the length marker. */
 const bitlist = (length: number, set: readonly number[]): string => {
   const bytes = Buffer.alloc(Math.floor(length / 8) + 1);
   for (const at of [...set, length]) bytes[at >> 3] = (bytes[at >> 3] ?? 0) | (1 << (at & 7));
   return `0x${bytes.toString('hex')}`;
 };
 
-const voteIn = (world: BeaconWorld, slot: number): unknown => {
+const buildVote = (world: BeaconState, slot: number): unknown => {
   const set = world.voted.has(slot);
-  const [first = 0, second = 0] = place.sizes;
+  const [first = 0, second = 0] = seat.sizes;
   const data = {
     slot: String(slot),
-    index: world.electra ? '0' : String(place.committee),
+    index: world.electra ? '0' : String(seat.committee),
     beacon_block_root: root,
   };
   if (!world.electra) {
-    return { aggregation_bits: bitlist(second, set ? [place.member] : [0]), data, signature: root };
+    return { aggregation_bits: bitlist(second, set ? [seat.member] : [0]), data, signature: root };
   }
   return {
-    aggregation_bits: bitlist(first + second, set ? [first + place.member] : [place.member]),
+    aggregation_bits: bitlist(first + second, set ? [first + seat.member] : [seat.member]),
     committee_bits: '0x0300000000000000',
     data,
     signature: root,
   };
 };
 
-const blockAt = (world: BeaconWorld, slot: number): unknown => ({
+const buildBlock = (world: BeaconState, slot: number): unknown => ({
   version: world.electra ? 'electra' : 'bellatrix',
   data: {
     message: {
@@ -95,13 +95,13 @@ const blockAt = (world: BeaconWorld, slot: number): unknown => ({
       proposer_index: world.proposed.has(slot) ? String([...world.keys.keys()][0]) : '999',
       parent_root: root,
       state_root: root,
-      body: { randao_reveal: root, attestations: slot === 0 ? [] : [voteIn(world, slot - 1)] },
+      body: { randao_reveal: root, attestations: slot === 0 ? [] : [buildVote(world, slot - 1)] },
     },
     signature: root,
   },
 });
 
-const validatorsOf = (world: BeaconWorld, ids: readonly string[]): unknown =>
+const buildValidators = (world: BeaconState, ids: readonly string[]): unknown =>
   [...world.keys]
     .filter(([, key]) => ids.includes(key))
     .map(([index, key]) => ({
@@ -115,22 +115,22 @@ const validatorsOf = (world: BeaconWorld, ids: readonly string[]): unknown =>
       validator: { pubkey: key, slashed: world.slashed.has(index) },
     }));
 
-const dutiesOf = (world: BeaconWorld, epoch: number, indices: readonly string[]): unknown =>
+const buildDuties = (world: BeaconState, epoch: number, indices: readonly string[]): unknown =>
   [...world.keys]
     .filter(([index]) => indices.includes(String(index)))
     .map(([index, key]) => ({
       pubkey: key,
       validator_index: String(index),
-      committee_index: String(place.committee),
-      committee_length: String(place.sizes[place.committee]),
+      committee_index: String(seat.committee),
+      committee_length: String(seat.sizes[seat.committee]),
       committees_at_slot: '2',
-      validator_committee_index: String(place.member),
+      validator_committee_index: String(seat.member),
       slot: String(epoch * slotsPerEpoch + (index % slotsPerEpoch)),
     }));
 
 const members = (count: number): string[] => Array.from({ length: count }, (_, at) => String(at));
 
-const replyOf = (world: BeaconWorld, url: URL, body: string): unknown => {
+const buildReply = (world: BeaconState, url: URL, body: string): unknown => {
   const { pathname: path, searchParams: query } = url;
   if (path === '/eth/v1/beacon/genesis') {
     return {
@@ -156,14 +156,14 @@ const replyOf = (world: BeaconWorld, url: URL, body: string): unknown => {
     return { data: { finalized: { epoch: String(world.finalized), root } } };
   }
   if (path.endsWith('/states/head/validators')) {
-    return { data: validatorsOf(world, query.getAll('id')) };
+    return { data: buildValidators(world, query.getAll('id')) };
   }
   if (path.endsWith('/states/head/committees')) {
     const slot = query.get('slot') ?? '';
     const epoch = Number(query.get('epoch') ?? Math.floor(world.head / slotsPerEpoch));
     if (epoch !== Math.floor(Number(slot) / slotsPerEpoch)) return null;
     return {
-      data: place.sizes.map((size, index) => ({
+      data: seat.sizes.map((size, index) => ({
         index: String(index),
         slot,
         validators: members(size),
@@ -177,13 +177,13 @@ const replyOf = (world: BeaconWorld, url: URL, body: string): unknown => {
       ? null
       : {
           dependent_root: root,
-          data: dutiesOf(world, Number(number), JSON.parse(body) as string[]),
+          data: buildDuties(world, Number(number), JSON.parse(body) as string[]),
         };
   }
   if (kind === 'blocks') {
     return Number(number) > world.head || world.empty.has(Number(number))
       ? null
-      : blockAt(world, Number(number));
+      : buildBlock(world, Number(number));
   }
   if (kind === 'liveness' && world.live !== null) {
     return {
@@ -193,9 +193,9 @@ const replyOf = (world: BeaconWorld, url: URL, body: string): unknown => {
   return null;
 };
 
-/** @returns its URL, and what ends it. */
+/** @returns the server's URL, and a function that stops it. */
 export const serveBeacon = async (
-  world: BeaconWorld,
+  world: BeaconState,
 ): Promise<{ url: string; close: () => Promise<void> }> => {
   const server = createServer((request, response) => {
     if (world.answer) {
@@ -213,7 +213,7 @@ export const serveBeacon = async (
       const reply =
         world.broken !== null && url.pathname.includes(world.broken)
           ? { data: 'nonsense' }
-          : replyOf(world, url, Buffer.concat(chunks).toString());
+          : buildReply(world, url, Buffer.concat(chunks).toString());
       const status = reply === null ? 404 : 200;
       response
         .writeHead(status, { 'content-type': 'application/json' })

@@ -1,12 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { RedfishPower } from '../../core/config/power.ts';
-import { selfSigned, type Certificate } from './certificate.ts';
+import { createSelfSigned, type Certificate } from './certificate.ts';
 import { TlsServer } from './tls-server.ts';
 
 /**
- * A management controller that speaks Redfish over TLS as DSP0266 has it: sessions with a token,
- * few of them, errors in its own form, a reset that takes its time. What it does wrong, or in the
- * way of another vendor, a test says.
+ * A fake management controller that serves Redfish over TLS as specified in DSP0266: a limited
+ * number of token sessions, Redfish error bodies, and a reset that takes time. Tests set its fields
+ * to inject faults or vendor quirks.
  */
 
 export const uuid = '38947555-7742-3448-3784-823347823834';
@@ -39,34 +39,31 @@ export class Bmc {
   readonly user = 'baton';
   readonly password = 'correct horse battery staple';
   readonly certificate: Certificate;
-  /** Its states: each look shows the first, and goes on while there is another. */
+  /** Power states. Each read returns the first and advances, until only the last remains. */
   states = ['On'];
-  /** Its states from an order to cut the power on. */
+  /** Replaces `states` when a power-off is requested. */
   afterOrder = ['PoweringOff', 'PoweringOff', 'Off'];
-  /** What it answers to a reset. */
+  /** The HTTP status of a reset. */
   resetStatus = 204;
-  /** Names the reason for a refused reset. */
+  /** The message id that explains a refused reset. */
   resetReason = 'Base.1.18.InternalError';
-  /**
-   * The power of its chassis; it goes with the system unless a test says otherwise. Null: it tells
-   * none.
-   */
+  /** The chassis's power state. Undefined follows the system's state; null omits it. */
   chassis: string | null | undefined;
   /** Other systems in the same chassis. */
   neighbours: readonly string[] = [];
-  /** It knows every resource only with a slash at its end, and redirects who asks without. */
+  /** If true, every path needs a trailing slash, and requests without it are redirected. */
   slashes = false;
   /**
-   * Where a login says that its session is: a URL of its own, one of the name it has for itself,
-   * only in the body, or nowhere.
+   * Where a login response puts the session's address: in a URL with the real host, in a URL with
+   * the controller's own host name, only in the body, or nowhere.
    */
   location: 'own' | 'foreign' | 'body' | 'none' = 'own';
-  /** Changes of the system that it shows. */
+  /** Overrides for fields of the system resource. */
   system: Record<string, unknown> = {};
   reset: Record<string, unknown> = {
     'ResetType@Redfish.AllowableValues': ['On', 'ForceOff', 'GracefulShutdown', 'ForceRestart'],
   };
-  /** Answers in place of its own, by method and path. */
+  /** Responses that replace the normal ones, by method and path. */
   readonly instead = new Map<string, Reply | 'silence' | 'hang up'>();
   /** Every request, in order. */
   readonly heard: string[] = [];
@@ -77,7 +74,7 @@ export class Bmc {
   readonly #server: TlsServer;
   #count = 0;
 
-  constructor(certificate = selfSigned()) {
+  constructor(certificate = createSelfSigned()) {
     this.certificate = certificate;
     this.#server = new TlsServer(
       certificate,

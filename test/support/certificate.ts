@@ -1,8 +1,8 @@
 import { createHash, createSign, generateKeyPairSync } from 'node:crypto';
 
 /**
- * A certificate of one's own for 127.0.0.1, as a management controller has it: made here, so that
- * no key lies in the repository.
+ * A self-signed certificate for 127.0.0.1, like a management controller's. It is generated at run
+ * time, so the repository contains no key.
  */
 
 export interface Certificate {
@@ -29,7 +29,7 @@ const addresses = sequence(
   der(0x04, sequence(der(0x87, Buffer.from([127, 0, 0, 1])))),
 );
 
-export const selfSigned = (serial = 1): Certificate => {
+export const createSelfSigned = (serial = 1): Certificate => {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const signed = sequence(
     der(0xa0, der(0x02, Buffer.from([2]))),
@@ -42,10 +42,10 @@ export const selfSigned = (serial = 1): Certificate => {
     der(0xa3, sequence(addresses)),
   );
   const signature = createSign('sha256').update(signed).sign(privateKey);
-  const whole = sequence(signed, ecdsaWithSha256, der(0x03, Buffer.from([0]), signature));
+  const certificate = sequence(signed, ecdsaWithSha256, der(0x03, Buffer.from([0]), signature));
   return {
-    cert: `-----BEGIN CERTIFICATE-----\n${whole.toString('base64')}\n-----END CERTIFICATE-----\n`,
+    cert: `-----BEGIN CERTIFICATE-----\n${certificate.toString('base64')}\n-----END CERTIFICATE-----\n`,
     key: privateKey.export({ format: 'pem', type: 'pkcs8' }).toString(),
-    fingerprint: createHash('sha256').update(whole).digest('hex'),
+    fingerprint: createHash('sha256').update(certificate).digest('hex'),
   };
 };

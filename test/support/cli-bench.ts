@@ -32,24 +32,24 @@ import { BatonError } from '../../core/errors.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
-import { answersOf } from './answers.ts';
+import { createDecisionClient } from './answers.ts';
 import { amber, reportOf, robin, yaml, configOf } from './core.ts';
-import { lookWell } from './look.ts';
+import { createHealthyStack } from './look.ts';
 import { unmeasured } from './measure.ts';
 import { ParameterStore } from './parameter-store.ts';
-import { requestsOf } from './requests.ts';
+import { createRequestClient } from './requests.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /**
- * The command line against the table, typed as a person would type it. What a command said can be
- * read from the exported variables.
+ * Runs commands against a local table, as an operator would type them. The exported variables hold
+ * what the last command printed and did.
  */
 
 export const hub = validatorId.parse('hub-1');
 export let dynamo: LocalDynamo;
 export let client: DynamoDBClient;
 export let dir = '';
-let me = robin;
+let caller = robin;
 let head: number | null = 100;
 export let answers: { token: string; answer: Record<string, unknown> }[] = [];
 export let started: string[] = [];
@@ -59,38 +59,38 @@ let exitCode = 0;
 let unreachable = false;
 let safety: TableSafety | undefined;
 export let notices: Notice[] = [];
-/** What Step Functions still knows. */
+/** The executions that Step Functions still has. */
 export const executions = new Map<
   string,
   { found: Execution; events: readonly WorkflowEvent[]; full?: readonly FullEvent[] }
 >();
-/** What it lists, whatever it is asked. */
+/** The result of every ListExecutions call. */
 export const listed: ExecutionSummary[] = [];
-/** What FenceTest was asked for. */
-export const fenceAsks: unknown[] = [];
+/** The requests that FenceTest received. */
+export const fenceTestRequests: unknown[] = [];
 let onFenceTest = async (): Promise<void> => undefined;
-/** With what executions were started. */
+/** The inputs of the executions that were started. */
 export const inputs: Record<string, unknown>[] = [];
 /**
- * What a person types when a word is asked for, and at each question; nobody sits at the terminal
- * when there is no line left.
+ * What the operator types: `word` at a typed confirmation, and the next of `lines` at each other
+ * prompt. When `lines` is empty, the command sees no terminal.
  */
 export const typed: { word: string; lines: string[] } = { word: '', lines: [] };
-let onLook: Context['chains']['probe'] | undefined;
+let onProbe: Context['chains']['probe'] | undefined;
 let onStart = async (_name: string, _input: Record<string, unknown>): Promise<void> => undefined;
 
 let interrupt = new AbortController();
 let terminal = false;
 export let parameters = new ParameterStore();
 let onSleep = async (): Promise<void> => undefined;
-/** KMS as validators' own keys see it: nothing is there unless a test says so. */
+/** KMS for validators' own keys. Every call fails unless a test replaces it. */
 let kms: { send: KMSClient['send'] } = { send: () => Promise.reject(new Error('no KMS')) };
-/** What AWS says beside the table; what is not set is well. */
-let look: Partial<StackReader> = {};
+/** Overrides for what AWS reports about the stack, which is healthy by default. */
+let stackOverrides: Partial<StackReader> = {};
 let onConfirm = async (): Promise<boolean> => false;
 
-/** Nobody waits at this bench: what would happen in the meantime happens at once. */
-class BenchClock extends VirtualClock {
+/** Never waits: each sleep runs `onSleep` and returns immediately. */
+class InstantClock extends VirtualClock {
   override async sleep(): Promise<void> {
     await onSleep();
   }
@@ -101,17 +101,21 @@ const sendAnswer = async (token: string, answer: Record<string, unknown>): Promi
   answers.push({ token, answer });
 };
 
-/** Nothing of the chain is seen but its head, unless a test says so. */
-const seen = (): Context['chains'] => ({
+/** Only the chain's head is faked, unless a test replaces the probe. */
+const createChains = (): Context['chains'] => ({
   ...chains,
   getHead: async () => head,
-  probe: (...asked) => (onLook ?? chains.probe)(...asked),
+  probe: (...args) => (onProbe ?? chains.probe)(...args),
 });
 
-export const contextFor = (output: Output): Context => {
+export const createTestContext = (output: Output): Context => {
   const table = { client, table: 'baton' };
-  const [approvals, clock, check] = [new Approvals(table), new BenchClock(), new TableCheck(table)];
-  const whoAmI = async (): Promise<string> => me;
+  const [approvals, clock, check] = [
+    new Approvals(table),
+    new InstantClock(),
+    new TableCheck(table),
+  ];
+  const whoAmI = async (): Promise<string> => caller;
   const send = async (notice: Notice): Promise<boolean> => {
     if (!unreachable) notices.push(notice);
     return !unreachable;
@@ -124,12 +128,12 @@ export const contextFor = (output: Output): Context => {
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),
     approvals,
-    answers: answersOf(
+    answers: createDecisionClient(
       {
         approvals,
         clock,
         records: createRecords(table),
-        chains: seen(),
+        chains: createChains(),
         measure: unmeasured,
         answers: { sendAnswer },
         notify: { send: async () => true },
@@ -140,11 +144,11 @@ export const contextFor = (output: Output): Context => {
     alertTests: new AlertTests(table),
     fenceTests: new FenceTests(table),
     fenceTester: {
-      run: async (ask) => {
+      run: async (request) => {
         if (unreachable) {
           throw new BatonError('CommandFailed', 'no answer', { fix: 'baton doctor' });
         }
-        fenceAsks.push(ask);
+        fenceTestRequests.push(request);
         await onFenceTest();
       },
     },
@@ -154,11 +158,11 @@ export const contextFor = (output: Output): Context => {
       adoption: (signal) => check.adoption(signal),
       adopt: (next, before) => check.adopt(next, before),
     },
-    requests: requestsOf(whoAmI, () => ({ ...context, notify: { send } })),
+    requests: createRequestClient(whoAmI, () => ({ ...context, notify: { send } })),
     secrets: parameters.secrets(),
     output,
-    stackReader: { ...lookWell(), ...look },
-    chains: seen(),
+    stackReader: { ...createHealthyStack(), ...stackOverrides },
+    chains: createChains(),
     keys: {
       seal: async ({ plaintext }: { plaintext: Buffer }) => ({
         box: plaintext.toString('base64'),
@@ -196,7 +200,8 @@ export const contextFor = (output: Output): Context => {
       isRunning: async (name: string) => executions.get(name)?.found.status === 'RUNNING',
     } as unknown as Context['workflow'],
     whoAmI,
-    confirm: async (_question, word) => (word === undefined ? onConfirm() : word === typed.word),
+    confirm: async (_question, expected) =>
+      expected === undefined ? onConfirm() : expected === typed.word,
     ask: async () => typed.lines.shift() ?? null,
     interrupted: () => interrupt.signal,
   };
@@ -216,18 +221,18 @@ const streams = {
     return terminal;
   },
 };
-/** As a person types Ctrl-C. */
+/** Simulates Ctrl-C. */
 export const interruptNow = (): void => {
   interrupt.abort();
 };
 
-/** As a person types it: what it said stands in `text`. */
+/** Runs a command without `--json`. Its output is in `text`. */
 export const inWords = async (...args: string[]): Promise<number> => {
   text = '';
   exitCode = 0;
-  const outputOf = (options: Parameters<typeof createOutput>[0]): Output =>
+  const makeOutput = (options: Parameters<typeof createOutput>[0]): Output =>
     createOutput(options, streams);
-  const program = buildProgram(contextFor, outputOf);
+  const program = buildProgram(createTestContext, makeOutput);
 
   await program.parseAsync(['node', 'baton', ...args]);
   return exitCode;
@@ -236,11 +241,11 @@ export const baton = async (...args: string[]): Promise<number> => {
   await inWords('--json', ...args);
   told = JSON.parse(text.trim().split('\n').at(-1) ?? '{}') as Record<string, unknown>;
   const command = args.find((arg) => arg in cliJson) as keyof typeof cliJson;
-  const described =
+  const parsed =
     cliJson[typeof told['error'] === 'object' && told['error'] !== null ? 'error' : command].parse(
       told,
     );
-  expect(described, 'what docs/cli.schema.json describes').toEqual(told);
+  expect(parsed, 'what docs/cli.schema.json describes').toEqual(told);
   return exitCode;
 };
 export const file = (name: string, content: string | Buffer): string => {
@@ -248,8 +253,8 @@ export const file = (name: string, content: string | Buffer): string => {
   return join(dir, name);
 };
 /**
- * Who types, what the chain shows, whether workflow and topic answer, what kind of table it is said
- * to be, and what happens while a command waits.
+ * Configures the harness: the caller, the chain, whether the workflow and the topic are reachable,
+ * the table's safety, and what happens while a command waits.
  */
 export const set = (of: {
   me?: string;
@@ -263,17 +268,17 @@ export const set = (of: {
   terminal?: boolean;
   onStart?: typeof onStart;
   onFenceTest?: typeof onFenceTest;
-  onLook?: typeof onLook;
+  onLook?: typeof onProbe;
 }): void => {
-  if (of.onLook !== undefined) onLook = of.onLook;
+  if (of.onLook !== undefined) onProbe = of.onLook;
   if (of.onFenceTest !== undefined) onFenceTest = of.onFenceTest;
   if (of.onStart !== undefined) onStart = of.onStart;
   if (of.terminal !== undefined) terminal = of.terminal;
   if (of.onSleep !== undefined) onSleep = of.onSleep;
   if (of.onConfirm !== undefined) onConfirm = of.onConfirm;
-  if (of.look !== undefined) look = of.look;
+  if (of.look !== undefined) stackOverrides = of.look;
   if (of.kms !== undefined) kms = of.kms;
-  if (of.me !== undefined) me = of.me;
+  if (of.me !== undefined) caller = of.me;
   if (of.head !== undefined) head = of.head;
   if (of.unreachable !== undefined) unreachable = of.unreachable;
   if (of.safety !== undefined) safety = of.safety;
@@ -282,7 +287,8 @@ export const records = (): Records => createRecords({ client, table: 'baton' });
 export const statement = 'I removed every other copy of this key.';
 export const enrolled = async (change?: Parameters<typeof yaml>[0]): Promise<string> => {
   const path = file('validators.yaml', stringify(yaml(change)));
-  // Most tests name public keys whose secrets nobody has; test/integration/cli/seal.test.ts seals real ones.
+  // Most tests use public keys without a known secret. test/integration/cli/seal.test.ts seals real
+  // keys.
   const config = configOf(change);
   const publicKey = getChain(config).getPublicKey(config.chain) ?? undefined;
   await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5', publicKey });
@@ -291,7 +297,7 @@ export const enrolled = async (change?: Parameters<typeof yaml>[0]): Promise<str
 };
 
 let sequence = 1;
-/** Guards that report whenever the command waits. */
+/** Makes these nodes' guards report whenever the command sleeps. */
 export const alive = (nodes: readonly (typeof amber)[]): void => {
   set({
     onSleep: async () => {
@@ -305,7 +311,7 @@ export const alive = (nodes: readonly (typeof amber)[]): void => {
   });
 };
 
-/** Takes the table away; the next test has a new one. */
+/** Makes the table unreachable. The next test gets a new table. */
 export const stopTable = async (): Promise<void> => {
   await dynamo.close();
   dynamo = await startDynamo();
@@ -323,16 +329,16 @@ export const useCli = (): void => {
   beforeEach(async () => {
     dynamo = await startDynamo();
     client = new DynamoDBClient({ ...localCredentials, endpoint: dynamo.endpoint, maxAttempts: 1 });
-    [me, head, unreachable, answers, started] = [robin, 100, false, [], []];
+    [caller, head, unreachable, answers, started] = [robin, 100, false, [], []];
     [safety, notices] = [undefined, []];
     onSleep = async () => undefined;
     onConfirm = async () => false;
-    look = {};
+    stackOverrides = {};
     kms = { send: () => Promise.reject(new Error('no KMS')) };
     executions.clear();
     parameters = new ParameterStore();
     [listed.length, inputs.length, typed.word, typed.lines] = [0, 0, '', []];
-    onLook = undefined;
+    onProbe = undefined;
     onStart = async () => undefined;
     onFenceTest = async () => undefined;
     [interrupt, terminal] = [new AbortController(), false];

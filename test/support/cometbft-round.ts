@@ -1,16 +1,16 @@
 /**
- * The round in progress as a CometBFT node writes it: `/consensus_state`, four validators with 10
- * each. test/system/chains/cometbft-recorded.test.ts holds it to the real node's shape.
+ * A CometBFT node's `/consensus_state` for four validators with a power of 10 each.
+ * test/system/chains/cometbft-recorded.test.ts compares its shape with a real node's.
  */
 
-export const standsFor = { client: 'CometBFT', version: 'v0.38.26' } as const;
+export const recordedClient = { client: 'CometBFT', version: 'v0.38.26' } as const;
 
 export const voterAddresses = [
   'AA11AA11AA11AA11AA11AA11AA11AA11AA11AA11',
   'BB22BB22BB22BB22BB22BB22BB22BB22BB22BB22',
 ] as const;
 
-export interface RoundShown {
+export interface RoundFixture {
   readonly height: number;
   readonly round?: number;
   readonly step: number;
@@ -19,16 +19,16 @@ export interface RoundShown {
   readonly precommits?: readonly string[];
 }
 
-const votesOf = (who: readonly string[], at: string, type: string): string[] =>
+const formatVotes = (voters: readonly string[], at: string, type: string): string[] =>
   Array.from({ length: 4 }, (_, index) => {
-    const address = who[index];
+    const address = voters[index];
     if (address === undefined) return 'nil-Vote';
     const shown = `Vote{${index}:${address.slice(0, 12)} ${at}/SIGNED_MSG_TYPE_${type.toUpperCase()}(${type})`;
     return `${shown} 000000000000 12E285C3ECE0 000000000000 @ 2026-01-18T17:45:13.588809356Z}`;
   });
 
-const bitsOf = (who: readonly string[]): string =>
-  `BA{4:${'x'.repeat(who.length).padEnd(4, '_')}} ${who.length * 10}/40 = ${(who.length / 4).toFixed(2)}`;
+const formatBitArray = (voters: readonly string[]): string =>
+  `BA{4:${'x'.repeat(voters.length).padEnd(4, '_')}} ${voters.length * 10}/40 = ${(voters.length / 4).toFixed(2)}`;
 
 export const consensusState = ({
   height,
@@ -36,16 +36,16 @@ export const consensusState = ({
   step,
   prevotes,
   precommits = [],
-}: RoundShown): unknown => {
+}: RoundFixture): unknown => {
   const at = `${height}/${String(round).padStart(2, '0')}`;
   const votes = (number: number) => {
     const [before, after] = number === round ? [prevotes, precommits] : [[], []];
     return {
       round: number,
-      prevotes: votesOf(before, at, 'Prevote'),
-      prevotes_bit_array: bitsOf(before),
-      precommits: votesOf(after, at, 'Precommit'),
-      precommits_bit_array: bitsOf(after),
+      prevotes: formatVotes(before, at, 'Prevote'),
+      prevotes_bit_array: formatBitArray(before),
+      precommits: formatVotes(after, at, 'Precommit'),
+      precommits_bit_array: formatBitArray(after),
     };
   };
   return {

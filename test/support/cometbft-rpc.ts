@@ -1,20 +1,20 @@
 /**
- * Results of a CometBFT node's RPC, cut to what Baton reads.
- * test/system/chains/cometbft-recorded.test.ts holds them to the real node's shapes.
+ * Results of a CometBFT node's RPC, reduced to the fields that Baton reads.
+ * test/system/chains/cometbft-recorded.test.ts compares their shapes with a real node's.
  */
 
-export const standsFor = { client: 'CometBFT', version: 'v0.38.26' } as const;
+export const recordedClient = { client: 'CometBFT', version: 'v0.38.26' } as const;
 
-const hashOfNothing = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855';
+const emptyHash = 'E3B0C44298FC1C149AFBF4C8996FB92427AE41E4649B934CA495991B7852B855';
 
-export const statusOf = ({ head, power = '10' }: { head: number; power?: string }): object => ({
+export const makeStatus = ({ head, power = '10' }: { head: number; power?: string }): object => ({
   node_info: { network: 'hub' },
   sync_info: { latest_block_height: String(head), catching_up: false },
   validator_info: { voting_power: power },
 });
 
-/** @param of.signer null for a validator that is absent: the node then writes no address. */
-export const commitOf = (of: {
+/** A null `signer` is an absent validator, for which the node omits the address. */
+export const makeCommit = (of: {
   height: number;
   signer: string | null;
   evidence?: boolean;
@@ -22,7 +22,7 @@ export const commitOf = (of: {
   signed_header: {
     header: {
       height: String(of.height),
-      evidence_hash: of.evidence ? 'AB'.repeat(32) : hashOfNothing,
+      evidence_hash: of.evidence ? 'AB'.repeat(32) : emptyHash,
     },
     commit: {
       signatures: [{ block_id_flag: of.signer ? 2 : 1, validator_address: of.signer ?? '' }],
@@ -30,11 +30,11 @@ export const commitOf = (of: {
   },
 });
 
-export const validatorsOf = (addresses: readonly string[]): object => ({
+export const makeValidators = (addresses: readonly string[]): object => ({
   validators: addresses.map((address) => ({ address })),
   total: String(addresses.length),
 });
 
-export const blockOf = (evidence: object): object => ({
+export const makeBlock = (evidence: object): object => ({
   block: { evidence: { evidence: [{ value: evidence }] } },
 });

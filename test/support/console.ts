@@ -18,13 +18,13 @@ import {
   t,
 } from './core.ts';
 
-/** Validators as a page reads them, in each state that there is. */
+/** Validator snapshots for console pages, in every state. */
 
 export const nowMs = Date.UTC(2026, 10, 28, 4, 12, 33);
 const dayMs = 86_400_000;
 
-/** A survey of 62 s ago; all but the silent have reported since. */
-const notesOf = (
+/** Notes from a survey 62 s ago. Every node except the `silent` ones has reported since. */
+const makeNotes = (
   reports: Readonly<Record<string, NodeReport | undefined>>,
   silent: readonly NodeId[],
 ): ReportNotes => {
@@ -46,7 +46,7 @@ const notesOf = (
   return { atMs, nodes: Object.fromEntries(nodes) };
 };
 
-export const outageOf = (change: Partial<Outage> = {}): Outage => ({
+export const makeOutage = (change: Partial<Outage> = {}): Outage => ({
   state: 'failing',
   beganMs: nowMs - 120_000,
   sinceMs: nowMs - 120_000,
@@ -57,13 +57,13 @@ export const outageOf = (change: Partial<Outage> = {}): Outage => ({
   ...change,
 });
 
-export interface SeenChange extends Partial<Omit<ValidatorSnapshot, 'validator'>> {
+export interface SnapshotOverrides extends Partial<Omit<ValidatorSnapshot, 'validator'>> {
   readonly validator?: string;
   readonly reports?: Readonly<Record<string, NodeReport | undefined>>;
   readonly silent?: readonly NodeId[];
 }
 
-export const seenOf = (change: SeenChange = {}): ValidatorSnapshot => {
+export const makeSnapshot = (change: SnapshotOverrides = {}): ValidatorSnapshot => {
   const { validator = 'hub-1', reports, silent = [], ...rest } = change;
   const id = validator as ValidatorId;
   const both = reports ?? {
@@ -82,13 +82,13 @@ export const seenOf = (change: SeenChange = {}): ValidatorSnapshot => {
     history: [{ execution: `${validator}.t1.e4f0`, atMs: nowMs - 12 * dayMs }],
     verdict: 'healthy',
     reports: both,
-    notes: [notesOf(both, silent)],
+    notes: [makeNotes(both, silent)],
     head: null,
     atMs: nowMs,
     watchAlive: true,
     restored: false,
     attempts: [],
-    outage: rest.verdict === 'failing' ? outageOf() : undefined,
+    outage: rest.verdict === 'failing' ? makeOutage() : undefined,
     running: [
       ...(rest.open ? [rest.open.execution] : []),
       ...(rest.lease && rest.lease.phase !== 'HELD' && rest.claimRunning !== false
@@ -126,15 +126,15 @@ const moved = (phase: 'FENCING' | 'FENCED' | 'RELEASED', validator: string) =>
     ...(phase === 'RELEASED' ? { holder: birch, releasedTerm: t(2) } : {}),
   });
 
-/** By the name of its state. */
+/** Snapshot factories, by state name. */
 export const states: Readonly<Record<string, (validator: string) => ValidatorSnapshot>> = {
-  healthy: (validator) => seenOf({ validator }),
-  suspect: (validator) => seenOf({ validator, verdict: 'suspect' }),
-  failing: (validator) => seenOf({ validator, verdict: 'failing' }),
-  halted: (validator) => seenOf({ validator, verdict: 'halted' }),
-  unobservable: (validator) => seenOf({ validator, verdict: 'unobservable' }),
+  healthy: (validator) => makeSnapshot({ validator }),
+  suspect: (validator) => makeSnapshot({ validator, verdict: 'suspect' }),
+  failing: (validator) => makeSnapshot({ validator, verdict: 'failing' }),
+  halted: (validator) => makeSnapshot({ validator, verdict: 'halted' }),
+  unobservable: (validator) => makeSnapshot({ validator, verdict: 'unobservable' }),
   unknown: (validator) =>
-    seenOf({
+    makeSnapshot({
       validator,
       verdict: null,
       trouble: { broken: null, unseen: true },
@@ -143,7 +143,7 @@ export const states: Readonly<Record<string, (validator: string) => ValidatorSna
       history: [],
     }),
   paused: (validator) =>
-    seenOf({
+    makeSnapshot({
       validator,
       pause: {
         by: robin,
@@ -153,30 +153,30 @@ export const states: Readonly<Record<string, (validator: string) => ValidatorSna
       },
     }),
   fencing: (validator) =>
-    seenOf({ validator, verdict: 'failing', lease: moved('FENCING', validator) }),
+    makeSnapshot({ validator, verdict: 'failing', lease: moved('FENCING', validator) }),
   fenced: (validator) =>
-    seenOf({ validator, verdict: 'failing', lease: moved('FENCED', validator) }),
+    makeSnapshot({ validator, verdict: 'failing', lease: moved('FENCED', validator) }),
   released: (validator) =>
-    seenOf({ validator, verdict: 'suspect', lease: moved('RELEASED', validator) }),
+    makeSnapshot({ validator, verdict: 'suspect', lease: moved('RELEASED', validator) }),
   approval: (validator) =>
-    seenOf({ validator, verdict: 'failing', open: waiting('approval', validator) }),
+    makeSnapshot({ validator, verdict: 'failing', open: waiting('approval', validator) }),
   attestation: (validator) =>
-    seenOf({
+    makeSnapshot({
       validator,
       verdict: 'failing',
       lease: moved('FENCING', validator),
       open: waiting('attestation', validator),
     }),
-  dead: (validator) => seenOf({ validator, silent: [birch] }),
+  dead: (validator) => makeSnapshot({ validator, silent: [birch] }),
   ended: (validator) =>
-    seenOf({
+    makeSnapshot({
       validator,
       verdict: 'failing',
       lease: moved('FENCING', validator),
       claimRunning: false,
     }),
   broken: (validator) =>
-    seenOf({
+    makeSnapshot({
       validator,
       lease: undefined,
       trouble: {
@@ -184,18 +184,18 @@ export const states: Readonly<Record<string, (validator: string) => ValidatorSna
         unseen: false,
       },
     }),
-  never: (validator) => seenOf({ validator, reports: { [amber]: reportOf() }, history: [] }),
+  never: (validator) => makeSnapshot({ validator, reports: { [amber]: reportOf() }, history: [] }),
 };
 
-/** The first of them in each other state, the rest healthy. */
-export const fleetOf = (count: number): ValidatorSnapshot[] => {
+/** A fleet whose first validators cover each unhealthy state. The rest are healthy. */
+export const makeFleet = (count: number): ValidatorSnapshot[] => {
   const others = Object.values(states).slice(1);
   return Array.from({ length: count }, (_, index) => {
     const of = count > 1 ? others[index] : undefined;
     const validator = `hub-${index + 1}`;
     return of
       ? of(validator)
-      : seenOf({
+      : makeSnapshot({
           validator,
           history: [
             {
@@ -207,8 +207,8 @@ export const fleetOf = (count: number): ValidatorSnapshot[] => {
   });
 };
 
-/** A failover that a person approved, as its history tells it. */
-export const eventsOf = (
+/** The execution history of an approved failover. */
+export const makeFailoverEvents = (
   running: boolean,
 ): { type: string; atMs: number; state?: string; output?: string }[] => {
   const events: { type: string; atMs: number; state?: string; output?: string }[] = [

@@ -10,11 +10,11 @@ import { durationMs } from '../../core/safety/time.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
 /**
- * Values that tests begin from. Each function gives a fresh one. Names are branded, not parsed: a
- * broken schema then fails the tests of that schema instead of keeping every file from loading.
+ * Basic fixtures. Each function returns a fresh value. Ids are cast rather than parsed, so that a
+ * broken schema fails its own tests instead of preventing every test file from loading.
  */
 
-/** A made-up key of CometBFT, with its priv_validator_key.json. */
+/** A CometBFT test key, with its priv_validator_key.json. */
 export const keyOfSeed = (seed: Buffer) => {
   const open = rawPublicKeyOf(toPrivateKey(seed));
   const value = Buffer.concat([seed, open]).toString('base64');
@@ -55,8 +55,8 @@ export const leaseOf = (of: Partial<Lease> = {}): Lease => ({
   ...of,
 });
 
-/** What the document `fence` prints when everything is stopped. */
-export const fenceOutputOf = (of: Record<string, unknown>): Record<string, unknown> => ({
+/** The output of the `fence` document after a verified stop. */
+export const makeFenceOutput = (of: Record<string, unknown>): Record<string, unknown> => ({
   baton: 'fence',
   validator: v,
   term: 2,
@@ -164,7 +164,7 @@ export const recordOf = (of: Partial<ApprovalRecord> = {}): ApprovalRecord => ({
   ...of,
 });
 
-/** amber asks birch for fifteen seconds of its first term. */
+/** amber's request to birch for a 15-second promise in the first term. */
 export const questionOf = (of: Partial<PromiseRequest> = {}): PromiseRequest => ({
   validator: v,
   asker: amber,

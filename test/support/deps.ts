@@ -34,23 +34,23 @@ import { LastHeads } from '../../functions/cache/last-heads.ts';
 import { LastReports } from '../../functions/cache/last-reports.ts';
 import type { Deps, Factories } from '../../functions/middleware/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
-import { approvalsIn } from './approvals-world.ts';
+import { createFakeApprovals } from './approvals-world.ts';
 import { amber, birch, configOf, leaseOf, reportOf, run, v } from './core.ts';
-import { JournalWorld } from './journal-world.ts';
-import { LimitsWorld } from './limits-world.ts';
-import { measuring } from './measure.ts';
-import { FencesWorld } from './remote-power.ts';
-import { SlackWorld } from './slack-world.ts';
+import { FakeJournal } from './journal-world.ts';
+import { FakeLimits } from './limits-world.ts';
+import { createFakeMetrics } from './measure.ts';
+import { FakeFences } from './remote-power.ts';
+import { FakeSlackClient } from './slack-world.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 const watchKey = (validator: string, vantage: string): string =>
   vantage === 'home' ? validator : `${validator}#${vantage}`;
 
 /**
- * A world for handlers: the lease is judged by core's own `applyWrite`; every other service can be
- * made to fail.
+ * In-memory fakes of every handler dependency. Lease writes go through core's `applyWrite`, and
+ * each service can be made to fail.
  */
-export class World {
+export class FakeWorld {
   readonly clock = new VirtualClock();
   config: ValidatorConfig = configOf();
   lease: Lease | undefined = leaseOf();
@@ -59,27 +59,27 @@ export class World {
     [birch, reportOf({ node: birch, signing: false })],
   ]);
   /**
-   * Nodes whose guard does not run: their report stands still. The active's does unless a test lets
-   * it run.
+   * Nodes whose guard is not running, so their reports do not advance. By default that is the
+   * holder.
    */
   silent = new Set<string>([amber]);
   paused: Pause | undefined;
   breaker: BreakerRecord = { suspicions: undefined, clearance: undefined };
-  readonly journal = new JournalWorld();
-  /** Tokens of the executions whose questions were replaced. */
+  readonly journal = new FakeJournal();
+  /** Task tokens of the executions whose approval requests were replaced. */
   replaced: string[] = [];
-  readonly limits = new LimitsWorld();
+  readonly limits = new FakeLimits();
   slashed: string | undefined;
   quarantines = new Map<string, Quarantine>();
   approvals = new Map<string, ApprovalRecord>();
-  /** What the chain showed when people were asked to attest. */
+  /** The chain baselines taken when an attestation was requested. */
   looks = new Map<string, Baselines>();
   history: { execution: string; atMs: number }[] = [];
   watched = new Map<string, WatchRecord>();
   watcher = { owner: '', rounds: 0 };
-  /** The watch as those see it who only read. */
+  /** The Watch owner's record, as read-only callers see it. */
   others: { owner: string; generation: number; round: number; atMs?: number } | undefined;
-  /** Of each fence command of the term. */
+  /** One intent for each fence command of the term. */
   intents: FenceIntent[] = [];
   /** The vote log. */
   votes: RecordedVote[] = [];
@@ -93,51 +93,51 @@ export class World {
   powerState = 'running';
   powerOffs = 0;
   head: number | null = 100;
-  /** What the next questions for the head alone are told; then `head`. */
+  /** Results of the next queries for the head. After them, `head` is returned. */
   heads: (number | null)[] = [];
   observe: (vantage: string) => Observation = () => 'signing';
   landed = false;
-  /** What the chain tells, look by look, of when nothing is due; then nothing. */
+  /** Results of the next queries for a period without duties. After them, the result is null. */
   quietIn: (number | null)[] = [];
   signedAbove: boolean | null = false;
-  /** For whom a chain that stands still waits, and for which duty of the validator. */
+  /** The validator, and below the duty, that a halted chain is waiting for. */
   waitsFor: WaitsFor = null;
   awaited: Watermark | null = null;
   started: string[] = [];
   inputs: unknown[] = [];
   running = false;
-  /** Names of executions that run, and how one that ended is told. */
+  /** Names of running executions. `described` is what a finished execution returns. */
   executions: ExecutionName[] = [];
   described: Execution = { status: 'SUCCEEDED' };
   events: WorkflowEvent[] = [];
-  /** One that a page is about. */
+  /** The execution that a console page shows. */
   execution: Execution | undefined;
-  /** What the workflow service says runs now. */
+  /** The executions that Step Functions lists as running. */
   listed: ExecutionSummary[] = [];
   notices: string[] = [];
-  readonly slack = new SlackWorld();
-  /** Answers that were handed over, with the token they were handed to. */
+  readonly slack = new FakeSlackClient();
+  /** Decisions that were sent to the workflow, with their task tokens. */
   handed: { token: string; answer: Record<string, unknown> }[] = [];
-  /** What handing over meets, once each. */
+  /** Errors that the next attempts to send a decision throw, one each. */
   handOver: Error[] = [];
   table: TableSafety = { state: 'safe', sentence: 'The table lies in one Region.' };
-  /** Which table it is; null when DynamoDB does not tell. */
+  /** The table's identity; null if DynamoDB does not report it. */
   identity: TableFacts | null = { id: 'table-1', restored: null };
   adoption: Adoption | undefined;
-  readonly fences = new FencesWorld();
+  readonly fences = new FakeFences();
   alertTest: AlertTest | undefined;
   relay = noRelay();
-  /** Validators whose guards were called. */
+  /** Validators whose guards were sent a wake-up signal. */
   readonly calls: string[] = [];
   released: { node: string; term: number }[] = [];
-  /** Throws instead of answering: the name of the service. */
+  /** Names of the services that throw instead of responding. */
   down = new Set<string>();
-  /** Answers with what cannot be used. */
+  /** Names of the services that return unusable data. */
   broken = new Set<string>();
   randoms = 0;
   settings = { dryRun: false, approvalRequired: false };
-  readonly measured = measuring();
-  /** Loses the reply of the next lease write, after its effect. */
+  readonly measured = createFakeMetrics();
+  /** If true, the next lease write takes effect but its response is lost. */
   loseReply = false;
 
   #up(service: string): void {
@@ -253,7 +253,7 @@ export class World {
       measure: this.measured,
       records: records as Records,
       limits: this.limits.make(mustBeUp),
-      approvals: approvalsIn(this.approvals, mustBeUp, this.looks),
+      approvals: createFakeApprovals(this.approvals, mustBeUp, this.looks),
       lease: {
         read: async () => {
           this.#up('lease');
@@ -347,7 +347,7 @@ export class World {
       ...this.fences.parts(mustBeUp),
       ...this.slack.parts(mustBeUp),
       stateMachine: 'arn:aws:states:us-east-1:123456789012:stateMachine:baton-failover',
-      chains: chainsOf(this),
+      chains: createFakeChains(this),
       tableCheck: {
         safety: async () => this.table,
         identity: async () => this.identity,
@@ -363,13 +363,13 @@ export class World {
   }
 }
 
-/** As handlers take them. */
-export const makersOf = (deps: Deps): Factories<keyof Deps> =>
+/** Wraps dependencies in the factories that handlers take. */
+export const toFactories = (deps: Deps): Factories<keyof Deps> =>
   Object.fromEntries(
     Object.entries(deps).map(([name, value]) => [name, () => value as unknown]),
   ) as unknown as Factories<keyof Deps>;
 
-/** What the watch asks Assess for. */
+/** The request that Watch sends to Assess. */
 export const verdictRequest = {
   validator: v,
   kind: 'failover' as const,
@@ -380,7 +380,7 @@ export const verdictRequest = {
 
 export const never = new AbortController().signal;
 
-type Seen =
+type ChainField =
   | 'observe'
   | 'head'
   | 'heads'
@@ -391,8 +391,8 @@ type Seen =
   | 'awaited'
   | 'waitsFor';
 
-/** The chain as the world says that it is seen. */
-const chainsOf = (world: Pick<World, Seen>): Deps['chains'] => ({
+/** A fake chain that reports the state set on `world`. */
+const createFakeChains = (world: Pick<FakeWorld, ChainField>): Deps['chains'] => ({
   probe: async (_, vantage) => {
     const observation = world.observe(vantage);
     return {

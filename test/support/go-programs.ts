@@ -9,18 +9,19 @@ interface GoModule {
   readonly name: string;
   readonly module: string;
   readonly version: string;
-  /** Folders of the module. */
+  /** The programs' folders within the module. */
   readonly programs: readonly string[];
   readonly tags?: string;
-  /** More lines of go.mod. */
+  /** Extra lines for go.mod. */
   readonly lines?: readonly string[];
 }
 
 /**
- * Builds them once, as dependencies: `go install` refuses a module that has `replace` lines.
- * @returns the folder of the programs.
+ * Builds the programs once, as dependencies, because `go install` refuses a module with `replace`
+ * lines.
+ * @returns the folder that contains the binaries.
  */
-export const goPrograms = async (
+export const buildGoPrograms = async (
   { name, module, version, programs, tags = '', lines = [] }: GoModule,
   progress: (line: string) => void,
 ): Promise<string> => {

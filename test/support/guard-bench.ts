@@ -15,10 +15,11 @@ import { amber, leaseOf, v } from './core.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /**
- * A guard on a virtual clock, with a lease, a table and a validator that can each be made to fail.
+ * Runs a guard on a virtual clock, with a lease, a table and a validator that can each be made to
+ * fail.
  */
 
-const configOf = (of: Record<string, unknown> = {}): GuardConfig =>
+const makeGuardConfig = (of: Record<string, unknown> = {}): GuardConfig =>
   guardConfig.parse({
     validator: v,
     node: amber,
@@ -104,8 +105,8 @@ class TestDriver implements Driver {
 }
 
 /**
- * Of a machine on which the guard that wrote the stored report has just ended, unless it is told
- * otherwise.
+ * The guard's local state. By default it is that of a machine on which the guard that wrote the
+ * stored report has just exited.
  */
 export class TestMemory implements WriterStore {
   last: WriterRecord | null;
@@ -128,25 +129,25 @@ export interface Bench {
   clock: VirtualClock;
   driver: TestDriver;
   lease: Lease | undefined;
-  /** What a copy that lags shows; undefined when it shows the lease. */
+  /** What an eventually consistent read returns. Undefined means the current lease. */
   peeked: Lease | undefined;
   reads: number;
   peeks: number;
   reachable: boolean;
   writable: boolean;
-  /** How long the table takes, in milliseconds. */
+  /** The table's latency. */
   writeMs: number;
   readMs: number;
   stored: NodeReport | undefined;
   reporter: Reporter | null;
   maySign: () => boolean;
   opens: number;
-  /** Who left word in a report that it could not write. */
+  /** Writers that marked a report as contested because they could not overwrite it. */
   marked: string[];
-  /** Times that this guard was told to end, for its table was put back. */
+  /** How often the guard was made to exit because its table had been rolled back. */
   wentBack: number;
   said: string[];
-  /** The distress in the table at each ring. */
+  /** The stored distress at the time of each wake-up signal. */
   rings: (string | null | undefined)[];
   memory: WriterStore;
   onCycle: (loop: Loop) => void;
@@ -154,7 +155,7 @@ export interface Bench {
 }
 
 export const withGuard = async (
-  act: (bench: Bench) => Promise<void>,
+  act: (harness: Bench) => Promise<void>,
   of: {
     config?: Record<string, unknown>;
     stored?: NodeReport;
@@ -169,8 +170,8 @@ export const withGuard = async (
 ): Promise<Bench> => {
   const clock = new VirtualClock();
   const driver = new TestDriver();
-  const config = configOf(of.config);
-  const bench: Bench = {
+  const config = makeGuardConfig(of.config);
+  const harness: Bench = {
     clock,
     driver,
     lease: leaseOf(),
@@ -197,40 +198,40 @@ export const withGuard = async (
     config,
     clock,
     writer: of.writer ?? 'a'.repeat(32),
-    memory: bench.memory,
+    memory: harness.memory,
     deleteWatermark: () => {
       driver.log.push('forget');
       driver.lost = true;
     },
     markRival: async (_report, rival) => {
-      bench.marked.push(rival);
+      harness.marked.push(rival);
     },
     confirmStop: of.unit?.confirmStop,
     diskFreeBytes: () => 1,
     home: async () => ({ moved: false, commit: async () => undefined, ...of.home }),
-    readLease: async () => bench.lease,
+    readLease: async () => harness.lease,
     readHighestTerm: () => of.termSeen ?? 0,
     onTableRolledBack: () => {
-      bench.wentBack += 1;
+      harness.wentBack += 1;
     },
     pause: (signal) => clock.sleep(durationMs(500), signal),
     timeout: () => clock.timeout(config.timing.readTimeoutMs),
     read: async () => {
-      if (!bench.reachable) throw new Error('no table');
-      return bench.stored;
+      if (!harness.reachable) throw new Error('no table');
+      return harness.stored;
     },
     write: async (report, over) => {
-      if (!bench.reachable || !bench.writable) throw new Error('no table');
-      if (bench.writeMs > 0) await clock.sleep(durationMs(bench.writeMs));
-      if (!meetsReportCondition(bench.stored, over, report.sequence)) {
-        return { outcome: 'refused', found: bench.stored };
+      if (!harness.reachable || !harness.writable) throw new Error('no table');
+      if (harness.writeMs > 0) await clock.sleep(durationMs(harness.writeMs));
+      if (!meetsReportCondition(harness.stored, over, report.sequence)) {
+        return { outcome: 'refused', found: harness.stored };
       }
-      const rival = bench.stored?.rival ?? null;
-      bench.stored = report;
+      const rival = harness.stored?.rival ?? null;
+      harness.stored = report;
       return { outcome: 'done', rival };
     },
   });
-  bench.reporter = reporter;
+  harness.reporter = reporter;
   const guard = new Guard({
     config,
     peers: of.peers,
@@ -238,48 +239,48 @@ export const withGuard = async (
     clock,
     reporter,
     wakeWatch: async () => {
-      bench.rings.push(bench.stored?.distress);
+      harness.rings.push(harness.stored?.distress);
     },
-    log: (sentence) => {
-      bench.said.push(sentence);
+    log: (message) => {
+      harness.said.push(message);
     },
     onCycle: (loop) => {
-      bench.onCycle(loop);
+      harness.onCycle(loop);
     },
     onDemoted: () => {
-      bench.driver.log.push('ready');
+      harness.driver.log.push('ready');
     },
     ...(of.deadlineTickMs === undefined ? {} : { deadlineTickMs: durationMs(of.deadlineTickMs) }),
     readLease: async () => {
-      if (!bench.reachable) throw new Error('no table');
-      if (bench.readMs > 0) await clock.sleep(durationMs(bench.readMs));
-      bench.reads += 1;
-      return bench.lease;
+      if (!harness.reachable) throw new Error('no table');
+      if (harness.readMs > 0) await clock.sleep(durationMs(harness.readMs));
+      harness.reads += 1;
+      return harness.lease;
     },
     peekLease: async () => {
-      if (!bench.reachable) throw new Error('no table');
-      bench.peeks += 1;
-      return bench.peeked === undefined ? bench.lease : bench.peeked;
+      if (!harness.reachable) throw new Error('no table');
+      harness.peeks += 1;
+      return harness.peeked === undefined ? harness.lease : harness.peeked;
     },
     openKey: async () => {
-      bench.opens += 1;
+      harness.opens += 1;
       driver.log.push('key');
       return Buffer.alloc(32, 1);
     },
     driver: (maySign) => {
-      bench.maySign = maySign;
+      harness.maySign = maySign;
       return driver;
     },
   });
   const stop = new AbortController();
   const running = guard.run(stop.signal);
-  // Told at the end, when it is waited for.
+  // A rejection surfaces below, where the promise is awaited.
   running.catch(() => undefined);
   await clock.run(
-    act(bench).finally(() => {
+    act(harness).finally(() => {
       stop.abort();
     }),
   );
   await clock.run(running);
-  return bench;
+  return harness;
 };

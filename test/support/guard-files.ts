@@ -7,8 +7,8 @@ import { yaml } from './core.ts';
 import { chainRoot, publicKeys } from './ethereum.ts';
 
 /**
- * The guard's file as `baton init` gives it, for each chain and custody, with what a person fills
- * in.
+ * The guard's file as `baton init` generates it, for each chain and custody, with the placeholders
+ * filled in.
  */
 
 const [base58, spare] = [
@@ -23,7 +23,10 @@ const ethereum = {
   slotsPerEpoch: 32,
 };
 
-/** `chain` of validators.yaml, and what a person fills in on the node in place of capitals. */
+/**
+ * For each chain: `chain` in validators.yaml, and the values that an operator puts in the
+ * placeholders.
+ */
 const chains: readonly [string, Record<string, unknown>, Record<string, unknown>][] = [
   [
     'cometbft',
@@ -69,14 +72,14 @@ export const guardFiles = chains.flatMap(([name, chain, filled]) =>
     .map((custody) => [name, custody, chain, filled] as const),
 );
 
-export interface Place {
+export interface Location {
   readonly root: string;
-  /** Where all that it asks is answered. */
+  /** The server that receives all of the guard's requests. */
   readonly url: string;
 }
 
-/** Whatever stands there leads to this place and to a free port. */
-const at = async (text: string, { root, url }: Place): Promise<string> =>
+/** Points the file's paths and URLs at this location, and its listener at a free port. */
+const relocate = async (text: string, { root, url }: Location): Promise<string> =>
   text
     .replaceAll(/http:\/\/127\.0\.0\.1:\d+/g, url.replace(/\/$/, ''))
     .replaceAll('"signerPort":9000', `"signerPort":${await freePort()}`)
@@ -85,9 +88,9 @@ const at = async (text: string, { root, url }: Place): Promise<string> =>
       (_, scheme: string | undefined, top: string) => `"${scheme ?? ''}${root}/${top}/`,
     );
 
-export const guardFileOf = async (
+export const makeGuardFile = async (
   [, custody, chain, filled]: (typeof guardFiles)[number],
-  place: Place,
+  place: Location,
 ): Promise<string> => {
   const [one] = (yaml() as { validators: Record<string, unknown>[] }).validators;
   const config = validatorConfig
@@ -97,7 +100,7 @@ export const guardFileOf = async (
   if (node === undefined) throw new Error('no node');
   const { guard } = buildNodeSteps(config, node, { unit: 'x.service' });
   const known = { table: 'baton', keyId: 'k', build: 'b', region: 'eu-central-1' };
-  return at(
+  return relocate(
     JSON.stringify({ ...guard, ...known, chain: { ...(guard['chain'] as object), ...filled } }),
     place,
   );

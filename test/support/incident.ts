@@ -5,11 +5,11 @@ import { Approvals } from '../../adapters/aws/approvals.ts';
 import type { FullEvent } from '../../adapters/aws/workflow.ts';
 import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
 import { hashOf } from '../../core/canonical.ts';
-import { putQuestion } from './approvals-world.ts';
+import { putPendingApproval } from './approvals-world.ts';
 import { baton, client, dir, enrolled, executions, hub, records } from './cli-bench.ts';
 import { alex, amber, birch, recordOf, robin, run } from './core.ts';
 
-/** One switchover that went well, as table and workflow keep it, for tests of bundles. */
+/** A successful switchover as the table and Step Functions record it, for the tests of bundles. */
 
 export const name = run('hub-1.t1.by-hand-ab');
 export const token = 'AQCEAAAAKgAAAAMAAAAA-task-token';
@@ -17,14 +17,14 @@ export const longSecret = 'Zm9v'.repeat(60);
 export const atMs = 1_700_000_000_000;
 
 /**
- * A switchover as Step Functions keeps it, with the token in its parameters and request ids in its
+ * A switchover's full history, with the task token in its parameters and request ids in its
  * outputs.
  */
-const historyOf = (plan: Record<string, unknown>): FullEvent[] => {
+const makeHistory = (plan: Record<string, unknown>): FullEvent[] => {
   const planHash = hashOf(plan);
   const id = 'a'.repeat(32);
   const driven = { validator: 'hub-1', term: 2, claim: name };
-  const answered = { answer: 'approved', approvalId: id, by: [alex], sentence: 'Approved.' };
+  const approval = { answer: 'approved', approvalId: id, by: [alex], sentence: 'Approved.' };
   const raw: [string, Record<string, unknown>][] = [
     [
       'ExecutionStarted',
@@ -69,7 +69,7 @@ const historyOf = (plan: Record<string, unknown>): FullEvent[] => {
       'TaskSubmitted',
       { output: JSON.stringify({ Payload: { approvalId: id, sentence: 'Waiting.' } }) },
     ],
-    ['TaskStateExited', { name: 'RequestApproval', output: JSON.stringify(answered) }],
+    ['TaskStateExited', { name: 'RequestApproval', output: JSON.stringify(approval) }],
     [
       'TaskStateExited',
       {
@@ -138,7 +138,7 @@ const historyOf = (plan: Record<string, unknown>): FullEvent[] => {
   }));
 };
 
-const told14 = (full: readonly FullEvent[]) =>
+const toWorkflowEvents = (full: readonly FullEvent[]) =>
   full.map(({ id, type, atMs: at, details }) => ({
     id,
     type,
@@ -149,7 +149,7 @@ const told14 = (full: readonly FullEvent[]) =>
       : {}),
   }));
 
-export const planFor = async (
+export const makePlan = async (
   of: Record<string, unknown> = {},
 ): Promise<Record<string, unknown>> => ({
   validator: 'hub-1',
@@ -166,11 +166,11 @@ export const planFor = async (
   ...of,
 });
 
-/** One switchover that went well, in table and workflow. */
-export const happened = async (of: Record<string, unknown> = {}): Promise<void> => {
+/** Stores a successful switchover in the table and the fake workflow. */
+export const seedIncident = async (of: Record<string, unknown> = {}): Promise<void> => {
   await enrolled();
-  const plan = await planFor(of);
-  const full = historyOf(plan);
+  const plan = await makePlan(of);
+  const full = makeHistory(plan);
   executions.set(name, {
     found: {
       status: 'SUCCEEDED',
@@ -178,7 +178,7 @@ export const happened = async (of: Record<string, unknown> = {}): Promise<void> 
       startedMs: atMs,
       stoppedMs: atMs + 13_000,
     },
-    events: told14(full),
+    events: toWorkflowEvents(full),
     full,
   });
   const record = recordOf({
@@ -189,7 +189,7 @@ export const happened = async (of: Record<string, unknown> = {}): Promise<void> 
     createdAtMs: atMs,
     expiresAtMs: atMs + 1e9,
   });
-  await putQuestion(new Approvals({ client, table: 'baton' }), {
+  await putPendingApproval(new Approvals({ client, table: 'baton' }), {
     ...record,
     state: 'approved',
     decisions: [{ by: alex, answer: 'approve', atMs: atMs + 6_000 }],
@@ -210,7 +210,7 @@ export const happened = async (of: Record<string, unknown> = {}): Promise<void> 
     relinquished: undefined,
   });
 };
-export const made = async (
+export const writeBundle = async (
   file = join(dir, 'one.jsonl'),
 ): Promise<{ file: string; records: readonly BundleRecord[]; content: string; last: string }> => {
   expect(await baton('bundle', name, '--out', file, '--force')).toBe(0);
@@ -219,7 +219,7 @@ export const made = async (
   if (!found.ok) throw new Error(found.why);
   return { file, records: found.records, content, last: found.head.last };
 };
-export const of = (
+export const findRecords = (
   list: readonly BundleRecord[],
   kind: string,
 ): readonly Readonly<Record<string, unknown>>[] =>

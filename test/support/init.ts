@@ -1,7 +1,7 @@
 import type { Terminal } from '../../cli/init/terminal.ts';
 import { amber } from './core.ts';
 
-/** What a person types to `baton init`, line by line. */
+/** Scripted input for `baton init`, line by line. */
 
 export const role = (name: string, id: string): string =>
   `arn:aws:sts::123456789012:assumed-role/baton-node-${name}/${id}`;
@@ -11,8 +11,8 @@ export const cedar = {
   principal: role('cedar', 'mi-0ceda00000000003'),
 };
 
-/** Somebody who types these lines, one for each question. */
-export const typed = (
+/** A terminal that responds to each prompt with the next of these lines. */
+export const scriptedTerminal = (
   lines: readonly string[],
 ): { terminal: Terminal; questions: string[]; said: string[]; left: string[] } => {
   const [questions, said, left]: [string[], string[], string[]] = [[], [], [...lines]];
@@ -35,7 +35,7 @@ export const nodeCedar = ['y', cedar.name, cedar.id, cedar.principal, ''];
 export const vantages = ['east', 'http://10.0.3.10:26657', 'west', 'http://10.0.4.10:26657', ''];
 export const policy = ['', 'role/baton-approver, user/robin', '2', '', ''];
 export const install = ['gaiad.service', '/run/gaiad/privval.sock'];
-export const whole = [
+export const allAnswers = [
   ...hub,
   ...nodeAmber,
   ...nodeCedar,

@@ -4,8 +4,8 @@ import type { SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { toReportRef, type ReportRef } from '../../core/watch/holder-health.ts';
 import type { Outage } from '../../core/watch/outage.ts';
 
-/** What Baton notes for people, for handlers. */
-export class JournalWorld {
+/** An in-memory operator journal for handlers. */
+export class FakeJournal {
   attempts: Attempt[] = [];
   outages = new Map<string, Outage>();
   notes: ReadonlyMap<string, SurveyNote> = new Map();

@@ -3,17 +3,17 @@ import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Ends its child when the process that holds its standard input goes away, in whatever way. */
-const keeper = '"$@" & pid=$!; read -r signal; kill "-${signal:-KILL}" "$pid"; wait';
+/** Kills its child when its standard input closes, so the child never outlives the test. */
+const supervisor = '"$@" & pid=$!; read -r signal; kill "-${signal:-KILL}" "$pid"; wait';
 
 /** Runs a real client in `folder`, with the home NAME and the log NAME.log there. */
-export const keptProcess = (
+export const startSupervised = (
   folder: string,
   name: string,
   argv: readonly string[],
 ): ChildProcess => {
   const log = openSync(join(folder, `${name}.log`), 'a');
-  const child = spawn('sh', ['-c', keeper, 'keeper', ...argv], {
+  const child = spawn('sh', ['-c', supervisor, 'keeper', ...argv], {
     cwd: folder,
     env: { ...process.env, HOME: join(folder, name) },
     stdio: ['pipe', log, log],
@@ -23,7 +23,7 @@ export const keptProcess = (
   return child;
 };
 
-export const endKept = async (
+export const stopSupervised = async (
   child: ChildProcess,
   signal: 'KILL' | 'TERM' = 'KILL',
 ): Promise<void> => {

@@ -9,7 +9,7 @@ import { sealKeystore } from '../../chains/ethereum/keystore.ts';
 import { loadBls } from '../../chains/ethereum/signer/bls.ts';
 import { tryParseJson } from '../../adapters/os/reply.ts';
 
-/** The same requests for a real client and for its stand-in, about a key that no chain knows. */
+/** Requests that are sent to both a real client and its fake, for a key that is on no chain. */
 
 export interface KeymanagerExchange {
   readonly what: string;
@@ -25,11 +25,11 @@ export const keymanagerExchanges = async (
   const { publicKey } = (await loadBls())(secret);
   const { keystore, password } = await sealKeystore({ publicKey, secret });
   const history = toHistory({ kind: 'eip3076', slot: 10, source: 1, target: 2 });
-  const floor = writeInterchange(new Map([[publicKey, history]]), genesisValidatorsRoot);
+  const interchange = writeInterchange(new Map([[publicKey, history]]), genesisValidatorsRoot);
   const path = '/eth/v1/keystores';
   const list = { method: 'GET', path } as const;
   const remove = { method: 'DELETE', path, body: { pubkeys: [publicKey] } } as const;
-  const body = { keystores: [keystore], passwords: [password], slashing_protection: floor };
+  const body = { keystores: [keystore], passwords: [password], slashing_protection: interchange };
   const setting = (route: string, value: object): [string, KeymanagerRequest][] => [
     [
       `set ${route}`,

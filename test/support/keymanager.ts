@@ -10,58 +10,60 @@ import { closeServer, listen } from '../../local/loopback.ts';
 import { chainRoot } from './ethereum.ts';
 
 /**
- * A validator client with a keymanager API, as ethereum/keymanager-APIs says it: strict about what
- * it is asked, and with the faults that clients are known for. Its unit can be stopped and started;
- * keys are kept in files. It judges messages as Prysm does: against all that it knows and the
- * lowest of it; and a key whose import conflicts with that has no duties for good, while the answer
- * is `imported`.
+ * A fake validator client with the API of ethereum/keymanager-APIs. It validates requests strictly,
+ * and can reproduce known client bugs. Its unit can be stopped and started, and it stores keys in
+ * files.
+ *
+ * Slashing protection works as in Prysm: a message is checked against the whole history and its
+ * lowest entry. A key whose import conflicts with the history never gets duties again, although the
+ * response says `imported`.
  */
 
-/** test/system/ethereum/stand-ins.test.ts holds it to a recording of this client. */
-export const keymanagerStandsFor = 'Prysm v7.1.2';
+/** test/system/ethereum/stand-ins.test.ts compares this fake with a recording of this client. */
+export const recordedKeymanagerVersion = 'Prysm v7.1.2';
 
 export const token = 'api-token-0x12';
 
 export interface Faults {
-  /** prysm#12281: deleted in memory alone, back after a restart. */
+  /** prysm#12281: a key is deleted only from memory, and returns after a restart. */
   deletesInMemoryOnly: boolean;
-  /** It says that it is deleted, and goes on with the key in memory until a restart. */
+  /** Reports a key as deleted, but keeps signing with it until a restart. */
   keepsInMemory: boolean;
-  /** prysm#17408: an export without what was signed. */
+  /** prysm#17408: the export omits the signing history. */
   emptyExport: 'no' | 'null' | 'empty' | 'no votes';
-  /** A status that it gives for the last key. */
+  /** Overrides the status of the last key. */
   status: string | null;
-  /** One status fewer than keys. */
+  /** Returns one status fewer than there are keys. */
   tooFew: boolean;
   stillLists: boolean;
-  /** It takes the request and never answers. */
+  /** Accepts the request and never responds. */
   hangs: boolean;
-  /** It dies after it has taken the keys. */
+  /** Crashes after it has imported the keys. */
   diesAtImport: boolean;
   doesNotStart: boolean;
   /** Prysm without a builder refuses a gas limit. */
   noBuilder: boolean;
-  /** It accepts a setting of a key, and keeps the old one. */
+  /** Accepts a key's setting, but keeps the old value. */
   forgetsSettings: boolean;
 }
 
 const root = `0x${'5a'.repeat(32)}`;
-const nothing: Messages = { blocks: [], votes: [] };
-/** Below everything when there is none. */
+const noMessages: Messages = { blocks: [], votes: [] };
+/** If there are no numbers, the result is below every value. */
 const lowest = (numbers: readonly number[]): number =>
   numbers.length === 0 ? -1 : Math.min(...numbers);
 type Vote = Pick<Messages['votes'][number], 'source' | 'target'>;
 /**
- * A second vote for an epoch, or one that surrounds the other. Of a vote without its signing root,
- * any other is a second one.
+ * True for a double vote or a surround vote. If a vote has no signing root, any other vote for its
+ * epoch is a double vote.
  */
 const isSlashable = (a: Vote, b: Vote): boolean =>
   a.target === b.target ||
   (a.source < b.source && b.target < a.target) ||
   (b.source < a.source && a.target < b.target);
 
-/** What an export says, message by message. */
-const messagesIn = (text: string): Map<string, Messages> => {
+/** The messages in an export, by key. */
+const parseMessages = (text: string): Map<string, Messages> => {
   const { data } = JSON.parse(text) as {
     data: {
       pubkey: string;
@@ -112,7 +114,7 @@ interface Body {
 
 const settingPath = /^\/eth\/v1\/validator\/(0x[0-9a-f]{96})\/(feerecipient|gas_limit|graffiti)$/;
 
-const bodyOf = async (request: IncomingMessage): Promise<Body> => {
+const readBody = async (request: IncomingMessage): Promise<Body> => {
   const chunks: Buffer[] = [];
   for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
   return JSON.parse(Buffer.concat(chunks).toString('utf8')) as Body;
@@ -123,16 +125,16 @@ export class TestClient {
   readonly #memory = new Set<string>();
   readonly #disk = new Set<string>();
   readonly #messages = new Map<string, Messages>();
-  /** Keys that it gives no duties any more. */
+  /** Keys that get no more duties. */
   readonly banned = new Set<string>();
   /** Fee recipient, gas limit and graffiti, by `KEY/ROUTE`. */
   readonly settings = new Map<string, Body>();
-  /** How many messages the last import named. */
+  /** The number of messages in the last import. */
   imported = 0;
   readonly faults = noFaults();
-  /** What was asked, in order: requests and what happened to the unit. */
+  /** Requests and unit events, in order. */
   readonly log: string[] = [];
-  /** What it would not take. */
+  /** Requests that it rejected as invalid. */
   readonly wrongUses: string[] = [];
   up = false;
   url = '';
@@ -159,22 +161,22 @@ export class TestClient {
     await closeServer(this.#server);
   }
 
-  /** It signs with what it has in memory, while it runs. */
+  /** The keys in memory, or none while it is stopped. */
   get signsWith(): string[] {
     return this.up ? [...this.#memory] : [];
   }
 
-  /** The highest that it knows of each key. */
+  /** Each key's highest signed block and vote. */
   get histories(): ReadonlyMap<string, KeyHistory> {
-    const highestOf = ({ blocks, votes }: Messages): KeyHistory =>
+    const getHighest = ({ blocks, votes }: Messages): KeyHistory =>
       [
         ...blocks.map((block) => ({ block, vote: null })),
         ...votes.map((vote) => ({ block: null, vote })),
       ].reduce<KeyHistory>(mergeHistories, noHistory);
-    return new Map([...this.#messages].map(([key, one]) => [key, highestOf(one)]));
+    return new Map([...this.#messages].map(([key, one]) => [key, getHighest(one)]));
   }
 
-  /** It has signed this, whatever it knew. */
+  /** Records a message as signed, without checking it. */
   sign(
     key: string,
     { slot, source, target }: { slot: number; source: number; target: number },
@@ -186,24 +188,24 @@ export class TestClient {
   }
 
   #add(key: string, more: Messages): void {
-    const { blocks, votes } = this.#messages.get(key) ?? nothing;
+    const { blocks, votes } = this.#messages.get(key) ?? noMessages;
     this.#messages.set(key, {
       blocks: [...blocks, ...more.blocks],
       votes: [...votes, ...more.votes],
     });
   }
 
-  /** Its record is lost, with all that it says. */
+  /** Loses the slashing-protection history. */
   forget(): void {
     this.#messages.clear();
   }
 
   /**
-   * Whether it signs another block than any before when its beacon node asks for it; it does not
-   * remember this one.
+   * Whether it would sign a new block at this slot if its beacon node requested one. Records
+   * nothing.
    */
   wouldPropose(key: string, slot: number): boolean {
-    const { blocks } = this.#messages.get(key) ?? nothing;
+    const { blocks } = this.#messages.get(key) ?? noMessages;
     return (
       this.#hasDuties(key) &&
       !blocks.some((one) => one.slot === slot) &&
@@ -212,7 +214,7 @@ export class TestClient {
   }
 
   wouldVote(key: string, source: number, target: number): boolean {
-    const { votes } = this.#messages.get(key) ?? nothing;
+    const { votes } = this.#messages.get(key) ?? noMessages;
     const isAboveLowest =
       source >= lowest(votes.map((one) => one.source)) &&
       target > lowest(votes.map((one) => one.target));
@@ -227,7 +229,7 @@ export class TestClient {
     return this.signsWith.includes(key) && !this.banned.has(key);
   }
 
-  /** Keys that somebody else has put there. */
+  /** Adds a key that Baton did not import. */
   plant(key: string): void {
     this.#keep(key);
   }
@@ -292,7 +294,7 @@ export class TestClient {
     }
     const [, key, route] = settingPath.exec(request.url ?? '') ?? [];
     if (key !== undefined && route !== undefined) {
-      const given = request.method === 'POST' ? await bodyOf(request) : null;
+      const given = request.method === 'POST' ? await readBody(request) : null;
       const [status, body] = this.#setting(key, route, given);
       reply(status, body);
       return;
@@ -309,7 +311,7 @@ export class TestClient {
       return;
     }
     this.log.push(request.method ?? '');
-    const body = await bodyOf(request);
+    const body = await readBody(request);
     if (this.faults.hangs) return;
     if (request.method === 'POST') {
       const data = await this.#take(body);
@@ -347,7 +349,7 @@ export class TestClient {
     }
     if (typeof protection !== 'string') throw new Error('slashing_protection is a text of JSON');
     readInterchange(protection, chainRoot);
-    const given = messagesIn(protection);
+    const given = parseMessages(protection);
     this.imported = [...given.values()].reduce(
       (sum, { blocks, votes }) => sum + blocks.length + votes.length,
       0,
@@ -371,9 +373,9 @@ export class TestClient {
     return data;
   }
 
-  /** Within itself, or with what it knows. */
+  /** True if the messages conflict with each other or with the key's history. */
   #conflicts(key: string, { blocks, votes }: Messages): boolean {
-    const known = this.#messages.get(key) ?? nothing;
+    const known = this.#messages.get(key) ?? noMessages;
     const slots = [...known.blocks.map(({ slot }) => slot), ...blocks.map(({ slot }) => slot)];
     const isTwice = blocks.some(({ slot }) => slots.filter((one) => one === slot).length > 1);
     return (

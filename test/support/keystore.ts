@@ -1,6 +1,6 @@
 /**
- * The test vectors of EIP-2335. Their password has letters that normalisation changes, and a
- * control character that it drops.
+ * The test vectors of EIP-2335. Their password contains characters that normalisation changes, and
+ * a control character that it removes.
  */
 
 export const vector = {
@@ -11,7 +11,7 @@ export const vector = {
 };
 
 const salt = 'd4e56740f876aef8c010b86a40d5f56745a118d0906a34e69aec8c0db1cb8fa3';
-const cipherOf = (message: string): unknown => ({
+const makeCipher = (message: string): unknown => ({
   function: 'aes-128-ctr',
   params: { iv: '264daa3f303d7259501c93d997d84fe6' },
   message,
@@ -25,7 +25,7 @@ export const scryptKeystore = {
       params: {},
       message: 'd2217fe5f3e9a1e34581ef8a78f7c9928e436d36dacc5e846690a5581e8ea484',
     },
-    cipher: cipherOf('06ae90d55fe0a6e9c5c3bc5b170827b2e5cce3929ed3f116c2811e6366dfe20f'),
+    cipher: makeCipher('06ae90d55fe0a6e9c5c3bc5b170827b2e5cce3929ed3f116c2811e6366dfe20f'),
   },
   pubkey: vector.publicKey.slice(2),
   path: 'm/12381/60/3141592653/589793238',
@@ -45,6 +45,6 @@ export const pbkdf2Keystore = {
       params: {},
       message: '8a9f5d9912ed7e75ea794bc5a89bca5f193721d30868ade6f73043c6ea6febf1',
     },
-    cipher: cipherOf('cee03fde2af33149775b7223e7845e4fb2c8ae1792e5f99fe9ecf474cc8c16ad'),
+    cipher: makeCipher('cee03fde2af33149775b7223e7845e4fb2c8ae1792e5f99fe9ecf474cc8c16ad'),
   },
 };

@@ -3,13 +3,14 @@ import { keyOf, toItem } from '../../adapters/aws/items.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { getNoteShard } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import { outageOf } from './console.ts';
+import { makeOutage } from './console.ts';
 import { amber, birch, configOf, leaseOf, recordOf, reportOf } from './core.ts';
 
 /**
- * The items of a fleet in which each validator has had a question, and the last twelve are down.
+ * The table items of a fleet in which every validator has had an approval request, and the last
+ * twelve are down.
  */
-export const largeFleet = (count: number, nowMs: number): Map<string, Item> => {
+export const makeLargeFleet = (count: number, nowMs: number): Map<string, Item> => {
   const items = new Map<string, Item>();
   const put = (pk: string, value: object): void => void items.set(pk, toItem({ ...value, pk }));
   const validators = Array.from({ length: count }, (_, index) => `hub-${index + 1}` as ValidatorId);
@@ -35,7 +36,7 @@ export const largeFleet = (count: number, nowMs: number): Map<string, Item> => {
       episode: 'e',
       paged: false,
     });
-    put(keyOf.outage(validator, 'home'), outageOf({ sinceMs: nowMs - 120_000 }));
+    put(keyOf.outage(validator, 'home'), makeOutage({ sinceMs: nowMs - 120_000 }));
   }
   const seen = { sequence: 0, seenMs: nowMs, afterMs: nowMs };
   const note = {
@@ -43,8 +44,8 @@ export const largeFleet = (count: number, nowMs: number): Map<string, Item> => {
     heads: [100, 100],
     problems: {},
   };
-  for (const [sheet, some] of Map.groupBy(validators, getNoteShard)) {
-    put(keyOf.survey(sheet), { notes: some.map((validator) => ({ validator, ...note })) });
+  for (const [shard, members] of Map.groupBy(validators, getNoteShard)) {
+    put(keyOf.survey(shard), { notes: members.map((validator) => ({ validator, ...note })) });
   }
   return items;
 };

@@ -2,21 +2,24 @@ import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { Limits } from '../../adapters/aws/hourly-limit.ts';
 import { Table } from '../safety/sim/table.ts';
 
-/** The count of failovers as the table keeps it: the real adapter over a table in this process. */
+/** The hourly failover limit: the real adapter over an in-memory table. */
 
-export class LimitsWorld {
+export class FakeLimits {
   readonly table = new Table(() => undefined);
-  /** So many of a chain may start by themselves within an hour. */
-  most = 5;
+  /** The number of automatic failovers allowed per chain and hour. */
+  maxPerHour = 5;
 
-  /** @param up throws when the table gives no answer. One for each process. */
+  /**
+   * Creates the adapter for one process.
+   * @param up throws if the test has taken the table down.
+   */
   make(up: (service: string) => void): Limits {
     const send = async (command: {
       readonly constructor: { readonly name: string };
       readonly input: Record<string, unknown>;
     }): Promise<unknown> => {
       up('limits');
-      // As over a network: others read and write meanwhile.
+      // Yield, as a network call would, so that other reads and writes can interleave.
       await Promise.resolve();
       return this.table.handle(
         command.constructor.name.replace(/Command$/, ''),
@@ -25,6 +28,9 @@ export class LimitsWorld {
         null,
       );
     };
-    return new Limits({ client: { send } as unknown as DynamoDBClient, table: 'baton' }, this.most);
+    return new Limits(
+      { client: { send } as unknown as DynamoDBClient, table: 'baton' },
+      this.maxPerHour,
+    );
   }
 }

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { StackReader } from '../../cli/doctor/stack-reader.ts';
 
-/** A stack and machines that are as they must be. */
+/** A `StackReader` for a healthy stack and healthy machines. */
 
 const root = join(import.meta.dirname, '..', '..');
 const alarmNames = readdirSync(join(root, 'docs', 'runbooks')).flatMap(
   (file) => (/^([A-Z]\w+)\.md$/.exec(file)?.[1] ?? 'README').replace('README', '') || [],
 );
 
-export const lookWell = (): StackReader => ({
+export const createHealthyStack = (): StackReader => ({
   stack: 'baton',
   document: async (name) =>
     parse(

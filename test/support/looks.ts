@@ -2,13 +2,13 @@ import type { SurveyResult, ReportSnapshot } from '../../core/fleet/survey.ts';
 import type { NodeReport } from '../../core/safety/report.ts';
 import { amber, birch, reportOf, v } from './core.ts';
 
-/** What the survey sees and judges, where all is well but for what is said. */
+/** Inputs and results of the survey. They are healthy unless overridden. */
 
 /**
- * A look in which amber signs and birch is ready; each node's sequence is that of the look, plus
- * what is said.
+ * Reports at this sequence number in which amber signs and birch is ready. A null override omits
+ * that node's report.
  */
-export const lookAt = (
+export const makeReports = (
   sequence: number,
   of: { amber?: Partial<NodeReport> | null; birch?: Partial<NodeReport> | null } = {},
 ): ReportSnapshot => ({
@@ -17,10 +17,12 @@ export const lookAt = (
     ? {}
     : { [birch]: reportOf({ node: birch, sequence, signing: false, ...of.birch }) }),
 });
-export const both = (sequence: number, of: Parameters<typeof lookAt>[1] = {}): ReportSnapshot =>
-  lookAt(sequence, { ...of, birch: { signing: true, ...of.birch } });
+export const makeBothSigning = (
+  sequence: number,
+  of: Parameters<typeof makeReports>[1] = {},
+): ReportSnapshot => makeReports(sequence, { ...of, birch: { signing: true, ...of.birch } });
 
-export const judgementOf = (of: Partial<SurveyResult> = {}): SurveyResult => ({
+export const makeSurveyResult = (of: Partial<SurveyResult> = {}): SurveyResult => ({
   validator: v,
   paused: false,
   guardsSilent: [],

@@ -1,26 +1,26 @@
 import type { MetricsRecorder } from '../../functions/middleware/metrics.ts';
 
-/** Figures go nowhere. */
+/** Discards all metrics. */
 export const unmeasured: MetricsRecorder = {
   add: () => undefined,
   split: () => undefined,
   flush: () => undefined,
 };
 
-export interface Measured extends MetricsRecorder {
-  /** `name value`, or `name/by value`, in order. */
+export interface FakeMetrics extends MetricsRecorder {
+  /** `name value` or `name/dimension value`, in order. */
   readonly figures: string[];
 }
 
-export const measuring = (): Measured => {
+export const createFakeMetrics = (): FakeMetrics => {
   const figures: string[] = [];
   return {
     figures,
     add: (name, value) => {
       figures.push(`${name} ${value}`);
     },
-    split: (name, by, value) => {
-      figures.push(`${name}/${by} ${value}`);
+    split: (name, dimension, value) => {
+      figures.push(`${name}/${dimension} ${value}`);
     },
     flush: () => undefined,
   };

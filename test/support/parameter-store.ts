@@ -7,14 +7,14 @@ export const stackKey = 'alias/baton-secrets';
 export const stackKeyId = '0a1b2c3d-0000-4000-8000-000000000009';
 
 /**
- * Parameter Store with what makes a move hard: versions keep their key, a deleted name rests, pages
- * are short.
+ * A fake Parameter Store with the quirks that complicate re-encryption: old versions keep their
+ * key, a deleted name cannot be reused immediately, and pages are short.
  */
 export class ParameterStore {
   readonly versions = new Map<string, PutParameterRequest[]>();
   readonly #deletedMs = new Map<string, number>();
   #nowMs = 0;
-  /** Runs before each call of a person; what it throws fails that call. */
+  /** Runs before each call by an operator. If it throws, that call fails. */
   beforeCall = async (): Promise<void> => undefined;
 
   put(one: PutParameterRequest): void {
@@ -31,7 +31,7 @@ export class ParameterStore {
     ]);
   }
 
-  #serve(action: string, input: Record<string, string>, by: 'person' | 'function'): unknown {
+  #serve(action: string, input: Record<string, string>, caller: 'person' | 'function'): unknown {
     if (action === 'PutParameterCommand') return this.put(input as never);
     if (action === 'DescribeParametersCommand') {
       const from = Number(input['NextToken'] ?? 0);
@@ -55,16 +55,16 @@ export class ParameterStore {
       this.#deletedMs.set(name, this.#nowMs);
       return this.versions.delete(name);
     }
-    if (by === 'person' && [stackKey, stackKeyId].some((key) => newest.KeyId?.endsWith(key))) {
+    if (caller === 'person' && [stackKey, stackKeyId].some((key) => newest.KeyId?.endsWith(key))) {
       throw refusal('AccessDeniedException');
     }
     return { Parameter: newest };
   }
 
-  clientOf(by: 'person' | 'function'): SSMClient {
+  createClient(caller: 'person' | 'function'): SSMClient {
     const send = async (command: { input: Record<string, string> }): Promise<unknown> => {
-      if (by === 'person') await this.beforeCall();
-      return this.#serve(command.constructor.name, command.input, by);
+      if (caller === 'person') await this.beforeCall();
+      return this.#serve(command.constructor.name, command.input, caller);
     };
     return { send } as unknown as SSMClient;
   }
@@ -77,7 +77,7 @@ export class ParameterStore {
       this.#nowMs += ms;
     };
     return new StackSecrets({
-      ssm: this.clientOf('person'),
+      ssm: this.createClient('person'),
       kms,
       stack: 'baton',
       clock: { sleep },

@@ -1,18 +1,15 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { WebhookPower } from '../../core/config/power.ts';
 import { signWebhook } from '../../adapters/alerts/webhook.ts';
-import { selfSigned } from './certificate.ts';
+import { createSelfSigned } from './certificate.ts';
 import { TlsServer } from './tls-server.ts';
 
-/**
- * What an operator would put in front of a provider's API, as docs/fences.md tells it. What it does
- * wrong, a test says.
- */
+/** A fake power webhook, as specified in docs/fences.md. Tests set its fields to inject faults. */
 
 export const secretOne = `whsec_${Buffer.alloc(32, 1).toString('base64')}`;
 export const secretTwo = `whsec_${Buffer.alloc(32, 2).toString('base64')}`;
 
-export interface Question {
+export interface HookRequest {
   readonly type: string;
   readonly validator: string;
   readonly node: string;
@@ -30,22 +27,20 @@ interface Signed {
 }
 
 export class PowerHook {
-  readonly #certificate = selfSigned();
-  /**
-   * The second after which the clock of the receiver stands, and how far a question may be from it.
-   */
+  readonly #certificate = createSelfSigned();
+  /** The receiver's fixed clock, against which a request's timestamp is checked. */
   nowSeconds = 1_764_302_400;
   state = 'on';
   able = true;
-  /** What an order makes of the state. */
+  /** The state after a power-off request. */
   afterOrder = 'off';
-  /** Changes of each answer. */
-  change: (answer: Record<string, unknown>, question: Question) => Record<string, unknown> = (
-    answer,
-  ) => answer;
-  /** Changes of how it is sent and signed. */
-  send: (question: Question) => Signed = () => ({});
-  readonly heard: Question[] = [];
+  /** Modifies each response body. */
+  change: (body: Record<string, unknown>, hookRequest: HookRequest) => Record<string, unknown> = (
+    body,
+  ) => body;
+  /** Overrides how the response is sent and signed. */
+  send: (hookRequest: HookRequest) => Signed = () => ({});
+  readonly heard: HookRequest[] = [];
   readonly #seen = new Set<string>();
   readonly #server = new TlsServer(
     this.#certificate,
@@ -70,8 +65,8 @@ export class PowerHook {
     };
   }
 
-  /** As docs/fences.md asks: signature, time and a name that was not there before. */
-  #mayAsk(headers: IncomingHttpHeaders, body: string): boolean {
+  /** The checks that docs/fences.md requires: the signature, the timestamp, and an unused id. */
+  #isAuthorized(headers: IncomingHttpHeaders, body: string): boolean {
     const [id, seconds] = [String(headers['webhook-id']), Number(headers['webhook-timestamp'])];
     if (Math.abs(seconds - this.nowSeconds) > 300 || this.#seen.has(id)) return false;
     this.#seen.add(id);
@@ -84,14 +79,14 @@ export class PowerHook {
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const text = Buffer.concat(chunks).toString('utf8');
-    if (!this.#mayAsk(request.headers, text)) {
+    if (!this.#isAuthorized(request.headers, text)) {
       response.writeHead(401).end();
       return;
     }
-    const question = JSON.parse(text) as Question;
-    this.heard.push(question);
-    if (question.type === 'fence.off') this.state = this.afterOrder;
-    const { validator, node, term, nonce, type } = question;
+    const hookRequest = JSON.parse(text) as HookRequest;
+    this.heard.push(hookRequest);
+    if (hookRequest.type === 'fence.off') this.state = this.afterOrder;
+    const { validator, node, term, nonce, type } = hookRequest;
     const answer = {
       type: 'fence.answer',
       validator,
@@ -101,8 +96,8 @@ export class PowerHook {
       state: this.state,
       ...(type === 'fence.test' ? { able: this.able } : {}),
     };
-    const sent = this.send(question);
-    const body = sent.text ?? JSON.stringify(this.change(answer, question));
+    const sent = this.send(hookRequest);
+    const body = sent.text ?? JSON.stringify(this.change(answer, hookRequest));
     const id = sent.id ?? `${String(request.headers['webhook-id'])}.answer`;
     const signature = signWebhook(sent.secret ?? secretOne, { id, seconds: this.nowSeconds, body });
     const headers = {

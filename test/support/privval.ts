@@ -9,7 +9,7 @@ import { StateFile } from '../../chains/watermark-file.ts';
 import { timing } from '../../core/safety/timing.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
-/** Duties and a signer that tests of privval begin from. */
+/** Privval fixtures: duties and a signer. */
 
 export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 export const nil: BlockId = { hash: new Uint8Array(), parts: { total: 0, hash: new Uint8Array() } };
@@ -17,7 +17,7 @@ export const block = (fill: number): BlockId => ({
   hash: Buffer.alloc(32, fill),
   parts: { total: 1, hash: Buffer.alloc(32, fill + 1) },
 });
-/** The zero time of Go, as CometBFT's own vectors have it. */
+/** Go's zero time, as in CometBFT's own test vectors. */
 export const goZero = { seconds: -62_135_596_800n, nanos: 0 };
 export const vote = (of: Partial<Vote> = {}): Vote => ({
   kind: 'vote',
@@ -45,7 +45,7 @@ export const proposal = (of: Partial<Proposal> = {}): Proposal => ({
 export const seed = Buffer.alloc(32, 3);
 export const publicKey = rawPublicKeyOf(toPrivateKey(seed));
 export let dir = '';
-/** Call it once at the top of a test file: a fresh folder for each test. */
+/** Gives each test a fresh folder. Call it once at the top of a test file. */
 export const useFolder = (): void => {
   beforeEach(() => {
     dir = mkdtempSync(join(tmpdir(), 'pv-'));
@@ -55,7 +55,7 @@ export const useFolder = (): void => {
   });
 };
 
-/** Of a driver in the test's folder, whose node nobody dials. */
+/** A driver configuration in the test's folder. Its node is never dialled. */
 export const driverConfig = (): CometbftOptions['config'] => ({
   chain: {
     kind: 'cometbft',
@@ -69,7 +69,7 @@ export const driverConfig = (): CometbftOptions['config'] => ({
   timing: timing.parse({}),
 });
 
-export const signerOf = (
+export const createSigner = (
   isOpen: () => boolean = () => true,
   state = new StateFile(join(dir, 'watermark.json')),
 ): Signer => {

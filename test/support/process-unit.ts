@@ -1,11 +1,11 @@
 import type { ChildProcess } from 'node:child_process';
-import { endKept } from './kept-process.ts';
+import { stopSupervised } from './kept-process.ts';
 
-/** What systemd is to a client on a node, of a process on this machine. */
-export const unitOf = (start: () => ChildProcess, stopSignal: 'KILL' | 'TERM') => {
+/** Manages a local process the way systemd manages a client on a node. */
+export const createProcessUnit = (start: () => ChildProcess, stopSignal: 'KILL' | 'TERM') => {
   let child: ChildProcess | null = null;
   const end = async (signal: 'KILL' | 'TERM'): Promise<void> => {
-    if (child !== null) await endKept(child, signal);
+    if (child !== null) await stopSupervised(child, signal);
     child = null;
   };
   return {

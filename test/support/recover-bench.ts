@@ -6,36 +6,36 @@ import { baton, client, dir, enrolled, hub, records, set, started, told } from '
 import { amber, birch, reportOf } from './core.ts';
 
 /**
- * `baton recover` at the bench: a validator of one node whose machine is lost, and the fresh
- * machine birch.
+ * Fixtures for `baton recover`: a single-node validator whose machine is lost, and its replacement,
+ * birch.
  */
 
 export const principal = `arn:aws:sts::123456789012:assumed-role/node/${birch}`;
-export const person = (role: string, name: string): string =>
+export const roleSession = (role: string, name: string): string =>
   `arn:aws:sts::123456789012:assumed-role/baton-${role}/${name}`;
-export const fresh = ['--id', birch, '--principal', principal, '--power'];
+export const newNodeArgs = ['--id', birch, '--principal', principal, '--power'];
 export const path = (): string => join(dir, 'validators.yaml');
 export const leases = (): LeaseStore => new LeaseStore({ client, table: 'baton' });
 export const recover = (...more: string[]): Promise<number> =>
   baton('recover', 'hub-1', '--to', 'birch', '--file', path(), ...more);
 
-/** amber is the only node, and what else the test says. */
-export const alone =
+/** Makes amber the only node, and applies the test's other changes. */
+export const withOnlyAmber =
   (change: (one: Record<string, unknown>) => void = () => undefined) =>
   (one: Record<string, unknown>): void => {
     one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1);
     change(one);
   };
-export const amberIs = (of: Record<string, unknown>) => (one: Record<string, unknown>) => {
+export const withAmber = (of: Record<string, unknown>) => (one: Record<string, unknown>) => {
   one['nodes'] = (one['nodes'] as Record<string, unknown>[]).map((node) => ({ ...node, ...of }));
 };
-export const ec2Says = (state: string | undefined) => ({
+export const withEc2State = (state: string | undefined) => ({
   agents: async () => ({}),
   machines: async () => ({ [amber]: state === undefined ? undefined : { state, tag: 'baton' } }),
 });
 
 let sequence = 7;
-export const birchReports = async (
+export const reportFromBirch = async (
   of: Partial<ReturnType<typeof reportOf>> = {},
 ): Promise<void> => {
   sequence += 1;
@@ -49,14 +49,14 @@ export const birchReports = async (
   await records().writeReport(report);
 };
 
-/** amber has reported and is terminated; birch's guard lives. */
-export const lost = async (change?: Parameters<typeof alone>[0]): Promise<void> => {
-  await enrolled(alone(change));
+/** amber has reported and is now terminated, and birch's guard is running. */
+export const loseAmber = async (change?: Parameters<typeof withOnlyAmber>[0]): Promise<void> => {
+  await enrolled(withOnlyAmber(change));
   await records().writeReport(reportOf({ sequence: 7 }));
-  set({ onSleep: () => birchReports(), look: ec2Says('terminated') });
+  set({ onSleep: () => reportFromBirch(), look: withEc2State('terminated') });
 };
 export const evidence = (): Prospect[] => told['evidence'] as Prospect[];
-export const nothingStarted = async (): Promise<void> => {
+export const expectNothingStarted = async (): Promise<void> => {
   expect(started).toEqual([]);
   expect(await leases().read(hub)).toMatchObject({ term: 1, holder: amber, phase: 'HELD' });
 };

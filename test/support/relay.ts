@@ -5,9 +5,9 @@ import { bytesOf, closeServer, listen } from '../../local/loopback.ts';
 import type { Hosts, RelaySettings } from '../../adapters/alerts/index.ts';
 
 /**
- * PagerDuty, Opsgenie, Telegram and a receiver of webhooks, as far as Baton meets them: requests
- * held to what they document, their answers and their errors. Written from the documentation, not
- * from adapters/alerts.
+ * Fakes of PagerDuty, Opsgenie, Telegram and a webhook receiver. They validate requests, and return
+ * the documented responses and errors. They were written from the services' documentation, not from
+ * adapters/alerts.
  */
 
 export const routingKey = 'R0UT1NGKEY00000000000000000SECRE';
@@ -16,7 +16,7 @@ export const botToken = '123456789:AAtelegramSECRETtelegramSECRETtele';
 export const chat = '-1001234567890';
 export const hookSecret = `whsec_${Buffer.from('hook-secret-of-thirty-two-bytes!').toString('base64')}`;
 export const oldHookSecret = `whsec_${Buffer.from('the-one-before-it-thirty-two-byt').toString('base64')}`;
-/** What may stand in no log, no message and no error. */
+/** These must not appear in any log, message or error. */
 export const everySecret = [
   routingKey,
   apiKey,
@@ -26,7 +26,7 @@ export const everySecret = [
   'hookpathSECRET',
 ];
 
-const characters = (longest: number) => z.string().min(1).max(longest);
+const characters = (maxLength: number) => z.string().min(1).max(maxLength);
 
 const dedupKey = characters(255);
 const event = z.discriminatedUnion('event_action', [
@@ -66,7 +66,7 @@ const created = z.strictObject({
 });
 const closed = z.strictObject({ source: characters(100), note: characters(25_000) });
 
-/** Only what Telegram's parser takes: its own tags, and no lone sign of markup. */
+/** Accepts only what Telegram's parser does: its own tags, and no unescaped markup characters. */
 const html = z
   .string()
   .regex(/^(?:[^&<>]|&(?:amp|lt|gt|quot);|<b>|<\/b>|<a href="[^"<>]+">|<\/a>)+$/u)
@@ -82,8 +82,8 @@ const message = z.strictObject({
   disable_notification: z.boolean(),
 });
 
-/** What each service takes, by the kind of destination. */
-export const takes = {
+/** The request schema of each kind of destination. */
+export const requestSchemas = {
   pagerduty: event,
   opsgenie: z.union([created, closed]),
   telegram: message,
@@ -95,8 +95,8 @@ export interface Scripted {
   readonly body?: string;
 }
 /**
- * `silent` answers nothing, `reset` ends the connection, `drip` sends a byte now and then for ever,
- * `flood` sends without end.
+ * `silent` never responds, `reset` closes the connection, `drip` sends an occasional byte forever,
+ * and `flood` sends without end.
  */
 export type Script = Scripted | 'silent' | 'reset' | 'drip' | 'flood';
 
@@ -106,14 +106,16 @@ interface Received {
   readonly body: string;
 }
 
-const said = (status: number, value: unknown): Scripted => ({
+const jsonResponse = (status: number, value: unknown): Scripted => ({
   status,
   body: JSON.stringify(value),
 });
-const whyNot = (error: z.ZodError): string[] =>
+const listIssues = (error: z.ZodError): string[] =>
   error.issues.map(({ path, message: why }) => `${path.join('.')}: ${why}`);
 
-/** As a receiver checks it: one of the signatures is the one that it makes itself. */
+/**
+ * Verifies as a receiver would: one of the signatures must equal the signature that it computes.
+ */
 const isSigned = ({ headers, body }: Received, secret: string): boolean => {
   const mac = createHmac('sha256', Buffer.from(secret.replace('whsec_', ''), 'base64'));
   const expected = mac
@@ -131,14 +133,14 @@ const isSigned = ({ headers, body }: Received, secret: string): boolean => {
 };
 
 export class Receivers {
-  /** Alerts that are open, by key, with how often each was triggered. */
+  /** Open alerts by key, with how often each was triggered. */
   readonly pagerduty = new Map<string, { count: number; event: z.output<typeof event> }>();
   readonly opsgenie = new Map<string, { count: number; alert: z.output<typeof created> }>();
   readonly telegram: z.output<typeof message>[] = [];
-  /** Bodies of webhooks, by their id. */
+  /** Webhook bodies, by id. */
   readonly hooks = new Map<string, string>();
   readonly received: Received[] = [];
-  /** What the next requests of a service get, by the first part of its path. */
+  /** Scripted responses to a service's next requests, by the first segment of its path. */
   readonly scripts: Record<string, Script[]> = {};
   readonly #server = createServer((request, response) => {
     this.#serve(request, response).catch(() => response.destroy());
@@ -162,7 +164,7 @@ export class Receivers {
     };
   }
 
-  /** One destination of each kind, as the parameter would name them. */
+  /** One destination of each kind, as the SSM parameter would list them. */
   settings(): RelaySettings {
     return {
       destinations: [
@@ -205,13 +207,13 @@ export class Receivers {
     }
     const isJson =
       request.method === 'POST' && request.headers['content-type'] === 'application/json';
-    const answer = scripted ?? (isJson ? this.#answer(one) : { status: 415 });
+    const reply = scripted ?? (isJson ? this.#respond(one) : { status: 415 });
     response
-      .writeHead(answer.status, { 'content-type': 'application/json', ...answer.headers })
-      .end(answer.body ?? '');
+      .writeHead(reply.status, { 'content-type': 'application/json', ...reply.headers })
+      .end(reply.body ?? '');
   }
 
-  #answer(one: Received): Scripted {
+  #respond(one: Received): Scripted {
     const [, service = '', ...rest] = one.path.split('/');
     if (service.startsWith('pagerduty') && rest.join('/') === 'v2/enqueue') return this.#event(one);
     if (
@@ -228,36 +230,48 @@ export class Receivers {
   #event({ body }: Received): Scripted {
     const found = event.safeParse(JSON.parse(body));
     if (!found.success) {
-      return said(400, {
+      return jsonResponse(400, {
         status: 'invalid event',
         message: 'Event object is invalid',
-        errors: whyNot(found.error),
+        errors: listIssues(found.error),
       });
     }
     const { data } = found;
     if (data.routing_key !== routingKey) {
-      return said(400, { status: 'invalid event', message: 'Invalid routing key', errors: [] });
+      return jsonResponse(400, {
+        status: 'invalid event',
+        message: 'Invalid routing key',
+        errors: [],
+      });
     }
     const known = this.pagerduty.get(data.dedup_key);
     if (data.event_action === 'resolve') this.pagerduty.delete(data.dedup_key);
     else this.pagerduty.set(data.dedup_key, { count: (known?.count ?? 0) + 1, event: data });
-    return said(202, { status: 'success', message: 'Event processed', dedup_key: data.dedup_key });
+    return jsonResponse(202, {
+      status: 'success',
+      message: 'Event processed',
+      dedup_key: data.dedup_key,
+    });
   }
 
   #alert({ headers, body }: Received, rest: readonly string[]): Scripted {
     if (headers.authorization !== `GenieKey ${apiKey}`) {
-      return said(401, { message: 'Could not authenticate', took: 0.001, requestId: 'r' });
+      return jsonResponse(401, { message: 'Could not authenticate', took: 0.001, requestId: 'r' });
     }
-    const accepted = said(202, { result: 'Request will be processed', took: 0.3, requestId: 'r' });
+    const accepted = jsonResponse(202, {
+      result: 'Request will be processed',
+      took: 0.3,
+      requestId: 'r',
+    });
     const refused = (errors: unknown): Scripted =>
-      said(422, {
+      jsonResponse(422, {
         message: 'Request body is not processable. Please check the errors.',
         errors,
         took: 0.001,
       });
     if (rest.length === 0) {
       const found = created.safeParse(JSON.parse(body));
-      if (!found.success) return refused(whyNot(found.error));
+      if (!found.success) return refused(listIssues(found.error));
       const known = this.opsgenie.get(found.data.alias);
       this.opsgenie.set(found.data.alias, { count: (known?.count ?? 0) + 1, alert: found.data });
       return accepted;
@@ -265,22 +279,22 @@ export class Receivers {
     const [alias = '', action] = rest;
     if (action !== 'close?identifierType=alias') return { status: 404 };
     const found = closed.safeParse(JSON.parse(body));
-    if (!found.success) return refused(whyNot(found.error));
+    if (!found.success) return refused(listIssues(found.error));
     this.opsgenie.delete(decodeURIComponent(alias));
     return accepted;
   }
 
   #message({ body }: Received, path: string): Scripted {
     const refused = (status: number, description: string): Scripted =>
-      said(status, { ok: false, error_code: status, description });
+      jsonResponse(status, { ok: false, error_code: status, description });
     const [, token = '', method = ''] = /^bot([^/]+)\/(\w+)$/.exec(path) ?? [];
     if (token !== botToken) return refused(401, 'Unauthorized');
     if (method !== 'sendMessage') return refused(404, 'Not Found: method not found');
     const found = message.safeParse(JSON.parse(body));
-    if (!found.success) return refused(400, `Bad Request: ${whyNot(found.error).join(', ')}`);
+    if (!found.success) return refused(400, `Bad Request: ${listIssues(found.error).join(', ')}`);
     if (found.data.chat_id !== chat) return refused(400, 'Bad Request: chat not found');
     this.telegram.push(found.data);
-    return said(200, {
+    return jsonResponse(200, {
       ok: true,
       result: {
         message_id: this.telegram.length,

@@ -2,7 +2,7 @@ import type { CommandResult } from '../../adapters/aws/ssm-command.ts';
 import type { FenceTestRecord, PowerTest } from '../../core/fleet/fence-test.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 
-/** No machine behind a controller or a webhook: whoever asks is told so. */
+/** Remote power control that reaches no machine, and reports that to every caller. */
 export const noRemotePower = (): Deps['remotePower'] => {
   const none = {
     off: async () => false,
@@ -16,19 +16,16 @@ export const noRemotePower = (): Deps['remotePower'] => {
   return { redfish: none, webhook: none };
 };
 
-/**
- * What a test of the fences meets: the document `inspect` and EC2, both well until a test says
- * otherwise.
- */
-export class FencesWorld {
+/** Fakes for the fence test: the `inspect` document and EC2. Both are healthy by default. */
+export class FakeFences {
   powerTest: PowerTest = { works: true, code: 'works', how: 'EC2 would take the order.' };
   record: FenceTestRecord | undefined;
-  /** What becomes of the command, by its nonce. */
+  /** The command's result, given its nonce. */
   inspect: (nonce: string) => CommandResult = (nonce) => ({
     outcome: 'done',
-    output: inspectOutputOf({ nonce }),
+    output: makeInspectOutput({ nonce }),
   });
-  /** Every send, as NODE/NONCE. */
+  /** Every command sent, as NODE/NONCE. */
   readonly sent: string[] = [];
 
   parts(
@@ -57,8 +54,8 @@ export class FencesWorld {
   }
 }
 
-/** What the document `inspect` prints. */
-export const inspectOutputOf = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
+/** The output of the `inspect` document. */
+export const makeInspectOutput = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
   baton: 'inspect',
   validator: 'hub-1',
   nonce: 'n',

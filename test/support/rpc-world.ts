@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
-/** A JSON-RPC endpoint that can tell the truth, nothing, or nonsense. */
+/** A fake JSON-RPC endpoint that can respond correctly, not at all, or with garbage. */
 
-export type Answers = Record<string, unknown>;
+export type RpcResults = Record<string, unknown>;
 
-/** Ways of an endpoint to answer anything but what was asked. */
-export const badWays: readonly (readonly [string, (response: ServerResponse) => void])[] = [
+/** Ways in which an endpoint can fail to return the requested result. */
+export const badResponses: readonly (readonly [string, (response: ServerResponse) => void])[] = [
   ['answering 500', (response) => response.writeHead(500).end()],
   ['answering nonsense', (response) => response.end('<html>')],
   ['answering null', (response) => response.end('null')],
@@ -35,10 +35,10 @@ export const badWays: readonly (readonly [string, (response: ServerResponse) => 
   ['hanging up', (response) => response.destroy()],
 ];
 
-export class RpcWorld {
-  answers: Answers = {};
-  /** By path, for GET. */
-  pages: Answers = {};
+export class FakeRpc {
+  answers: RpcResults = {};
+  /** Responses to GET, by path. */
+  pages: RpcResults = {};
   bad: ((response: ServerResponse) => void) | null = null;
   readonly asked: { method: string; params: unknown }[] = [];
   url = '';
@@ -64,19 +64,19 @@ export class RpcWorld {
     this.url = `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  #reply(verb: string, path: string, text: string): unknown {
-    if (verb === 'GET') return this.pages[path] ?? null;
+  #reply(httpMethod: string, path: string, text: string): unknown {
+    if (httpMethod === 'GET') return this.pages[path] ?? null;
     const { id, method, params } = JSON.parse(text) as {
       id: string;
       method: string;
       params: unknown;
     };
     this.asked.push({ method, params });
-    const answer = this.answers[method];
-    if (answer instanceof Error) {
-      return { jsonrpc: '2.0', id, error: { code: Number(answer.name), message: answer.message } };
+    const result = this.answers[method];
+    if (result instanceof Error) {
+      return { jsonrpc: '2.0', id, error: { code: Number(result.name), message: result.message } };
     }
-    return { jsonrpc: '2.0', id, result: answer };
+    return { jsonrpc: '2.0', id, result };
   }
 
   close(): void {
@@ -85,6 +85,6 @@ export class RpcWorld {
   }
 }
 
-/** An error of the endpoint, to be answered. */
-export const refusal = (code: number, message: string): Error =>
+/** A JSON-RPC error for the endpoint to return. */
+export const rpcError = (code: number, message: string): Error =>
   Object.assign(new Error(message), { name: String(code) });

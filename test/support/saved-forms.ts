@@ -1,4 +1,4 @@
-/** One text as editors, Windows and password managers save it. */
+/** The encodings and line endings in which editors, Windows and password managers save a text. */
 
 const crlf = (text: string): string => text.replaceAll('\n', '\r\n');
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { z } from 'zod';
 
 /**
- * A field (`a.0.b`), values that it takes, and values that it refuses. `undefined` stands for a
- * field that is left out.
+ * A field's path (`a.0.b`), values that it accepts, and values that it refuses. `undefined` omits
+ * the field.
  */
 export type Row = readonly [field: string, takes: readonly unknown[], refuses: readonly unknown[]];
 
@@ -19,23 +19,27 @@ const withField = (base: unknown, path: readonly string[], value: unknown): unkn
   return copy;
 };
 
-const shown = (value: unknown): string => (JSON.stringify(value) ?? 'nothing').slice(0, 40);
+const formatValue = (value: unknown): string => (JSON.stringify(value) ?? 'nothing').slice(0, 40);
 
 /**
- * Each value of each row stands alone in an otherwise valid value. `base` is called within the
- * tests, so a broken schema fails them one by one.
+ * Tests each value of each row within an otherwise valid value. `base` is called inside the tests,
+ * so a broken schema fails them individually.
  */
-export const holdsRows = (schema: z.ZodType, base: () => unknown, rows: readonly Row[]): void => {
+export const testSchemaRows = (
+  schema: z.ZodType,
+  base: () => unknown,
+  rows: readonly Row[],
+): void => {
   for (const [field, takes, refuses] of rows) {
-    test(`${field} takes ${takes.map(shown).join(', ')}`, () => {
+    test(`${field} accepts ${takes.map(formatValue).join(', ')}`, () => {
       for (const value of takes) {
         expect(
           schema.safeParse(withField(base(), field.split('.'), value)).error?.issues,
-          shown(value),
+          formatValue(value),
         ).toBe(undefined);
       }
     });
-    test(`${field} refuses ${refuses.map(shown).join(', ')}`, () => {
+    test(`${field} refuses ${refuses.map(formatValue).join(', ')}`, () => {
       for (const value of refuses) {
         const issues =
           schema.safeParse(withField(base(), field.split('.'), value)).error?.issues ?? [];
@@ -43,16 +47,14 @@ export const holdsRows = (schema: z.ZodType, base: () => unknown, rows: readonly
           issues
             .map(({ path }) => path.join('.'))
             .some((path) => path === field || path.startsWith(`${field}.`)),
-          `${field} ${shown(value)}`,
+          `${field} ${formatValue(value)}`,
         ).toBe(true);
       }
     });
   }
 };
 
-/** Text of a length. */
 export const long = (length: number): string => 'x'.repeat(length);
-/** A list of a length. */
 export const many = (length: number, item: unknown): unknown[] =>
   Array.from({ length }, () => item);
 export const largest = Number.MAX_SAFE_INTEGER;

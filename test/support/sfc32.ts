@@ -1,13 +1,11 @@
-/** The generator sfc32: one state, one stream of 32-bit numbers, on every machine. */
+/** The sfc32 generator: a seed gives the same stream of 32-bit numbers on every machine. */
 export class Sfc32 {
   #a: number;
   #b: number;
   #c: number;
   #count = 1;
 
-  /**
-   * @param of.turns numbers thrown away first, so that near seeds give streams that are far apart.
-   */
+  /** `turns` is how many numbers to discard first, so that similar seeds give unrelated streams. */
   constructor(of: { a: number; b: number; c: number; turns: number }) {
     [this.#a, this.#b, this.#c] = [of.a, of.b, of.c];
     for (let turn = 0; turn < of.turns; turn += 1) this.bits();

@@ -1,21 +1,21 @@
 import type { PowerTarget, PowerOnLog } from '../../adapters/power/switch.ts';
 
-/** What every process of a test has seen together. */
-export class SeenOn implements PowerOnLog {
+/** An in-memory log of the machines seen powered on, shared by all processes of a test. */
+export class FakePowerOnLog implements PowerOnLog {
   readonly #seen = new Set<string>();
-  /** The table gives no answer. */
+  /** If true, the table does not respond. */
   broken = false;
 
-  #nameOf({ validator, node, term, part }: PowerTarget): string {
+  #toKey({ validator, node, term, part }: PowerTarget): string {
     if (this.broken) throw new Error('no answer');
     return [validator, node, term, part].join('/');
   }
 
   async record(of: PowerTarget): Promise<void> {
-    this.#seen.add(this.#nameOf(of));
+    this.#seen.add(this.#toKey(of));
   }
 
   async has(of: PowerTarget): Promise<boolean> {
-    return this.#seen.has(this.#nameOf(of));
+    return this.#seen.has(this.#toKey(of));
   }
 }

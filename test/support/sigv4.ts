@@ -1,8 +1,8 @@
 import { createHash, createHmac } from 'node:crypto';
 
 /**
- * Signature Version 4 by hand, as its documentation describes it: the oracle for what the SDK's
- * library signs.
+ * An independent implementation of Signature Version 4, from its documentation: the oracle for the
+ * SDK's signatures.
  */
 
 export interface Signed {
@@ -16,8 +16,8 @@ const sha256 = (text: string): string => createHash('sha256').update(text).diges
 const hmac = (key: string | Buffer, text: string): Buffer =>
   createHmac('sha256', key).update(text).digest();
 
-/** The value that the header `authorization` must have. All headers of the request are signed. */
-export const authorizationOf = (
+/** The expected `authorization` header. All headers of the request are signed. */
+export const computeAuthorization = (
   request: Signed,
   of: { accessKeyId: string; secretAccessKey: string; region: string; service: string },
 ): string => {

@@ -12,55 +12,55 @@ import { parseEvent, getReply, slack } from '../../functions/operators/slack.ts'
 import { startApprovalsApi, type ApprovalsApi } from '../../local/aws/approvals-api.ts';
 import { startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
 import { randomHex, systemClock } from '../../adapters/os/clock.ts';
-import { putQuestion } from './approvals-world.ts';
-import { makersOf, World } from './deps.ts';
+import { putPendingApproval } from './approvals-world.ts';
+import { toFactories, FakeWorld } from './deps.ts';
 import { botToken, channel, signatureOf, signingSecret, SlackStandIn, team } from './slack.ts';
 
 /**
- * Everything between Slack and the table, as it is deployed: the gateway's route, the real handler,
- * a real table, and Slack's stand-in.
+ * The deployed path from Slack to the table: the gateway's route, the real handler, a real table,
+ * and a fake Slack.
  */
 
-export interface Hostile {
+export interface RawRequest {
   readonly method?: string;
   readonly path?: string;
-  /** In place of the right ones; undefined takes one away, a list sends it more than once. */
+  /** Header overrides. Undefined removes a header, and a list sends it several times. */
   readonly headers?: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly body: string | Uint8Array;
-  /** What was signed, when it is not what is sent. */
+  /** The signed content, if it differs from the body. */
   readonly signed?: string | Uint8Array;
   readonly secret?: string;
-  /** Seconds from now, of the time that is signed. */
+  /** The signed timestamp, in seconds from now. */
   readonly atSeconds?: number;
 }
 
-export interface Told {
+export interface GatewayResponse {
   readonly status: number;
   readonly body: string;
 }
 
 export class SlackGateway {
-  readonly standIn = new SlackStandIn();
-  readonly world = new World();
+  readonly fakeSlack = new SlackStandIn();
+  readonly world = new FakeWorld();
   #dynamo: LocalDynamo | undefined;
   #client: DynamoDBClient | undefined;
   #api: ApprovalsApi | undefined;
   #deps: Deps | undefined;
-  /** Keys that were ever written, by anybody. */
+  /** Every key that has been written. */
   readonly #written = new Set<string>();
   #writes = 0;
   approvals = undefined as unknown as Approvals;
-  /** Nobody has noted yet where messages are. */
+  /** Simulates that the messages' locations have not been recorded yet. */
   forgetThreads = false;
 
-  /** What every function works with. */
+  /** The dependencies of every function. */
   deps(): Deps {
     if (this.#deps === undefined) throw new Error('not started');
     return this.#deps;
   }
 
   async start(records: readonly ApprovalRecord[]): Promise<void> {
-    await this.standIn.start();
+    await this.fakeSlack.start();
     this.#dynamo = await startDynamo('baton');
     const credentials = { accessKeyId: 'AKLOCAL', secretAccessKey: 'local' };
     this.#client = new DynamoDBClient({
@@ -85,7 +85,7 @@ export class SlackGateway {
     );
     const table = { client: this.#client, table: 'baton' };
     this.approvals = new Approvals(table);
-    for (const record of records) await putQuestion(this.approvals, record);
+    for (const record of records) await putPendingApproval(this.approvals, record);
     const settings = JSON.stringify({ signingSecrets: [signingSecret], botToken, team, channel });
     const parameter = { send: async () => ({ Parameter: { Value: settings } }) };
     const slackSettings = new SlackParameter({
@@ -96,7 +96,7 @@ export class SlackGateway {
     const real = new Slack({
       settings: slackSettings,
       clock: systemClock,
-      api: `${this.standIn.url}/api`,
+      api: `${this.fakeSlack.url}/api`,
     });
     const threads = new SlackThreads({ table, randomHex });
     const noted = threads.read.bind(threads);
@@ -113,15 +113,15 @@ export class SlackGateway {
         post: real.post.bind(real),
         update: real.update.bind(real),
         open: real.open.bind(real),
-        // Slack's own host is the only one that a press may name.
-        reply: (_, text, signal) => real.reply(`${this.standIn.url}/actions`, text, signal),
+        // A click's response URL must be on Slack's own host, so redirect the reply to the fake.
+        reply: (_, text, signal) => real.reply(`${this.fakeSlack.url}/actions`, text, signal),
       },
     };
     const handler = createHttpHandler(
       { name: 'Slack', ...contract },
       parseEvent,
       slack,
-      makersOf(this.#deps),
+      toFactories(this.#deps),
       getReply,
     );
     this.#api = await startApprovalsApi({
@@ -144,13 +144,10 @@ export class SlackGateway {
   async close(): Promise<void> {
     await this.#api?.close();
     await this.#dynamo?.close();
-    await this.standIn.close();
+    await this.fakeSlack.close();
   }
 
-  /**
-   * Every item that there is, byte for byte, how often anything was written, and what the execution
-   * was told.
-   */
+  /** Every item byte for byte, the number of writes, and the decisions sent to the execution. */
   async state(): Promise<string> {
     const items: unknown[] = [];
     for (const pk of [...this.#written].sort()) {
@@ -163,8 +160,11 @@ export class SlackGateway {
     return JSON.stringify([items, this.#writes, this.world.handed, this.world.notices]);
   }
 
-  /** The request as it would come over the network, with nothing that a client would mend. */
-  async send(of: Hostile): Promise<Told> {
+  /**
+   * Sends the request over the network as it is, without the corrections that an HTTP client would
+   * make.
+   */
+  async send(of: RawRequest): Promise<GatewayResponse> {
     const timestamp = String(Math.floor(systemClock.epochMs() / 1_000) + (of.atSeconds ?? 0));
     const bodiless = of.method === 'HEAD' || of.method === 'GET';
     const headers = Object.entries({

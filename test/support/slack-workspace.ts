@@ -5,25 +5,25 @@ import { people, team } from '../../local/slack/people.ts';
 import { startSlack, type SlackServer } from '../../local/slack/server.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 
-/** A workspace whose time the test moves, and an app that answers what the test says. */
+/** A fake workspace with a manual clock, and an app whose responses the test controls. */
 
 export const token = 'xoxb-1234567890-abcdefghij';
 export const secret = '8f742231b10e8888abcd99yyyzzz85a5';
 
-export interface Got {
+export interface ReceivedRequest {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: string;
   readonly payload: Record<string, unknown>;
 }
 
-export class Bench {
+export class WorkspaceHarness {
   nowMs = 0;
-  /** Ends the wait for the app at once. */
+  /** If true, the wait for the app times out immediately. */
   impatient = false;
-  /** What the app answers; `silent` never does. */
-  says: { readonly status: number; readonly body?: string } | 'silent' = { status: 200 };
-  readonly got: Got[] = [];
-  /** How long each wait for the app may be. */
+  /** The app's response; `silent` never responds. */
+  appResponse: { readonly status: number; readonly body?: string } | 'silent' = { status: 200 };
+  readonly got: ReceivedRequest[] = [];
+  /** The timeout of each wait for the app. */
   readonly timeouts: number[] = [];
   #slack: SlackServer | undefined;
   #app: Server | undefined;
@@ -55,7 +55,8 @@ export class Bench {
           unknown
         >;
         this.got.push({ headers: request.headers, body, payload });
-        if (this.says !== 'silent') response.writeHead(this.says.status).end(this.says.body ?? '');
+        if (this.appResponse !== 'silent')
+          response.writeHead(this.appResponse.status).end(this.appResponse.body ?? '');
       });
     });
     const requestUrl = `${await listen(this.#app)}/slack`;
@@ -89,7 +90,7 @@ export class Bench {
     return { status: response.status, headers: response.headers, text: await response.text() };
   }
 
-  /** One call of the Web API, as the app makes it. */
+  /** Calls the Web API as the app would. */
   async call(
     method: string,
     body: unknown,

@@ -7,26 +7,26 @@ import type { Deps } from '../../functions/middleware/deps.ts';
 
 const empty: Thread = { messages: [], said: [] };
 
-/** What Slack was told, for handlers; while it is down it takes nothing. */
-export class SlackWorld {
+/** An in-memory Slack client for handlers. It records calls, and accepts none while it is down. */
+export class FakeSlackClient {
   up = false;
   settings: SlackSettings | null = null;
   posted: SlackMessage[] = [];
-  /** Under which message each was posted. */
+  /** The parent message of each post. */
   under: (SlackMessageRef | undefined)[] = [];
   updated: { at: SlackMessageRef; message: SlackMessage }[] = [];
   opened: { trigger: string; view: ModalView }[] = [];
   replies: { url: string; text: string }[] = [];
-  /** What the table holds about it, by execution. */
+  /** The table's thread records, by execution. */
   threads = new Map<string, Thread>();
-  /** Called while an edit is on its way. */
+  /** Called while an edit is in flight. */
   editing: (() => void) | undefined;
 
   #thread(execution: string): Thread {
     return this.threads.get(execution) ?? empty;
   }
 
-  /** @param mustBeUp throws where the test lets a service give no answer. */
+  /** @param mustBeUp throws if the test has taken the named service down. */
   parts(
     mustBeUp: (service: string) => void,
   ): Pick<Deps, 'slack' | 'slackSettings' | 'slackThreads'> {
@@ -74,16 +74,16 @@ export class SlackWorld {
             messages: messages.map((one) => (one.ts === ts ? { ...one, closed: true } : one)),
           });
         },
-        claim: async (execution, mark) => {
+        claim: async (execution, eventKey) => {
           mustBeUp('threads');
           const { messages, said } = this.#thread(execution);
-          if (said.includes(mark)) return false;
-          this.threads.set(execution, { messages, said: [...said, mark] });
+          if (said.includes(eventKey)) return false;
+          this.threads.set(execution, { messages, said: [...said, eventKey] });
           return true;
         },
-        forget: async (execution, mark) => {
+        forget: async (execution, eventKey) => {
           const { messages, said } = this.#thread(execution);
-          this.threads.set(execution, { messages, said: said.filter((one) => one !== mark) });
+          this.threads.set(execution, { messages, said: said.filter((one) => one !== eventKey) });
         },
       },
     };

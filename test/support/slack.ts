@@ -8,8 +8,8 @@ import type { Workspace } from '../../local/slack/workspace.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 
 /**
- * Slack, as tests of Baton meet it: the workspace of the local cloud, and presses as it sends them,
- * signed as it signs them.
+ * Slack for Baton's tests: the local cloud's workspace, and signed click payloads as Slack sends
+ * them.
  */
 
 export { blocks, view } from '../../local/slack/blocks.ts';
@@ -26,32 +26,32 @@ interface Scripted {
 }
 
 /**
- * Enough between two looks at the clock that no test is told to wait, and too little for a trigger
- * to expire.
+ * How far the clock advances per read: enough to avoid rate limits, but not enough to expire a
+ * trigger.
  */
-const betweenMs = 1_250;
+const clockStepMs = 1_250;
 
 /**
- * The workspace of the local cloud at one fixed moment, with troubles that a test can ask for.
- * Whatever names a press brings, for its dialog and for the answer to it, are taken as given to
- * alex a moment before, once; a dialog is gone as soon as it was seen.
+ * The local cloud's workspace at a fixed time, with injectable faults. Any trigger id or response
+ * URL is treated as just issued to alex, and a trigger works once. A dialog is closed as soon as it
+ * has been recorded.
  */
 export class SlackStandIn {
   #server: SlackServer | undefined;
   readonly #seen = new Set<string>();
-  #heard = 0;
+  #repliesSeen = 0;
   readonly calls: string[] = [];
   /** Dialogs that were opened. */
   readonly views: View[] = [];
-  /** What people were told alone. */
+  /** Ephemeral replies. */
   readonly replies: string[] = [];
-  /** What the next requests get instead of an answer. */
+  /** Scripted responses to the next requests. */
   script: Scripted[] = [];
-  /** Answers nothing at all. */
+  /** If true, it never responds. */
   silent = false;
 
   get #workspace(): Workspace {
-    if (!this.#server) throw new Error('the stand-in has not started');
+    if (!this.#server) throw new Error('the fake has not started');
     return this.#server.workspace;
   }
 
@@ -59,12 +59,12 @@ export class SlackStandIn {
     return this.#server?.url ?? '';
   }
 
-  /** Blocks of messages as people see them now, by ts. */
+  /** The current blocks of each message, by ts. */
   get messages(): Map<string, unknown> {
     return new Map([...this.#workspace.messages.values()].map(({ ts, sent }) => [ts, sent]));
   }
 
-  /** Of each message in a thread, the one that it hangs under. */
+  /** The parent of each threaded message. */
   get threads(): Map<string, string> {
     return new Map(
       [...this.#workspace.messages.values()].flatMap(({ ts, threadTs }) =>
@@ -79,7 +79,7 @@ export class SlackStandIn {
       clock: {
         ...systemClock,
         epochMs: () => epochMs(1_700_000_000_000),
-        steadyMs: () => steadyMs((nowMs += betweenMs)),
+        steadyMs: () => steadyMs((nowMs += clockStepMs)),
       },
       team,
       channel,
@@ -94,16 +94,16 @@ export class SlackStandIn {
         const scripted = this.script.shift();
         if (scripted) return { body: '', ...scripted };
         if (path === '/actions') this.#workspace.hook('U0ALEX', undefined, path);
-        if (path === '/api/views.open') this.#give(body);
+        if (path === '/api/views.open') this.#issueTrigger(body);
         return undefined;
       },
     });
     this.#workspace.onChange(() => {
-      this.#look();
+      this.#collect();
     });
   }
 
-  #give(body: string): void {
+  #issueTrigger(body: string): void {
     const { trigger_id: trigger } = z
       .looseObject({ trigger_id: z.string().regex(/^\d+\.\d+\.\w+$/) })
       .parse(JSON.parse(body));
@@ -112,10 +112,10 @@ export class SlackStandIn {
     this.#workspace.trigger('U0ALEX', trigger);
   }
 
-  #look(): void {
+  #collect(): void {
     const { whispers } = this.#workspace;
-    this.replies.push(...whispers.slice(this.#heard).map(({ text }) => text));
-    this.#heard = whispers.length;
+    this.replies.push(...whispers.slice(this.#repliesSeen).map(({ text }) => text));
+    this.#repliesSeen = whispers.length;
     const view = this.#workspace.viewOf('U0ALEX');
     if (!view) return;
     this.views.push(view.sent);
@@ -127,8 +127,10 @@ export class SlackStandIn {
   }
 }
 
-/** What Slack sends when somebody presses; `of` replaces parts of it. */
-export const payloadOf = (of: Readonly<Record<string, unknown>> = {}): Record<string, unknown> => ({
+/** The payload of a button click, with overrides. */
+export const makeClickPayload = (
+  of: Readonly<Record<string, unknown>> = {},
+): Record<string, unknown> => ({
   type: 'block_actions',
   user: { id: 'U0ALEX', username: 'alex', name: 'alex', team_id: team },
   api_app_id: 'A0BATON',
@@ -163,11 +165,8 @@ export const payloadOf = (of: Readonly<Record<string, unknown>> = {}): Record<st
 
 const typed = (value: string | null) => ({ type: 'plain_text_input', value });
 
-/**
- * What Slack sends when somebody sends our dialog; `of` replaces parts of it, `view` parts of the
- * dialog.
- */
-export const submissionOf = (of: {
+/** The payload of a dialog submission, with overrides. `view` overrides fields of the dialog. */
+export const makeSubmission = (of: {
   readonly statement?: string | null;
   readonly node?: string | null;
   readonly view?: Readonly<Record<string, unknown>>;
@@ -208,11 +207,11 @@ export const submissionOf = (of: {
   ...of.more,
 });
 
-export const formOf = (payload: unknown): string =>
+export const toFormBody = (payload: unknown): string =>
   new URLSearchParams({ payload: JSON.stringify(payload) }).toString();
 
-/** The request as API Gateway hands it on. */
-export const eventOf = (
+/** The request as API Gateway passes it to the function. */
+export const makeSlackEvent = (
   body: string | Uint8Array,
   nowMs: number,
   of: {

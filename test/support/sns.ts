@@ -1,10 +1,10 @@
 import type { SnsMessage } from '../../adapters/alerts/alert.ts';
 
-/** Messages of the topic as SNS gives them to a function. */
+/** The topic's messages, as SNS delivers them to a function. */
 
 export const topicArn = 'arn:aws:sns:eu-central-1:123456789012:baton-Topic-0A1B2C3D4E5F';
 
-export const snsOf = (
+export const makeSnsMessage = (
   of: { readonly subject?: string | null; readonly message?: string; readonly id?: string },
   attributes: Readonly<Record<string, string>> = {},
 ): SnsMessage => ({
@@ -18,7 +18,7 @@ export const snsOf = (
   ),
 });
 
-export const eventOf = (...messages: readonly SnsMessage[]): unknown => ({
+export const makeSnsEvent = (...messages: readonly SnsMessage[]): unknown => ({
   Records: messages.map((Sns) => ({
     EventSource: 'aws:sns',
     EventVersion: '1.0',
@@ -35,11 +35,11 @@ export const eventOf = (...messages: readonly SnsMessage[]): unknown => ({
 });
 
 /** What CloudWatch publishes for an alarm of the stack `baton`. */
-export const alarmOf = (
+export const makeAlarmMessage = (
   name: string,
   state: 'ALARM' | 'OK' | 'INSUFFICIENT_DATA' = 'ALARM',
 ): SnsMessage =>
-  snsOf({
+  makeSnsMessage({
     subject: `${state}: "${name}" in EU (Frankfurt)`,
     message: JSON.stringify({
       AlarmName: name,

@@ -2,17 +2,14 @@ import { validatorId } from '../../core/safety/ids.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { survey } from '../../functions/watch/survey.ts';
 import { configOf, leaseOf, robin } from './core.ts';
-import { never, World } from './deps.ts';
+import { never, FakeWorld } from './deps.ts';
 
-/** What tests of `survey` begin from. */
+/** Fixtures for the tests of `survey`. */
 
 export const remaining = (): number => 50_000;
-/**
- * A world in which all is well: every guard runs, and the fleet was moved and its alerts tested
- * today.
- */
-export const wellWorld = (): World => {
-  const world = new World();
+/** A healthy fleet: every guard is running, and the last move and alert test were today. */
+export const makeHealthyWorld = (): FakeWorld => {
+  const world = new FakeWorld();
   world.silent.clear();
   const atMs = world.clock.epochMs();
   world.history = [{ execution: 'one', atMs }];
@@ -24,16 +21,16 @@ export const wellWorld = (): World => {
   };
   return world;
 };
-export const look = (
-  world: World,
+export const runSurvey = (
+  world: FakeWorld,
   deps: Deps = world.deps(),
   remainingMs: () => number = remaining,
 ) => world.clock.run(survey({}, deps, never, remainingMs));
-export const figureOf = (world: World, name: string): number =>
+export const getMetric = (world: FakeWorld, name: string): number =>
   Number(world.measured.figures.find((one) => one.startsWith(`${name} `))?.slice(name.length + 1));
 
-/** A fleet of this many, all alike but for their names. */
-export const fleetOf = (world: World, count: number): Deps => {
+/** Dependencies for a fleet of `count` validators that differ only in their ids. */
+export const makeFleetDeps = (world: FakeWorld, count: number): Deps => {
   const deps = world.deps();
   deps.records.readFleet = async () =>
     Array.from({ length: count }, (_, index) => validatorId.parse(`hub-${index}`));

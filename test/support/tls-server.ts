@@ -4,14 +4,14 @@ import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Certificate } from './certificate.ts';
 
-/** A server over TLS on loopback, gone with its connections when it is closed. */
+/** A TLS server on loopback. Closing it also ends its connections. */
 export class TlsServer {
   readonly #server: Server;
-  /** Of its last start. */
+  /** The URL from its latest start. */
   url = '';
 
-  constructor({ cert, key }: Certificate, answer: RequestListener) {
-    this.#server = createServer({ cert, key }, answer);
+  constructor({ cert, key }: Certificate, listener: RequestListener) {
+    this.#server = createServer({ cert, key }, listener);
   }
 
   async start(): Promise<void> {

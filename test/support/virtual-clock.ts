@@ -12,10 +12,7 @@ interface Sleeper {
   readonly wake: () => void;
 }
 
-/**
- * A clock that jumps: when everything waits, time goes on to the next sleeper. `advanceWhileBusy`
- * runs until the promise settles.
- */
+/** A virtual clock: when every task is waiting, time jumps to the next sleeper. */
 export class VirtualClock implements Clock {
   #now = 0;
   #sleepers: Sleeper[] = [];
@@ -58,10 +55,7 @@ export class VirtualClock implements Clock {
     return controller.signal;
   }
 
-  /**
-   * Runs `work` to its end, jumping to the next sleeper whenever the event loop has nothing else to
-   * do.
-   */
+  /** Runs `work` to completion, jumping to the next sleeper whenever the event loop is idle. */
   async run<T>(work: Promise<T>, limitMs = 10_000_000): Promise<T> {
     let settled = false;
     const done = work.finally(() => {

@@ -1,6 +1,6 @@
 /**
- * The SDK's own clients against answers made in this process: what they put on the wire is noted,
- * and nothing leaves.
+ * Runs real SDK clients against in-process responses. Requests are recorded, and nothing reaches
+ * the network.
  */
 
 export interface Sent {
@@ -10,7 +10,7 @@ export interface Sent {
   readonly signal: unknown;
 }
 
-/** An error as the service would answer it. */
+/** An error response from the service. */
 export class Refusal {
   readonly code: string;
   readonly more: Readonly<Record<string, unknown>>;
@@ -20,10 +20,7 @@ export class Refusal {
   }
 }
 
-/**
- * JSON of the answer, XML of the answer, an error of the service, or an error of the line, which is
- * thrown.
- */
+/** A JSON response, an XML response, a service error, or a network error to throw. */
 export type Answer = Readonly<Record<string, unknown>> | string | Refusal | Error;
 
 interface Request {
@@ -31,7 +28,7 @@ interface Request {
   readonly body?: string | Uint8Array;
 }
 
-const noteOf = ({ headers, body }: Request, signal: unknown): Sent => {
+const toSent = ({ headers, body }: Request, signal: unknown): Sent => {
   const text = typeof body === 'string' ? body : new TextDecoder().decode(body);
   const target = headers['x-amz-target'];
   if (target !== undefined) {
@@ -52,24 +49,24 @@ const noteOf = ({ headers, body }: Request, signal: unknown): Sent => {
 const xmlError = (code: string): string =>
   `<Response><Errors><Error><Code>${code}</Code></Error></Errors><Error><Code>${code}</Code></Error></Response>`;
 
-const bodyOf = (answer: Exclude<Answer, Error>, json: boolean): string => {
-  if (typeof answer === 'string') return answer;
-  if (!(answer instanceof Refusal)) return JSON.stringify(answer);
+const toBody = (respond: Exclude<Answer, Error>, json: boolean): string => {
+  if (typeof respond === 'string') return respond;
+  if (!(respond instanceof Refusal)) return JSON.stringify(respond);
   return json
-    ? JSON.stringify({ __type: answer.code, message: 'as told', ...answer.more })
-    : xmlError(answer.code);
+    ? JSON.stringify({ __type: respond.code, message: 'as told', ...respond.more })
+    : xmlError(respond.code);
 };
 
-/** Options for a client, and what it sent. One try each. */
-export const wired = (answer: (sent: Sent, index: number) => Answer) => {
+/** Returns options for a client that makes one attempt per call, and the list of its requests. */
+export const wired = (respond: (sent: Sent, index: number) => Answer) => {
   const sent: Sent[] = [];
   const handle = async (request: Request, { abortSignal }: { abortSignal?: unknown } = {}) => {
-    const note = noteOf(request, abortSignal);
+    const note = toSent(request, abortSignal);
     sent.push(note);
-    const given = answer(note, sent.length - 1);
+    const given = respond(note, sent.length - 1);
     if (given instanceof Error) throw given;
     const body = new TextEncoder().encode(
-      bodyOf(given, request.headers['x-amz-target'] !== undefined),
+      toBody(given, request.headers['x-amz-target'] !== undefined),
     );
     return { response: { statusCode: given instanceof Refusal ? 400 : 200, headers: {}, body } };
   };
@@ -83,5 +80,5 @@ export const wired = (answer: (sent: Sent, index: number) => Answer) => {
   return { sent, options: { region: 'us-east-1', credentials, maxAttempts: 1, requestHandler } };
 };
 
-/** A signal that two calls cannot share by chance. */
+/** A new signal, so that two calls never share one by accident. */
 export const someSignal = (): AbortSignal => new AbortController().signal;

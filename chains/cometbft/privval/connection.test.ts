@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { publicKey, dir, signerOf, useFolder } from '../../../test/support/privval.ts';
+import { publicKey, dir, createSigner, useFolder } from '../../../test/support/privval.ts';
 import { NodeHealth } from '../node-health.ts';
 import { Connection } from './connection.ts';
 import { FrameReader } from './frames.ts';
@@ -86,7 +86,7 @@ describe('over the socket', () => {
     const connection = new Connection({
       path,
       publicKey,
-      signer: signerOf(isOpen),
+      signer: createSigner(isOpen),
       beforeDuty,
       horizon: new NodeHealth({
         clock: systemClock,

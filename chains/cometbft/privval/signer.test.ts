@@ -12,7 +12,7 @@ import {
   proposal,
   publicKey,
   dir,
-  signerOf,
+  createSigner,
   useFolder,
 } from '../../../test/support/privval.ts';
 import { StateFile } from '../../watermark-file.ts';
@@ -32,7 +32,7 @@ const refusal = (signer: Signer, duty: Vote | Proposal, chainId = 'c'): number |
 
 describe('the signer', () => {
   test('signs a proposal, a prevote, a nil vote, a later round and a precommit with its extension', () => {
-    const signer = signerOf();
+    const signer = createSigner();
     for (const duty of [
       proposal(),
       vote({ type: 1 }),
@@ -56,7 +56,7 @@ describe('the signer', () => {
     }
   });
   test('repeats the signature and timestamp for the same message with another timestamp', () => {
-    const signer = signerOf();
+    const signer = createSigner();
     const first = signer.sign(vote(), 'c');
     const again = signer.sign(vote({ timestamp: { seconds: 1_700_000_009n, nanos: 1 } }), 'c');
     if (!first.ok || !again.ok) throw new Error('refused');
@@ -64,7 +64,7 @@ describe('the signer', () => {
     expect(again.signed.timestamp).toEqual({ seconds: 1_700_000_000n, nanos: 5 });
   });
   test('refuses another block for the same height, round and step', () => {
-    const signer = signerOf();
+    const signer = createSigner();
     expect(refusal(signer, vote())).toBe(null);
     expect(refusal(signer, vote({ blockId: block(2) }))).toBe(2);
     expect(refusal(signer, vote({ blockId: nil }))).toBe(2);
@@ -74,13 +74,13 @@ describe('the signer', () => {
     ['a lower step', vote({ type: 1 })],
     ['a proposal after the vote', proposal()],
   ])('refuses %s', (_, duty) => {
-    const signer = signerOf();
+    const signer = createSigner();
     expect(refusal(signer, vote())).toBe(null);
     expect(refusal(signer, duty)).toBe(2);
   });
   test('refuses at and below the lease’s starting watermark', () => {
-    expect(refusal(signerOf(), vote({ height: 3n }))).toBe(2);
-    expect(refusal(signerOf(), vote({ height: 2n }))).toBe(2);
+    expect(refusal(createSigner(), vote({ height: 3n }))).toBe(2);
+    expect(refusal(createSigner(), vote({ height: 2n }))).toBe(2);
   });
   test.each<[string, Vote, string, () => boolean, number]>([
     ['closed', vote(), 'c', () => false, 1],
@@ -89,16 +89,16 @@ describe('the signer', () => {
     ['height 0', vote({ height: 0n }), 'c', () => true, 3],
     ['a negative round', vote({ round: -1 }), 'c', () => true, 3],
   ])('refuses when %s', (_, duty, chainId, isOpen, code) => {
-    expect(refusal(signerOf(isOpen), duty, chainId)).toBe(code);
+    expect(refusal(createSigner(isOpen), duty, chainId)).toBe(code);
   });
   test('signs nothing without its key', () => {
-    const signer = signerOf();
+    const signer = createSigner();
     signer.unload();
     expect(refusal(signer, vote())).toBe(1);
   });
   test('does not release a signature made as the lease expired', () => {
     let checks = 0;
-    const signer = signerOf(() => (checks += 1) === 1);
+    const signer = createSigner(() => (checks += 1) === 1);
     expect(signer.sign(vote(), 'c')).toEqual({
       ok: false,
       code: 1,
@@ -107,8 +107,8 @@ describe('the signer', () => {
     expect(signer.watermark()).toEqual({ kind: 'consensus', height: 5, round: 0, step: 3 });
   });
   test('remembers what it signed across a restart', () => {
-    const first = signerOf().sign(vote(), 'c');
-    const later = signerOf();
+    const first = createSigner().sign(vote(), 'c');
+    const later = createSigner();
     const again = later.sign(vote(), 'c');
     if (!first.ok || !again.ok) throw new Error('refused');
     expect(hex(again.signed.signature)).toBe(hex(first.signed.signature));
@@ -122,7 +122,7 @@ describe('the signer', () => {
       if (broken) throw new Error('ENOSPC');
       save(state);
     };
-    const signer = signerOf(() => true, file);
+    const signer = createSigner(() => true, file);
     expect(refusal(signer, vote())).toBe(null);
     expect(new StateFile(join(dir, 'watermark.json')).load()?.watermark).toEqual({
       kind: 'consensus',
@@ -145,7 +145,7 @@ describe('the signer', () => {
     fc.assert(
       fc.property(fc.array(duty, { maxLength: 25 }), (list) => {
         rmSync(join(dir, 'watermark.json'), { force: true });
-        const signer = signerOf();
+        const signer = createSigner();
         const signed = new Map<string, number>();
         for (const { height, round, type, fill } of list) {
           if (!signer.sign(vote({ height, round, type, blockId: block(fill) }), 'c').ok) continue;

@@ -6,7 +6,7 @@ import { formatDistress } from '../../../core/guard/distress.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { parseOwners } from '../../../adapters/os/socket-owner.ts';
-import { beaconWorld, serveBeacon } from '../../../test/support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../../test/support/beacon.ts';
 import { amber, v } from '../../../test/support/core.ts';
 import {
   blockOf,
@@ -51,7 +51,7 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     more: object = {},
     unit: { uid: number; container?: number | null } = { uid: ownUid },
   ) => {
-    const beacon = await serveBeacon(beaconWorld());
+    const beacon = await serveBeacon(makeBeaconState());
     const signerPort = await freePort();
     const chain = parseNode({
       kind: 'ethereum',

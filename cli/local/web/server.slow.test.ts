@@ -1,7 +1,7 @@
 import { request, type IncomingHttpHeaders } from 'node:http';
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { World } from '../../../test/support/deps.ts';
+import { FakeWorld } from '../../../test/support/deps.ts';
 import { startWeb, wantedAt, type WebPage } from './server.ts';
 
 const pages: WebPage[] = [];
@@ -9,8 +9,8 @@ afterEach(async () => {
   await Promise.all(pages.splice(0).map((one) => one.close()));
 });
 
-const start = async (): Promise<{ url: string; world: World }> => {
-  const world = new World();
+const start = async (): Promise<{ url: string; world: FakeWorld }> => {
+  const world = new FakeWorld();
   world.history = [];
   const page = await startWeb({ ...world.deps(), clock: systemClock });
   pages.push(page);

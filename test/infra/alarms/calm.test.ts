@@ -6,7 +6,7 @@ import {
   type MetricName,
   type PlainMetric,
 } from '../../../functions/middleware/metrics.ts';
-import { measuring } from '../../support/measure.ts';
+import { createFakeMetrics } from '../../support/measure.ts';
 import { documented, play } from './evaluator.ts';
 import { toFeed, formatStates, allAssumptions } from './run.ts';
 import { getAlarm, listAlarms, home } from './stack.ts';
@@ -28,7 +28,7 @@ const alarms = [...listAlarms(home)].flatMap(([id, alarm]) =>
 );
 
 const emittedValues = (name: PlainMetric, data: readonly (number | null)[]): Datum[] => {
-  const measured = measuring();
+  const measured = createFakeMetrics();
   const measure = suppressZeros(measured);
   return data.map((value) => {
     if (value === null) return null;
@@ -53,7 +53,7 @@ test('zeros are omitted, except at the start and after a non-zero value', () => 
 });
 
 test('zeros are tracked for each validator separately', () => {
-  const measured = measuring();
+  const measured = createFakeMetrics();
   const measure = suppressZeros(measured);
   for (let minute = 0; minute < 7; minute += 1) measure.split('Verdict', 'hub-1', 0);
   measure.split('Verdict', 'hub-2', 0);

@@ -16,7 +16,7 @@ import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { unmeasured } from '../../support/measure.ts';
 import { PowerHook, secretOne } from '../../support/power-hook.ts';
-import { inspectOutputOf, noRemotePower } from '../../support/remote-power.ts';
+import { makeInspectOutput, noRemotePower } from '../../support/remote-power.ts';
 import { directWire, nobody } from './people.ts';
 
 /**
@@ -54,7 +54,7 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
       if (action === 'SendCommand') comment = String(input['Comment']);
       if (action === 'SendCommand') return { Command: { CommandId: comment } };
       const StandardOutputContent = JSON.stringify(
-        inspectOutputOf({
+        makeInspectOutput({
           validator: config.id,
           nonce: String(input['CommandId']).replace('baton ', ''),
         }),

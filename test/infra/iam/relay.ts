@@ -13,7 +13,7 @@ import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { unmeasured } from '../../support/measure.ts';
 import { Receivers } from '../../support/relay.ts';
-import { snsOf } from '../../support/sns.ts';
+import { makeSnsMessage } from '../../support/sns.ts';
 import { directWire, nobody } from './people.ts';
 
 /**
@@ -76,7 +76,7 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
       client: clientsFor(directWire, world.services, nobody).dynamo,
       table: tableName,
     });
-    const Sns = snsOf({}, { kind: 'test', test: (await stored.read())?.id ?? '' });
+    const Sns = makeSnsMessage({}, { kind: 'test', test: (await stored.read())?.id ?? '' });
     await relay(
       { Records: [{ EventSource: 'aws:sns', Sns }] } as never,
       buildDependencies('Relay'),

@@ -26,9 +26,9 @@ import { unmeasured } from '../../support/measure.ts';
 import {
   botToken,
   channel,
-  eventOf,
-  formOf,
-  payloadOf,
+  makeSlackEvent,
+  toFormBody,
+  makeClickPayload,
   signingSecret,
   SlackStandIn,
   team,
@@ -129,16 +129,16 @@ export const recordSlackCalls = async (onCall: OnCall): Promise<void> => {
     never,
     () => 10_000,
   );
-  const [action] = payloadOf()['actions'] as [Record<string, unknown>];
+  const [action] = makeClickPayload()['actions'] as [Record<string, unknown>];
   const ts = [...fakeSlack.messages.keys()][0];
-  const body = formOf(
-    payloadOf({
+  const body = toFormBody(
+    makeClickPayload({
       actions: [{ ...action, value: `${approvalId}.${planHash}` }],
       container: { type: 'message', message_ts: ts, channel_id: channel },
     }),
   );
   const parts = buildDependencies(world, onCall, 'Slack', api);
-  await slack(parseEvent(eventOf(body, systemClock.epochMs())), parts, never, () => 10_000);
+  await slack(parseEvent(makeSlackEvent(body, systemClock.epochMs())), parts, never, () => 10_000);
   const announcing = buildDependencies(world, onCall, 'Announce', api);
   const announceEvent = async (event: unknown) =>
     announce(contract.input.parse(event), announcing, never, () => 45_000);

@@ -17,8 +17,8 @@ import {
 import type { InvokeResult } from '../../../local/lambda/pool.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { alex, recordOf, sam, v } from '../../support/core.ts';
-import { makersOf, World } from '../../support/deps.ts';
-import { authorizationOf } from '../../support/sigv4.ts';
+import { toFactories, FakeWorld } from '../../support/deps.ts';
+import { computeAuthorization } from '../../support/sigv4.ts';
 
 /** The client, the gateway that checks its signature, and the real handler behind it. */
 
@@ -37,11 +37,11 @@ const request: DecisionRequest = {
 };
 
 let api: ApprovalsApi;
-let world: World;
+let world: FakeWorld;
 let events: Record<string, unknown>[] = [];
 
 const open = async (of: Partial<ApprovalsApiOptions> = {}): Promise<void> => {
-  world = new World();
+  world = new FakeWorld();
   world.approvals.set(
     id,
     recordOf({ expiresAtMs: 2_000_000_000_000, quorum: 2, token: 'task-token' }),
@@ -51,7 +51,7 @@ const open = async (of: Partial<ApprovalsApiOptions> = {}): Promise<void> => {
     { name: 'Answer', ...contract },
     parseEvent,
     answer,
-    makersOf(world.deps()),
+    toFactories(world.deps()),
   );
   const invoke = async (event: unknown): Promise<InvokeResult> => {
     events.push(event as Record<string, unknown>);
@@ -99,7 +99,7 @@ const post = async (change: {
     'x-amz-date': date,
     ...change.signed,
   };
-  const authorization = authorizationOf(
+  const authorization = computeAuthorization(
     { method, path, headers, body },
     { ...keys, region, service },
   );
@@ -224,7 +224,7 @@ describe('what is not signed by a known key reaches nobody', () => {
     const date = new Date(systemClock.epochMs()).toISOString().replace(/[-:]|\.\d+/g, '');
     const body = JSON.stringify(request);
     const headers = { 'x-amz-date': date };
-    const authorization = authorizationOf(
+    const authorization = computeAuthorization(
       { method: 'POST', path: '/answers', headers, body },
       { ...alexKeys, region, service: 'execute-api' },
     );

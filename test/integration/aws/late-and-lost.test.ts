@@ -4,9 +4,9 @@ import { RelayLog } from '../../../adapters/aws/relay-log.ts';
 import { TaskAnswers } from '../../../adapters/aws/task-tokens.ts';
 import { parseSlackRequest } from '../../../core/slack/request.ts';
 import { toAlert } from '../../../adapters/alerts/alert.ts';
-import { execution, posted, tell, waiting } from '../../support/announced.ts';
+import { execution, listPosts, invokeAnnounce, makeWaitingWorld } from '../../support/announced.ts';
 import { client, useCli } from '../../support/cli-bench.ts';
-import { formOf, payloadOf } from '../../support/slack.ts';
+import { toFormBody, makeClickPayload } from '../../support/slack.ts';
 
 /** Messages between Baton and other services that come late, twice or not at all. */
 
@@ -52,12 +52,12 @@ test('a resolve that a newer trigger has overtaken is not sent', async () => {
 });
 
 test('a question that Slack missed is posted at the next minute, once', async () => {
-  const world = waiting();
+  const world = makeWaitingWorld();
   world.slack.threads.clear();
   world.executions = [execution];
-  await tell(world, { refresh: true });
-  await tell(world, { refresh: true });
-  expect(posted(world)).toEqual(['Approve or deny: hub-1']);
+  await invokeAnnounce(world, { refresh: true });
+  await invokeAnnounce(world, { refresh: true });
+  expect(listPosts(world)).toEqual(['Approve or deny: hub-1']);
 });
 
 test('an answer whose first try closed the task counts', async () => {
@@ -78,6 +78,6 @@ test.each([
   ['T0BATON', 'T0BATON'],
   [undefined, ''],
 ])('a press without a team is of the person’s own: %s', (id, team) => {
-  const body = formOf(payloadOf({ team: null, user: { id: 'U0ALEX', team_id: id } }));
+  const body = toFormBody(makeClickPayload({ team: null, user: { id: 'U0ALEX', team_id: id } }));
   expect(parseSlackRequest(Buffer.from(body))).toMatchObject({ team, guest: false });
 });

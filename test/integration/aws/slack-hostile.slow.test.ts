@@ -5,15 +5,15 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { alex, amber, recordOf, robin, run, sam, t } from '../../support/core.ts';
 import {
   channel,
-  formOf,
-  payloadOf,
+  toFormBody,
+  makeClickPayload,
   signatureOf,
   signingSecret,
-  submissionOf,
+  makeSubmission,
   team,
 } from '../../support/slack.ts';
-import { SlackGateway, type Hostile } from '../../support/slack-gateway.ts';
-import { lookedBefore } from '../../support/stopped.ts';
+import { SlackGateway, type RawRequest } from '../../support/slack-gateway.ts';
+import { makeBaselines } from '../../support/stopped.ts';
 
 /**
  * Whoever knows the address may send anything to it: what is answered, and that nothing changes by
@@ -61,16 +61,16 @@ beforeAll(async () => {
   ]);
   gateway.world.observe = () => 'failing';
   for (const letter of ['b', '4']) {
-    await gateway.approvals.keepLooks(letter.repeat(32), lookedBefore(systemClock.epochMs()));
+    await gateway.approvals.keepLooks(letter.repeat(32), makeBaselines(systemClock.epochMs()));
   }
 });
 afterAll(() => gateway.close());
 beforeEach(() => {
-  gateway.standIn.replies.length = 0;
-  gateway.standIn.views.length = 0;
+  gateway.fakeSlack.replies.length = 0;
+  gateway.fakeSlack.views.length = 0;
 });
 
-const [button] = payloadOf()['actions'] as [Record<string, unknown>];
+const [button] = makeClickPayload()['actions'] as [Record<string, unknown>];
 interface Pressed {
   readonly user?: string;
   readonly action?: string;
@@ -84,21 +84,23 @@ const payload = ({
   value: pressed = value('a'),
   more = {},
 }: Pressed = {}) =>
-  payloadOf({
+  makeClickPayload({
     user: { id: user, team_id: team },
     actions: [{ ...button, action_id: action, value: pressed }],
     ...more,
   });
-const press = (how: Pressed = {}): Hostile => ({ body: formOf(payload(how)) });
+const press = (how: Pressed = {}): RawRequest => ({ body: toFormBody(payload(how)) });
 const good = press().body as string;
 const metadata = (letter: string, plan: string): { view: Record<string, unknown> } => ({
   view: {
     private_metadata: `${letter.repeat(32)}.${plan.repeat(64)} ${channel} 1700000000.000100`,
   },
 });
-const dialog = (how: Parameters<typeof submissionOf>[0] & { user?: string } = {}): Hostile => ({
-  body: formOf(
-    submissionOf({
+const dialog = (
+  how: Parameters<typeof makeSubmission>[0] & { user?: string } = {},
+): RawRequest => ({
+  body: toFormBody(
+    makeSubmission({
       ...metadata('b', 'e'),
       ...how,
       more: { user: { id: how.user ?? 'U0ALEX', team_id: team }, ...how.more },
@@ -106,12 +108,12 @@ const dialog = (how: Parameters<typeof submissionOf>[0] & { user?: string } = {}
   ),
 });
 const deep = (levels: number): string => `${'['.repeat(levels)}${']'.repeat(levels)}`;
-const raw = (json: string): Hostile => ({
+const raw = (json: string): RawRequest => ({
   body: new URLSearchParams({ payload: json }).toString(),
 });
 
 /** Sends it, and holds that the table and the execution are as before, byte for byte. */
-const unchanged = async (hostile: Hostile): Promise<{ status: number; body: string }> => {
+const unchanged = async (hostile: RawRequest): Promise<{ status: number; body: string }> => {
   const before = await gateway.state();
   const told = await gateway.send(hostile);
   expect(await gateway.state()).toBe(before);
@@ -121,7 +123,7 @@ const unchanged = async (hostile: Hostile): Promise<{ status: number; body: stri
 };
 
 describe('does not come past the gateway', () => {
-  test.each<[string, Hostile, number]>([
+  test.each<[string, RawRequest, number]>([
     ['GET', { body: good, method: 'GET' }, 404],
     ['HEAD', { body: good, method: 'HEAD' }, 404],
     ['PUT', { body: good, method: 'PUT' }, 404],
@@ -135,7 +137,7 @@ describe('does not come past the gateway', () => {
     ['more than ten megabytes', { body: 'x'.repeat(10_485_761) }, 413],
   ])('%s', async (_, hostile, status) => {
     expect((await unchanged(hostile)).status).toBe(status);
-    expect(gateway.standIn.replies).toEqual([]);
+    expect(gateway.fakeSlack.replies).toEqual([]);
   });
 });
 
@@ -147,7 +149,7 @@ const unsigned = {
 const now = (): string => String(Math.floor(systemClock.epochMs() / 1_000));
 
 describe('is not signed by Slack: 401', () => {
-  test.each<[string, () => Hostile]>([
+  test.each<[string, () => RawRequest]>([
     ['another secret', () => ({ body: good, secret: 'another-secret-0123456789' })],
     ['an empty secret', () => ({ body: good, secret: '' })],
     [
@@ -220,12 +222,12 @@ describe('is not signed by Slack: 401', () => {
   ])('%s', async (_, hostile) => {
     const { status, body } = await unchanged(hostile());
     expect([status, JSON.parse(body)]).toEqual([401, unsigned]);
-    expect([gateway.standIn.replies, gateway.standIn.views]).toEqual([[], []]);
+    expect([gateway.fakeSlack.replies, gateway.fakeSlack.views]).toEqual([[], []]);
   });
 });
 
 describe('is signed, and nothing that we asked for: 400', () => {
-  test.each<[string, Hostile, string]>([
+  test.each<[string, RawRequest, string]>([
     ['nothing', { body: '' }, 'body'],
     ['more than a press can be', { body: `payload=${'x'.repeat(131_072)}` }, 'body'],
     ['gzip', { body: gzipSync(good), headers: { 'content-encoding': 'gzip' } }, 'body'],
@@ -264,7 +266,7 @@ describe('is signed, and nothing that we asked for: 400', () => {
     ['a shortcut', raw(JSON.stringify({ ...payload(), type: 'shortcut' })), 'type'],
     [
       'a dialog that was closed',
-      raw(JSON.stringify({ ...submissionOf({}), type: 'view_closed' })),
+      raw(JSON.stringify({ ...makeSubmission({}), type: 'view_closed' })),
       'type',
     ],
     [
@@ -335,7 +337,7 @@ describe('is signed, and nothing that we asked for: 400', () => {
   ])('%s', async (_, hostile, field) => {
     const { status, body } = await unchanged(hostile);
     expect([status, JSON.parse(body)]).toMatchObject([400, { code: 'InputInvalid', field }]);
-    expect([gateway.standIn.replies, gateway.standIn.views]).toEqual([[], []]);
+    expect([gateway.fakeSlack.replies, gateway.fakeSlack.views]).toEqual([[], []]);
   });
 });
 
@@ -343,7 +345,7 @@ const nobody = (who: string): string =>
   `Not counted: ${who} is not among the approvers. List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.`;
 
 describe('is a press that counts for nothing: 200, and the reason for whoever pressed', () => {
-  test.each<[string, Hostile, string]>([
+  test.each<[string, RawRequest, string]>([
     ['a stranger', press({ user: 'U0EVE' }), nobody('T0BATON/U0EVE')],
     [
       'another workspace',
@@ -417,15 +419,15 @@ describe('is a press that counts for nothing: 200, and the reason for whoever pr
     ],
   ])('%s', async (_, hostile, reply) => {
     expect(await unchanged(hostile)).toEqual({ status: 200, body: '' });
-    expect(gateway.standIn.replies.map((text) => text.startsWith(reply) || text)).toEqual([true]);
-    expect(gateway.standIn.views).toEqual([]);
+    expect(gateway.fakeSlack.replies.map((text) => text.startsWith(reply) || text)).toEqual([true]);
+    expect(gateway.fakeSlack.views).toEqual([]);
   });
   test('Attest by an approver opens a dialog, and changes nothing either', async () => {
     expect(await unchanged(press({ action: 'baton_attest', value: value('b', 'e') }))).toEqual({
       status: 200,
       body: '',
     });
-    expect([gateway.standIn.views.length, gateway.standIn.replies]).toEqual([1, []]);
+    expect([gateway.fakeSlack.views.length, gateway.fakeSlack.replies]).toEqual([1, []]);
   });
 });
 
@@ -435,7 +437,7 @@ describe('is a dialog that counts for nothing: 200, and the reason in it', () =>
     statement:
       'Not counted: the statement is only the example that Baton shows: say in your own words what you did.',
   };
-  test.each<[string, Hostile, Record<string, string>]>([
+  test.each<[string, RawRequest, Record<string, string>]>([
     ['another node', dialog({ node: 'birch' }), name],
     ['the node in letters that look like it', dialog({ node: 'аmber' }), name],
     ['the validator', dialog({ node: 'hub-2' }), name],
@@ -459,7 +461,7 @@ describe('is a dialog that counts for nothing: 200, and the reason in it', () =>
     const { status, body } = await unchanged(hostile);
     expect([status, JSON.parse(body)]).toEqual([200, { response_action: 'errors', errors }]);
   });
-  test.each<[string, Hostile, string]>([
+  test.each<[string, RawRequest, string]>([
     ['a stranger', dialog({ user: 'U0EVE' }), nobody('T0BATON/U0EVE')],
     ['another workspace', dialog({ more: { team: { id: 'T0EVIL' } } }), nobody('T0EVIL/U0ALEX')],
     [
@@ -516,7 +518,7 @@ describe('is counted, once', () => {
     ]) {
       expect(await unchanged(again)).toEqual({ status: 200, body: '' });
     }
-    expect(gateway.standIn.replies).toEqual([]);
+    expect(gateway.fakeSlack.replies).toEqual([]);
   });
   test('a double click, at once', async () => {
     const twice = press({ value: value('5') });

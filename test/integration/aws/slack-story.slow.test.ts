@@ -8,9 +8,16 @@ import { announce } from '../../../functions/operators/announce.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { amber, birch, robin, run, t, v } from '../../support/core.ts';
 import { never } from '../../support/deps.ts';
-import { channel, formOf, payloadOf, submissionOf, team, type View } from '../../support/slack.ts';
+import {
+  channel,
+  toFormBody,
+  makeClickPayload,
+  makeSubmission,
+  team,
+  type View,
+} from '../../support/slack.ts';
 import { SlackGateway } from '../../support/slack-gateway.ts';
-import { lookedBefore } from '../../support/stopped.ts';
+import { makeBaselines } from '../../support/stopped.ts';
 
 /**
  * A whole story in Slack: asked, answered by press, dialog or command line, edited, summed up; also
@@ -81,7 +88,7 @@ interface Button {
   readonly action_id: string;
   readonly value: string;
 }
-const standIn = () => gateway.standIn;
+const standIn = () => gateway.fakeSlack;
 const tsOf = (index: number): string => [...standIn().messages.keys()][index] ?? '';
 const shown = (index = 0): string => JSON.stringify([...standIn().messages.values()][index]);
 const buttons = (index = 0): readonly Button[] =>
@@ -94,8 +101,8 @@ const press = async (
   of: { index?: number; headers?: Record<string, string> } = {},
 ) =>
   gateway.send({
-    body: formOf(
-      payloadOf({
+    body: toFormBody(
+      makeClickPayload({
         user: { id: user, team_id: team },
         container: { type: 'message', message_ts: tsOf(of.index ?? 0), channel_id: channel },
         trigger_id: `${standIn().calls.length + 1}.2.abc`,
@@ -143,7 +150,7 @@ const submit = async (user: string, words: string, name: string) => {
     state: { values },
   };
   const { body } = await gateway.send({
-    body: formOf(submissionOf({ view, more: { user: { id: user, team_id: team } } })),
+    body: toFormBody(makeSubmission({ view, more: { user: { id: user, team_id: team } } })),
   });
   return JSON.parse(body) as Record<string, unknown>;
 };
@@ -152,7 +159,7 @@ describe('an attestation', () => {
   test('is given in the dialog that the button opens, in two tries', async () => {
     const id = await ask('attestation');
     gateway.world.observe = () => 'failing';
-    await gateway.approvals.keepLooks(id, lookedBefore(systemClock.epochMs()));
+    await gateway.approvals.keepLooks(id, makeBaselines(systemClock.epochMs()));
     expect(buttons().map((one) => one.action_id)).toEqual(['baton_attest', 'baton_deny']);
     expect(await press('U0ALEX', nth('baton_attest'))).toEqual(done);
     expect(await submit('U0ALEX', 'I pulled the plug of rack 7.', 'birch')).toMatchObject({

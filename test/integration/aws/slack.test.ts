@@ -10,13 +10,13 @@ import { parseEvent, getReply, slack } from '../../../functions/operators/slack.
 import { startApprovalsApi, type ApprovalsApi } from '../../../local/aws/approvals-api.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { amber, birch, robin, run, t, v } from '../../support/core.ts';
-import { makersOf, never, World } from '../../support/deps.ts';
+import { toFactories, never, FakeWorld } from '../../support/deps.ts';
 import {
   botToken,
   channel,
-  eventOf,
-  formOf,
-  payloadOf,
+  makeSlackEvent,
+  toFormBody,
+  makeClickPayload,
   signingSecret,
   SlackStandIn,
   team,
@@ -51,12 +51,12 @@ const plan: Plan = {
 
 let standIn: SlackStandIn;
 let api: ApprovalsApi;
-let world: World;
+let world: FakeWorld;
 
 beforeEach(async () => {
   standIn = new SlackStandIn();
   await standIn.start();
-  world = new World();
+  world = new FakeWorld();
   const client = {
     send: async () => ({
       Parameter: {
@@ -92,7 +92,7 @@ beforeEach(async () => {
     { name: 'Slack', ...contract },
     parseEvent,
     slack,
-    makersOf(deps),
+    toFactories(deps),
     getReply,
   );
   api = await startApprovalsApi({
@@ -135,14 +135,14 @@ const press = async (
   of: { method?: string; path?: string; secret?: string } = {},
 ): Promise<number> => {
   const ts = [...standIn.messages.keys()][0];
-  const body = formOf(
-    payloadOf({
+  const body = toFormBody(
+    makeClickPayload({
       user: { id: user, team_id: team },
       container: { type: 'message', message_ts: ts, channel_id: channel },
       actions: [{ type: 'button', ...button }],
     }),
   );
-  const { headers } = eventOf(
+  const { headers } = makeSlackEvent(
     body,
     systemClock.epochMs(),
     of.secret === undefined ? {} : { secret: of.secret },

@@ -23,7 +23,7 @@ import {
 import {
   alive,
   client,
-  contextFor,
+  createTestContext,
   dynamo,
   file,
   hub,
@@ -50,7 +50,7 @@ useCli();
 const newKey = keyOfSeed(Buffer.alloc(32, 9));
 const renamed = 'cosmos-main' as ValidatorId;
 const table = () => ({ client, table: 'baton' });
-const context = () => contextFor(silent(() => undefined));
+const context = () => createTestContext(silent(() => undefined));
 const enrolling = { yes: true, attest: statement };
 const watermarkAt = (height: number) => ({ kind: 'consensus', height, round: 0, step: 3 }) as const;
 const stateFile = (height: number) =>

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { createOutput } from '../../../cli/output.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { putQuestion } from '../../support/approvals-world.ts';
+import { putPendingApproval } from '../../support/approvals-world.ts';
 import {
   answers,
   baton,
@@ -21,7 +21,7 @@ import {
   executions,
 } from '../../support/cli-bench.ts';
 import { alex, amber, birch, recordOf, reportOf, robin, run, sam } from '../../support/core.ts';
-import { lookedBefore } from '../../support/stopped.ts';
+import { makeBaselines } from '../../support/stopped.ts';
 
 useCli();
 
@@ -48,7 +48,7 @@ const silent = async () => ({
 describe('approve and deny', () => {
   const waiting = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
     await enrolled();
-    await putQuestion(
+    await putPendingApproval(
       new Approvals({ client, table: 'baton' }),
       recordOf({ validator: hub, expiresAtMs: 2_000_000_000_000, ...of }),
     );
@@ -129,9 +129,9 @@ describe('approve and deny', () => {
     const approvals = new Approvals({ client, table: 'baton' });
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'ApprovalUnknown' } });
-    await putQuestion(approvals, attestation());
+    await putPendingApproval(approvals, attestation());
     set({ onLook: silent });
-    await approvals.keepLooks('b'.repeat(32), lookedBefore());
+    await approvals.keepLooks('b'.repeat(32), makeBaselines());
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(4);
     expect(told).toMatchObject({
       error: {
@@ -151,7 +151,7 @@ describe('attest', () => {
   const approvals = () => new Approvals({ client, table: 'baton' });
   const requestAttestation = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
     await enrolled();
-    await putQuestion(approvals(), { ...attestation(), ...of });
+    await putPendingApproval(approvals(), { ...attestation(), ...of });
     set({ me: alex });
   };
   const counted = async () => (await approvals().read(id))?.decisions;
@@ -163,7 +163,7 @@ describe('attest', () => {
     const line = /next: baton (attest .*?) {3}\(or: (.*)\)/.exec(text);
     expect([line?.[1], line?.[2]]).toEqual(['attest hub-1', 'baton deny hub-1 --attestation']);
     set({ onLook: silent });
-    await approvals().keepLooks(id, lookedBefore());
+    await approvals().keepLooks(id, makeBaselines());
     expect(await baton(...String(line?.[1]).split(' '))).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--statement' } });
     for (const pasted of [
@@ -180,7 +180,7 @@ describe('attest', () => {
   test('at a terminal, shows the risk and prompts for the action and the node’s name', async () => {
     await requestAttestation();
     set({ onLook: silent });
-    await approvals().keepLooks(id, lookedBefore());
+    await approvals().keepLooks(id, makeBaselines());
     typed.lines = ['I pulled both cords.', 'birch'];
     expect(await inWords('attest', 'hub-1')).toBe(2);
     expect(text).toContain('If it can still sign, two nodes sign: the stake is slashed');

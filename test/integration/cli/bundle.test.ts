@@ -7,7 +7,7 @@ import { createOutput } from '../../../cli/output.ts';
 import { hashOf } from '../../../core/canonical.ts';
 import {
   baton,
-  contextFor,
+  createTestContext,
   dir,
   enrolled,
   hub,
@@ -20,12 +20,12 @@ import {
 import { alex, amber, birch, proof, robin, t } from '../../support/core.ts';
 import {
   atMs,
-  happened,
+  seedIncident,
   longSecret,
-  made,
+  writeBundle,
   name,
-  of,
-  planFor,
+  findRecords,
+  makePlan,
   token,
 } from '../../support/incident.ts';
 
@@ -33,23 +33,28 @@ useCli();
 
 describe('bundle', () => {
   test('contains everything that is known about the execution', async () => {
-    await happened();
-    const { records: all, file, last } = await made();
+    await seedIncident();
+    const { records: all, file, last } = await writeBundle();
     expect(told).toEqual({ validator: 'hub-1', execution: name, file, records: all.length, last });
-    expect(of(all, 'bundle')).toEqual([
+    expect(findRecords(all, 'bundle')).toEqual([
       { madeBy: robin, madeAtMs: expect.any(Number) as number, version: '0.1.0' },
     ]);
-    expect(of(all, 'execution')[0]).toMatchObject({
+    expect(findRecords(all, 'execution')[0]).toMatchObject({
       validator: 'hub-1',
       execution: name,
       status: 'SUCCEEDED',
       startedMs: atMs,
     });
-    expect(of(all, 'input')[0]).toMatchObject({ kind: 'switchover', cause: { by: robin } });
-    expect(of(all, 'plan')[0]).toMatchObject({ planHash: hashOf(await planFor()) });
-    expect(of(all, 'config')[0]).toMatchObject({ hash: (await records().readConfig(hub))?.hash });
+    expect(findRecords(all, 'input')[0]).toMatchObject({
+      kind: 'switchover',
+      cause: { by: robin },
+    });
+    expect(findRecords(all, 'plan')[0]).toMatchObject({ planHash: hashOf(await makePlan()) });
+    expect(findRecords(all, 'config')[0]).toMatchObject({
+      hash: (await records().readConfig(hub))?.hash,
+    });
     expect(
-      of(all, 'gate').map(({ gate, verdict }) => `${String(gate)} ${String(verdict)}`),
+      findRecords(all, 'gate').map(({ gate, verdict }) => `${String(gate)} ${String(verdict)}`),
     ).toEqual([
       'Assess proceed',
       'RequestApproval approved',
@@ -58,21 +63,21 @@ describe('bundle', () => {
       'ReleaseKey done',
       'Verify signing',
     ]);
-    expect(of(all, 'people')).toMatchObject([
+    expect(findRecords(all, 'people')).toMatchObject([
       {
         purpose: 'approval',
         quorum: 1,
         decisions: [{ by: alex, answer: 'approve', atMs: atMs + 6_000 }],
       },
     ]);
-    expect(of(all, 'evidence')).toEqual([
+    expect(findRecords(all, 'evidence')).toEqual([
       { source: 'workflow', kind: 'relinquished', atMs: atMs + 10_000, how: 'It stopped.' },
     ]);
-    expect(of(all, 'lease')).toMatchObject([
+    expect(findRecords(all, 'lease')).toMatchObject([
       { term: 1, holder: amber, sealedFor: { node: amber, term: 1 } },
     ]);
-    expect(of(all, 'node')).toMatchObject([{ node: birch, build: 'b1' }]);
-    expect(of(all, 'timings')).toEqual([
+    expect(findRecords(all, 'node')).toMatchObject([{ node: birch, build: 'b1' }]);
+    expect(findRecords(all, 'timings')).toEqual([
       {
         startedMs: atMs,
         approvedMs: 7_000,
@@ -84,7 +89,7 @@ describe('bundle', () => {
         askedMs: 3_000,
       },
     ]);
-    expect(of(all, 'request')).toEqual([
+    expect(findRecords(all, 'request')).toEqual([
       {
         event: 3,
         requestId: '11111111-2222-3333-4444-555555555555',
@@ -93,15 +98,17 @@ describe('bundle', () => {
       },
       { event: 10, requestId: '99999999-2222-3333-4444-555555555555', trace: null, version: null },
     ]);
-    expect(of(all, 'event').length).toBe(14);
-    expect(of(all, 'event')[5]).toMatchObject({
+    expect(findRecords(all, 'event').length).toBe(14);
+    expect(findRecords(all, 'event')[5]).toMatchObject({
       parameters: { Payload: { purpose: 'approval', token: '(removed)' } },
     });
   });
   test('contains no token and no key material', async () => {
-    await happened();
-    const lease = await contextFor(createOutput({ json: false, verbose: false })).lease.read(hub);
-    const { content } = await made();
+    await seedIncident();
+    const lease = await createTestContext(createOutput({ json: false, verbose: false })).lease.read(
+      hub,
+    );
+    const { content } = await writeBundle();
     const secrets = [
       token,
       longSecret,
@@ -114,7 +121,7 @@ describe('bundle', () => {
     expect(lease?.sealed?.box).toBe('Ym94');
   });
   test('is readable only by its owner, and never overwrites a file by accident', async () => {
-    await happened();
+    await seedIncident();
     const file = join(dir, 'two.jsonl');
     writeFileSync(file, 'mine', { mode: 0o644 });
     expect(await baton('bundle', name, '--out', file)).toBe(2);
@@ -134,8 +141,8 @@ describe('bundle', () => {
     expect(existsSync(join(dir, 'three'))).toBe(false);
   });
   test('contains the complete proof while the lease still holds it', async () => {
-    await happened();
-    const table = contextFor(createOutput({ json: false, verbose: false })).lease;
+    await seedIncident();
+    const table = createTestContext(createOutput({ json: false, verbose: false })).lease;
     const driven = { validator: hub, term: t(2), claim: name };
     const { takeTerm, recordProof } = await import('../../../core/safety/lease.ts');
     await table.mustWrite(
@@ -151,8 +158,8 @@ describe('bundle', () => {
         attempt: 'a/2' as never,
       }),
     );
-    const { records: all } = await made();
-    expect(of(all, 'evidence')[0]).toEqual({
+    const { records: all } = await writeBundle();
+    expect(findRecords(all, 'evidence')[0]).toEqual({
       source: 'lease',
       kind: 'relinquished',
       node: amber,
@@ -185,8 +192,8 @@ describe('verify-bundle', () => {
     );
 
   test('says what it proves and what it does not', async () => {
-    await happened();
-    const { file, last } = await made();
+    await seedIncident();
+    const { file, last } = await writeBundle();
     expect(await inWords('verify-bundle', file)).toBe(0);
     expect(text).toContain('It proves that the records agree with each other, and nothing more');
     expect(text).toContain('It does not prove who wrote it');
@@ -204,8 +211,8 @@ describe('verify-bundle', () => {
     ]);
   });
   test('needs no AWS and none of its variables', async () => {
-    await happened();
-    const { file } = await made();
+    await seedIncident();
+    const { file } = await writeBundle();
     let exitCode = -1;
     const streams = {
       out: () => undefined,
@@ -225,8 +232,8 @@ describe('verify-bundle', () => {
     expect(exitCode).toBe(0);
   });
   test('detects a change, and an unexpected last hash', async () => {
-    await happened();
-    const { file, content } = await made();
+    await seedIncident();
+    const { file, content } = await writeBundle();
     expect(await baton('verify-bundle', file, '--expect', '0'.repeat(64))).toBe(8);
     expect(told).toMatchObject({ ok: false, expected: false });
     writeFileSync(file, content.replace('"by":"arn:', '"by":"xrn:'));
@@ -329,14 +336,14 @@ describe('verify-bundle', () => {
       'plan broken',
     ],
   ])('detects %s, even though every hash is correct', async (_, change, state) => {
-    await happened();
-    const { records: all } = await made();
+    await seedIncident();
+    const { records: all } = await writeBundle();
     expect(await baton('verify-bundle', rewritten(change(all)))).toBe(8);
     expect(states()).toContain(state);
   });
   test('reports what it cannot verify as unknown', async () => {
-    await happened();
-    const { records: all } = await made();
+    await seedIncident();
+    const { records: all } = await writeBundle();
     expect(
       await baton(
         'verify-bundle',

@@ -3,7 +3,7 @@ import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { recordProof, release, settle, takeTerm } from '../../../core/safety/lease.ts';
-import { putQuestion } from '../../support/approvals-world.ts';
+import { putPendingApproval } from '../../support/approvals-world.ts';
 import {
   baton,
   client,
@@ -183,7 +183,7 @@ describe('nothing is started', () => {
     [
       'while a person is waited for',
       () =>
-        putQuestion(
+        putPendingApproval(
           new Approvals({ client, table: 'baton' }),
           recordOf({ validator: hub, expiresAtMs: 9e14 }),
         ),

@@ -10,7 +10,7 @@ import { enrolKey, powerOff, readLease, run, runGuard } from '../../support/admi
 import {
   alive,
   client,
-  contextFor,
+  createTestContext,
   hub,
   records,
   set,
@@ -35,7 +35,7 @@ const destroyed = ['--attest', 'The provider destroyed the machine and its disk 
 
 /** A context whose clock advances while a command sleeps. */
 const timedContext = () => {
-  const context = contextFor(silent(() => undefined));
+  const context = createTestContext(silent(() => undefined));
   let nowMs = 0;
   const sleep = context.clock.sleep.bind(context.clock);
   Object.assign(context.clock, {

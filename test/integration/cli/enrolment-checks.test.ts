@@ -20,7 +20,12 @@ import {
   useCli,
 } from '../../support/cli-bench.ts';
 import { amber, yaml, hubKey } from '../../support/core.ts';
-import { fresh, lost, nothingStarted, recover } from '../../support/recover-bench.ts';
+import {
+  newNodeArgs,
+  loseAmber,
+  expectNothingStarted,
+  recover,
+} from '../../support/recover-bench.ts';
 
 /**
  * The operator's statement, imported sign states and chain changes, checked against what the chain
@@ -296,9 +301,9 @@ describe('another chain for an enrolled validator', () => {
 
 describe('a machine that is reported lost', () => {
   test('but still signs is not recovered', async () => {
-    await lost();
+    await loseAmber();
     advancingChain(() => 'signing');
-    expect(await recover(...fresh, '--yes')).toBe(4);
+    expect(await recover(...newNodeArgs, '--yes')).toBe(4);
     expect(told).toMatchObject({
       error: {
         code: 'HolderSigns',
@@ -308,12 +313,12 @@ describe('a machine that is reported lost', () => {
         fix: 'Move it while it works: baton switchover hub-1 --to birch. Or stop amber first, and type this again.',
       },
     });
-    await nothingStarted();
+    await expectNothingStarted();
   });
   test('and has stopped signing is recovered', async () => {
-    await lost();
+    await loseAmber();
     advancingChain(() => 'failing');
-    expect(await recover(...fresh, '--yes')).toBe(0);
+    expect(await recover(...newNodeArgs, '--yes')).toBe(0);
     expect(started).toHaveLength(1);
   });
 });

@@ -22,7 +22,7 @@ import {
 import {
   alive,
   client,
-  contextFor,
+  createTestContext,
   dir,
   enrolled,
   file,
@@ -59,7 +59,7 @@ const stackWith = async (keyId: string, others: LocalKms[] = []) => {
     { json: false, verbose: false },
     { out: add, err: add, setExitCode: () => undefined, terminal: false },
   );
-  const context = { ...contextFor(output), keys };
+  const context = { ...createTestContext(output), keys };
   const runCommand = async (...args: string[]) => {
     printed = '';
     await buildProgram(

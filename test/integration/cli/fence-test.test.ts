@@ -9,7 +9,7 @@ import {
   baton,
   client,
   enrolled,
-  fenceAsks,
+  fenceTestRequests,
   hub,
   set,
   text,
@@ -42,7 +42,7 @@ const recordResults = async (code: FenceTestCode = 'works', atMs = nowMs): Promi
   );
 };
 const recordOnRun = (...of: Parameters<typeof recordResults>): void => {
-  fenceAsks.length = 0;
+  fenceTestRequests.length = 0;
   set({ onFenceTest: () => recordResults(...of) });
 };
 
@@ -50,10 +50,10 @@ test('has the stack run the test, and prints the results', async () => {
   await enrolled();
   recordOnRun();
   expect(await baton('fence-test')).toBe(0);
-  expect(fenceAsks).toEqual([{ by: robin }]);
+  expect(fenceTestRequests).toEqual([{ by: robin }]);
   expect(told).toMatchObject({ ok: true, validators: [{ validator: 'hub-1', ok: true }] });
   expect(await baton('fence-test', 'hub-1', '--node', 'birch')).toBe(0);
-  expect(fenceAsks[1]).toEqual({ by: robin, validator: 'hub-1', node: 'birch' });
+  expect(fenceTestRequests[1]).toEqual({ by: robin, validator: 'hub-1', node: 'birch' });
 });
 test('a failed fence exits with 7 and names the runbook, and status and doctor report it', async () => {
   await enrolled();
@@ -105,7 +105,7 @@ test('refuses --node without a validator, an unknown node and an unknown validat
   expect(await baton('fence-test', '--node', 'birch')).toBe(2);
   expect(await baton('fence-test', 'hub-1', '--node', 'cedar')).toBe(2);
   expect(await baton('fence-test', 'hub-2')).toBe(2);
-  expect(fenceAsks).toEqual([]);
+  expect(fenceTestRequests).toEqual([]);
 });
 test('reports that the stack did not respond', async () => {
   await enrolled();

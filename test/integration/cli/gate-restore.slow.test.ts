@@ -32,7 +32,7 @@ import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import {
   client,
-  contextFor,
+  createTestContext,
   dir,
   dynamo,
   file,
@@ -41,7 +41,7 @@ import {
   statement,
   useCli,
 } from '../../support/cli-bench.ts';
-import { statusOf } from '../../support/cometbft-rpc.ts';
+import { makeStatus } from '../../support/cometbft-rpc.ts';
 import { amber, birch, hubKey, yaml } from '../../support/core.ts';
 
 /**
@@ -78,7 +78,7 @@ const startFixture = async (label: string) => {
   const aws = await startAwsServer([kms, localSts()]);
   const recorder = new Recorder(clock);
   // Close enough to every height used below: a guard signs at most 5 heights ahead of its node.
-  const status = JSON.stringify({ result: statusOf({ head: 105 }) });
+  const status = JSON.stringify({ result: makeStatus({ head: 105 }) });
   const rpc = createHttpServer((_, response) => response.end(status)).listen(0, '127.0.0.1');
   await once(rpc, 'listening');
   onTestFinished(async () => {
@@ -95,7 +95,7 @@ const startFixture = async (label: string) => {
   const operatorOn = (name: string): Context => {
     const table = { client, table: name };
     return {
-      ...contextFor(silent(() => undefined)),
+      ...createTestContext(silent(() => undefined)),
       keys,
       table,
       records: createRecords(table),

@@ -9,7 +9,7 @@ import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { parseGuardConfig } from '../../../guard/config.ts';
 import { dir, useCli } from '../../support/cli-bench.ts';
 import { amber } from '../../support/core.ts';
-import { hub, install, typed, whole } from '../../support/init.ts';
+import { hub, install, scriptedTerminal, allAnswers } from '../../support/init.ts';
 
 useCli();
 
@@ -31,7 +31,13 @@ describe('init at a terminal, with custody gate', () => {
       terminal,
       said: printed,
       questions,
-    } = typed([...activeActive, ...whole.slice(hub.length, -3 - 1), 'n', ...install, 'y']);
+    } = scriptedTerminal([
+      ...activeActive,
+      ...allAnswers.slice(hub.length, -3 - 1),
+      'n',
+      ...install,
+      'y',
+    ]);
     const { json, lines } = await withTerminal(terminal);
     expect(printed[1]).toBe(
       '  kmsKey: expected the ARN of a KMS key of one Region (no alias, no mrk- key)',
@@ -67,11 +73,11 @@ describe('init at a terminal, with custody gate', () => {
     );
   });
   test('with a sealed key', async () => {
-    const { terminal } = typed([
+    const { terminal } = scriptedTerminal([
       ...hub.slice(0, -1),
       'gate',
       '',
-      ...whole.slice(hub.length, -3 - 1),
+      ...allAnswers.slice(hub.length, -3 - 1),
       'n',
       ...install,
       'y',

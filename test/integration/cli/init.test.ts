@@ -16,9 +16,9 @@ import {
   nodeAmber,
   nodeCedar,
   role,
-  typed,
+  scriptedTerminal,
   vantages,
-  whole,
+  allAnswers,
 } from '../../support/init.ts';
 
 useCli();
@@ -38,7 +38,7 @@ const withTerminal = (terminal: Terminal, of: Partial<InitOptions> = {}) =>
 
 describe('init at a terminal', () => {
   test('writes the answers, and prints the next steps', async () => {
-    const { terminal, said: printed, left } = typed([...whole, 'y']);
+    const { terminal, said: printed, left } = scriptedTerminal([...allAnswers, 'y']);
     const { lines, json } = await withTerminal(terminal);
     expect(left).toEqual([]);
     const [one] = read().validators;
@@ -96,11 +96,11 @@ describe('init at a terminal', () => {
     }
   });
   test('an invalid answer gets the schema’s message immediately, and is prompted for again', async () => {
-    const { terminal, said: printed } = typed([
+    const { terminal, said: printed } = scriptedTerminal([
       'Hub 1',
       ...hub.slice(0, 1),
       'doge',
-      ...whole.slice(1),
+      ...allAnswers.slice(1),
       'y',
     ]);
     await withTerminal(terminal);
@@ -112,11 +112,11 @@ describe('init at a terminal', () => {
   });
   test('a group of inconsistent answers is repeated, without losing the others', async () => {
     const twice = ['y', 'amber', cedar.id, cedar.principal, '', 'n', ''];
-    const { terminal, said: printed } = typed([
+    const { terminal, said: printed } = scriptedTerminal([
       ...hub,
       ...nodeAmber,
       ...twice,
-      ...whole.slice(hub.length),
+      ...allAnswers.slice(hub.length),
       'y',
     ]);
     await withTerminal(terminal);
@@ -130,7 +130,7 @@ describe('init at a terminal', () => {
       terminal,
       said: printed,
       questions,
-    } = typed([
+    } = scriptedTerminal([
       ...hub,
       ...nodeAmber,
       ...nodeCedar,
@@ -161,8 +161,8 @@ describe('init at a terminal', () => {
     });
   });
   test('unsafe timing is prompted for again', async () => {
-    const { terminal, said: printed } = typed([
-      ...whole.slice(0, -3),
+    const { terminal, said: printed } = scriptedTerminal([
+      ...allAnswers.slice(0, -3),
       'y',
       '',
       '',
@@ -178,12 +178,12 @@ describe('init at a terminal', () => {
     expect(read().validators[0]?.timing.leaseMs).toBe(15_000);
   });
   test.each(['n', ''])('without a yes (%j) nothing is written', async (last) => {
-    const { terminal } = typed([...whole, last]);
+    const { terminal } = scriptedTerminal([...allAnswers, last]);
     expect(await withTerminal(terminal)).toMatchObject({ exitCode: 4, json: { written: false } });
     expect(() => statSync(out())).toThrow('ENOENT');
   });
   test('gives up after twenty invalid answers', async () => {
-    const { terminal } = typed(Array.from({ length: 20 }, () => 'NO'));
+    const { terminal } = scriptedTerminal(Array.from({ length: 20 }, () => 'NO'));
     await expect(withTerminal(terminal)).rejects.toMatchObject({
       code: 'InputInvalid',
       field: 'id',
@@ -191,7 +191,7 @@ describe('init at a terminal', () => {
   });
   test('prompts for the paths of a generic daemon', async () => {
     const daemon = ['eth-1', 'systemd', '/duties', '/slot', '/head', '/slot'];
-    const { terminal } = typed([...daemon, ...whole.slice(hub.length, -1), 'y']);
+    const { terminal } = scriptedTerminal([...daemon, ...allAnswers.slice(hub.length, -1), 'y']);
     const { lines } = await withTerminal(terminal);
     expect(read().validators[0]?.chain).toEqual({
       kind: 'systemd',
@@ -203,8 +203,8 @@ describe('init at a terminal', () => {
     expect(lines).toContain('  baton seal eth-1 --key-file FILE');
   });
   test('--add can add a node interactively', async () => {
-    await withTerminal(typed([...whole, 'y']).terminal);
-    const { terminal } = typed([
+    await withTerminal(scriptedTerminal([...allAnswers, 'y']).terminal);
+    const { terminal } = scriptedTerminal([
       'y',
       'hub-9',
       'hub-1',
@@ -418,15 +418,15 @@ validators:
 
 describe('init, for a newcomer', () => {
   test('goes back over a mistaken answer, a rejected one and the last question', async () => {
-    const { terminal, left } = typed([
+    const { terminal, left } = scriptedTerminal([
       '<',
       'hub-9',
       'no-chain',
       '<',
-      ...whole.slice(0, 2),
+      ...allAnswers.slice(0, 2),
       'wrong-4',
       '<',
-      ...whole.slice(2),
+      ...allAnswers.slice(2),
       '<',
       '/run/other.sock',
       'y',
@@ -438,7 +438,7 @@ describe('init, for a newcomer', () => {
   });
   test('writes a valid file for each guard, and keeps an existing one', async () => {
     const stack = { region: 'eu-west-1', table: 'leases', keyId: 'arn:key' };
-    await withTerminal(typed([...whole, 'y']).terminal, { stack, force: true });
+    await withTerminal(scriptedTerminal([...allAnswers, 'y']).terminal, { stack, force: true });
     const guardFile = join(dir, 'guards', 'cedar', 'hub-1.json');
     expect(parseGuardConfig(readFileSync(guardFile, 'utf8'), guardFile)).toMatchObject({
       ...stack,
@@ -446,7 +446,7 @@ describe('init, for a newcomer', () => {
     });
     writeFileSync(guardFile, 'filled in by hand');
     rmSync(out());
-    await withTerminal(typed([...whole, 'y']).terminal);
+    await withTerminal(scriptedTerminal([...allAnswers, 'y']).terminal);
     expect(readFileSync(guardFile, 'utf8')).toBe('filled in by hand');
   });
   test('does not suggest a beacon node’s port for the signer', () => {

@@ -26,7 +26,7 @@ const readByFunctions = (store: ParameterStore) =>
   Promise.all(
     names.map((name) =>
       new SecretParameter({
-        client: store.clientOf('function'),
+        client: store.createClient('function'),
         name,
         schema: z.string(),
         clock: new VirtualClock(),

@@ -10,7 +10,7 @@ import {
   alive,
   baton,
   client,
-  contextFor,
+  createTestContext,
   enrolled,
   executions,
   file,
@@ -24,7 +24,7 @@ import { amber, birch, fencing, yaml } from '../../support/core.ts';
 
 useCli();
 
-const context = () => contextFor(silent(() => undefined));
+const context = () => createTestContext(silent(() => undefined));
 const stored = async () => (await records().readConfig(hub))?.config;
 const refusal = async (...args: string[]) => [
   await baton(...args),

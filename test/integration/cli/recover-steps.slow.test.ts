@@ -16,14 +16,14 @@ import {
 } from '../../support/cli-bench.ts';
 import { amber, attempt, birch, cedar, proof, run } from '../../support/core.ts';
 import {
-  amberIs,
-  birchReports,
-  ec2Says,
+  withAmber,
+  reportFromBirch,
+  withEc2State,
   evidence,
-  fresh,
+  newNodeArgs,
   leases,
-  lost,
-  nothingStarted,
+  loseAmber,
+  expectNothingStarted,
   path,
   recover,
 } from '../../support/recover-bench.ts';
@@ -36,10 +36,10 @@ import {
 useCli();
 
 describe('a machine that is not ready', () => {
-  beforeEach(() => lost());
+  beforeEach(() => loseAmber());
   test('is refused by name, with what to check', async () => {
-    set({ onSleep: () => birchReports({ synced: false }) });
-    expect(await recover(...fresh, '--yes')).toBe(4);
+    set({ onSleep: () => reportFromBirch({ synced: false }) });
+    expect(await recover(...newNodeArgs, '--yes')).toBe(4);
     expect(told).toMatchObject({
       error: {
         code: 'CandidateNotReady',
@@ -47,26 +47,26 @@ describe('a machine that is not ready', () => {
         fix: 'Fix that, or run it again with --wait, and check: baton doctor hub-1',
       },
     });
-    await nothingStarted();
+    await expectNothingStarted();
   });
   test('an old report does not show that its guard is alive', async () => {
-    await birchReports();
+    await reportFromBirch();
     set({ onSleep: async () => undefined });
-    expect(await recover(...fresh, '--yes')).toBe(4);
+    expect(await recover(...newNodeArgs, '--yes')).toBe(4);
     expect(told).toMatchObject({
       error: {
         code: 'CandidateNotReady',
         message: expect.stringContaining('its guard is silent') as string,
       },
     });
-    await nothingStarted();
+    await expectNothingStarted();
   });
   test('is awaited with --wait, which prints the reason', async () => {
     let polls = 0;
     set({
       onSleep: async () => {
         polls += 1;
-        await birchReports({ synced: polls > 200 });
+        await reportFromBirch({ synced: polls > 200 });
       },
     });
     await inWords(
@@ -76,7 +76,7 @@ describe('a machine that is not ready', () => {
       'birch',
       '--file',
       path(),
-      ...fresh,
+      ...newNodeArgs,
       '--yes',
       '--wait',
     );
@@ -85,7 +85,7 @@ describe('a machine that is not ready', () => {
   });
   test('includes one that was fenced and not readmitted', async () => {
     await records().writeQuarantine(hub, birch, { term: 1 as never, kind: 'stopped', atMs: 1 });
-    expect(await recover(...fresh, '--yes')).toBe(4);
+    expect(await recover(...newNodeArgs, '--yes')).toBe(4);
     expect(told).toMatchObject({
       error: {
         code: 'CandidateNotReady',
@@ -97,13 +97,13 @@ describe('a machine that is not ready', () => {
 
 describe('when no proof is possible', () => {
   const refused = async (): Promise<{ message: string; fix: string }> => {
-    expect(await recover(...fresh, '--yes')).toBe(4);
+    expect(await recover(...newNodeArgs, '--yes')).toBe(4);
     expect(told).toMatchObject({ error: { code: 'EvidenceImpossible' } });
-    await nothingStarted();
+    await expectNothingStarted();
     return (told as { error: { message: string; fix: string } }).error;
   };
   test('nothing starts, and the policy changes that would help are listed, strongest first', async () => {
-    await lost(amberIs({ power: false }));
+    await loseAmber(withAmber({ power: false }));
     const { message, fix } = await refused();
     expect(message).toBe(
       `at present, nothing could prove that ${amber} cannot sign: a failover would end with nobody signing, so none was started`,
@@ -111,26 +111,26 @@ describe('when no proof is possible', () => {
     expect(fix).toMatch(/power: true for amber.* Or: lapsed in policy.* Or: attested in policy/);
   });
   test('that is reported without waiting, even if the machine is not ready either', async () => {
-    await lost(amberIs({ power: false }));
-    set({ onSleep: () => birchReports({ synced: false }) });
+    await loseAmber(withAmber({ power: false }));
+    set({ onSleep: () => reportFromBirch({ synced: false }) });
     await refused();
   });
   test('a machine that EC2 cannot find is not proven to be off', async () => {
-    await lost();
-    set({ look: ec2Says(undefined) });
+    await loseAmber();
+    set({ look: withEc2State(undefined) });
     expect((await refused()).fix).not.toContain('power: true');
   });
   test('accepting attested makes a proof possible, and the failover starts', async () => {
     const assumptions = { attested: 'Whoever attests has cut the power and seen it dark.' };
-    await lost((one) => {
-      amberIs({ power: false })(one);
+    await loseAmber((one) => {
+      withAmber({ power: false })(one);
       one['policy'] = {
         approvers: ['role/approver'],
         evidence: ['stopped', 'attested'],
         assumptions,
       };
     });
-    expect(await recover(...fresh, '--yes')).toBe(0);
+    expect(await recover(...newNodeArgs, '--yes')).toBe(0);
     expect(evidence().map(({ outlook }) => outlook)).toEqual(['never', 'people']);
   });
 });
@@ -147,7 +147,7 @@ describe('run again', () => {
     });
   };
   beforeEach(async () => {
-    await lost();
+    await loseAmber();
     await enrolled();
   });
   test.each<[string, Record<string, unknown>]>([

@@ -18,13 +18,13 @@ import {
 } from '../../support/cli-bench.ts';
 import { amber, birch, cedar, robin, yaml } from '../../support/core.ts';
 import {
-  alone,
+  withOnlyAmber,
   evidence,
-  fresh,
-  lost,
-  nothingStarted,
+  newNodeArgs,
+  loseAmber,
+  expectNothingStarted,
   path,
-  person,
+  roleSession,
   principal,
   recover,
 } from '../../support/recover-bench.ts';
@@ -39,10 +39,10 @@ const addCommentToFile = (): void => {
 };
 
 describe('one operator with every permission', () => {
-  beforeEach(() => lost());
+  beforeEach(() => loseAmber());
   test('adds the machine, applies it, and starts an ordinary failover', async () => {
     addCommentToFile();
-    expect(await recover(...fresh, '--yes', '--reason', 'amber burnt')).toBe(0);
+    expect(await recover(...newNodeArgs, '--yes', '--reason', 'amber burnt')).toBe(0);
     expect(readFileSync(path(), 'utf8')).toMatch(/^# ours\n/);
     expect(
       (await records().readConfig(hub))?.config.nodes.map(({ name, power }) => [name, power]),
@@ -72,7 +72,7 @@ describe('one operator with every permission', () => {
     ]);
   });
   test('follows the failover with --wait, however it ends', async () => {
-    expect(await recover(...fresh, '--yes', '--wait')).toBe(6);
+    expect(await recover(...newNodeArgs, '--yes', '--wait')).toBe(6);
     expect(told).toMatchObject({
       at: 'ended',
       status: 'FAILED',
@@ -91,7 +91,7 @@ describe('one operator with every permission', () => {
     expect(told).toMatchObject({ at: 'ended', status: 'SUCCEEDED', wrote: false, applied: false });
   });
   test('prints what is known', async () => {
-    await inWords('recover', 'hub-1', '--to', 'birch', '--file', path(), ...fresh, '--yes');
+    await inWords('recover', 'hub-1', '--to', 'birch', '--file', path(), ...newNodeArgs, '--yes');
     for (const line of [
       `birch (${birch}) is a node of hub-1.`,
       `birch (${birch}) is ready to take over.`,
@@ -106,49 +106,49 @@ describe('one operator with every permission', () => {
   });
   test('without confirmation nothing is written, and nothing starts', async () => {
     const before = readFileSync(path(), 'utf8');
-    expect(await recover(...fresh)).toBe(4);
+    expect(await recover(...newNodeArgs)).toBe(4);
     expect(told).toMatchObject({ at: 'add', wrote: false, applied: false });
     expect(text).toContain('+ nodes.birch.id');
     expect(readFileSync(path(), 'utf8')).toBe(before);
     expect((await records().readConfig(hub))?.config.nodes).toHaveLength(1);
-    await nothingStarted();
+    await expectNothingStarted();
   });
 });
 
 describe('separate roles', () => {
-  beforeEach(() => lost());
+  beforeEach(() => loseAmber());
   test('a requester adds the node to the file, a custodian applies exactly that, and only then the failover starts', async () => {
-    set({ me: person('requester', 'robin') });
-    expect(await recover(...fresh, '--yes')).toBe(10);
+    set({ me: roleSession('requester', 'robin') });
+    expect(await recover(...newNodeArgs, '--yes')).toBe(10);
     expect(told).toMatchObject({ at: 'apply', wrote: true, applied: false });
     expect((await records().readConfig(hub))?.config.nodes).toHaveLength(1);
     const next = told['next'] as string;
     const [, plan = ''] = /--plan ([0-9a-f]{12}) {3}\(a custodian/.exec(next) ?? [];
     expect(await recover()).toBe(10);
     expect(told).toMatchObject({ at: 'apply', wrote: false, next });
-    set({ me: person('custodian', 'kim') });
+    set({ me: roleSession('custodian', 'kim') });
     expect(await baton('apply', path(), '--plan', plan, '--yes')).toBe(0);
     expect(await recover()).toBe(10);
     expect(told).toMatchObject({
       at: 'start',
       next: expect.stringContaining('a requester types this') as string,
     });
-    await nothingStarted();
-    set({ me: person('requester', 'robin') });
+    await expectNothingStarted();
+    set({ me: roleSession('requester', 'robin') });
     expect(await recover()).toBe(0);
     expect(started).toHaveLength(1);
   });
   test.each(['approver', 'deployer'])('the role %s neither applies nor starts', async (role) => {
-    set({ me: person(role, 'alex') });
-    expect(await recover(...fresh, '--yes')).toBe(10);
+    set({ me: roleSession(role, 'alex') });
+    expect(await recover(...newNodeArgs, '--yes')).toBe(10);
     expect(told).toMatchObject({ at: 'apply' });
-    set({ me: person('custodian', 'kim') });
+    set({ me: roleSession('custodian', 'kim') });
     expect(await recover('--yes')).toBe(10);
     expect(told).toMatchObject({ at: 'start', wrote: false, applied: true });
-    set({ me: person(role, 'alex') });
+    set({ me: roleSession(role, 'alex') });
     expect(await recover()).toBe(10);
     expect(told).toMatchObject({ at: 'start', applied: false });
-    await nothingStarted();
+    await expectNothingStarted();
   });
   test('a caller that the table denies is told to hand over to a custodian', async () => {
     client.middlewareStack.add(
@@ -161,18 +161,18 @@ describe('separate roles', () => {
         },
       { step: 'initialize' },
     );
-    expect(await recover(...fresh, '--yes')).toBe(10);
+    expect(await recover(...newNodeArgs, '--yes')).toBe(10);
     expect(told).toMatchObject({
       at: 'apply',
       wrote: true,
       next: expect.stringContaining('a custodian types this') as string,
     });
-    await nothingStarted();
+    await expectNothingStarted();
   });
 });
 
 describe('no node is added for', () => {
-  beforeEach(() => lost());
+  beforeEach(() => loseAmber());
   test.each<[string, string[], string]>([
     ['nothing but a name', [], '--id'],
     ['no principal', ['--id', birch], '--principal'],
@@ -180,11 +180,11 @@ describe('no node is added for', () => {
   ])('%s', async (_, args, field) => {
     expect(await recover(...args, '--yes')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field } });
-    await nothingStarted();
+    await expectNothingStarted();
   });
   test('an id instead of a name', async () => {
     expect(
-      await baton('recover', 'hub-1', '--to', birch, '--file', path(), ...fresh, '--yes'),
+      await baton('recover', 'hub-1', '--to', birch, '--file', path(), ...newNodeArgs, '--yes'),
     ).toBe(2);
     expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--to' } });
   });
@@ -201,18 +201,18 @@ describe('no node is added for', () => {
   test('the machine of another node, which file validation refuses', async () => {
     expect(await recover('--id', amber, '--principal', principal, '--yes')).toBe(2);
     expect(told).toMatchObject({ error: { code: 'ConfigInvalid' } });
-    await nothingStarted();
+    await expectNothingStarted();
   });
   test('a file with other changes, which must be applied separately', async () => {
     const before = stringify(
       yaml(
-        alone((one) => {
+        withOnlyAmber((one) => {
           one['policy'] = { approvers: ['role/approver', 'user/mallory'] };
         }),
       ),
     );
     file('validators.yaml', before);
-    expect(await recover(...fresh, '--yes')).toBe(4);
+    expect(await recover(...newNodeArgs, '--yes')).toBe(4);
     expect(told).toMatchObject({
       error: {
         code: 'PlanChanged',
@@ -221,11 +221,11 @@ describe('no node is added for', () => {
       },
     });
     expect(readFileSync(path(), 'utf8')).toBe(before);
-    await nothingStarted();
+    await expectNothingStarted();
   });
   test('a validator that is not enrolled', async () => {
     expect(
-      await baton('recover', 'hub-2', '--to', 'birch', '--file', path(), ...fresh, '--yes'),
+      await baton('recover', 'hub-2', '--to', 'birch', '--file', path(), ...newNodeArgs, '--yes'),
     ).toBe(4);
     expect(told).toMatchObject({ error: { code: 'LeaseMissing' } });
   });

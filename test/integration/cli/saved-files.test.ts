@@ -11,7 +11,7 @@ import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { countMinute, plainConfig } from '../../../cli/cost/minute.ts';
 import { dir, file, inWords, text, useCli } from '../../support/cli-bench.ts';
 import { yaml } from '../../support/core.ts';
-import { happened, made } from '../../support/incident.ts';
+import { seedIncident, writeBundle } from '../../support/incident.ts';
 import { savedForms } from '../../support/saved-forms.ts';
 
 useCli();
@@ -29,8 +29,8 @@ describe.each(savedForms)('saved as %s', (_, save) => {
     expect(loadGuardConfig(file('guard.json', save(guard)))).toEqual(parseGuardConfig(guard, 'f'));
   });
   test('a bundle is sound, and one with a changed record is not', async () => {
-    await happened();
-    const { content, last } = await made();
+    await seedIncident();
+    const { content, last } = await writeBundle();
     expect(await inWords('verify-bundle', file('b', save(content)), '--expect', last)).toBe(0);
     expect(text.includes('The file was saved again')).toBe(
       !save(content).equals(Buffer.from(content)),

@@ -4,7 +4,7 @@ import { loadBls } from '../../../chains/ethereum/signer/bls.ts';
 import { serveRpc } from '../../system/chains/fakes/rpc-server.ts';
 import { pairOf, type Pair } from '../../system/chains/fakes/solana/pair.ts';
 import { SolanaCluster } from '../../system/chains/fakes/solana/server.ts';
-import { beaconWorld, serveBeacon } from '../../support/beacon.ts';
+import { makeBeaconState, serveBeacon } from '../../support/beacon.ts';
 import {
   baton,
   enrolled,
@@ -189,7 +189,7 @@ describe('a vantage on another network', () => {
   });
 
   test('of ethereum keeps the validator from enrolling', async () => {
-    const server = await serveBeacon({ ...beaconWorld(), chain: testnet });
+    const server = await serveBeacon({ ...makeBeaconState(), chain: testnet });
     onTestFinished(() => server.close());
     await expectRefused(ethereum(), server.url, testnet);
   });

@@ -7,7 +7,7 @@ import { silent } from '../../../cli/drill/enrol.ts';
 import {
   baton,
   client,
-  contextFor,
+  createTestContext,
   dir,
   enrolled,
   file,
@@ -176,7 +176,7 @@ describe('for an enrolled validator', () => {
 
 test('a replacement is staged if apply enrols the earlier key meanwhile', async () => {
   await seal(hubKey.file);
-  const context = contextFor(silent(() => undefined));
+  const context = createTestContext(silent(() => undefined));
   const encrypt = context.keys.seal.bind(context.keys);
   context.keys.seal = async (input) => {
     expect(await apply(), text).toBe(0);

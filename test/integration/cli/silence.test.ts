@@ -7,7 +7,12 @@ import type { DurationMs, EpochMs } from '../../../core/safety/time.ts';
 import { PolkadotStandIn, sessionKeysOf } from '../../system/chains/fakes/polkadot/server.ts';
 import { serveRpc, type RpcMethod } from '../../system/chains/fakes/rpc-server.ts';
 import { SolanaCluster } from '../../system/chains/fakes/solana/server.ts';
-import { beaconWorld, serveBeacon, slotsPerEpoch, type BeaconWorld } from '../../support/beacon.ts';
+import {
+  makeBeaconState,
+  serveBeacon,
+  slotsPerEpoch,
+  type BeaconState,
+} from '../../support/beacon.ts';
 import { configOf } from '../../support/core.ts';
 import { chainRoot } from '../../support/ethereum.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
@@ -54,10 +59,10 @@ describe('Ethereum', () => {
   const eight = [0, 1, 2, 3, 4, 5, 6, 7];
 
   /** Validator n has its duty in slot n of 8. The head is slot 46, so 37 to 44 were due last. */
-  const checkKeys = async (indices: number[], ...changes: ((world: BeaconWorld) => unknown)[]) => {
+  const checkKeys = async (indices: number[], ...changes: ((world: BeaconState) => unknown)[]) => {
     const worlds = changes.map((change) => {
       const keys = new Map(indices.map((index) => [index, keyAt(index)]));
-      const world = { ...beaconWorld(), head: 46, electra: true, keys };
+      const world = { ...makeBeaconState(), head: 46, electra: true, keys };
       change(world);
       return world;
     });
@@ -96,7 +101,7 @@ describe('Ethereum', () => {
     expect(silent.text).toContain('read 8 of 8 slots from v0');
   });
 
-  test.each<[string, string, (world: BeaconWorld) => unknown]>([
+  test.each<[string, string, (world: BeaconState) => unknown]>([
     ['votes that ended an epoch ago', 'silent', (world) => world.voted.add(35).add(36)],
     ['an exited key', 'silent', (world) => world.exited.add(3)],
     ['the first slot of an epoch', 'silent', (world) => (world.head = 48)],

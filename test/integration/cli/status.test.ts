@@ -1,14 +1,14 @@
 import { PutItemCommand, DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { afterEach, expect, test, vi } from 'vitest';
 import { baton, client, inWords, set, text, told, useCli } from '../../support/cli-bench.ts';
-import { largeFleet } from '../../support/large-fleet.ts';
+import { makeLargeFleet } from '../../support/large-fleet.ts';
 
 useCli();
 afterEach(() => vi.unstubAllEnvs());
 
 const put = (Item: NonNullable<PutItemCommand['input']['Item']>) =>
   client.send(new PutItemCommand({ TableName: 'baton', Item }));
-const fill = () => Promise.all([...largeFleet(30, 1_700_000_000_000).values()].map(put));
+const fill = () => Promise.all([...makeLargeFleet(30, 1_700_000_000_000).values()].map(put));
 
 test('a large fleet shows a count and the validators that are down, and the rest on request', async () => {
   await fill();

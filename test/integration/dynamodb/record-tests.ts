@@ -8,7 +8,7 @@ import { findFreeze } from '../../../core/failover/breaker.ts';
 import type { Decision } from '../../../core/safety/approval.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { meetsReportCondition, type ReportCondition } from '../../../core/safety/sole-writer.ts';
-import { putQuestion } from '../../support/approvals-world.ts';
+import { putPendingApproval } from '../../support/approvals-world.ts';
 import { alex, amber, birch, configOf, recordOf, reportOf, sam, t } from '../../support/core.ts';
 import { fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
 
@@ -289,7 +289,7 @@ const courseTests = (at: () => Bench): void => {
 const approvalTests = (at: () => Bench): void => {
   test('of two people who answer at once, both are counted', async () => {
     const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
-    await putQuestion(approvals, recordOf({ id, validator, quorum: 2 }));
+    await putPendingApproval(approvals, recordOf({ id, validator, quorum: 2 }));
     const answers = await Promise.all([alex, sam].map((by) => approvals.decide(id, approve(by))));
     expect(answers.map(({ state }) => state).sort()).toEqual(['approved', 'pending']);
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
@@ -305,7 +305,7 @@ const approvalTests = (at: () => Bench): void => {
     'of 14 who approve at once with a quorum of %i, exactly that many are counted and one completes it',
     async (quorum) => {
       const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
-      await putQuestion(approvals, recordOf({ id, validator, quorum }));
+      await putPendingApproval(approvals, recordOf({ id, validator, quorum }));
       const results = await Promise.allSettled(
         Array.from({ length: 14 }, (_, index) => approvals.decide(id, approve(person(index)))),
       );
@@ -334,14 +334,14 @@ const approvalTests = (at: () => Bench): void => {
       node: amber,
       createdAtMs: 3,
     });
-    await putQuestion(approvals, record);
+    await putPendingApproval(approvals, record);
     const { token: _token, ...shown } = record;
     expect(await approvals.waiting(validator)).toEqual(shown);
     expect(await approvals.findOpen(validator)).toEqual(record);
   });
   test('one denial among approvals ends it in exactly one way', async () => {
     const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
-    await putQuestion(approvals, recordOf({ id, validator, quorum: 3 }));
+    await putPendingApproval(approvals, recordOf({ id, validator, quorum: 3 }));
     const answers = Array.from({ length: 5 }, (_, index): Decision => ({
       ...approve(person(index)),
       answer: index === 0 ? 'deny' : 'approve',
@@ -355,7 +355,7 @@ const approvalTests = (at: () => Bench): void => {
   });
   test('the same person at once from two terminals is counted once', async () => {
     const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
-    await putQuestion(approvals, recordOf({ id, validator, quorum: 2 }));
+    await putPendingApproval(approvals, recordOf({ id, validator, quorum: 2 }));
     const results = await Promise.allSettled([
       approvals.decide(id, { ...approve(alex), atMs: 1 }),
       approvals.decide(id, { ...approve(alex), atMs: 2 }),
@@ -365,7 +365,7 @@ const approvalTests = (at: () => Bench): void => {
   });
   test('an answer whose reply was lost is counted once and is not called refused', async () => {
     const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
-    await putQuestion(approvals, recordOf({ id, validator }));
+    await putPendingApproval(approvals, recordOf({ id, validator }));
     const { client, sent } = lossyClient(at().endpoint, 3);
     expect(
       await new Approvals({ client, table: tableName }).decide(id, approve(alex)),
@@ -376,7 +376,7 @@ const approvalTests = (at: () => Bench): void => {
   });
   test('it is so even when somebody else was counted before the retry', async () => {
     const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
-    await putQuestion(approvals, recordOf({ id, validator, quorum: 3 }));
+    await putPendingApproval(approvals, recordOf({ id, validator, quorum: 3 }));
     const { client } = lossyClient(at().endpoint, 3, () => approvals.decide(id, approve(sam)));
     const both = { state: 'pending', version: 3, decisions: [approve(alex), approve(sam)] };
     expect(
@@ -387,13 +387,13 @@ const approvalTests = (at: () => Bench): void => {
   });
   test('a retried request changes neither the record nor where it points', async () => {
     const [approvals, validator, id, next] = [new Approvals(at()), fresh(), freshId(), freshId()];
-    await putQuestion(approvals, recordOf({ id, validator }));
+    await putPendingApproval(approvals, recordOf({ id, validator }));
     await approvals.decide(id, approve(alex));
-    await putQuestion(
+    await putPendingApproval(
       approvals,
       recordOf({ id: next, validator, purpose: 'attestation', term: t(2), node: amber }),
     );
-    await putQuestion(approvals, recordOf({ id, validator }));
+    await putPendingApproval(approvals, recordOf({ id, validator }));
     expect(await approvals.read(id)).toMatchObject({ state: 'approved' });
     expect(await approvals.findOpen(validator)).toMatchObject({ id: next, purpose: 'attestation' });
   });

@@ -7,7 +7,7 @@ import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import { attemptId, executionName, nodeId } from '../../../core/safety/ids.ts';
-import { putQuestion } from '../../support/approvals-world.ts';
+import { putPendingApproval } from '../../support/approvals-world.ts';
 import {
   client,
   dir,
@@ -25,7 +25,7 @@ import {
   useCli,
 } from '../../support/cli-bench.ts';
 import { alex, configOf, recordOf, reportOf, robin, yaml, hubKey } from '../../support/core.ts';
-import { happened, made } from '../../support/incident.ts';
+import { seedIncident, writeBundle } from '../../support/incident.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 import { wholeProgram } from './schema.ts';
 import { batonWords, commandsIn, documents, read } from './typed.ts';
@@ -179,7 +179,7 @@ const standsWaiting = async (purpose: 'approval' | 'attestation'): Promise<void>
     execution: executionName.parse(execution),
     expiresAtMs: 2_000_000_000_000,
   };
-  await putQuestion(new Approvals({ client, table: 'baton' }), recordOf(record));
+  await putPendingApproval(new Approvals({ client, table: 'baton' }), recordOf(record));
   set({ me: alex });
 };
 
@@ -229,8 +229,8 @@ test.each([...whole.values()].map((words) => [words.join(' '), words] as const))
     if (words[0] === 'attest') typed.lines = ['I pulled both of its power cords.', 'amber'];
     if (words[0] === 'breaker') typed.lines = ['birch ran from an old image; it is wiped.'];
     if (words[0] === 'verify-bundle') {
-      await happened();
-      await made(out());
+      await seedIncident();
+      await writeBundle(out());
     }
     if (words[0] === 'gate') await standsActiveActive();
     if (words[0] === 'cancel') await standsPlanned(words[1] ?? '');

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { toAlert } from '../../../adapters/alerts/alert.ts';
 import { bindDestination, publicHosts, type Destination } from '../../../adapters/alerts/index.ts';
 import { hookSecret, oldHookSecret } from '../../support/relay.ts';
-import { snsOf } from '../../support/sns.ts';
+import { makeSnsMessage } from '../../support/sns.ts';
 import { read } from './typed.ts';
 
 /**
@@ -37,7 +37,7 @@ afterAll(() => {
 
 const nowSeconds = 1_764_302_400;
 const alert = toAlert(
-  snsOf(
+  makeSnsMessage(
     { message: 'ünï < 😀' },
     {
       kind: 'waiting',

@@ -38,7 +38,7 @@ import type { Judge } from './judge.ts';
 import type { Machine } from './machine.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
-import { requestsOf } from '../../support/requests.ts';
+import { createRequestClient } from '../../support/requests.ts';
 
 /** People: who asks for a failover, who approves and attests, each with the real commands. */
 
@@ -76,7 +76,7 @@ export const requestsBy = (
   clock: Context['clock'],
 ): Context['requests'] => {
   const table = { client: clients.dynamo, table: tableName };
-  return requestsOf(
+  return createRequestClient(
     async () => by,
     () => ({
       clock,

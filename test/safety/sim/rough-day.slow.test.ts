@@ -7,7 +7,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { watch } from '../../../functions/watch/watch.ts';
 import { WakeSchedule } from '../../../guard/wake-schedule.ts';
 import { birch, reportOf } from '../../support/core.ts';
-import { never, World } from '../../support/deps.ts';
+import { never, FakeWorld } from '../../support/deps.ts';
 import { Sfc32 } from '../../support/sfc32.ts';
 
 /**
@@ -25,7 +25,7 @@ vi.mock('../../../chains/http.ts', async (real) => ({
 const dayMs = 86_400_000;
 
 const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) => {
-  const world = new World();
+  const world = new FakeWorld();
   const { clock, config } = world;
   const bits = new Sfc32({ a: of.seed, b: 2, c: 3, turns: 20 });
   const between = (least: number, most: number): number => least + (bits.bits() % (most - least));

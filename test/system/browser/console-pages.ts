@@ -8,7 +8,7 @@ import { renderDocument, styleSheet, type PageView } from '../../../functions/co
 import { buildValidatorView } from '../../../functions/console/validator-view.ts';
 import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
 import { headers, wantedAt } from '../../../cli/local/web/server.ts';
-import { eventsOf, nowMs } from '../../support/console.ts';
+import { makeFailoverEvents, nowMs } from '../../support/console.ts';
 import { troubleOf } from './chromium.ts';
 
 /**
@@ -30,7 +30,7 @@ export const failoverOf = (running: boolean): PageView => ({
     running
       ? { status: 'RUNNING' }
       : { status: 'SUCCEEDED', sentence: 'birch signs for hub-1 in term 2.' },
-    eventsOf(running),
+    makeFailoverEvents(running),
     nowMs + 29_000,
   ),
 });

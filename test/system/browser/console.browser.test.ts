@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { renderWidget } from '../../../functions/console/page.ts';
-import { fleetOf, nowMs, seenOf, states } from '../../support/console.ts';
+import { makeFleet, nowMs, makeSnapshot, states } from '../../support/console.ts';
 import { configOf } from '../../support/core.ts';
 import { launch, shoot } from './chromium.ts';
 import { barriers, origin, overflow, tabOf, viewAt, type Look } from './console-pages.ts';
@@ -22,8 +22,8 @@ const everyState = Object.entries(states).map(([state, make]) => make(state));
 describe.each(looks)('in $theme at $width px', (look: Look) => {
   const name = (what: string): string => `console-${what}-${look.theme}-${look.width}`;
   test.each([
-    ['fleet-1', fleetOf(1), '/'],
-    ['fleet-12', fleetOf(12), '/'],
+    ['fleet-1', makeFleet(1), '/'],
+    ['fleet-12', makeFleet(12), '/'],
     ['fleet-states', everyState, '/'],
     ['failover-running', [], '/failover/hub-1.t1.9c2e'],
     ['failover-ended', [], '/failover/hub-1.t1.old'],
@@ -41,7 +41,7 @@ describe.each(looks)('in $theme at $width px', (look: Look) => {
     await context.close();
   });
   test('a thousand are whole', async () => {
-    const { page, trouble, context } = await tabOf(browser, fleetOf(1_000), look);
+    const { page, trouble, context } = await tabOf(browser, makeFleet(1_000), look);
     await page.goto(origin);
     await page.screenshot({ path: `.cache/ci/screens/${name('fleet-1000')}.png` });
     expect(await page.locator('table.fleet tbody tr').count()).toBe(1_000);
@@ -52,7 +52,7 @@ describe.each(looks)('in $theme at $width px', (look: Look) => {
 });
 
 test('a thousand have no barrier', async () => {
-  const { page, context } = await tabOf(browser, fleetOf(1_000));
+  const { page, context } = await tabOf(browser, makeFleet(1_000));
   await page.goto(origin);
   // The colours are those of twelve, which were looked at above.
   expect(await barriers(page, { 'color-contrast': { enabled: false } })).toEqual([]);
@@ -80,7 +80,7 @@ describe('what waits, fails and is not known', () => {
 
 describe('by keyboard', () => {
   test('one comes past the head to what is to be done, and on to a validator', async () => {
-    const { page, context } = await tabOf(browser, fleetOf(12));
+    const { page, context } = await tabOf(browser, makeFleet(12));
     await page.goto(origin);
     const focused = () =>
       page.evaluate(
@@ -110,7 +110,7 @@ describe('by keyboard', () => {
     await context.close();
   });
   test('the first stop leads past the head', async () => {
-    const { page, context } = await tabOf(browser, fleetOf(12));
+    const { page, context } = await tabOf(browser, makeFleet(12));
     await page.goto(origin);
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
@@ -122,7 +122,7 @@ describe('by keyboard', () => {
 describe('the filter', () => {
   const rows = 'table.fleet tbody tr:not([hidden])';
   test('follows what is typed, counts aloud, and stays in the address', async () => {
-    const { page, trouble, context } = await tabOf(browser, fleetOf(1_000));
+    const { page, trouble, context } = await tabOf(browser, makeFleet(1_000));
     await page.goto(origin);
     await page.getByLabel('Find').pressSequentially('hub-77');
     await page.getByText('Showing 11 of 1000.').waitFor();
@@ -142,7 +142,7 @@ describe('the filter', () => {
     await context.close();
   });
   test('works by its form where there is no script', async () => {
-    const { page, context } = await tabOf(browser, fleetOf(12), { script: false });
+    const { page, context } = await tabOf(browser, makeFleet(12), { script: false });
     await page.goto(origin);
     await page.getByLabel('Find').fill('hub-1');
     await page.getByRole('button', { name: 'Show' }).click();
@@ -155,7 +155,7 @@ describe('the filter', () => {
 test('hostile words are inert', async () => {
   const words =
     '<img src=x onerror="window.hit=1"><script>window.hit=1</script>\'"><svg onload=window.hit=1>\u202e';
-  const seen = seenOf({
+  const seen = makeSnapshot({
     config: { ...configOf(), chain: { kind: 'cometbft', chainId: words, publicKey: '' } },
     pause: { by: words, reason: words, atMs: nowMs },
     trouble: { broken: words, unseen: false },
@@ -191,7 +191,7 @@ test.each(['light', 'dark'] as const)(
       [900, '/validator/hub-10'],
       [588, '/failover/hub-1.t1.9c2e'],
     ] as const) {
-      const inside = renderWidget(viewAt(fleetOf(12), new URL(origin + path)), mode);
+      const inside = renderWidget(viewAt(makeFleet(12), new URL(origin + path)), mode);
       await page.setContent(
         `<!doctype html><html lang="en"><title>Dashboard</title><body><div id="w" style="width:${width}px;overflow:auto">${inside}</div></body></html>`,
       );

@@ -1,6 +1,6 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { actions, Bench, modal, plain, section } from '../../support/slack-workspace.ts';
+import { actions, WorkspaceHarness, modal, plain, section } from '../../support/slack-workspace.ts';
 import { barriersIn } from './axe.ts';
 import { launch, shoot, troubleOf } from './chromium.ts';
 
@@ -10,7 +10,7 @@ import { launch, shoot, troubleOf } from './chromium.ts';
  */
 
 let browser: Browser;
-let bench: Bench;
+let bench: WorkspaceHarness;
 let page: Page;
 let trouble: string[];
 beforeAll(async () => {
@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => browser.close());
 beforeEach(async () => {
-  bench = new Bench();
+  bench = new WorkspaceHarness();
   await bench.start();
   page = await browser.newPage({ viewport: { width: 390, height: 844 } });
   trouble = troubleOf(page);
@@ -176,7 +176,7 @@ test('a button is pressed by the keyboard alone: Escape and Cancel press nothing
 });
 
 test('a press that fails is a warning at the message', async () => {
-  bench.says = { status: 500 };
+  bench.appResponse = { status: 500 };
   await post({ blocks: [actions()] });
   await messages().getByRole('button', { name: 'Go' }).click();
   await messages()
@@ -201,7 +201,7 @@ test('a dialog keeps what was typed, names what is wrong at its field, and keeps
       .textContent(),
   ).toBe('Please complete this required field.');
   expect([await more.inputValue(), bench.got]).toEqual(['kept', []]);
-  bench.says = {
+  bench.appResponse = {
     status: 200,
     body: JSON.stringify({ response_action: 'errors', errors: { what: 'Not <b>so</b>.' } }),
   };
@@ -218,7 +218,7 @@ test('a dialog keeps what was typed, names what is wrong at its field, and keeps
       ),
     ).toBe(true);
   }
-  bench.says = { status: 200 };
+  bench.appResponse = { status: 200 };
   await dialog.getByRole('button', { name: 'Send' }).click();
   await dialog.waitFor({ state: 'hidden' });
   expect(bench.got.map(({ payload }) => payload['type'])).toEqual([

@@ -57,18 +57,18 @@ describe.each(wholeNodes)('CometBFT %s', (version) => {
 });
 
 test.each([
-  ['/status', rpc.statusOf({ head: 3 })],
-  ['/commit', rpc.commitOf({ height: 3, signer: 'AB', evidence: true })],
-  ['/commit', rpc.commitOf({ height: 3, signer: null })],
-  ['/validators', rpc.validatorsOf(['AB'])],
-  ['/block', rpc.blockOf({ vote_a: { validator_address: 'AB' } })],
+  ['/status', rpc.makeStatus({ head: 3 })],
+  ['/commit', rpc.makeCommit({ height: 3, signer: 'AB', evidence: true })],
+  ['/commit', rpc.makeCommit({ height: 3, signer: null })],
+  ['/validators', rpc.makeValidators(['AB'])],
+  ['/block', rpc.makeBlock({ vote_a: { validator_address: 'AB' } })],
 ])('the stand-in of %s has no field that the real node lacks', (route, result) => {
-  const real = recordedAt(readRecording(rpc.standsFor.version), route);
+  const real = recordedAt(readRecording(rpc.recordedClient.version), route);
   expect(strangeIn({ result }, real)).toEqual([]);
 });
 
 test('the stand-in of /consensus_state has the real fields, and writes votes as the node does', () => {
-  const real = recordedAt(readRecording(round.standsFor.version), '/consensus_state');
+  const real = recordedAt(readRecording(round.recordedClient.version), '/consensus_state');
   const shown = round.consensusState({ height: 9, step: 4, prevotes: round.voterAddresses });
   expect(strangeIn(shown, real)).toEqual([]);
   for (const reply of [real, shown].map((one) => JSON.stringify(one))) {

@@ -9,9 +9,9 @@ import { type Clock, epochMs, steadyMs, durationMs } from '../../../core/safety/
 import { probeUntilVerdict } from '../../../functions/watch/probe-vantages.ts';
 import { initialWatchState, watchValidator } from '../../../functions/watch/watch-round.ts';
 import { closeServer, freePort, listen } from '../../../local/loopback.ts';
-import { blockOf, commitOf, statusOf, validatorsOf } from '../../support/cometbft-rpc.ts';
+import { makeBlock, makeCommit, makeStatus, makeValidators } from '../../support/cometbft-rpc.ts';
 import { configOf, v } from '../../support/core.ts';
-import { never, World } from '../../support/deps.ts';
+import { never, FakeWorld } from '../../support/deps.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 /**
@@ -49,10 +49,10 @@ const chainOf = async (
         100 + Math.floor((nowMs - lateMs) / blockMs) - Number(lags[(turn += 1) % lags.length]);
       const height = Number(searchParams.get('height'));
       const result = {
-        '/status': statusOf({ head }),
-        '/commit': commitOf({ height, signer: signs(height) ? own : null, evidence: !!evidence }),
-        '/validators': validatorsOf([own]),
-        '/block': blockOf(evidence ?? {}),
+        '/status': makeStatus({ head }),
+        '/commit': makeCommit({ height, signer: signs(height) ? own : null, evidence: !!evidence }),
+        '/validators': makeValidators([own]),
+        '/block': makeBlock(evidence ?? {}),
       }[pathname];
       response
         .writeHead(!result || height > head ? 500 : 200)
@@ -62,7 +62,7 @@ const chainOf = async (
     return listen(server);
   };
   const urls = await Promise.all(endpoints.map(serve));
-  const world = new World();
+  const world = new FakeWorld();
   const config = configOf(
     (one) => (one['vantages'] = urls.map((url, index) => ({ name: `v${index}`, url }))),
   );

@@ -11,10 +11,10 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { keptProcess } from '../../support/kept-process.ts';
+import { startSupervised } from '../../support/kept-process.ts';
 import type { NodeHome, Testnet } from '../../../local/testnet/testnet.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { unitOf } from '../../support/process-unit.ts';
+import { createProcessUnit } from '../../support/process-unit.ts';
 
 /** One machine of the validator: a whole CometBFT node, Baton's driver, and their disk. */
 
@@ -28,7 +28,7 @@ export class CometbftHome {
   readonly signed: SignedDuty[] = [];
   readonly place: NodeHome;
   readonly #net: Testnet;
-  readonly #unit: ReturnType<typeof unitOf>;
+  readonly #unit: ReturnType<typeof createProcessUnit>;
   #guard: { driver: CometbftDriver; end: () => Promise<void> } | null = null;
 
   constructor(net: Testnet, node: number) {
@@ -36,10 +36,10 @@ export class CometbftHome {
     if (place === undefined) throw new Error(`the chain has no node ${node}`);
     this.place = place;
     this.#net = net;
-    this.#unit = unitOf(() => {
+    this.#unit = createProcessUnit(() => {
       // CometBFT leaves its socket behind when it is killed, and does not start while it is there.
       rmSync(place.socket, { force: true });
-      return keptProcess(join(place.dir, '..'), `node${node}`, net.argvOf(node));
+      return startSupervised(join(place.dir, '..'), `node${node}`, net.argvOf(node));
     }, 'KILL');
   }
 

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { Connection } from '../../../chains/cometbft/privval/connection.ts';
 import { Signer } from '../../../chains/cometbft/privval/signer.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
-import { goPrograms } from '../../support/go-programs.ts';
+import { buildGoPrograms } from '../../support/go-programs.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 import { root } from '../../../adapters/os/installation.ts';
@@ -23,7 +23,10 @@ export const nodeProgram = async (
 ): Promise<string> => {
   const module = 'github.com/cometbft/cometbft';
   const programs = ['cmd/cometbft'];
-  return join(await goPrograms({ name: 'cometbft', module, version, programs }, say), 'cometbft');
+  return join(
+    await buildGoPrograms({ name: 'cometbft', module, version, programs }, say),
+    'cometbft',
+  );
 };
 
 const run = promisify(execFile);

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { until } from '../../../local/until.ts';
-import { goPrograms } from '../../support/go-programs.ts';
-import { endKept, keptProcess } from '../../support/kept-process.ts';
+import { buildGoPrograms } from '../../support/go-programs.ts';
+import { stopSupervised, startSupervised } from '../../support/kept-process.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
@@ -48,8 +48,8 @@ const etcdPrograms = (): string => {
 };
 
 export const lightningPrograms = async (say: (line: string) => void) => ({
-  lnd: await goPrograms(lnd, say),
-  btcd: await goPrograms(btcd, say),
+  lnd: await buildGoPrograms(lnd, say),
+  btcd: await buildGoPrograms(btcd, say),
   etcd: etcdPrograms(),
 });
 
@@ -76,7 +76,7 @@ export class LightningNet {
   etcd = '';
 
   #run(name: string, argv: string[]) {
-    const child = keptProcess(this.folder, name, argv);
+    const child = startSupervised(this.folder, name, argv);
     this.#children.push(child);
     return child;
   }
@@ -134,7 +134,7 @@ export class LightningNet {
   }
 
   async startBtcd(...more: string[]) {
-    if (this.#btcd) await endKept(this.#btcd, 'TERM');
+    if (this.#btcd) await stopSupervised(this.#btcd, 'TERM');
     this.#btcd = this.#run('btcd', [
       `${this.bin.btcd}/btcd`,
       ...this.#login,
@@ -199,6 +199,6 @@ export class LightningNet {
   }
 
   async close() {
-    await Promise.all(this.#children.map((child) => endKept(child)));
+    await Promise.all(this.#children.map((child) => stopSupervised(child)));
   }
 }

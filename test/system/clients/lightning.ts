@@ -5,10 +5,10 @@ import { parseNode } from '../../../chains/systemd/config.ts';
 import { SystemdDriver, type SystemdOptions } from '../../../chains/systemd/driver.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { timing } from '../../../core/safety/timing.ts';
-import { endKept } from '../../support/kept-process.ts';
+import { stopSupervised } from '../../support/kept-process.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { unitOf } from '../../support/process-unit.ts';
+import { createProcessUnit } from '../../support/process-unit.ts';
 import { LightningNet, soon } from './lightning-net.ts';
 
 /**
@@ -54,7 +54,7 @@ const guarded = async (net: LightningNet, name: string, etcd = net.etcd) => {
   });
   const config = { chain, paths, unit: 'lnd.service', timing: timing.parse({}) };
   writeFileSync(file, JSON.stringify(config));
-  const unit = unitOf(node.start, 'TERM');
+  const unit = createProcessUnit(node.start, 'TERM');
   const newDriver = () =>
     new SystemdDriver({
       config,
@@ -105,14 +105,14 @@ const makeWallet = async (node: Lnd) => {
     }),
   });
   await reaches(node, 'SERVER_ACTIVE');
-  await endKept(child, 'TERM');
+  await stopSupervised(child, 'TERM');
 };
 
 const fundedPeer = async (net: LightningNet) => {
   const peer = await net.node('peer', 'noseedbackup=true');
   const first = peer.start();
   const { address } = await soon('an address', () => peer.ask('newaddress', 'p2wkh'));
-  await endKept(first);
+  await stopSupervised(first);
   await net.startBtcd(`--miningaddr=${address}`);
   // Until segwit and taproot are active.
   await net.btcctl('generate', '500');

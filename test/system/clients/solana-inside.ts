@@ -11,7 +11,7 @@ import { solanaProbe } from '../../../chains/solana/probe.ts';
 import { isValidVotesFile, readVotes, getVotesStamp } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from '../chains/fakes/solana/agave-validator.ts';
-import { endKept, keptProcess } from '../../support/kept-process.ts';
+import { stopSupervised, startSupervised } from '../../support/kept-process.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { configOf } from '../../support/core.ts';
 import { agave } from './solana-build.ts';
@@ -109,7 +109,7 @@ const flags = ['--ledger', ledger, '--log', '--bind-address', '127.0.0.1'];
 flags.push('--slots-per-epoch', '8192');
 // With a tower, this unoptimised build needs seconds for the usual 64 ticks.
 flags.push(...(consensus === 'alpenglow' ? ['--alpenglow'] : ['--ticks-per-slot', '16']));
-const validator = keptProcess(folder, 'validator', [...command, ...flags]);
+const validator = startSupervised(folder, 'validator', [...command, ...flags]);
 try {
   // It takes its first sample after a minute.
   await soon('a sample of slots', async () => (await fetchSlotMs(callRpc, url, signal)) > 0);
@@ -133,5 +133,5 @@ try {
   process.stdout.write(`failed ${consensus}: ${(error as Error).message.replaceAll('\n', ' ')}\n`);
   process.exitCode = 1;
 } finally {
-  await endKept(validator);
+  await stopSupervised(validator);
 }

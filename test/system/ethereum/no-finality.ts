@@ -4,7 +4,7 @@ import {
   getPromisedSource,
   type Ceiling,
 } from '../../../core/safety/watermark.ts';
-import { endKept } from '../../support/kept-process.ts';
+import { stopSupervised } from '../../support/kept-process.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { conflictsIn } from './prysm/conflicts.ts';
 import { withKeys, type PrysmNet } from './prysm/net.ts';
@@ -117,7 +117,7 @@ export const runNoFinality = async (
   const leaveAndReturn = async (): Promise<void> => {
     const client = net.client('third', third);
     await net.untilSlot(epochs.leaves * net.slotsPerEpoch);
-    await endKept(client);
+    await stopSupervised(client);
     await net.untilSlot(epochs.returns * net.slotsPerEpoch - 2);
     net.client('third', third);
   };

@@ -6,21 +6,21 @@ import beaconRecording from '../../../chains/ethereum/fixtures/prysm.json' with 
 import { ethereumClients } from './prysm/install.ts';
 import { tryParseJson } from '../../../adapters/os/reply.ts';
 import { strangeIn } from '../clients/shape.ts';
-import { beaconStandsFor, beaconWorld, serveBeacon } from '../../support/beacon.ts';
+import { recordedBeaconVersion, makeBeaconState, serveBeacon } from '../../support/beacon.ts';
 import { chainRoot, folder, publicKeys, useEthereumFolder } from '../../support/ethereum.ts';
 import {
   keymanagerExchanges,
   type KeymanagerExchange,
 } from '../../support/keymanager-exchanges.ts';
-import { keymanagerStandsFor, TestClient, token } from '../../support/keymanager.ts';
+import { recordedKeymanagerVersion, TestClient, token } from '../../support/keymanager.ts';
 
 /** The stand-ins against what real Prysm said to `npm run chains:ethereum -- --record`. */
 
 useEthereumFolder();
 
 test.each([
-  ['beacon node', beaconStandsFor, beaconRecording.source],
-  ['keymanager', keymanagerStandsFor, keymanagerRecording.source],
+  ['beacon node', recordedBeaconVersion, beaconRecording.source],
+  ['keymanager', recordedKeymanagerVersion, keymanagerRecording.source],
 ])('the %s stands for the client that is built and recorded', (_, standsFor, source) => {
   expect(ethereumClients).toContain(`${standsFor},`);
   expect(source).toContain(ethereumClients);
@@ -56,7 +56,7 @@ test('the beacon node answers each recorded request alike, with no field that Pr
       .filter(([request, reply]) => request.includes('/blocks/') && reply.status === status)
       .map(([request]) => Number(request.split('/').at(-1)));
   const { url, close } = await serveBeacon({
-    ...beaconWorld(),
+    ...makeBeaconState(),
     electra: true,
     head: Math.max(...slotsOf(200)),
     empty: new Set(slotsOf(404)),

@@ -13,13 +13,13 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import { attemptId, validatorId, type NodeId, type Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { endKept } from '../../support/kept-process.ts';
+import { stopSupervised } from '../../support/kept-process.ts';
 import { freePort } from '../../../local/loopback.ts';
 import type { PublishedDuty } from './prysm/conflicts.ts';
 import { type PrysmNet, withKeys } from './prysm/net.ts';
 import { RecordingProxy } from './prysm/proxy.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { unitOf } from '../../support/process-unit.ts';
+import { createProcessUnit } from '../../support/process-unit.ts';
 import { interopSecret } from './keys.ts';
 
 /**
@@ -152,7 +152,7 @@ export const signerMachine = async (
       await machine.driver.demote(stop.signal);
       const client = of.net.client(name, { url, args: withSigner(signerPort) });
       end = async () => {
-        await endKept(client);
+        await stopSupervised(client);
         stop.abort();
         await running;
       };
@@ -208,7 +208,7 @@ export const memberMachine = async (
     proxy,
     reaches: true,
     crash: async () => {
-      await endKept(client);
+      await stopSupervised(client);
       stop.abort();
       await running;
     },
@@ -253,7 +253,7 @@ export const keymanagerMachine = async (of: Places, name: string): Promise<Keyma
   const config = configOf(of.net, name, await nodeOf(of, { mode: 'keymanager', keymanager }));
   // Without a builder, Prysm takes no gas limit.
   const args = [...of.net.wallet(name), ...apiArgs, '--enable-builder'];
-  const unit = unitOf(() => of.net.client(name, { url, args }), 'KILL');
+  const unit = createProcessUnit(() => of.net.client(name, { url, args }), 'KILL');
   const newDriver = (): Driver =>
     new KeymanagerDriver({
       config,

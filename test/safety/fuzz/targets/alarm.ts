@@ -2,7 +2,7 @@ import { TableCheck } from '../../../../adapters/aws/table.ts';
 import { startOnAlarm as contract } from '../../../../functions/contract.ts';
 import { createHandler } from '../../../../functions/middleware/handler.ts';
 import { startOnAlarm } from '../../../../functions/watch/start-on-alarm.ts';
-import { makersOf, World } from '../../../support/deps.ts';
+import { toFactories, FakeWorld } from '../../../support/deps.ts';
 import * as check from '../check.ts';
 import { mutate, weirdText, type Plain } from '../mutate.ts';
 import { hold, same, target, type Outcome, type Target } from '../target.ts';
@@ -44,14 +44,14 @@ const event = target<{ event: unknown }>({
     return { event: valid || random.once(2) ? made : mutate(random, made) };
   },
   run: async ({ event: given }): Promise<Outcome> => {
-    const world = new World();
+    const world = new FakeWorld();
     const deps = world.deps();
     deps.records.readConfig = async (id) =>
       id === world.config.id ? { config: world.config, hash: '' } : undefined;
     const handler = createHandler(
       { name: 'StartOnAlarm', ...contract },
       startOnAlarm,
-      makersOf(deps),
+      toFactories(deps),
     );
     const { execution } = (await handler(given, context, undefined as never)) as {
       execution: string | null;

@@ -6,7 +6,7 @@ import { answer, parseEvent } from '../../../../functions/operators/answer.ts';
 import { answer as contract } from '../../../../functions/contract.ts';
 import { createHttpHandler, type HttpResponse } from '../../../../functions/middleware/http.ts';
 import { alex, recordOf, v } from '../../../support/core.ts';
-import { makersOf, World } from '../../../support/deps.ts';
+import { toFactories, FakeWorld } from '../../../support/deps.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import * as check from '../check.ts';
 import { executionOf, validator } from '../examples.ts';
@@ -96,7 +96,7 @@ const event = target<Event>({
     };
   },
   run: async ({ event: given }): Promise<Outcome> => {
-    const world = new World();
+    const world = new FakeWorld();
     world.approvals.set(
       id,
       recordOf({ validator: v, expiresAtMs: 2_000_000_000_000, token: canary }),
@@ -105,7 +105,7 @@ const event = target<Event>({
       { name: 'Answer', ...contract },
       parseEvent,
       answer,
-      makersOf(world.deps()),
+      toFactories(world.deps()),
     );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
     hold(statuses.includes(response.statusCode), `status ${response.statusCode}`);

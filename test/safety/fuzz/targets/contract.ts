@@ -4,7 +4,7 @@ import { createHandler } from '../../../../functions/middleware/handler.ts';
 import type { Deps } from '../../../../functions/middleware/deps.ts';
 import { restoreUnknownFields } from '../../../../core/other-builds.ts';
 import { parseWith } from '../../../../core/parse.ts';
-import { makersOf, World } from '../../../support/deps.ts';
+import { toFactories, FakeWorld } from '../../../support/deps.ts';
 import * as check from '../check.ts';
 import { executionOf, nodeOf, planPlain, termOf, validator } from '../examples.ts';
 import { mutate, weirdText, type Plain } from '../mutate.ts';
@@ -27,7 +27,7 @@ interface Input {
   readonly value: unknown;
 }
 
-const deps: Deps = new World().deps();
+const deps: Deps = new FakeWorld().deps();
 const context = { getRemainingTimeInMillis: () => 10_000 } as never;
 
 /** The real frame around an act that tells what it was given. */
@@ -39,7 +39,7 @@ const framed = (name: string, input: Parameters<typeof parseWith>[0]): Verb['cal
       given = found;
       return { sentence: 'Done.' };
     },
-    makersOf(deps),
+    toFactories(deps),
   );
   return async (value) => {
     given = undefined;

@@ -15,9 +15,9 @@ import {
   everySecret,
   hookSecret,
   routingKey,
-  takes,
+  requestSchemas,
 } from '../../../support/relay.ts';
-import { alarmOf, eventOf, snsOf } from '../../../support/sns.ts';
+import { makeAlarmMessage, makeSnsEvent, makeSnsMessage } from '../../../support/sns.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
 import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
@@ -65,18 +65,18 @@ const event = target<{ event: unknown }>({
       execution: odd('hub-1.t7.e'),
       test: odd('0a1b2c3d4e5f6071'),
     };
-    const alarm = alarmOf(
+    const alarm = makeAlarmMessage(
       odd('baton-DeadLetters'),
       random.pick(['ALARM', 'OK', 'INSUFFICIENT_DATA']),
     );
-    const notice = snsOf(
+    const notice = makeSnsMessage(
       {
         subject: random.once(4) ? null : odd('Baton: hub-1'),
         message: odd('It is <so> & "so" 😀 ').repeat(random.between(1, 900)).slice(0, 320_000),
       },
       about,
     );
-    const made = eventOf(!valid && random.once(3) ? alarm : notice) as Plain;
+    const made = makeSnsEvent(!valid && random.once(3) ? alarm : notice) as Plain;
     return { event: valid || random.once(2) ? made : mutate(random, made) };
   },
   run: ({ event: given }): Outcome => {
@@ -107,7 +107,7 @@ const event = target<{ event: unknown }>({
           same((value as { data: { key: string } }).data.key, alert.key, 'the key');
         } else {
           hold(
-            takes[destination.kind].safeParse(value).success,
+            requestSchemas[destination.kind].safeParse(value).success,
             `${destination.kind} would not take it`,
           );
         }

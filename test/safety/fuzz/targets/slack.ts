@@ -6,21 +6,21 @@ import { slack as contract } from '../../../../functions/contract.ts';
 import { createHttpHandler, type HttpResponse } from '../../../../functions/middleware/http.ts';
 import { parseEvent, getReply, slack } from '../../../../functions/operators/slack.ts';
 import { amber, recordOf, robin, t } from '../../../support/core.ts';
-import { makersOf, World } from '../../../support/deps.ts';
+import { toFactories, FakeWorld } from '../../../support/deps.ts';
 import {
   blocks as asSlackTakesThem,
   botToken,
   channel,
-  eventOf,
-  formOf,
-  payloadOf,
+  makeSlackEvent,
+  toFormBody,
+  makeClickPayload,
   signatureOf,
   signingSecret,
-  submissionOf,
+  makeSubmission,
   team,
   view as asSlackTakesView,
 } from '../../../support/slack.ts';
-import { stopped } from '../../../support/stopped.ts';
+import { stopSigning } from '../../../support/stopped.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
 import { answerWith, restore } from '../replies.ts';
@@ -70,11 +70,11 @@ const event = target<Press>({
   about:
     'functions/operators/slack.ts: the HTTP event, from the signature over its bytes to the answer',
   make: (random, valid) => {
-    const [button] = payloadOf()['actions'] as [Record<string, unknown>];
-    const payload = payloadOf({
+    const [button] = makeClickPayload()['actions'] as [Record<string, unknown>];
+    const payload = makeClickPayload({
       actions: [{ ...button, action_id: random.pick(['baton_approve', 'baton_deny']) }],
     }) as Plain;
-    const form = formOf(valid || random.once(4) ? payload : mutate(random, payload));
+    const form = toFormBody(valid || random.once(4) ? payload : mutate(random, payload));
     const body = valid || !random.once(4) ? form : mutateText(random, form);
     const timestamp =
       valid || !random.once(6)
@@ -82,7 +82,7 @@ const event = target<Press>({
         : random.pick([weirdText(random), '1699999699', '1700000301', '1700000000']);
     const secret =
       valid || !random.once(6) ? signingSecret : random.pick(['', canary, 'old-secret-0123456789']);
-    const found = eventOf(body, nowMs, {
+    const found = makeSlackEvent(body, nowMs, {
       secret,
       ...(timestamp === undefined ? {} : { timestamp }),
     });
@@ -96,7 +96,7 @@ const event = target<Press>({
     };
   },
   run: async ({ event: given }): Promise<Outcome> => {
-    const world = new World();
+    const world = new FakeWorld();
     world.slack.up = true;
     world.slack.settings = settings;
     world.approvals.set(id, recordOf({ expiresAtMs: nowMs + 60_000, token: canary, approvers }));
@@ -104,7 +104,7 @@ const event = target<Press>({
       { name: 'Slack', ...contract },
       parseEvent,
       slack,
-      makersOf(world.deps()),
+      toFactories(world.deps()),
       getReply,
     );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
@@ -215,16 +215,18 @@ const dialog = target<Press>({
     ]);
     const name =
       valid || !random.once(4) ? 'amber' : random.pick([weirdText(random), 'birch', 'hub-1', '']);
-    const payload = submissionOf({
+    const payload = makeSubmission({
       statement: words,
       node: name,
       more: { user: { id: person, team_id: team } },
     }) as Plain;
-    const form = formOf(valid || random.once(3) ? payload : mutate(random, payload));
-    return { event: eventOf(valid || !random.once(5) ? form : mutateText(random, form), nowMs) };
+    const form = toFormBody(valid || random.once(3) ? payload : mutate(random, payload));
+    return {
+      event: makeSlackEvent(valid || !random.once(5) ? form : mutateText(random, form), nowMs),
+    };
   },
   run: async ({ event: given }): Promise<Outcome> => {
-    const world = stopped(new World(), id);
+    const world = stopSigning(new FakeWorld(), id);
     world.slack.up = true;
     world.slack.settings = settings;
     const people = ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0ROBIN/robin'];
@@ -242,7 +244,7 @@ const dialog = target<Press>({
       { name: 'Slack', ...contract },
       parseEvent,
       slack,
-      makersOf(world.deps()),
+      toFactories(world.deps()),
       getReply,
     );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;

@@ -12,7 +12,7 @@ import {
   type Proof,
 } from '../../../../core/safety/proofs.ts';
 import type { NodeReport } from '../../../../core/safety/report.ts';
-import { alex, fenceOutputOf, recordOf, reportOf, robin, run } from '../../../support/core.ts';
+import { alex, makeFenceOutput, recordOf, reportOf, robin, run } from '../../../support/core.ts';
 import type { Kind, Step } from '../explorer.ts';
 import { once, replaced } from '../intern.ts';
 import { cannotSign, crashed } from './guard.ts';
@@ -34,7 +34,7 @@ import {
  */
 
 const outputOf = (lease: Lease): Record<string, unknown> =>
-  fenceOutputOf({ validator: lease.validator, term: lease.term, nonce: deriveFenceNonce(lease) });
+  makeFenceOutput({ validator: lease.validator, term: lease.term, nonce: deriveFenceNonce(lease) });
 
 const stated = (by: string): Decision => ({
   by,

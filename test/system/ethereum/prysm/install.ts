@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { goPrograms } from '../../../support/go-programs.ts';
+import { buildGoPrograms } from '../../../support/go-programs.ts';
 
 const prysm = {
   name: 'prysm',
@@ -23,11 +23,11 @@ export type EthereumPrograms = Readonly<
 export const installEthereum = async (
   progress: (line: string) => void,
 ): Promise<EthereumPrograms> => {
-  const bin = await goPrograms(prysm, progress);
+  const bin = await buildGoPrograms(prysm, progress);
   return {
     validator: join(bin, 'validator'),
     beacon: join(bin, 'beacon-chain'),
     prysmctl: join(bin, 'prysmctl'),
-    geth: join(await goPrograms(geth, progress), 'geth'),
+    geth: join(await buildGoPrograms(geth, progress), 'geth'),
   };
 };

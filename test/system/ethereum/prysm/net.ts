@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { beacon } from '../../../../chains/ethereum/beacon.ts';
 import { createEndpoint } from '../../../../chains/round-cache.ts';
 import { durationMs, type Clock } from '../../../../core/safety/time.ts';
-import { endKept, keptProcess } from '../../../support/kept-process.ts';
+import { stopSupervised, startSupervised } from '../../../support/kept-process.ts';
 import { freePort } from '../../../../local/loopback.ts';
 import { chainId, epochLengths, writeGenesis, type GenesisOptions } from './genesis.ts';
 
@@ -47,7 +47,7 @@ export class PrysmNet {
   }
 
   #run(name: string, args: readonly string[]): ChildProcess {
-    const child = keptProcess(this.folder, name, args);
+    const child = startSupervised(this.folder, name, args);
     this.#children.push(child);
     return child;
   }
@@ -166,7 +166,7 @@ export class PrysmNet {
   }
 
   async close({ keepLogs }: { keepLogs: boolean }): Promise<void> {
-    await Promise.all(this.#children.map((child) => endKept(child)));
+    await Promise.all(this.#children.map((child) => stopSupervised(child)));
     if (!keepLogs) rmSync(this.folder, { recursive: true, force: true });
   }
 }
