@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../core/safety/time.ts';
 import { run } from '../../test/support/core.ts';
-import { FakeLimits } from '../../test/support/limits-world.ts';
+import { FakeLimits } from '../../test/support/fake-limits.ts';
 
 const nowMs = epochMs(1_700_000_000_000);
 const names = (from: number, count: number) =>

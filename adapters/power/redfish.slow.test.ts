@@ -6,7 +6,7 @@ import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { Bmc, chassisPath, uuid } from '../../test/support/bmc.ts';
 import { createSelfSigned } from '../../test/support/certificate.ts';
 import { cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
-import { FakePowerOnLog } from '../../test/support/sightings.ts';
+import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
 import { Redfish } from './redfish.ts';
 import { redfishSecret, type RedfishSecret } from './redfish-session.ts';
 

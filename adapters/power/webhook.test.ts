@@ -5,7 +5,7 @@ import { epochMs, steadyMs, type Clock } from '../../core/safety/time.ts';
 import { signWebhook } from '../alerts/webhook.ts';
 import { cedar, fencing, reportOf, t, v } from '../../test/support/core.ts';
 import { PowerHook, secretOne, secretTwo } from '../../test/support/power-hook.ts';
-import { FakePowerOnLog } from '../../test/support/sightings.ts';
+import { FakePowerOnLog } from '../../test/support/fake-power-on-log.ts';
 import { parseResponse, WebhookSwitch } from './webhook.ts';
 
 /**

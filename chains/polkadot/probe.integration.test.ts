@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { RpcError, serveRpc, type Endpoint } from '../../test/system/chains/fakes/rpc-server.ts';
 import { configOf } from '../../test/support/core.ts';
-import { badResponses, FakeRpc } from '../../test/support/rpc-world.ts';
+import { badResponses, FakeRpc } from '../../test/support/fake-rpc.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { config } from './config.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
-import { badResponses, rpcError, FakeRpc } from '../../test/support/rpc-world.ts';
+import { badResponses, rpcError, FakeRpc } from '../../test/support/fake-rpc.ts';
 import type { PreviousProbe, ProbeReading } from '../probe.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { callRpc } from '../rpc.ts';

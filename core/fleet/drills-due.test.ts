@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { amber, birch, cedar, configOf, leaseOf, proof, run, t } from '../../test/support/core.ts';
-import { makeSurveyResult } from '../../test/support/looks.ts';
+import { makeSurveyResult } from '../../test/support/survey-reports.ts';
 import { failoverName } from '../failover/execution-names.ts';
 import { validatorId, type ValidatorId } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch } from '../../test/support/core.ts';
-import { makeSurveyResult } from '../../test/support/looks.ts';
+import { makeSurveyResult } from '../../test/support/survey-reports.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 import { formatSurveySummary, computeTotals, type FleetFacts } from './survey-totals.ts';
 

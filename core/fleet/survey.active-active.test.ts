@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { amber, birch, configOf } from '../../test/support/core.ts';
-import { makeBothSigning, makeSurveyResult, makeReports } from '../../test/support/looks.ts';
+import {
+  makeBothSigning,
+  makeSurveyResult,
+  makeReports,
+} from '../../test/support/survey-reports.ts';
 import { evaluateActiveActive, shouldPollAgain, type ReportSnapshot } from './survey.ts';
 
 const noFindings = makeSurveyResult();

@@ -1,6 +1,10 @@
 import { expect, describe, test } from 'vitest';
 import { amber, birch, configOf, leaseOf } from '../../test/support/core.ts';
-import { makeBothSigning, makeSurveyResult, makeReports } from '../../test/support/looks.ts';
+import {
+  makeBothSigning,
+  makeSurveyResult,
+  makeReports,
+} from '../../test/support/survey-reports.ts';
 import { epochMs } from '../safety/time.ts';
 import {
   evaluateValidator,

@@ -11,7 +11,11 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { makeBothSigning, makeSurveyResult, makeReports } from '../../test/support/looks.ts';
+import {
+  makeBothSigning,
+  makeSurveyResult,
+  makeReports,
+} from '../../test/support/survey-reports.ts';
 import type { ValidatorConfig } from '../config/config.ts';
 import { getReportIntervalMs } from '../guard/pace.ts';
 import type { NodeReport } from '../safety/report.ts';

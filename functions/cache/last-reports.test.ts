@@ -3,7 +3,7 @@ import { validatorId } from '../../core/safety/ids.ts';
 import { steadyMs } from '../../core/safety/time.ts';
 import { idleReportTimeoutMs } from '../queries/reports.ts';
 import { v } from '../../test/support/core.ts';
-import { makeReports } from '../../test/support/looks.ts';
+import { makeReports } from '../../test/support/survey-reports.ts';
 import { LastReports } from './last-reports.ts';
 
 describe('the previous snapshot', () => {

@@ -14,7 +14,7 @@ import {
   makeThread,
   invokeAnnounce,
   makeWaitingWorld,
-} from '../../test/support/announced.ts';
+} from '../../test/support/announce-fixtures.ts';
 import type { FakeWorld } from '../../test/support/deps.ts';
 
 describe('a failover that ended', () => {

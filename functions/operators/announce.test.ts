@@ -13,7 +13,7 @@ import {
   makeThread,
   invokeAnnounce,
   makeWaitingWorld,
-} from '../../test/support/announced.ts';
+} from '../../test/support/announce-fixtures.ts';
 import { alex, recordOf, run, sam } from '../../test/support/core.ts';
 import { never, type FakeWorld } from '../../test/support/deps.ts';
 import { announce } from './announce.ts';

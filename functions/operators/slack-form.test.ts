@@ -15,7 +15,7 @@ import {
   team,
   view as asSlackTakesIt,
 } from '../../test/support/slack.ts';
-import { stopSigning } from '../../test/support/stopped.ts';
+import { stopSigning } from '../../test/support/stop-signing.ts';
 import { slack as contract } from '../contract.ts';
 import { createHttpHandler, type HttpResponse } from '../middleware/http.ts';
 import { parseEvent, getReply, slack } from './slack.ts';

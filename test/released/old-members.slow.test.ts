@@ -16,7 +16,7 @@ import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { client, dir, dynamo, records, useCli } from '../support/cli-bench.ts';
 import { makeStatus } from '../support/cometbft-rpc.ts';
-import { FakeRpc } from '../support/rpc-world.ts';
+import { FakeRpc } from '../support/fake-rpc.ts';
 import { startStack, type StoredKeys } from './stack.ts';
 import { restoreItems, sample } from './stored.ts';
 import { releasedTree, releases } from './tree.ts';

@@ -32,12 +32,12 @@ import { BatonError } from '../../core/errors.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dynamo.ts';
-import { createDecisionClient } from './answers.ts';
+import { createDecisionClient } from './decision-client.ts';
 import { amber, reportOf, robin, yaml, configOf } from './core.ts';
-import { createHealthyStack } from './look.ts';
+import { createHealthyStack } from './healthy-stack.ts';
 import { unmeasured } from './measure.ts';
 import { ParameterStore } from './parameter-store.ts';
-import { createRequestClient } from './requests.ts';
+import { createRequestClient } from './request-client.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /**

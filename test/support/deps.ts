@@ -34,13 +34,13 @@ import { LastHeads } from '../../functions/cache/last-heads.ts';
 import { LastReports } from '../../functions/cache/last-reports.ts';
 import type { Deps, Factories } from '../../functions/middleware/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
-import { createFakeApprovals } from './approvals-world.ts';
+import { createFakeApprovals } from './fake-approvals.ts';
 import { amber, birch, configOf, leaseOf, reportOf, run, v } from './core.ts';
-import { FakeJournal } from './journal-world.ts';
-import { FakeLimits } from './limits-world.ts';
+import { FakeJournal } from './fake-journal.ts';
+import { FakeLimits } from './fake-limits.ts';
 import { createFakeMetrics } from './measure.ts';
 import { FakeFences } from './remote-power.ts';
-import { FakeSlackClient } from './slack-world.ts';
+import { FakeSlackClient } from './fake-slack-client.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 const watchKey = (validator: string, vantage: string): string =>

@@ -5,7 +5,7 @@ import { Approvals } from '../../adapters/aws/approvals.ts';
 import type { FullEvent } from '../../adapters/aws/workflow.ts';
 import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
 import { hashOf } from '../../core/canonical.ts';
-import { putPendingApproval } from './approvals-world.ts';
+import { putPendingApproval } from './fake-approvals.ts';
 import { baton, client, dir, enrolled, executions, hub, records } from './cli-bench.ts';
 import { alex, amber, birch, recordOf, robin, run } from './core.ts';
 

@@ -1,5 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
-import { stopSupervised } from './kept-process.ts';
+import { stopSupervised } from './supervised-process.ts';
 
 /** Manages a local process the way systemd manages a client on a node. */
 export const createProcessUnit = (start: () => ChildProcess, stopSignal: 'KILL' | 'TERM') => {

@@ -4,7 +4,12 @@ import { RelayLog } from '../../../adapters/aws/relay-log.ts';
 import { TaskAnswers } from '../../../adapters/aws/task-tokens.ts';
 import { parseSlackRequest } from '../../../core/slack/request.ts';
 import { toAlert } from '../../../adapters/alerts/alert.ts';
-import { execution, listPosts, invokeAnnounce, makeWaitingWorld } from '../../support/announced.ts';
+import {
+  execution,
+  listPosts,
+  invokeAnnounce,
+  makeWaitingWorld,
+} from '../../support/announce-fixtures.ts';
 import { client, useCli } from '../../support/cli-bench.ts';
 import { toFormBody, makeClickPayload } from '../../support/slack.ts';
 

@@ -13,7 +13,7 @@ import {
   team,
 } from '../../support/slack.ts';
 import { SlackGateway, type RawRequest } from '../../support/slack-gateway.ts';
-import { makeBaselines } from '../../support/stopped.ts';
+import { makeBaselines } from '../../support/stop-signing.ts';
 
 /**
  * Whoever knows the address may send anything to it: what is answered, and that nothing changes by

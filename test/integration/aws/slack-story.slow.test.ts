@@ -17,7 +17,7 @@ import {
   type View,
 } from '../../support/slack.ts';
 import { SlackGateway } from '../../support/slack-gateway.ts';
-import { makeBaselines } from '../../support/stopped.ts';
+import { makeBaselines } from '../../support/stop-signing.ts';
 
 /**
  * A whole story in Slack: asked, answered by press, dialog or command line, edited, summed up; also

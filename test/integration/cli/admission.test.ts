@@ -19,7 +19,7 @@ import {
   run,
   runGuard,
   sealKey,
-} from '../../support/admission-bench.ts';
+} from '../../support/admission-harness.ts';
 import {
   alive,
   client,

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { createOutput } from '../../../cli/output.ts';
 import { BatonError } from '../../../core/errors.ts';
-import { putPendingApproval } from '../../support/approvals-world.ts';
+import { putPendingApproval } from '../../support/fake-approvals.ts';
 import {
   answers,
   baton,
@@ -21,7 +21,7 @@ import {
   executions,
 } from '../../support/cli-bench.ts';
 import { alex, amber, birch, recordOf, reportOf, robin, run, sam } from '../../support/core.ts';
-import { makeBaselines } from '../../support/stopped.ts';
+import { makeBaselines } from '../../support/stop-signing.ts';
 
 useCli();
 

@@ -3,7 +3,7 @@ import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import type { NodeId } from '../../../core/safety/ids.ts';
 import { recordProof, release, settle, takeTerm } from '../../../core/safety/lease.ts';
-import { putPendingApproval } from '../../support/approvals-world.ts';
+import { putPendingApproval } from '../../support/fake-approvals.ts';
 import {
   baton,
   client,

@@ -6,7 +6,7 @@ import { isEnded, release } from '../../../core/safety/lease.ts';
 import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs } from '../../../core/safety/time.ts';
 import { silent } from '../../../cli/drill/enrol.ts';
-import { enrolKey, powerOff, readLease, run, runGuard } from '../../support/admission-bench.ts';
+import { enrolKey, powerOff, readLease, run, runGuard } from '../../support/admission-harness.ts';
 import {
   alive,
   client,

@@ -25,7 +25,7 @@ import {
   loseAmber,
   expectNothingStarted,
   recover,
-} from '../../support/recover-bench.ts';
+} from '../../support/recover-harness.ts';
 
 /**
  * The operator's statement, imported sign states and chain changes, checked against what the chain

@@ -18,7 +18,7 @@ import {
   readLease,
   run,
   runGuard,
-} from '../../support/admission-bench.ts';
+} from '../../support/admission-harness.ts';
 import {
   alive,
   client,

@@ -26,7 +26,7 @@ import {
   expectNothingStarted,
   path,
   recover,
-} from '../../support/recover-bench.ts';
+} from '../../support/recover-harness.ts';
 
 /**
  * `baton recover` once the new machine is configured: when it starts a failover, when it refuses,

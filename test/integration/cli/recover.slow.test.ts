@@ -27,7 +27,7 @@ import {
   roleSession,
   principal,
   recover,
-} from '../../support/recover-bench.ts';
+} from '../../support/recover-harness.ts';
 
 /** `baton recover` with one operator, with separate roles, and with nodes that it must not add. */
 

@@ -8,7 +8,7 @@ import { findFreeze } from '../../../core/failover/breaker.ts';
 import type { Decision } from '../../../core/safety/approval.ts';
 import type { NodeReport } from '../../../core/safety/report.ts';
 import { meetsReportCondition, type ReportCondition } from '../../../core/safety/sole-writer.ts';
-import { putPendingApproval } from '../../support/approvals-world.ts';
+import { putPendingApproval } from '../../support/fake-approvals.ts';
 import { alex, amber, birch, configOf, recordOf, reportOf, sam, t } from '../../support/core.ts';
 import { fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
 

@@ -7,7 +7,7 @@ import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { examples } from '../../../cli/program/examples.ts';
 import { attemptId, executionName, nodeId } from '../../../core/safety/ids.ts';
-import { putPendingApproval } from '../../support/approvals-world.ts';
+import { putPendingApproval } from '../../support/fake-approvals.ts';
 import {
   client,
   dir,

@@ -38,7 +38,7 @@ import type { Judge } from './judge.ts';
 import type { Machine } from './machine.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
-import { createRequestClient } from '../../support/requests.ts';
+import { createRequestClient } from '../../support/request-client.ts';
 
 /** People: who asks for a failover, who approves and attests, each with the real commands. */
 

@@ -11,7 +11,7 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import type { Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { startSupervised } from '../../support/kept-process.ts';
+import { startSupervised } from '../../support/supervised-process.ts';
 import type { NodeHome, Testnet } from '../../../local/testnet/testnet.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { createProcessUnit } from '../../support/process-unit.ts';

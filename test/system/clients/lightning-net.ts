@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { until } from '../../../local/until.ts';
 import { buildGoPrograms } from '../../support/go-programs.ts';
-import { stopSupervised, startSupervised } from '../../support/kept-process.ts';
+import { stopSupervised, startSupervised } from '../../support/supervised-process.ts';
 import { freePort } from '../../../local/loopback.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';

@@ -11,7 +11,7 @@ import { solanaProbe } from '../../../chains/solana/probe.ts';
 import { isValidVotesFile, readVotes, getVotesStamp } from '../../../chains/solana/saved-votes.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import { agaveValidator } from '../chains/fakes/solana/agave-validator.ts';
-import { stopSupervised, startSupervised } from '../../support/kept-process.ts';
+import { stopSupervised, startSupervised } from '../../support/supervised-process.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { configOf } from '../../support/core.ts';
 import { agave } from './solana-build.ts';

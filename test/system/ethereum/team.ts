@@ -13,7 +13,7 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import { attemptId, validatorId, type NodeId, type Term } from '../../../core/safety/ids.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
-import { stopSupervised } from '../../support/kept-process.ts';
+import { stopSupervised } from '../../support/supervised-process.ts';
 import { freePort } from '../../../local/loopback.ts';
 import type { PublishedDuty } from './prysm/conflicts.ts';
 import { type PrysmNet, withKeys } from './prysm/net.ts';

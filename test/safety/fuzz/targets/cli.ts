@@ -27,7 +27,7 @@ import { pause } from '../../../../cli/pause.ts';
 import { status } from '../../../../cli/status/status.ts';
 import type { Context } from '../../../../cli/context.ts';
 import { hashOf } from '../../../../core/canonical.ts';
-import { createDecisionClient } from '../../../support/answers.ts';
+import { createDecisionClient } from '../../../support/decision-client.ts';
 import { alex, configOf, leaseOf, recordOf, robin, yaml } from '../../../support/core.ts';
 import { unmeasured } from '../../../support/measure.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
@@ -35,7 +35,7 @@ import { itemOf, plainOf, type Item } from '../attributes.ts';
 import * as check from '../check.ts';
 import { weirdText, type Plain } from '../mutate.ts';
 import { hold, target, type Outcome } from '../target.ts';
-import { createRequestClient } from '../../../support/requests.ts';
+import { createRequestClient } from '../../../support/request-client.ts';
 
 /**
  * What a person types, through the commands and the real adapters: whatever is written must be

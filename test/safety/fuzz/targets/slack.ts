@@ -20,7 +20,7 @@ import {
   team,
   view as asSlackTakesView,
 } from '../../../support/slack.ts';
-import { stopSigning } from '../../../support/stopped.ts';
+import { stopSigning } from '../../../support/stop-signing.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
 import { answerWith, restore } from '../replies.ts';
