@@ -1,6 +1,8 @@
 #!/bin/sh
-# Installs, upgrades or takes away the guard of one validator on this node. Never starts signing: a node holds nothing until the lease names it.
-# At no moment can the validator run without its guard: it is stopped before its guard is, and only the new guard's own read of the lease starts it.
+# Installs, upgrades or removes the guard of one validator on this node. It never starts signing: a
+# node holds no key until the lease names it.
+# The validator never runs without its guard. It is stopped before the guard is, and only the new
+# guard's own read of the lease starts it again.
 set -eu
 
 usage() {
@@ -22,17 +24,17 @@ Needs systemd 239 or later (RHEL 8, Debian 11, Ubuntu 22.04 and newer).
 TEXT
 }
 fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-2}"; }
-say() { printf '%s\n' "$1"; }
+log() { printf '%s\n' "$1"; }
 
 validator='' config='' unit='' socket='' sums='' act=install
-set_keys='' # one path a line
+key_files='' # one path a line
 while [ $# -gt 0 ]; do
   case "$1" in
     --validator) validator=${2:-}; shift 2 ;;
     --config) config=${2:-}; shift 2 ;;
     --unit) unit=${2:-}; shift 2 ;;
     --socket) socket=${2:-}; shift 2 ;;
-    --key-file) set_keys="$set_keys${2:-}
+    --key-file) key_files="$key_files${2:-}
 "; shift 2 ;;
     --sums) sums=${2:-}; shift 2 ;;
     --rollback) act=rollback; shift ;;
@@ -43,26 +45,27 @@ while [ $# -gt 0 ]; do
 done
 printf '%s' "$validator" | grep -Eqx '[a-z0-9][a-z0-9-]{0,39}' || fail "--validator is '$validator': expected 1-40 of a-z, 0-9 and -"
 printf '%s' "$unit" | grep -Eqx '[A-Za-z0-9@._-]{1,100}\.service' || fail "--unit is '$unit': expected NAME.service"
-# Anybody could make a socket there before the node does, and ask the guard for signatures; the guard's unit does not see it either.
-no_shared_socket() {
+# Any user could create a socket in /tmp before the node does, and request signatures. The guard's
+# unit has a private /tmp anyway.
+require_private_socket() {
   case "$1" in /tmp/* | /var/tmp/*) fail "--socket is '$1': expected a folder that only the node's user may write to, such as /run/NAME" ;; esac
 }
-no_shared_socket "$socket"
+require_private_socket "$socket"
 [ "$(id -u)" = 0 ] || fail 'run it as root'
 
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 guard="baton-guard@$validator.service"
 home="/opt/baton/$validator"
 dropin="/etc/systemd/system/$unit.d"
-# A mask in /etc wins over a unit that stands here, so a fence finds no place taken.
+# Not in /etc, so that a fence can create its mask there, which takes precedence.
 guard_file="/usr/local/lib/systemd/system/$guard"
 umask 022
 
 show() { systemctl show -p "$2" --value "$1" 2>/dev/null; }
 is_down() { case "$(show "$1" ActiveState)" in inactive | failed) return 0 ;; *) return 1 ;; esac; }
-release_of() { if [ -L "$home/$1" ]; then readlink "$home/$1"; fi; }
+read_release() { if [ -L "$home/$1" ]; then readlink "$home/$1"; fi; }
 
-# The whole file or the old one, whenever the power goes.
+# Replaces a file atomically.
 place() { # FROM TO MODE
   install -d -m 0755 "$(dirname "$2")"
   install -m "$3" "$1" "$2.new"
@@ -73,14 +76,14 @@ point() { # NAME RELEASE
   mv -fT "$home/$1.new" "$home/$1"
 }
 
-# The validator first: it must not run for a moment without its guard.
+# Stops the validator first, because it must never run without its guard.
 stop_both() {
   systemctl stop "$unit" || return 1
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$unit" && is_down "$guard"
 }
 
-# Where the guard is the signer, its node runs on: without a guard it gets no signature.
+# If the guard is the signer, the node may keep running: without a guard it gets no signatures.
 stop_for() { # KIND
   if [ "$1" = cometbft ]; then
     systemctl stop "$guard" 2>/dev/null || true
@@ -90,7 +93,7 @@ stop_for() { # KIND
   fi
 }
 
-# Puts a release into its places. Both units are down.
+# Activates the files of a release. Both units must be stopped.
 switch_to() { # RELEASE
   from="$home/$1/installed"
   point current "$1"
@@ -101,14 +104,14 @@ switch_to() { # RELEASE
   systemctl daemon-reload
 }
 
-# What systemd makes of all the files together, an operator's own drop-ins among them.
+# Checks the effective value, after all unit files and the operator's own drop-ins.
 expect_property() { # UNIT PROPERTY PATTERN
   found=$(show "$1" "$2") || found=unknown
   printf '%s\n' "$found" | tr '\n' ' ' | grep -Eq -- "$3" && return 0
   printf 'install.sh: %s of %s is "%s": expected %s. Look for it in: systemctl cat %s\n' "$2" "$1" "$found" "$3" "$1" >&2
   return 1
 }
-effective() { # KIND
+check_effective_units() { # KIND
   expect_property "$guard" Type '^notify ' && expect_property "$guard" RuntimeDirectoryPreserve '^no ' &&
     expect_property "$guard" FragmentPath "^$guard_file " || return 1
   if show "$guard" Environment | grep -Eq 'BATON_ROOT|NODE_OPTIONS|LD_PRELOAD'; then
@@ -120,42 +123,45 @@ effective() { # KIND
     expect_property "$unit" KillMode '^(control-group|mixed) ' && expect_property "$unit" SendSIGKILL '^yes ' && expect_property "$unit" TimeoutStopUSec '^2s '
 }
 
-# Ready means: the first demotion is verified. Then it must stay.
+# The guard is ready once its first demotion is verified. It must then stay up.
 start_guard() {
-  # By force over the link to a template that an earlier installer left.
+  # --force replaces the link to a template that an earlier installer left.
   systemctl enable --force "$guard" >/dev/null 2>&1 || return 1
   systemctl reset-failed "$guard" 2>/dev/null || true
   systemctl start "$guard" || return 1
   sleep 3
-  # The watchdog's time is told only of a unit that runs.
+  # systemd shows the watchdog interval only for a running unit.
   [ "$(show "$guard" ActiveState)" = active ] && [ "$(show "$guard" NRestarts)" = 0 ] && expect_property "$guard" WatchdogUSec '^10s '
 }
 
-kind_of() { # RELEASE
+read_kind() { # RELEASE
   sed -n 's/^kind=//p' "$home/$1/installed/facts" 2>/dev/null
 }
 
-no_mask() {
-  for one in "$unit" "$guard"; do
-    case "$one:$(show "$one" LoadState)" in
-      *:masked) fail "$one is masked: this node is fenced. Let baton rejoin it first (baton status $validator)" 4 ;;
+require_unmasked() {
+  for entry in "$unit" "$guard"; do
+    case "$entry:$(show "$entry" LoadState)" in
+      *:masked) fail "$entry is masked: this node is fenced. Let baton rejoin it first (baton status $validator)" 4 ;;
       *:loaded | "$guard":not-found) ;;
-      *) fail "systemd does not know $one as a unit that it can load: systemctl status $one" ;;
+      *) fail "systemd does not know $entry as a unit that it can load: systemctl status $entry" ;;
     esac
   done
 }
 
-# One unit, one guard: a second one would take the place of the first one's drop-in, and the unit would outlive the guard that is its own.
-owner_of() { grep -lx "VALIDATOR_UNIT=$unit" /etc/baton/*.env 2>/dev/null | grep -vx "/etc/baton/$validator.env" | head -n 1; }
-unit_here() { sed -n 's/^VALIDATOR_UNIT=//p' "/etc/baton/$validator.env" 2>/dev/null; }
-if [ "$act" != install ] && [ "$(unit_here)" != "$unit" ]; then
-  fail "--unit is '$unit': the guard of $validator on this node is for '$(unit_here)' (/etc/baton/$validator.env)"
+# One guard per unit: a second would replace the first one's drop-in, and the unit would then
+# outlive its own guard.
+find_other_owner() { grep -lx "VALIDATOR_UNIT=$unit" /etc/baton/*.env 2>/dev/null | grep -vx "/etc/baton/$validator.env" | head -n 1; }
+read_installed_unit() { sed -n 's/^VALIDATOR_UNIT=//p' "/etc/baton/$validator.env" 2>/dev/null; }
+if [ "$act" != install ] && [ "$(read_installed_unit)" != "$unit" ]; then
+  fail "--unit is '$unit': the guard of $validator on this node is for '$(read_installed_unit)' (/etc/baton/$validator.env)"
 fi
 
 if [ "$act" = uninstall ]; then
-  # The mask first: from here on nothing starts the validator. systemd masks by a link of this name and lets a file that stands there win.
+  # Mask first, so that nothing can start the validator again. A mask is a link at this path, and a
+  # regular file there would take precedence.
   file="/etc/systemd/system/$unit"
-  # What it runs, for a fence that comes later (infra/documents/fence.yaml): a masked unit tells nothing.
+  # Record the unit's command for a later fence (infra/documents/fence.yaml), because a masked unit
+  # no longer shows it.
   ran=$(systemctl show -p ExecStart --value "$unit" | sed -n '1s/^{ path=\([^ ;]*\) ; argv\[\]=\(.*\) ; ignore_errors=.*/\1\n\2/p')
   config="/etc/baton/$validator.json"
   if [ -n "$ran" ]; then
@@ -165,12 +171,13 @@ if [ "$act" = uninstall ]; then
   fi
   [ ! -e "$config" ] || install -D -m 0600 "$config" "/var/lib/baton/$validator/guard.json"
   systemctl stop "$unit" || fail "$unit does not stop; nothing was taken away" 3
-  # A container outlives its unit. A fence has stopped that of a masked unit, and an older release does not know the question.
+  # A container outlives its unit. If the unit is masked, a fence has already stopped the container.
+  # An older release does not support --check-unit.
   launch=''
   [ -z "$ran" ] || launch=$("$home/current/run" --check-unit "$config" 2>/dev/null) || launch=''
   case "$launch" in
     launches=container*) why=$("$home/current/run" --stop-unit "$config") || fail "the container of $unit may still run; nothing was taken away: $why" 3 ;;
-    launches=unknown*) say "Warning: what $unit has launched may still run. Stop it yourself." ;;
+    launches=unknown*) log "Warning: what $unit has launched may still run. Stop it yourself." ;;
   esac
   if [ -e "$file" ] && [ "$(readlink "$file" || true)" != /dev/null ]; then
     mv -f "$file" "$file.uninstalled"
@@ -183,42 +190,43 @@ if [ "$act" = uninstall ]; then
   held=unknown
   program="$home/current/run"
   if [ -x "$program" ]; then held=$("$program" --held-here "/etc/baton/$validator.json" 2>/dev/null) || held=unknown; fi
-  # The guard demotes and wipes the key on its way out; then systemd takes the folder of the key away.
+  # The guard demotes the validator and wipes the key as it exits. systemd then removes the key
+  # folder.
   systemctl disable "$guard" >/dev/null 2>&1 || true
   systemctl stop "$guard" 2>/dev/null || true
   is_down "$guard" || fail "$guard does not stop; it was not taken away" 3
   rm -f "$guard_file" "/etc/baton/$validator.json"
   rm -rf "/run/baton/$validator" "$home"
   systemctl daemon-reload
-  say "Removed the guard of $validator. $unit is stopped and masked."
+  log "Removed the guard of $validator. $unit is stopped and masked."
   case "$held" in
-    no) say 'The lease names another node.' ;;
-    yes) say "The lease names this node, so nobody signs now. Next: baton failover $validator" ;;
-    *) say "Whether the lease names this node is not known; if it does, nobody signs now. Next: baton status $validator" ;;
+    no) log 'The lease names another node.' ;;
+    yes) log "The lease names this node, so nobody signs now. Next: baton failover $validator" ;;
+    *) log "Whether the lease names this node is not known; if it does, nobody signs now. Next: baton status $validator" ;;
   esac
-  say 'Left on purpose, so that a fence can still prove that this node is stopped, and nothing starts by accident:'
-  say "  /etc/baton/$validator.env, $dropin/baton.conf, the mask of $unit, and the watermark in /var/lib/baton/$validator."
-  [ ! -e "$file.uninstalled" ] || say "  $file.uninstalled is the unit's own file: move it back after the mask is gone."
-  say "Take them away only when no other node can sign for $validator, and never the watermark while its key exists."
+  log 'Left on purpose, so that a fence can still prove that this node is stopped, and nothing starts by accident:'
+  log "  /etc/baton/$validator.env, $dropin/baton.conf, the mask of $unit, and the watermark in /var/lib/baton/$validator."
+  [ ! -e "$file.uninstalled" ] || log "  $file.uninstalled is the unit's own file: move it back after the mask is gone."
+  log "Take them away only when no other node can sign for $validator, and never the watermark while its key exists."
   exit 0
 fi
 
 if [ "$act" = rollback ]; then
-  now=$(release_of current) before=$(release_of previous)
+  now=$(read_release current) before=$(read_release previous)
   if [ -z "$before" ] || [ ! -d "$home/$before/installed" ]; then fail "there is no release of $validator before this one"; fi
-  no_mask
+  require_unmasked
   (cd "$home/$before" && sha256sum -c --quiet --strict SHA256SUMS) || fail "the release $before is not as it was installed"
   "$home/$before/run" --check-config "$home/$before/installed/guard.json" >/dev/null || fail "the guard of release $before would not run here"
-  stop_for "$(kind_of "$now")" || fail "$unit or $guard does not stop; nothing was changed" 3
+  stop_for "$(read_kind "$now")" || fail "$unit or $guard does not stop; nothing was changed" 3
   switch_to "$before"
   point previous "$now"
-  effective "$(kind_of "$before")" || fail "the guard was not started, and $unit is down" 3
+  check_effective_units "$(read_kind "$before")" || fail "the guard was not started, and $unit is down" 3
   start_guard || fail "the guard of release $before does not start; $unit is down. See: journalctl -u $guard" 3
-  say "The guard of $validator is release $before again."
+  log "The guard of $validator is release $before again."
   exit 0
 fi
 
-# --- Nothing is written before all of this holds.
+# --- Checks. Nothing is written until all of them pass.
 version=$(systemctl --version 2>/dev/null | sed -n '1s/^systemd \([0-9]\{1,5\}\).*/\1/p')
 if [ "${version:-0}" -lt 239 ]; then
   fail "systemd is ${version:-of no version that systemctl tells}: expected 239 or later. Upgrade the system of this machine, look with systemctl --version, and run this again"
@@ -228,16 +236,17 @@ fi
 (cd "$here" && sha256sum -c --quiet --strict SHA256SUMS >&2) || fail 'a file beside this script is not as it was built: copy dist/guard again'
 own_sum=$(sha256sum <"$here/SHA256SUMS" | cut -d ' ' -f 1)
 [ -z "$sums" ] || [ "$sums" = "$own_sum" ] || fail "SHA256SUMS has the sum $own_sum: expected $sums"
-for one in install.sh VERSION 'systemd/baton-guard@.service' systemd/validator-bound.conf systemd/validator-signer.conf systemd/run-baton.mount; do
-  grep -qF "  $one" "$here/SHA256SUMS" || fail "SHA256SUMS does not name $one"
+for entry in install.sh VERSION 'systemd/baton-guard@.service' systemd/validator-bound.conf systemd/validator-signer.conf systemd/run-baton.mount; do
+  grep -qF "  $entry" "$here/SHA256SUMS" || fail "SHA256SUMS does not name $entry"
 done
-# Whoever may change a file that root runs, or a folder or link on the way to it, becomes root. A sticky folder keeps its files in place.
-roots_alone() { # PATH
+# A user who can change a file that root runs, or a folder or link on the path to it, can become
+# root. A sticky folder protects its files.
+require_root_only() { # PATH
   way=$(namei -l "$1" 2>/dev/null) || [ ! -e "$1" ] || fail "namei cannot tell who owns $1: install util-linux"
   open=$(printf '%s\n' "$way" | awk '$1 ~ /^[-dl][-r][-w]/ && ($2 != "root" || ($1 ~ /^[-d](....w|.......w)/ && $1 !~ /^d.*t$/)) { print $4, "(" $1, $2 ")"; exit }')
   [ -z "$open" ] || fail "root runs $1, and another user may change $open. Give it to root alone (chown root:root, chmod go-w); see namei -l $1"
 }
-roots_alone "$home"
+require_root_only "$home"
 if grep -q '  baton-guard$' "$here/SHA256SUMS"; then
   program=baton-guard
   command="$home/current/baton-guard"
@@ -246,52 +255,53 @@ else
   grep -q '  guard\.mjs$' "$here/SHA256SUMS" || fail 'SHA256SUMS names neither guard.mjs nor baton-guard'
   program=guard.mjs
   node=$(command -v node) || fail 'node 22 or later is needed, or the executable: npm run bundle:guard -- --executable'
-  roots_alone "$node"
+  require_root_only "$node"
   case "$("$node" --version)" in v2[2-9].* | v[3-9][0-9].*) ;; *) fail "$node is $("$node" --version): expected v22 or later" ;; esac
   command="$node $home/current/guard.mjs"
   check() { "$node" "$here/guard.mjs" "$@"; }
 fi
 set -- --check-config "$config"
-while IFS= read -r one; do [ -z "$one" ] || set -- "$@" --key-file "$one"; done <<KEYS
-$set_keys
+while IFS= read -r entry; do [ -z "$entry" ] || set -- "$@" --key-file "$entry"; done <<KEYS
+$key_files
 KEYS
 facts=$(check "$@") || fail "the guard would not run with '$config' on this machine: ${facts:-it gives no answer}"
 fact() { printf '%s\n' "$facts" | sed -n "s/^$1=//p" | head -n 1; }
-# What a fence wipes and reads must be what the guard uses: a key elsewhere would not be found, and the fence proven all the same.
+# The guard must use the paths that a fence wipes and reads. A fence would miss a key elsewhere, and
+# still report proof.
 wrong=no
-belongs() { # NAME EXPECTED
+expect_fact() { # NAME EXPECTED
   [ "$(fact "$1")" = "$2" ] && return 0
   printf '%s is %s: expected %s\n' "$1" "$(fact "$1")" "$2" >&2
   wrong=yes
 }
-belongs validator "$validator"
-belongs unit "$unit"
-belongs keyDir "/run/baton/$validator"
-belongs stateDir "/var/lib/baton/$validator"
-[ -z "$socket" ] || belongs socket "$socket"
+expect_fact validator "$validator"
+expect_fact unit "$unit"
+expect_fact keyDir "/run/baton/$validator"
+expect_fact stateDir "/var/lib/baton/$validator"
+[ -z "$socket" ] || expect_fact socket "$socket"
 [ "$wrong" = no ] || fail "--config '$config' does not belong to this validator and unit"
-[ -z "$(fact warning)" ] || say "Warning: $(fact warning)"
+[ -z "$(fact warning)" ] || log "Warning: $(fact warning)"
 launch=$(check --check-unit "$config") || launch="obstacle=The guard cannot read $unit"
 facts=$(printf '%s\n' "$facts" "$launch")
-[ -z "$(fact obstacle)" ] || say "Warning: this node can sign, but no failover can prove that it has stopped. $(fact obstacle). See docs/fences.md."
+[ -z "$(fact obstacle)" ] || log "Warning: this node can sign, but no failover can prove that it has stopped. $(fact obstacle). See docs/fences.md."
 kind=$(fact kind)
 socket=$(fact socket)
-no_shared_socket "$socket"
-[ -z "$(owner_of)" ] || fail "$unit belongs to the guard of another validator: $(owner_of)"
-case "$(unit_here)" in '' | "$unit") ;; *) fail "the guard of $validator is for $(unit_here) now: take it away first (--uninstall)" ;; esac
-no_mask
-# What comes after ours wins: these would undo what holds the validator to its guard.
-for one in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/lib/systemd/system/$unit.d"/*.conf "/usr/lib/systemd/system/$unit.d"/*.conf; do
-  if [ ! -f "$one" ] || [ "${one##*/}" = baton.conf ]; then continue; fi
-  [ "$(printf '%s\n' baton.conf "${one##*/}" | LC_ALL=C sort | head -n 1)" = baton.conf ] || continue
-  undone=$(grep -En '^[[:space:]]*(BindsTo|Restart|TimeoutStopSec|TimeoutSec|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=' "$one" | head -n 1) || continue
-  [ "$kind" = cometbft ] || fail "$one comes after baton.conf and says '$undone': that would undo what binds $unit to its guard. Take the line out, or rename the file to sort before baton.conf"
+require_private_socket "$socket"
+[ -z "$(find_other_owner)" ] || fail "$unit belongs to the guard of another validator: $(find_other_owner)"
+case "$(read_installed_unit)" in '' | "$unit") ;; *) fail "the guard of $validator is for $(read_installed_unit) now: take it away first (--uninstall)" ;; esac
+require_unmasked
+# Drop-ins that sort after ours override it, and could unbind the validator from its guard.
+for entry in "$dropin"/*.conf "/run/systemd/system/$unit.d"/*.conf "/usr/local/lib/systemd/system/$unit.d"/*.conf "/usr/lib/systemd/system/$unit.d"/*.conf; do
+  if [ ! -f "$entry" ] || [ "${entry##*/}" = baton.conf ]; then continue; fi
+  [ "$(printf '%s\n' baton.conf "${entry##*/}" | LC_ALL=C sort | head -n 1)" = baton.conf ] || continue
+  undone=$(grep -En '^[[:space:]]*(BindsTo|Restart|TimeoutStopSec|TimeoutSec|KillMode|SendSIGKILL|Type|RemainAfterExit)[[:space:]]*=' "$entry" | head -n 1) || continue
+  [ "$kind" = cometbft ] || fail "$entry comes after baton.conf and says '$undone': that would undo what binds $unit to its guard. Take the line out, or rename the file to sort before baton.conf"
 done
 
-# --- From here on files are written, none of which runs yet.
+# --- Staging. Files are written, but none of them runs yet.
 release=$({ cat "$here/SHA256SUMS" "$config"; printf '%s\n' "$unit" "$command"; } | sha256sum | cut -c 1-12)
-now=$(release_of current)
-[ "$now" != "$release" ] || [ "$(show "$guard" ActiveState)" != active ] || { say "Release $release of the guard of $validator is installed and runs."; exit 0; }
+now=$(read_release current)
+[ "$now" != "$release" ] || [ "$(show "$guard" ActiveState)" != active ] || { log "Release $release of the guard of $validator is installed and runs."; exit 0; }
 install -d -m 0755 /opt/baton "$home" /etc/baton
 stage="$home/.$release.new"
 rm -rf "$stage"
@@ -302,7 +312,7 @@ while read -r _ name; do
   install -m "$mode" "$here/$name" "$stage/$name"
 done <"$here/SHA256SUMS"
 install -m 0644 "$here/SHA256SUMS" "$stage/SHA256SUMS"
-# Again, for what was copied is what will run.
+# Verify again, because the copy is what will run.
 printf '%s  SHA256SUMS\n' "$own_sum" >"$stage/.own"
 (cd "$stage" && sha256sum -c --quiet --strict .own SHA256SUMS >&2) || fail 'what was copied is not what was checked: is the disk full?' 3
 rm -f "$stage/.own"
@@ -317,7 +327,8 @@ case "$(fact node)" in mi-*) sees=read-only ;; esac
 [ "$(fact userCommands)" != yes ] || sees=read-only
 sed -e "s|^ExecStart=.*|ExecStart=$command --config /etc/baton/%i.json|" -e "s|^ProtectHome=.*|ProtectHome=$sees|" \
   "$stage/systemd/baton-guard@.service" >"$stage/installed/guard.service"
-# Some nodes keep their record of what they signed, or their keys, in files of their own user: the guard puts them there and gives them away.
+# Some nodes keep their signing record or keys in files of their own user. The guard writes those
+# files and changes their owner.
 writes=$(fact writes)
 standby=$(fact standby)
 if [ "$standby" = yes ] && [ "$kind" != cometbft ]; then
@@ -329,7 +340,8 @@ if [ "$(fact userCommands)" = yes ]; then
   opened='CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_KILL\nSystemCallFilter=@setuid capset\n'
   sed -i "s|^\[Install\]\$|$opened\n[Install]|" "$stage/installed/guard.service"
 fi
-# BindsTo ends the unit with its guard, but not the unit's container. At boot the guard's first demotion comes before podman revives containers.
+# BindsTo stops the unit with its guard, but not the unit's container. At boot, the guard's first
+# demotion runs before podman restarts containers.
 if [ "$(fact launches)" = container ]; then
   sed -i -e "s|^Restart=always\$|ExecStopPost=-$command --stop-unit /etc/baton/%i.json\n&|" -e 's|^After=.*|& docker.service\nBefore=podman-restart.service|' "$stage/installed/guard.service"
 fi
@@ -345,14 +357,14 @@ FACTS
 rm -rf "${home:?}/$release"
 mv -T "$stage" "$home/$release"
 getent group baton >/dev/null || groupadd --system baton
-# Over the keys of another guard nothing is mounted: a fence would not find them.
+# Never mount over another guard's keys, because a fence would not find them.
 mount_file=/etc/systemd/system/run-baton.mount
 if [ ! -e "$mount_file" ] && [ -z "$(ls -A /run/baton 2>/dev/null)" ] && [ -z "$(ls -d /etc/baton/*.env 2>/dev/null)" ]; then
   case "$(uname -r)" in 6.[4-9]* | 6.[1-9][0-9]* | [7-9].* | [1-9][0-9].*) place "$home/$release/systemd/run-baton.mount" "$mount_file" 0644 ;; esac
 fi
 
-# --- The switch. What fails from here on brings the old release back.
-back() { # REASON
+# --- The switch. Any failure from here on restores the previous release.
+roll_back() { # REASON
   printf 'install.sh: %s\n' "$1" >&2
   systemctl stop "$guard" 2>/dev/null || true
   if [ -z "$now" ] || [ "$now" = "$release" ]; then
@@ -364,19 +376,20 @@ back() { # REASON
   fail "back to release $now: its guard runs, and opens when it has read the lease" 3
 }
 running_kind=$kind
-# On a node that has no guard yet, the validator signs on as it did until its key is handed over: CometBFT's node is left running.
-if [ -n "$now" ]; then running_kind=$(kind_of "$now"); fi
+# On a node without a guard, the validator keeps signing until its key is handed over, so a CometBFT
+# node is left running.
+if [ -n "$now" ]; then running_kind=$(read_kind "$now"); fi
 # A change of kind stops the node as well.
 [ "$running_kind" = "$kind" ] || running_kind=both
 stop_for "$running_kind" || fail "$unit or $guard does not stop; release $now stays" 3
 switch_to "$release"
-effective "$kind" || back "a drop-in or another unit file undoes what was installed"
+check_effective_units "$kind" || roll_back "a drop-in or another unit file undoes what was installed"
 [ "$standby" = yes ] || systemctl disable "$unit" >/dev/null 2>&1 || true
-start_guard || back "the guard of release $release does not start"
+start_guard || roll_back "the guard of release $release does not start"
 [ -z "$now" ] || [ "$now" = "$release" ] || point previous "$now"
-for one in "$home"/*/; do
-  one=$(basename "$one")
-  case "$one" in current | previous | "$release" | "$(release_of previous)") ;; *) rm -rf "${home:?}/$one" ;; esac
+for entry in "$home"/*/; do
+  entry=$(basename "$entry")
+  case "$entry" in current | previous | "$release" | "$(read_release previous)") ;; *) rm -rf "${home:?}/$entry" ;; esac
 done
-say "The guard of $validator runs (release $release) and holds nothing until the lease names this node."
-say "Next: baton status $validator"
+log "The guard of $validator runs (release $release) and holds nothing until the lease names this node."
+log "Next: baton status $validator"
