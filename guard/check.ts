@@ -30,6 +30,7 @@ const isForeignKey = (file: string, chain: ChainConfig): boolean => {
       registry[chain.kind]?.isForeignKey?.(decodeText(readFileSync(file)), chain) === true
     );
   } catch {
+    // A file that cannot be read or parsed is not known to be another key.
     return false;
   }
 };
@@ -119,7 +120,8 @@ export const checkHeldHere = async (
       signal,
     );
     return lease?.holder === config.node ? 'yes' : 'no';
-  } catch {
+  } catch (error) {
+    process.stderr.write(`The lease cannot be read: ${String(error)}\n`);
     return 'unknown';
   }
 };

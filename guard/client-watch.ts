@@ -5,13 +5,17 @@ import type { ChainConfig } from '../core/config/config.ts';
 import { clientInfo, noProofPrefix, type ClientInfo } from '../core/guard/client.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import type { Systemctl } from '../adapters/os/commands.ts';
+import type { LogFailure } from './failure-log.ts';
 
 /** Reports to `baton doctor` which client this node runs, and whether its stop can be proven. */
 
 const intervalMs = durationMs(30_000);
 const maxFileBytes = 1_000_000;
 
-/** The client's user chooses the path, and a pipe in its place would hang the guard. */
+/**
+ * Null unless the path is a readable, regular file. The client's user chooses the path, and a pipe
+ * in its place would hang the guard.
+ */
 const readRegularFile = (file: string): string | null => {
   try {
     const stats = statSync(file);
@@ -45,6 +49,7 @@ interface ClientWatch {
   /** What would prevent a proof, as `cause: fix`. */
   readonly audit?: (() => Promise<string | null>) | undefined;
   readonly log?: (message: string) => void;
+  readonly logFailure?: LogFailure;
   readonly chain: ChainConfig;
   readonly launch: () => Promise<Launch>;
   readonly write: (info: ClientInfo) => Promise<void>;
@@ -62,7 +67,7 @@ const toSetting = (obstacle: string): ClientInfo['setting'] => {
 
 /** Runs until the signal aborts, and writes only when something has changed. It never throws. */
 export const watchClient = async (
-  { check, audit, log, chain, launch, write, clock }: ClientWatch,
+  { check, audit, log, logFailure, chain, launch, write, clock }: ClientWatch,
   signal: AbortSignal,
 ): Promise<void> => {
   let written: ClientInfo | undefined;
@@ -72,14 +77,18 @@ export const watchClient = async (
       const obstacle = (await audit?.()) ?? null;
       if (obstacle !== null && obstacle !== logged) log?.(`${noProofPrefix}${obstacle}.`);
       logged = obstacle;
-      const release = await check?.release(chain, signal).catch(() => written?.release);
+      const release = await check?.release(chain, signal).catch((error: unknown) => {
+        if (!signal.aborted) logFailure?.("Reading the client's version", error);
+        return written?.release;
+      });
       let setting = check?.setting?.(await launch());
       if (obstacle !== null && setting?.state !== 'on') setting = toSetting(obstacle);
       const info = clientInfo.parse({ release: release ?? null, ...(setting && { setting }) });
       if (!isDeepStrictEqual(info, written)) await write(info);
       written = info;
-    } catch {
-      // An older stack rejects this item. The next round tries again.
+    } catch (error) {
+      // For example, an older stack rejects this item. The next round tries again.
+      logFailure?.('Reporting the client', error);
     }
     await clock.sleep(intervalMs, signal).catch(() => undefined);
   }

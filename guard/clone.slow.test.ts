@@ -6,7 +6,8 @@ import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.t
 /** Two guards with one node identity, on two machines. */
 
 const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
-const [me, other] = ['a'.repeat(32), 'b'.repeat(32)];
+const me = 'a'.repeat(32);
+const other = 'b'.repeat(32);
 const stored = (of: Partial<NodeReport> = {}): NodeReport =>
   reportOf({ writer: other, sequence: 7, after: 6, ...of });
 /** The other guard writes its next report. */

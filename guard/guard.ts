@@ -244,14 +244,14 @@ export class Guard {
     await this.#driver.demote(this.#stopSignal());
     this.#isOpen = false;
     this.#log('The gate is closed, verified, and the key is dropped.');
-    await this.#report({}).catch(() => undefined);
+    await this.#tryReport();
   }
 
   async #open(term: Term, lease: Lease, signal: AbortSignal): Promise<void> {
     const { config, reporter, peers } = this.#options;
     try {
       const declaration = buildDeclaration(term, config, peers?.peerIds);
-      const lastReport = reporter.lastReport;
+      const { lastReport } = reporter;
       if (lastReport?.armedTerm === term) {
         if (isDeclarationChanged(lastReport, declaration)) {
           throw new Error(
@@ -304,10 +304,12 @@ export class Guard {
       }
       void this.#options.unit?.audit();
       this.#log(`The gate is open in term ${term}.`);
-      await this.#report({}).catch(() => undefined);
+      await this.#tryReport();
     } catch (error) {
       this.#dropTerm(term);
-      await this.#close().catch(() => undefined);
+      await this.#close().catch((closeError: unknown) => {
+        this.#options.logFailure?.('Closing after a failed open', closeError);
+      });
       reporter.distress = { code: null, message: (error as Error).message };
       throw error;
     }
@@ -338,7 +340,11 @@ export class Guard {
               localWatermark,
               lease?.watermark?.kind === localWatermark.kind ? lease.watermark : null,
             );
-      const handover = await readHandover(this.#driver, this.#options.reporter);
+      const handover = await readHandover(
+        this.#driver,
+        this.#options.reporter,
+        this.#options.logFailure,
+      );
       await this.#report(
         { relinquished: { term, watermark, ...(handover === null ? {} : { handover }) } },
         signal,
@@ -391,9 +397,13 @@ export class Guard {
 
   /** @returns whether the table acknowledged the report. */
   #tryReport(signal?: AbortSignal): Promise<boolean> {
-    return isAcknowledged(this.#report({}, signal), (reason) => {
-      this.#logReason(reason);
-    });
+    return isAcknowledged(
+      this.#report({}, signal),
+      (reason) => {
+        this.#logReason(reason);
+      },
+      this.#options.logFailure,
+    );
   }
 
   async #reportLoop(signal: AbortSignal): Promise<void> {
@@ -404,7 +414,10 @@ export class Guard {
     while (!signal.aborted) {
       const health: Health = await this.#driver
         .health(this.#isOpen, AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]))
-        .catch(() => ({ synced: false, height: null, distress: healthUnknown }));
+        .catch((error: unknown) => {
+          if (!signal.aborted) this.#options.logFailure?.('The health check', error);
+          return { synced: false, height: null, distress: healthUnknown };
+        });
       reporter.health = health;
       if (health.stalled === true) this.#reopen();
       const wakeReason = getWakeReason(health, this.#isOpen);
@@ -429,8 +442,11 @@ export class Guard {
         failed = !(await this.#tryReport(signal));
       }
       // After the report, which Watch reads first. A lost signal only costs time.
-      if (wakesWatch && reporter.lastReport)
-        this.#options.wakeWatch?.(reporter.lastReport).catch(() => undefined);
+      if (wakesWatch && reporter.lastReport) {
+        this.#options.wakeWatch?.(reporter.lastReport).catch((error: unknown) => {
+          this.#options.logFailure?.('Waking Watch', error);
+        });
+      }
       this.#options.onCycle?.('report');
       const pauseMs = durationMs(Math.min(healthPollMs, intervalMs / 2));
       const wakeUp = AbortSignal.any([signal, this.#pacer.reportRequested]);

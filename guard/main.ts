@@ -24,6 +24,7 @@ import { runInstallerCommand } from './check.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { createCredentials } from './credentials.ts';
+import { createFailureLog, type LogFailure } from './failure-log.ts';
 import { Guard } from './guard.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
@@ -49,11 +50,14 @@ const log = (message: string): void => {
   process.stdout.write(`${JSON.stringify({ at: systemClock.epochMs(), guard: message })}\n`);
 };
 
+const logFailure: LogFailure = createFailureLog(systemClock, log);
+
 const diskFreeBytes = (folder: string): number | null => {
   try {
     const { bavail, bsize } = statfsSync(folder);
     return bavail * bsize;
-  } catch {
+  } catch (error) {
+    logFailure('Reading the free disk space', error);
     return null;
   }
 };
@@ -89,8 +93,11 @@ const onWaitingForTable = (watchdog: Watchdog): void => {
   loggedWaiting = true;
 };
 
-const openUnit = (config: GuardConfig): ValidatorUnit =>
-  createValidatorUnit(config, { isSandboxed: !isDrill(config, process.env['BATON_ROOT']) });
+const openUnit = (config: GuardConfig, options: { logFailure?: LogFailure } = {}): ValidatorUnit =>
+  createValidatorUnit(config, {
+    ...options,
+    isSandboxed: !isDrill(config, process.env['BATON_ROOT']),
+  });
 
 type Runnable = Pick<Guard, 'run'>;
 
@@ -138,13 +145,13 @@ const createSharedParts = (
     if (config.custody === 'gate') await memberTable.requireRecorded(id, timeout());
     await records.writeRest(config, { table: id, term: readHighestTerm(stateDir) }, timeout());
   };
-  const unit = openUnit(config);
+  const unit = openUnit(config, { logFailure });
   const signingUnit = isGuardSigner(config) ? undefined : unit;
   const reporter = new Reporter({
     config,
     clock: systemClock,
     writer: randomHex(16),
-    memory: new WriterFile({ stateDir: config.paths.stateDir, place: getLockScope() }),
+    memory: new WriterFile({ stateDir: config.paths.stateDir, place: getLockScope(), logFailure }),
     deleteWatermark: () => {
       state.remove();
       invalidateTermRecord(config.paths.stateDir);
@@ -159,12 +166,14 @@ const createSharedParts = (
       return systemClock.sleep(durationMs(500), signal);
     },
     timeout,
-    home: () => identifyHomeTable({ stateDir, log, identity, publishClaim: publishTableClaim }),
+    home: () =>
+      identifyHomeTable({ stateDir, log, logFailure, identity, publishClaim: publishTableClaim }),
     // An active-active validator has no lease.
     readLease: async (signal) =>
       config.custody === 'gate' ? undefined : lease.read(config.validator, signal),
     readHighestTerm: () => readHighestTerm(stateDir),
     onTableRolledBack: restartGuard,
+    logFailure,
   });
   const withClientWatch = (guard: Runnable): Runnable => ({
     run: async (signal) => {
@@ -174,6 +183,7 @@ const createSharedParts = (
         clock: systemClock,
         launch: () => inspectLaunch(unit, config.unit),
         log,
+        logFailure,
         audit: signingUnit && (() => signingUnit.audit()),
         write: (info: ClientInfo) => records.writeClient(config, info, timeout()),
       };
@@ -190,7 +200,7 @@ const createSharedParts = (
     state,
     watchdog,
     reporter,
-    ring: wakeWatch,
+    wakeWatch,
     memberTable,
     withClientWatch,
     unit,
@@ -206,17 +216,8 @@ const createLeaseGuard = (
     restartGuard,
   }: { createDriver: (options: DriverOptions) => Driver; restartGuard: () => void },
 ): Runnable => {
-  const {
-    lease,
-    keys,
-    state,
-    watchdog,
-    reporter,
-    ring: wakeWatch,
-    withClientWatch,
-    unit,
-    signingUnit,
-  } = createSharedParts(config, notify, restartGuard);
+  const { lease, keys, state, watchdog, reporter, wakeWatch, withClientWatch, unit, signingUnit } =
+    createSharedParts(config, notify, restartGuard);
   const { peers } = config;
   const guard = new Guard({
     config,
@@ -228,11 +229,13 @@ const createLeaseGuard = (
         reporter,
         privateKey: loadPrivateKey(peers.keyFile),
         log,
+        logFailure,
       }),
     clock: systemClock,
     reporter,
     wakeWatch,
     log,
+    logFailure,
     unit: signingUnit,
     driver: (maySign) =>
       createDriver({
@@ -303,6 +306,7 @@ const createMemberGuard = (
     clock: systemClock,
     reporter,
     log,
+    logFailure,
     driver: (maySign) =>
       createDriver({
         config,
@@ -394,7 +398,7 @@ const main = async (): Promise<void> => {
     );
     return;
   }
-  const notify = new ServiceNotify();
+  const notify = new ServiceNotify(logFailure);
   const controller = new AbortController();
   for (const name of ['SIGTERM', 'SIGINT'] as const) {
     process.once(name, () => {

@@ -7,6 +7,7 @@ import { getReportIntervalMs } from '../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 import { ActionQueue } from './action-queue.ts';
 import type { GuardConfig } from './config.ts';
+import type { LogFailure } from './failure-log.ts';
 import { isAcknowledged, type Reporter } from './report.ts';
 import type { Loop } from './watchdog.ts';
 
@@ -37,6 +38,7 @@ export interface MemberGuardOptions {
   /** `maySign` is true while this node is a member. It applies in addition to the arbiter. */
   readonly driver: (maySign: () => boolean) => MemberDriver;
   readonly log: (message: string) => void;
+  readonly logFailure?: LogFailure;
   /** Called after every iteration of a loop, to feed the watchdog. */
   readonly onCycle?: (loop: Loop) => void;
   /** Called once the first demotion is verified. */
@@ -179,7 +181,9 @@ export class MemberGuard {
       this.#log('This node signs, and the arbiter decides each signature.');
     } catch (error) {
       reporter.distress = { code: null, message: (error as Error).message };
-      await this.#close().catch(() => undefined);
+      await this.#close().catch((closeError: unknown) => {
+        this.#options.logFailure?.('Closing after a failed open', closeError);
+      });
       throw error;
     }
   }
@@ -199,6 +203,7 @@ export class MemberGuard {
       (reason) => {
         this.#log(reason);
       },
+      this.#options.logFailure,
     );
   }
 
@@ -213,7 +218,10 @@ export class MemberGuard {
           this.#loadedVersion !== null,
           AbortSignal.any([signal, clock.timeout(healthTimeoutMs)]),
         )
-        .catch(() => ({ synced: false, height: null, distress: healthUnknown }));
+        .catch((error: unknown) => {
+          if (!signal.aborted) this.#options.logFailure?.('The health check', error);
+          return { synced: false, height: null, distress: healthUnknown };
+        });
       reporter.health = health;
       // The next read opens the key again, from the state on disk.
       if (health.stalled === true && this.#loadedVersion !== null) this.#dropKey();

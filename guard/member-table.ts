@@ -70,8 +70,17 @@ export class MemberTable {
    * @throws unless the disk names it.
    */
   async requireRecorded(table: string, signal: AbortSignal): Promise<void> {
-    if (this.#recordedTable === null) await this.read(signal).catch(() => undefined);
-    if (this.#recordedTable !== table) throw new Error(`table ${table} is not recorded on disk`);
+    // A read that finds a void membership throws, but has still recorded the table.
+    const cause =
+      this.#recordedTable === null
+        ? await this.read(signal).then(
+            () => undefined,
+            (error: unknown) => error,
+          )
+        : undefined;
+    if (this.#recordedTable !== table) {
+      throw new Error(`table ${table} is not recorded on disk`, { cause });
+    }
   }
 
   /**

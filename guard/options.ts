@@ -4,6 +4,7 @@ import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
+import type { LogFailure } from './failure-log.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Reporter, ReportFields } from './report.ts';
 import type { ValidatorUnit } from './validator-unit.ts';
@@ -31,6 +32,7 @@ export interface GuardOptions {
   /** Under policy `ask`: the validator's other guards. */
   readonly peers?: Pick<Peers, 'peerIds' | 'run'> | undefined;
   readonly log: (message: string) => void;
+  readonly logFailure?: LogFailure;
   /** Called after every iteration of a loop, to feed the watchdog. */
   readonly onCycle?: (loop: Loop) => void;
   /**
@@ -63,8 +65,13 @@ const maxHandoverBytes = 16_384;
 export const readHandover = async (
   driver: Pick<Driver, 'handover'>,
   { lostRecord }: Pick<Reporter, 'lostRecord'>,
+  logFailure?: LogFailure,
 ): Promise<{ term: Term; bytes: string } | null> => {
-  const handover = lostRecord ? null : await Promise.resolve(driver.handover?.()).catch(() => null);
+  if (lostRecord) return null;
+  const handover = await Promise.resolve(driver.handover?.()).catch((error: unknown) => {
+    logFailure?.('Reading the handover', error);
+    return null;
+  });
   return !handover || handover.bytes.length > maxHandoverBytes
     ? null
     : { term: handover.term, bytes: handover.bytes.toString('base64') };

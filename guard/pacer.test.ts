@@ -11,7 +11,7 @@ describe('pace', () => {
     await withGuard(async (harness) => {
       harness.lease = leaseOf({ holder: birch });
       await harness.during(31_000);
-      const [reads, peeks] = [harness.reads, harness.peeks];
+      const { reads, peeks } = harness;
       await harness.during(30_000);
       expect([harness.reads - reads, harness.peeks - peeks]).toEqual([1, 9]);
       // A lagging replica shows the key as released to this node.

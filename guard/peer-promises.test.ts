@@ -29,9 +29,9 @@ const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
 /** A fake of `Peers`, with which the test grants promises itself. */
 class TestPeers {
   view: GuardView | null = null;
-  readonly asks: NodeId[];
-  constructor(asks: NodeId[] = [birch]) {
-    this.asks = asks;
+  readonly peerIds: NodeId[];
+  constructor(peerIds: NodeId[] = [birch]) {
+    this.peerIds = peerIds;
   }
   async run(view: GuardView): Promise<void> {
     this.view = view;

@@ -33,6 +33,7 @@ import {
 import { findAbandonedTerm } from '../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
+import type { LogFailure } from './failure-log.ts';
 import type { HomeTable } from './table-file.ts';
 import type { WriterStore } from './writer-file.ts';
 
@@ -78,6 +79,7 @@ export interface ReporterOptions {
   readonly readHighestTerm: () => number;
   /** The table was restored while this guard ran, so its state is stale and it must exit. */
   readonly onTableRolledBack?: () => void;
+  readonly logFailure?: LogFailure;
 }
 
 /**
@@ -87,6 +89,7 @@ export interface ReporterOptions {
 export const isAcknowledged = async (
   write: Promise<void>,
   log: (reason: string) => void,
+  logFailure?: LogFailure,
 ): Promise<boolean> => {
   try {
     await write;
@@ -94,6 +97,7 @@ export const isAcknowledged = async (
   } catch (error) {
     const { name, message } = error as Error;
     if (['NodeCloned', 'TableReplaced', 'StopUnproven'].includes(name)) log(message);
+    else logFailure?.('Writing the report', error);
     return false;
   }
 };
@@ -220,6 +224,7 @@ export class Reporter {
           : { floor: stored?.floor ?? 0, relinquished };
       } catch (error) {
         if (signal.aborted) return undefined;
+        this.#options.logFailure?.('Reading the report and the lease', error);
         await pause(signal).catch(() => undefined);
         if ((error as Error).name === 'LeaseInvalid') throw error;
       }
@@ -232,6 +237,7 @@ export class Reporter {
    */
   write(changes: Partial<ReportFields>, signal?: AbortSignal): Promise<void> {
     const done = this.#writeQueue.then(() => this.#write(changes, signal));
+    // The caller handles a failure. The queue only has to continue.
     this.#writeQueue = done.catch(() => undefined);
     return done;
   }
@@ -291,9 +297,12 @@ export class Reporter {
   async #onWriteRefused(stored: NodeReport | undefined): Promise<never> {
     const { clock, markRival, timeout } = this.#options;
     this.#state = onRefused(this.#state, stored, clock.steadyMs());
-    const { tableRolledBack: wentBack } = this.#state;
-    if (wentBack) this.#options.onTableRolledBack?.();
-    else if (stored) await markRival(stored, this.#state.me, timeout()).catch(() => undefined);
+    if (this.#state.tableRolledBack) this.#options.onTableRolledBack?.();
+    else if (stored) {
+      await markRival(stored, this.#state.me, timeout()).catch((error: unknown) => {
+        this.#options.logFailure?.('Notifying the other guard', error);
+      });
+    }
     throw this.#toRefusalError(
       this.#checkTakeover() ?? 'another guard has written in the name of this node',
     );

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import type { LogFailure } from './failure-log.ts';
 
 type NotifyMessage = 'READY=1' | 'WATCHDOG=1' | 'STOPPING=1';
 
@@ -11,8 +12,13 @@ type NotifyMessage = 'READY=1' | 'WATCHDOG=1' | 'STOPPING=1';
  * watchdog message.
  */
 export class ServiceNotify {
+  readonly #logFailure: LogFailure | undefined;
   #pending = false;
   #ready = false;
+
+  constructor(logFailure?: LogFailure) {
+    this.#logFailure = logFailure;
+  }
 
   send(message: NotifyMessage): void {
     if (message !== 'WATCHDOG=1') this.#ready = message === 'READY=1';
@@ -22,8 +28,14 @@ export class ServiceNotify {
     this.#pending = true;
     const messages: readonly NotifyMessage[] =
       this.#ready && message === 'WATCHDOG=1' ? ['READY=1', message] : [message];
-    execFile('systemd-notify', [`--pid=${process.pid}`, ...messages], { timeout: 2_000 }, () => {
-      this.#pending = false;
-    });
+    execFile(
+      'systemd-notify',
+      [`--pid=${process.pid}`, ...messages],
+      { timeout: 2_000 },
+      (error) => {
+        if (error) this.#logFailure?.('Notifying systemd', error);
+        this.#pending = false;
+      },
+    );
   }
 }

@@ -16,8 +16,9 @@ describe('the table that a guard uses', () => {
   const identify = async (
     stateDir: string,
     facts: TableFacts | null,
-  ): Promise<{ home: HomeTable; said: string[]; told: string[] }> => {
-    const [logs, published]: [string[], string[]] = [[], []];
+  ): Promise<{ home: HomeTable; logs: string[]; published: string[] }> => {
+    const logs: string[] = [];
+    const published: string[] = [];
     const publishClaim = async (id: string): Promise<void> => void published.push(id);
     return {
       home: await identifyHomeTable({
@@ -26,14 +27,14 @@ describe('the table that a guard uses', () => {
         identity: async () => facts,
         log: (message) => logs.push(message),
       }),
-      said: logs,
-      told: published,
+      logs,
+      published,
     };
   };
   test('is recorded once a report is acknowledged, and later guards do not count as moved', async () => {
     const dir = folder();
     for (const facts of [original, copy]) {
-      const { home, said: logs, told: published } = await identify(dir, facts);
+      const { home, logs, published } = await identify(dir, facts);
       expect(home.moved).toBe(facts === copy);
       expect(logs).toEqual(
         facts === copy
@@ -54,7 +55,7 @@ describe('the table that a guard uses', () => {
   });
   test('is neither published nor recorded if DynamoDB does not respond', async () => {
     const dir = folder();
-    const { home, said: logs, told: published } = await identify(dir, null);
+    const { home, logs, published } = await identify(dir, null);
     await home.commit();
     expect(home.moved).toBe(false);
     expect(published).toEqual([]);
@@ -99,7 +100,7 @@ describe('a guard in a table that its disk has not used', () => {
     const settled: unknown[] = [];
     const home = {
       moved: true,
-      settle: async () => void settled.push(settledOn?.stored?.relinquished?.term),
+      commit: async () => void settled.push(settledOn?.stored?.relinquished?.term),
     };
     let settledOn: Bench | undefined;
     await withGuard(

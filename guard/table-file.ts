@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
+import type { LogFailure } from './failure-log.ts';
 
 /**
  * Which table this node uses. Each guard queries DynamoDB once at start, and records the result on
@@ -25,7 +26,7 @@ const unidentifiedTable: HomeTable = { moved: false, commit: async () => undefin
 /** Separate from `writer.json`, which earlier guards parse strictly. */
 const getTableFile = (stateDir: string): string => join(stateDir, 'table');
 
-/** The table that the previous guard on this disk used, if it recorded one. */
+/** The table that the previous guard on this disk used, or null if there is no readable record. */
 export const readLastTable = (stateDir: string, disk: Disk): string | null => {
   try {
     return disk.readFileSync(getTableFile(stateDir), 'utf8').trim();
@@ -44,9 +45,10 @@ export const identifyHomeTable = async (options: {
   /** Writes the table's id into the item that ReleaseKey reads. */
   readonly publishClaim: (id: string) => Promise<void>;
   readonly log: (message: string) => void;
+  readonly logFailure?: LogFailure;
   readonly disk?: Disk;
 }): Promise<HomeTable> => {
-  const { stateDir, log, publishClaim, disk = realDisk } = options;
+  const { stateDir, log, logFailure, publishClaim, disk = realDisk } = options;
   const facts = await options.identity();
   if (facts === null) {
     log(
@@ -69,8 +71,9 @@ export const identifyHomeTable = async (options: {
     try {
       replaceDurably({ file, temporary: `${file}.tmp`, text: `${id}\n`, what: 'the table' }, disk);
       recorded = id;
-    } catch {
+    } catch (error) {
       // If the disk refuses the write, the next guard gives up its term again, which is safe.
+      logFailure?.(`Writing ${file}`, error);
     }
   };
   let published = false;
@@ -82,7 +85,8 @@ export const identifyHomeTable = async (options: {
       published = true;
       try {
         await publishClaim(id);
-      } catch {
+      } catch (error) {
+        logFailure?.('Publishing which table this guard uses', error);
         // A restored table releases no key until this write succeeds. The next report tries again.
         published = false;
       }

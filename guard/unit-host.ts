@@ -6,13 +6,17 @@ import type { RunOnHost } from '../adapters/os/containers.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 import { maxScriptBytes } from '../adapters/os/workload.ts';
 import type { GuardConfig } from './config.ts';
+import type { LogFailure } from './failure-log.ts';
 import { ValidatorUnit, type UnitHost } from './validator-unit.ts';
 
 /** The real machine behind `ValidatorUnit`. */
 
 const timeoutMs = 5_000;
 
-/** Non-blocking, because another user may put a pipe in the file's place. */
+/**
+ * Null if the sandbox hides the file, or it is missing. Opens without blocking, because another
+ * user may put a pipe in the file's place.
+ */
 const readHead = (file: string): string | null => {
   try {
     const fd = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -35,13 +39,14 @@ const hasProcess = (pid: number): boolean => {
   }
 };
 
-const observationFile = (file: string): UnitHost['observation'] => {
+const observationFile = (file: string, logFailure?: LogFailure): UnitHost['observation'] => {
   let unsaved: string | null = null;
   return {
     read: () => {
       try {
         return unsaved ?? readFileSync(file, 'utf8').trim();
       } catch {
+        // Nothing has been observed yet.
         return '';
       }
     },
@@ -50,8 +55,9 @@ const observationFile = (file: string): UnitHost['observation'] => {
       try {
         replaceDurably({ file, temporary: `${file}.tmp`, text: `${line}\n`, what: file });
         unsaved = null;
-      } catch {
+      } catch (error) {
         // A full disk must not prevent a stop.
+        logFailure?.(`Writing ${file}`, error);
       }
     },
   };
@@ -61,7 +67,11 @@ const observationFile = (file: string): UnitHost['observation'] => {
  * @param options `isSandboxed`: the guard's own unit hides home folders and forbids what podman
  * does, so systemd runs these commands in a transient unit.
  */
-const createUnitHost = (options: { stateDir: string; isSandboxed: boolean }): UnitHost => {
+const createUnitHost = (options: {
+  stateDir: string;
+  isSandboxed: boolean;
+  logFailure?: LogFailure;
+}): UnitHost => {
   const run: RunOnHost = (argv, settings) => {
     if (!options.isSandboxed && settings.length === 0) return runCommand(argv, { timeoutMs });
     // Rootless podman leaves a helper behind that its containers share.
@@ -85,7 +95,7 @@ const createUnitHost = (options: { stateDir: string; isSandboxed: boolean }): Un
       const { exitCode, stdout } = await run(['head', '-c', String(maxScriptBytes), file], []);
       return exitCode === 0 ? stdout : null;
     },
-    observation: observationFile(join(options.stateDir, 'launch')),
+    observation: observationFile(join(options.stateDir, 'launch'), options.logFailure),
   };
 };
 
@@ -94,7 +104,7 @@ const minSystemctlMs = 3_000;
 
 export const createValidatorUnit = (
   { unit, launches, paths, timing }: Pick<GuardConfig, 'unit' | 'launches' | 'paths' | 'timing'>,
-  { isSandboxed }: { isSandboxed: boolean },
+  options: { isSandboxed: boolean; logFailure?: LogFailure },
 ): ValidatorUnit =>
   new ValidatorUnit({
     unit,
@@ -102,5 +112,5 @@ export const createValidatorUnit = (
     stopMs: timing.stopMs,
     timeoutMs: Math.max(minSystemctlMs, timing.stopMs),
     clock: systemClock,
-    host: createUnitHost({ stateDir: paths.stateDir, isSandboxed }),
+    host: createUnitHost({ stateDir: paths.stateDir, ...options }),
   });

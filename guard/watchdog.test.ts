@@ -9,9 +9,10 @@ import { loopLimits, Watchdog, type Loop } from './watchdog.ts';
 const limits = loopLimits({ pollMs: 1_000, readTimeoutMs: 2_000, stopMs: 3_000 });
 const run = (
   rounds: readonly (readonly [atMs: number, loop: Loop])[],
-): { fed: number[]; said: string[] } => {
+): { fed: number[]; logs: string[] } => {
   let now = 0;
-  const [fed, logs]: [number[], string[]] = [[], []];
+  const fed: number[] = [];
+  const logs: string[] = [];
   const watchdog = new Watchdog({
     clock: { steadyMs: () => steadyMs(now) },
     limits,
@@ -22,7 +23,7 @@ const run = (
     now = atMs;
     watchdog.beat(loop);
   }
-  return { fed, said: logs };
+  return { fed, logs };
 };
 /** Each loop iterates once a second, except for one that stops at the given time. */
 const seconds = (count: number, stops?: { loop: Loop; atS: number }): [number, Loop][] =>
@@ -36,7 +37,7 @@ describe('the watchdog', () => {
   test('is fed once a second while all loops make progress', () => {
     expect(run(seconds(40))).toEqual({
       fed: Array.from({ length: 40 }, (_, at) => at * 1_000),
-      said: [],
+      logs: [],
     });
   });
   test("each loop's limit covers what an iteration may wait for", () => {
@@ -47,7 +48,7 @@ describe('the watchdog', () => {
     ['gate', 2_000],
     ['report', 21_000],
   ])('is no longer fed when "%s" makes no progress', (loop, limitMs) => {
-    const { fed, said: logs } = run(seconds(60, { loop, atS: 10 }));
+    const { fed, logs } = run(seconds(60, { loop, atS: 10 }));
     expect(fed.at(-1)).toBe(9_000 + limitMs);
     expect(logs).toEqual([
       `The loop "${loop}" makes no progress: systemd ends this guard if that lasts.`,

@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import type { WriterRecord } from '../core/safety/sole-writer.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
+import type { LogFailure } from './failure-log.ts';
 
 /**
  * This machine's record of the last guard that reported from it. It is on the same disk as the
@@ -32,7 +33,8 @@ export interface WriterStore {
 
 /**
  * This kernel boot and network namespace, within which only one guard can hold the lock. Two
- * containers on one machine, or two copies of a container, have different namespaces.
+ * containers on one machine, or two copies of a container, have different namespaces. Null on a
+ * system without /proc.
  */
 export const getLockScope = (): string | null => {
   try {
@@ -47,18 +49,28 @@ export class WriterFile implements WriterStore {
   readonly statedEnded: string | null;
   readonly #file: string;
   readonly #disk: Disk;
+  readonly #logFailure: LogFailure | undefined;
   #last: WriterRecord | null = null;
 
-  constructor(options: { stateDir: string; place: string | null; disk?: Disk }) {
+  constructor(options: {
+    stateDir: string;
+    place: string | null;
+    disk?: Disk;
+    logFailure?: LogFailure;
+  }) {
     this.place = options.place;
     this.#file = join(options.stateDir, 'writer.json');
     this.#disk = options.disk ?? realDisk;
+    this.#logFailure = options.logFailure;
     this.#disk.mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
     this.statedEnded = this.#readStatedEnded(options.stateDir);
     try {
       this.#last = writerRecord.parse(JSON.parse(this.#disk.readFileSync(this.#file, 'utf8')));
-    } catch {
+    } catch (error) {
       // Without a readable record the guard proves nothing, and only waits longer.
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
+        this.#logFailure?.(`Reading ${this.#file}`, error);
+      }
     }
   }
 
@@ -66,6 +78,7 @@ export class WriterFile implements WriterStore {
     try {
       return this.#disk.readFileSync(join(stateDir, 'ended'), 'utf8').trim();
     } catch {
+      // The file exists only after an operator has written it.
       return null;
     }
   }
@@ -82,8 +95,9 @@ export class WriterFile implements WriterStore {
         { file: this.#file, temporary: `${this.#file}.tmp`, text, what: 'the writer' },
         this.#disk,
       );
-    } catch {
+    } catch (error) {
       // A full disk must not keep the guard from reporting it. The next guard then waits longer.
+      this.#logFailure?.(`Writing ${this.#file}`, error);
     }
   }
 }

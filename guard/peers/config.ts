@@ -138,6 +138,7 @@ export const loadPrivateKey = (file: string): KeyObject => {
   try {
     key = createPrivateKey(decodeText(readFileSync(file)));
   } catch {
+    // The cause is dropped, because it could quote the file.
     throw invalidKey('cannot be read as a private key');
   }
   if (key.asymmetricKeyType !== 'ed25519') throw invalidKey('holds no Ed25519 key');

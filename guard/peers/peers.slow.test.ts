@@ -296,7 +296,7 @@ const pair = async (of: { birchIdle?: boolean; asks?: (typeof amber)[] } = {}) =
     return state;
   });
   await systemClock.sleep(durationMs(900));
-  return { rounds, said: logs, promised };
+  return { rounds, logs, promised };
 };
 
 describe('two guards', () => {
@@ -307,12 +307,12 @@ describe('two guards', () => {
     expect((promised[1]?.promises.untilMs ?? 0) - systemClock.steadyMs()).toBeGreaterThan(13_000);
   });
   test('a guard that is not idle promises nothing', async () => {
-    const { rounds, said: logs } = await pair({ birchIdle: false });
+    const { rounds, logs } = await pair({ birchIdle: false });
     expect(rounds).toEqual([]);
     expect(logs).toContain(`Not all others promise: ${birch} refuses: this guard is not idle.`);
   });
   test('a declared peer that cannot be reached fails the round', async () => {
-    const { rounds, said: logs } = await pair({ asks: [birch, cedar] });
+    const { rounds, logs } = await pair({ asks: [birch, cedar] });
     expect(rounds).toEqual([]);
     expect(logs).toContain(`Not all others promise: ${cedar} gives no answer that counts.`);
   });

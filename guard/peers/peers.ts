@@ -12,6 +12,7 @@ import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import type { GuardConfig } from '../config.ts';
+import type { LogFailure } from '../failure-log.ts';
 import type { Reporter } from '../report.ts';
 import { requestPromise, type Peer } from './client.ts';
 import { parseAddress, type PeersConfig } from './config.ts';
@@ -41,6 +42,7 @@ export interface PeersOptions {
   readonly reporter: Pick<Reporter, 'writer' | 'promises' | 'recordPromises' | 'lastReport'>;
   readonly privateKey: KeyObject;
   readonly log: (message: string) => void;
+  readonly logFailure?: LogFailure;
 }
 
 const pollIntervalMs = durationMs(100);
@@ -148,8 +150,9 @@ export class Peers {
     if (!peer) return null;
     try {
       return await requestPromise(peer, request, this.#options.privateKey, signal);
-    } catch {
+    } catch (error) {
       // A missing response is not a promise, whatever the cause.
+      this.#options.logFailure?.(`Requesting a promise from ${request.asked}`, error);
       return null;
     }
   }

@@ -38,6 +38,7 @@ export class PeerServer {
   constructor(options: PeerServerOptions) {
     this.#options = options;
     this.#server = createServer({ pauseOnConnect: true }, (socket) => {
+      // Any host may connect and send anything, so a failed connection is not worth a log line.
       this.#serve(socket)
         .catch(() => undefined)
         .finally(() => {
