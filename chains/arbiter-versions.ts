@@ -77,7 +77,7 @@ export class ArbiterVersions {
         file: this.#file,
         temporary: `${this.#file}.tmp`,
         text,
-        what: 'what the arbiter has shown',
+        description: 'what the arbiter has shown',
       });
     } catch {
       // A failing disk also fails the watermark write, which stops the signer.

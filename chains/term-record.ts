@@ -43,7 +43,7 @@ export class TermRecordFile {
       file: join(this.#folder, fileName),
       temporary: join(this.#folder, `.${fileName}.tmp`),
       text,
-      what: 'the record of the term',
+      description: 'the record of the term',
     });
   }
 }

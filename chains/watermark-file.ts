@@ -168,7 +168,10 @@ export class StateFile {
     const temporary = join(dirname(this.#file), `.${String(process.pid)}.tmp`);
     const text = `${JSON.stringify(withCanonicalKeyOrder(position))}\n${JSON.stringify(detail)}\n${taggedMarker}\n`;
     const tag = { writer: this.#tag, label: formatTag(position, detail?.content ?? null) };
-    replaceDurably({ file: this.#file, temporary, text, what: 'the watermark', tag }, this.#disk);
+    replaceDurably(
+      { file: this.#file, temporary, text, description: 'the watermark', tag },
+      this.#disk,
+    );
   }
 
   /** Deletes the record durably, for when it would no longer be accurate. */

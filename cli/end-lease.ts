@@ -1,7 +1,7 @@
 import type { Retirement } from '../adapters/aws/past-configs.ts';
 import { nodeLabel, type ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { personOf } from '../core/safety/approval.ts';
+import { getPrincipalName } from '../core/safety/approval.ts';
 import type { Evidence, EvidenceKind } from '../core/safety/evidence.ts';
 import { attemptId, type AttemptId } from '../core/safety/ids.ts';
 import { end, endClaim, isEnded, recordProof, takeTerm, type Lease } from '../core/safety/lease.ts';
@@ -114,7 +114,7 @@ const seekEvidence = async (
 
 const requireSecondOperator = async (context: Context, retired: Retirement): Promise<string> => {
   const caller = await context.whoAmI();
-  if (personOf(caller) !== personOf(retired.by)) return caller;
+  if (getPrincipalName(caller) !== getPrincipalName(retired.by)) return caller;
   throw new BatonError(
     'ApproverNotAllowed',
     `you retired ${retired.config.id}, so the statement must come from a second person`,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { maxAttempts, type Attempt } from '../core/failover/attempts.ts';
-import { evidenceOf } from '../core/failover/history.ts';
+import { findEvidenceKind } from '../core/failover/history.ts';
 import { parseWith } from '../core/parse.ts';
 import type { EvidenceKind } from '../core/safety/evidence.ts';
 import { executionName } from '../core/safety/ids.ts';
@@ -62,7 +62,7 @@ const readMove = async (
     sentence: found.sentence ?? found.cause ?? null,
     summary: findEnding(found, events).what || null,
     tookMs: startedMs === undefined || stoppedMs === undefined ? null : stoppedMs - startedMs,
-    evidence: evidenceOf(events),
+    evidence: findEvidenceKind(events),
   };
 };
 

@@ -1,7 +1,7 @@
 import type { Retirement } from '../adapters/aws/past-configs.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
-import { isPlaceholder, shortestStatement } from '../core/approvals/statement.ts';
+import { isPlaceholder, minStatementLength } from '../core/approvals/statement.ts';
 import { readLastLane } from './shared/arbiter-lanes.ts';
 import { loadConfig, type Context, parseValidator, parseFreeText, requireYes } from './context.ts';
 import { endLease } from './end-lease.ts';
@@ -37,7 +37,7 @@ const parseStatement = ({ stop, attest }: RetireOptions): string | undefined => 
     throw new BatonError('InputInvalid', '--attest needs --stop', { field, fix: 'Add --stop.' });
   }
   const statement = parseFreeText(attest, field);
-  if (statement.length >= shortestStatement && !isPlaceholder(statement, [])) return statement;
+  if (statement.length >= minStatementLength && !isPlaceholder(statement, [])) return statement;
   throw new BatonError('InputInvalid', `"${statement}" does not state what became of the machine`, {
     field,
     fix: 'State in your own words why the machine can never sign again.',

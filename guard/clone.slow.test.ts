@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
 import { birch, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
-import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.ts';
+import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-bench.ts';
 
 /** Two guards with one node identity, on two machines. */
 
-const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
+const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && maySign();
 const me = 'a'.repeat(32);
 const other = 'b'.repeat(32);
 const stored = (of: Partial<NodeReport> = {}): NodeReport =>
   reportOf({ writer: other, sequence: 7, after: 6, ...of });
 /** The other guard writes its next report. */
-const writeRivalReport = (harness: Bench): void => {
+const writeRivalReport = (harness: GuardHarness): void => {
   harness.stored = stored({
     sequence: (harness.stored?.sequence ?? 0) + 1,
     after: harness.stored?.sequence ?? 0,

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
 import { amber, birch, fencing, leaseOf, run, t, v } from '../test/support/core.ts';
-import { withGuard, type Bench } from '../test/support/guard-bench.ts';
+import { withGuard, type GuardHarness } from '../test/support/guard-bench.ts';
 
 /** The guard's cycle on a virtual clock. */
 
-const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
+const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && maySign();
 
 describe('opening', () => {
   test('demotes first, then opens for the holder once its declaration is stored', async () => {

@@ -168,7 +168,7 @@ export class MemberTable {
     try {
       // Adoption raises a restored arbiter, but its write count stays behind the previous table's.
       if (hasMoved || (table.restored && this.#isFirstRecord)) clearArbiterVersions(stateDir, disk);
-      replaceDurably({ file, temporary: `${file}.tmp`, text, what: 'the table' }, disk);
+      replaceDurably({ file, temporary: `${file}.tmp`, text, description: 'the table' }, disk);
     } catch (cause) {
       throw new BatonError('GuardRefused', `this node signs nothing: ${file} cannot be written.`, {
         cause,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { birch, leaseOf } from '../test/support/core.ts';
-import { withGuard, type Bench } from '../test/support/guard-bench.ts';
+import { withGuard, type GuardHarness } from '../test/support/guard-bench.ts';
 
 /** How often the whole guard reads and reports, on a virtual clock. */
 
-const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
+const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && maySign();
 
 describe('pace', () => {
   test('a quiet standby peeks, and confirms any change with a consistent read', async () => {

@@ -6,7 +6,7 @@ import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs, steadyMs } from '../core/safety/time.ts';
 import { rawPublicKeyOf } from '../adapters/os/ed25519.ts';
 import { birch, cedar, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
-import { TestMemory, withGuard, type Bench } from '../test/support/guard-bench.ts';
+import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-bench.ts';
 import type { GuardView } from './peers/peers.ts';
 
 /**
@@ -24,7 +24,7 @@ const config = {
     nodes: [{ node: birch, address: 'birch:7000', publicKey: rawKey() }],
   },
 };
-const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
+const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && maySign();
 
 /** A fake of `Peers`, with which the test grants promises itself. */
 class TestPeers {
@@ -36,7 +36,7 @@ class TestPeers {
   async run(view: GuardView): Promise<void> {
     this.view = view;
   }
-  promise(harness: Bench): void {
+  promise(harness: GuardHarness): void {
     const round: PromiseRound = {
       term: t(1),
       sentMs: harness.clock.steadyMs(),
@@ -146,7 +146,7 @@ describe('a holder', () => {
 describe('a standby', () => {
   const lease = leaseOf({ holder: birch, candidate: birch });
   const standby = (
-    act: (harness: Bench, peers: TestPeers) => Promise<void>,
+    act: (harness: GuardHarness, peers: TestPeers) => Promise<void>,
     of: { before?: NodeReport; ended?: boolean } = {},
   ) => {
     const peers = new TestPeers();

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { realDisk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { birch, leaseOf, reportOf, t } from '../test/support/core.ts';
-import { withGuard, type Bench } from '../test/support/guard-bench.ts';
+import { withGuard, type GuardHarness } from '../test/support/guard-bench.ts';
 import { identifyHomeTable, type HomeTable } from './table-file.ts';
 
 const original: TableFacts = { id: 'table-a', restored: null };
@@ -92,7 +92,7 @@ describe('the table that a guard uses', () => {
   });
 });
 
-const signs = ({ driver, maySign }: Bench): boolean => driver.open && maySign();
+const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && maySign();
 const stored = reportOf({ writer: 'b'.repeat(32), sequence: 7, after: 6 });
 
 describe('a guard in a table that its disk has not used', () => {
@@ -102,7 +102,7 @@ describe('a guard in a table that its disk has not used', () => {
       moved: true,
       commit: async () => void settled.push(settledOn?.stored?.relinquished?.term),
     };
-    let settledOn: Bench | undefined;
+    let settledOn: GuardHarness | undefined;
     await withGuard(
       async (harness) => {
         settledOn = harness;
@@ -158,7 +158,7 @@ test('a guard that starts under a lease older than what it has seen gives up its
 });
 
 describe('a table that is restored while a guard runs', () => {
-  test.each<[string, (harness: Bench) => Bench['stored']]>([
+  test.each<[string, (harness: GuardHarness) => GuardHarness['stored']]>([
     ['to an older report', () => stored],
     ['to a time before its first report', () => undefined],
   ])(

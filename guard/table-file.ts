@@ -69,7 +69,10 @@ export const identifyHomeTable = async (options: {
   const record = (): void => {
     if (recorded === id) return;
     try {
-      replaceDurably({ file, temporary: `${file}.tmp`, text: `${id}\n`, what: 'the table' }, disk);
+      replaceDurably(
+        { file, temporary: `${file}.tmp`, text: `${id}\n`, description: 'the table' },
+        disk,
+      );
       recorded = id;
     } catch (error) {
       // If the disk refuses the write, the next guard gives up its term again, which is safe.

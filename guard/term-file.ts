@@ -52,7 +52,7 @@ export const persistTerm = (stateDir: string, term: Term, disk: Disk = realDisk)
     );
   }
   replaceDurably(
-    { file, temporary: `${file}.guard`, text: `${term} held\n`, what: 'the term' },
+    { file, temporary: `${file}.guard`, text: `${term} held\n`, description: 'the term' },
     disk,
   );
 };

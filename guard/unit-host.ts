@@ -53,7 +53,7 @@ const observationFile = (file: string, logFailure?: LogFailure): UnitHost['obser
     write: (line) => {
       unsaved = line;
       try {
-        replaceDurably({ file, temporary: `${file}.tmp`, text: `${line}\n`, what: file });
+        replaceDurably({ file, temporary: `${file}.tmp`, text: `${line}\n`, description: file });
         unsaved = null;
       } catch (error) {
         // A full disk must not prevent a stop.

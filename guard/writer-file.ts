@@ -92,7 +92,7 @@ export class WriterFile implements WriterStore {
     try {
       const text = JSON.stringify(this.#last);
       replaceDurably(
-        { file: this.#file, temporary: `${this.#file}.tmp`, text, what: 'the writer' },
+        { file: this.#file, temporary: `${this.#file}.tmp`, text, description: 'the writer' },
         this.#disk,
       );
     } catch (error) {

@@ -1,7 +1,7 @@
 import { BatonError } from '../../core/errors.ts';
 import { findFreeze, isOperatorStop, frozenEffectMessage } from '../../core/failover/breaker.ts';
 import type { OperatorRequest, RequestResponse } from '../../core/failover/request.ts';
-import { personOf } from '../../core/safety/approval.ts';
+import { getPrincipalName } from '../../core/safety/approval.ts';
 import type { Records } from './records.ts';
 import { sendAlertTest, type AlertTestDeps } from './send-alert-test.ts';
 import type { Workflow } from './workflow.ts';
@@ -24,7 +24,7 @@ const announceStop = async (
       fix: 'baton breaker',
     });
   }
-  const message = `${personOf(by)} stopped all failovers. ${frozenEffectMessage}\nReason: ${stop.what}\nNext: baton breaker`;
+  const message = `${getPrincipalName(by)} stopped all failovers. ${frozenEffectMessage}\nReason: ${stop.what}\nNext: baton breaker`;
   if (
     await notify.send(
       { kind: 'trouble', subject: 'Baton: a person stopped all failovers', message },

@@ -44,7 +44,7 @@ export interface Replacement {
   readonly temporary: string;
   readonly text: string;
   /** Names the content in error messages. */
-  readonly what: string;
+  readonly description: string;
   /** A tag to write beside the file, and its new label. */
   readonly tag?: { readonly writer: Tag; readonly label: string };
 }
@@ -55,7 +55,7 @@ export interface Replacement {
  * @throws if a write fails.
  */
 export const replaceDurably = (
-  { file, temporary, text, what: description, tag }: Replacement,
+  { file, temporary, text, description, tag }: Replacement,
   disk: DurableDisk = durableDisk,
 ): void => {
   withOpen(disk, { file: temporary, flags: 'w', mode: 0o600 }, (fd) => {

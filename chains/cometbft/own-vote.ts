@@ -64,7 +64,7 @@ export class OwnVote {
       file: this.#file,
       temporary: `${this.#file}.tmp`,
       text,
-      what: 'the own last vote',
+      description: 'the own last vote',
     });
   }
 

@@ -98,7 +98,7 @@ export class KeymanagerDriver implements Driver {
       file: this.#floorFile,
       temporary: `${this.#floorFile}.tmp`,
       text: JSON.stringify(toEthereumWatermark(floor)),
-      what: 'the floor',
+      description: 'the floor',
     });
   }
 

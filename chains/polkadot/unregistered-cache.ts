@@ -56,7 +56,7 @@ export class UnregisteredCache {
           file: this.#file,
           temporary: `${this.#file}.tmp`,
           text: String(this.#seenMs),
-          what: 'what the chain names',
+          description: 'what the chain names',
         });
       }
     } catch {

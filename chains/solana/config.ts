@@ -50,5 +50,5 @@ export const node = z
   });
 export type SolanaNode = z.infer<typeof node>;
 
-export const configOf = (chain: ChainConfig): SolanaChain => config.parse(chain);
+export const parseConfig = (chain: ChainConfig): SolanaChain => config.parse(chain);
 export const parseNode = (chain: ChainConfig): SolanaNode => node.parse(chain);

@@ -15,7 +15,7 @@ import { TermRecordFile } from '../term-record.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
 import { createClient, type Client, type EarlierVotes } from './client.ts';
 import { parseNode, type SolanaNode } from './config.ts';
-import { keysOf, startsWithIdentity, type SolanaKeys } from './keys.ts';
+import { parseKeys, startsWithIdentity, type SolanaKeys } from './keys.ts';
 import { fetchConsensus, requireHealthy, fetchIdentity, fetchSlot } from './node-rpc.ts';
 import { packVotes, unpackVotes } from './packed-votes.ts';
 import { slotsWithoutTower } from './rules.ts';
@@ -105,7 +105,7 @@ export class SolanaDriver implements Driver {
     }
     // An earlier release sealed the file without parsing it, in whatever encoding it had.
     const text = Buffer.from(decodeText(activation.key));
-    const keys = keysOf(text);
+    const keys = parseKeys(text);
     text.fill(0);
     try {
       if (keys.identity !== chain.identity) {

@@ -1,13 +1,13 @@
 import type { Chain } from '../chain.ts';
-import { configOf, node, parseNode } from './config.ts';
-import { keysOf } from './keys.ts';
+import { parseConfig, node, parseNode } from './config.ts';
+import { parseKeys } from './keys.ts';
 import { solanaProbe } from './probe.ts';
 import { rules } from './rules.ts';
 
 /** True for a valid keypair of another identity. An invalid one is reported when it is used. */
 const isForeignKeypair = (text: string, identity: string): boolean => {
   try {
-    const keys = keysOf(Buffer.from(text));
+    const keys = parseKeys(Buffer.from(text));
     keys.drop();
     return keys.identity !== identity;
   } catch {
@@ -28,7 +28,7 @@ export const solana: Chain = {
       client: 'agave',
       command: ['/usr/local/bin/agave-validator'],
       ledger: '/mnt/ledger',
-      identity: configOf(chain).identity,
+      identity: parseConfig(chain).identity,
       spareIdentity: 'SPARE_PUBKEY',
       spareKeypair: '/home/sol/spare-identity.json',
       rpc: 'http://127.0.0.1:8899',

@@ -3,14 +3,14 @@ import { BatonError } from '../../core/errors.ts';
 import { tryParseJson } from '../../core/parse.ts';
 import { matchConfiguredKey, invalidKey, type KeyFormat } from '../key-format.ts';
 import { callRpc } from '../rpc.ts';
-import { configOf } from './config.ts';
-import { keysOf, KeypairError } from './keys.ts';
+import { parseConfig } from './config.ts';
+import { parseKeys, KeypairError } from './keys.ts';
 import { fetchVoteAuthorities } from './node-rpc.ts';
 
 const keypair = z.union([z.array(z.number()), z.object({ identity: z.array(z.number()) })]);
 
 const requireVoter: KeyFormat['requireVoter'] = async (voter, { id, chain, vantages }, signal) => {
-  const { identity, voteAccount: vote } = configOf(chain);
+  const { identity, voteAccount: vote } = parseConfig(chain);
   const results = await Promise.all(
     vantages.map(({ url }) =>
       fetchVoteAuthorities(callRpc, { url, vote }, signal).catch(() => null),
@@ -43,13 +43,13 @@ export const solanaKey: KeyFormat = {
     if (!tryParseJson(keypair, text)) return null;
     const plaintext = Buffer.from(text);
     try {
-      const keys = keysOf(plaintext);
+      const keys = parseKeys(plaintext);
       keys.drop();
       return { plaintext, publicKey: keys.identity, voter: keys.voter };
     } catch (error) {
       throw invalidKey(error instanceof KeypairError ? error.detail : (error as Error).message);
     }
   },
-  findMismatch: matchConfiguredKey(({ chain }) => configOf(chain).identity),
+  findMismatch: matchConfiguredKey(({ chain }) => parseConfig(chain).identity),
   requireVoter,
 };

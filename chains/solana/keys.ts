@@ -54,7 +54,7 @@ const derivePublicKey = (bytes: readonly number[]): string => {
  * voter is a separate key.
  * @throws Error if it is neither.
  */
-export const keysOf = (key: Buffer): SolanaKeys => {
+export const parseKeys = (key: Buffer): SolanaKeys => {
   let value: unknown;
   try {
     value = JSON.parse(key.toString('utf8'));

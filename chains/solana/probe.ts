@@ -12,7 +12,7 @@ import {
 import { findBestWindow, findGaps } from '../quiet-time.ts';
 import { withCache, type Endpoint } from '../round-cache.ts';
 import { callRpc, type RpcCall } from '../rpc.ts';
-import { configOf, type SolanaChain } from './config.ts';
+import { parseConfig, type SolanaChain } from './config.ts';
 import {
   fetchBalance,
   fetchConsensus,
@@ -265,7 +265,7 @@ const probe = {
 };
 
 const toProbeConfig = ({ chain, policy }: ValidatorConfig): ProbeConfig => ({
-  chain: configOf(chain),
+  chain: parseConfig(chain),
   policy,
 });
 

@@ -1,5 +1,5 @@
 import type { ChainRules } from '../../core/config/chain-rules.ts';
-import { config, configOf } from './config.ts';
+import { config, parseConfig } from './config.ts';
 
 /**
  * How long operators wait without the tower. After this many slots, a signed vote that never landed
@@ -11,7 +11,7 @@ export const rules: ChainRules = {
   kind: 'solana',
   config,
   listKeys: (chain) => {
-    const { genesisHash, identity, voteAccount } = configOf(chain);
+    const { genesisHash, identity, voteAccount } = parseConfig(chain);
     // Two identities with the same vote account's voter key would both vote.
     return [...new Set([identity, voteAccount])].map((key) => `${genesisHash} ${key}`);
   },

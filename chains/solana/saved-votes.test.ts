@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { pairOf } from '../../test/system/chains/fakes/solana/pair.ts';
 import { towerOf } from '../../test/system/chains/fakes/solana/saved.ts';
-import { keysOf } from './keys.ts';
+import { parseKeys } from './keys.ts';
 import {
   hasVotes,
   isValidVotesFile,
@@ -64,13 +64,13 @@ test('a tower is written for its owner only, read back, and archived', () => {
 });
 
 test('identity and voter may share a key or have one each, and are wiped when dropped', () => {
-  const one = keysOf(Buffer.from(identity.text));
+  const one = parseKeys(Buffer.from(identity.text));
   expect([one.identity, one.identityText.toString(), one.voterText.toString()]).toEqual([
     identity.address,
     identity.text,
     identity.text,
   ]);
-  const two = keysOf(Buffer.from(`{"identity":${identity.text},"voter":${other.text}}`));
+  const two = parseKeys(Buffer.from(`{"identity":${identity.text},"voter":${other.text}}`));
   expect([two.identity, two.voterText.toString()]).toEqual([identity.address, other.text]);
   two.drop();
   expect([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatStep, stepsOf } from './explain.ts';
+import { formatStep, buildSteps } from './explain.ts';
 
 const events = [
   { id: 1, type: 'ExecutionStarted', atMs: 1_000 },
@@ -30,7 +30,7 @@ const events = [
 ];
 
 test('each state is listed once, with its own message and duration', () => {
-  expect(stepsOf(events)).toEqual([
+  expect(buildSteps(events)).toEqual([
     { state: 'Assess', startedMs: 0, tookMs: 400, sentence: 'Plan made.' },
     { state: 'TakeTerm', startedMs: 400, tookMs: 100, sentence: 'StaleTerm: term 4 is taken.' },
     {
@@ -44,7 +44,7 @@ test('each state is listed once, with its own message and duration', () => {
 
 test('an output that is not JSON leaves the message empty', () => {
   expect(
-    stepsOf([
+    buildSteps([
       ...events.slice(0, 2),
       { id: 3, type: 'TaskStateExited', atMs: 1_400, state: 'Assess', output: 'half {' },
     ]),

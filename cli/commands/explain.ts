@@ -1,5 +1,5 @@
-import { stepsOf, listOperatorSteps } from '../../core/view/steps.ts';
-import type { ShownStep } from '../../core/view/failover.ts';
+import { buildSteps, listOperatorSteps } from '../../core/view/steps.ts';
+import type { StepView } from '../../core/view/failover.ts';
 import { parseValidatorFromExecution } from '../../core/failover/execution-names.ts';
 import { parseWith } from '../../core/parse.ts';
 import { executionName } from '../../core/safety/ids.ts';
@@ -9,11 +9,11 @@ import type { Context } from '../context.ts';
 import type { CommandResult } from '../output.ts';
 import { formatPreconditions, findPreconditions } from '../explain/preconditions.ts';
 
-export { stepsOf, type ShownStep };
+export { buildSteps, type StepView };
 
 const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
-export const formatStep = (step: ShownStep): string =>
+export const formatStep = (step: StepView): string =>
   `  +${formatSeconds(step.startedMs).padStart(8)}  ${step.state.padEnd(18)} ${step.sentence}${step.tookMs >= 100 ? `  (${formatSeconds(step.tookMs)})` : ''}`;
 
 /**
@@ -26,7 +26,7 @@ export const explain = async (
   const execution = parseWith(executionName, name, { what: 'EXECUTION', code: 'InputInvalid' });
   const described = await context.workflow.describe(execution);
   const events = await context.workflow.history(execution);
-  const steps = stepsOf(events);
+  const steps = buildSteps(events);
   const preconditions = findPreconditions(events);
   const end =
     described.status === 'RUNNING'

@@ -3,7 +3,7 @@ import { checkValidator } from '../../core/config/check.ts';
 import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import type { BatonError } from '../../core/errors.ts';
-import { personOf } from '../../core/safety/approval.ts';
+import { getPrincipalName } from '../../core/safety/approval.ts';
 import { pluralize } from '../../core/view/format.ts';
 import { fail, diagnose, ok, checkObserved, type Observed, type Diagnosis } from './finding.ts';
 import { isGroup } from './proof-outlook.ts';
@@ -79,13 +79,15 @@ export const checkApprovers = (
   caller: Observed<string>,
 ): Diagnosis => {
   const next = 'Add approvers to validators.yaml, then: baton apply validators.yaml';
-  const individuals = new Set(approvers.filter((approver) => !isGroup(approver)).map(personOf));
+  const individuals = new Set(
+    approvers.filter((approver) => !isGroup(approver)).map(getPrincipalName),
+  );
   const groups = approvers.filter(isGroup).length;
   const summary = `${pluralize(quorum, 'approval')} needed, from ${pluralize(individuals.size, 'person', 'people')} or ${pluralize(groups, 'role')}`;
   const state = mode === 'auto' ? 'warn' : 'fail';
   if (groups === 0 && individuals.size < quorum) return diagnose(state, `${summary}.`, next);
   return checkObserved(caller, 'Log in (for example: aws sso login) and run it again.', (arn) => {
-    individuals.delete(personOf(arn));
+    individuals.delete(getPrincipalName(arn));
     return groups === 0 && individuals.size < quorum
       ? diagnose(
           state,

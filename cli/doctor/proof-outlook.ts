@@ -1,6 +1,6 @@
 import type { NodeConfig, Policy, ValidatorConfig } from '../../core/config/config.ts';
 import { getPowerConfig } from '../../core/config/power.ts';
-import { personOf } from '../../core/safety/approval.ts';
+import { getPrincipalName } from '../../core/safety/approval.ts';
 import type { EvidenceKind } from '../../core/safety/evidence.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
@@ -184,8 +184,8 @@ export const hasQuorumWithout = (
   { approvers, quorum }: Pick<Policy, 'approvers' | 'quorum'>,
   caller: string,
 ): boolean => {
-  const others = new Set(approvers.map(personOf));
-  others.delete(personOf(caller));
+  const others = new Set(approvers.map(getPrincipalName));
+  others.delete(getPrincipalName(caller));
   return approvers.some(isGroup) || others.size >= quorum;
 };
 

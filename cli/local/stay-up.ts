@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CommandResult, Output } from '../output.ts';
 import { BatonError } from '../../core/errors.ts';
-import { personOf } from '../../core/safety/approval.ts';
+import { getPrincipalName } from '../../core/safety/approval.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { people } from '../../local/cloud.ts';
 import { region, stack } from '../../local/deployment.ts';
@@ -37,7 +37,7 @@ const saying = (sentence: string): CommandResult<'local'> => ({
 const environmentOf = ({ cloud, dir }: RunningFleet): CommandResult<'local'> => {
   const profiles = Object.values(people).map((arn) => {
     const { accessKeyId, secretAccessKey } = cloud.credentials(arn);
-    return `[${personOf(arn)}]\naws_access_key_id = ${accessKeyId}\naws_secret_access_key = ${secretAccessKey}\n`;
+    return `[${getPrincipalName(arn)}]\naws_access_key_id = ${accessKeyId}\naws_secret_access_key = ${secretAccessKey}\n`;
   });
   const credentials = join(dir, 'credentials');
   writeFileSync(credentials, profiles.join(''));
@@ -46,7 +46,7 @@ const environmentOf = ({ cloud, dir }: RunningFleet): CommandResult<'local'> => 
     ...cloud.endpoints,
     AWS_ENDPOINT_URL: cloud.endpoints['AWS_ENDPOINT_URL_STS'] ?? '',
     AWS_REGION: region,
-    AWS_PROFILE: personOf(people.requester),
+    AWS_PROFILE: getPrincipalName(people.requester),
     AWS_SHARED_CREDENTIALS_FILE: credentials,
     AWS_CONFIG_FILE: '/dev/null',
     AWS_EC2_METADATA_DISABLED: 'true',

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { hashOf } from '../../core/canonical.ts';
 import { plan as planSchema, type Plan } from '../../core/failover/plan.ts';
-import { personOf } from '../../core/safety/approval.ts';
+import { getPrincipalName } from '../../core/safety/approval.ts';
 import type { BundleRecord } from '../bundle/format.ts';
 
 /**
@@ -193,9 +193,13 @@ const checkApproval = (
   );
   if (!record) return unknown(claim, 'The record of the approval is not in it.');
   const approvers = new Set(
-    record.decisions.filter(({ answer }) => answer === 'approve').map(({ by }) => personOf(by)),
+    record.decisions
+      .filter(({ answer }) => answer === 'approve')
+      .map(({ by }) => getPrincipalName(by)),
   );
-  const independent = [...approvers].filter((approver) => approver !== personOf(record.requester));
+  const independent = [...approvers].filter(
+    (approver) => approver !== getPrincipalName(record.requester),
+  );
   return record.state === 'approved' &&
     independent.length >= recorded.plan.approval.quorum &&
     independent.length === approvers.size

@@ -1,5 +1,10 @@
 import { parseAttestedNode } from '../legacy-text.ts';
-import { type Decision, type ApprovalRecord, personOf, isApprover } from '../safety/approval.ts';
+import {
+  type Decision,
+  type ApprovalRecord,
+  getPrincipalName,
+  isApprover,
+} from '../safety/approval.ts';
 import { isSameStatement, checkStatement } from './statement.ts';
 
 /**
@@ -37,11 +42,14 @@ export const findDecisionRefusal = (
   if (!isApprover(record.approvers, decision.by)) {
     return refuse('ApproverNotAllowed', `${decision.by} is not among the approvers`);
   }
-  if (decision.answer === 'approve' && personOf(decision.by) === personOf(record.requester)) {
+  if (
+    decision.answer === 'approve' &&
+    getPrincipalName(decision.by) === getPrincipalName(record.requester)
+  ) {
     return refuse('ApproverNotAllowed', 'the requester may not approve their own request');
   }
-  if (record.decisions.some(({ by }) => personOf(by) === personOf(decision.by))) {
-    return refuse('ApprovalInvalid', `${personOf(decision.by)} has answered already`);
+  if (record.decisions.some(({ by }) => getPrincipalName(by) === getPrincipalName(decision.by))) {
+    return refuse('ApprovalInvalid', `${getPrincipalName(decision.by)} has answered already`);
   }
   return null;
 };
@@ -59,7 +67,7 @@ const checkAttestationStatement = (
   );
   return duplicate === undefined
     ? null
-    : `${personOf(duplicate.by)} has stated the same words: say what you did or saw yourself`;
+    : `${getPrincipalName(duplicate.by)} has stated the same words: say what you did or saw yourself`;
 };
 
 /**

@@ -4,8 +4,8 @@
  */
 
 /** A shorter statement would be useless in a later review. */
-export const shortestStatement = 10;
-export const longestStatement = 1_000;
+export const minStatementLength = 10;
+export const maxStatementLength = 1_000;
 /** Not counting the node's name. */
 const minActionLength = 3;
 
@@ -89,8 +89,8 @@ export const checkStatement = (statement: string, nodeNames: readonly string[]):
     statement,
     removeWords(statement, [...nodeNames, chainNotSeenPhrase]),
   ].map((text) => [...normalizeLetters(text)].length) as [number, number];
-  if (count < shortestStatement) {
-    return `the statement has ${count} letters, at least ${shortestStatement} are needed: say what you did`;
+  if (count < minStatementLength) {
+    return `the statement has ${count} letters, at least ${minStatementLength} are needed: say what you did`;
   }
   if (actionLength < minActionLength) {
     return 'the statement names the node and does not say what you did to it';

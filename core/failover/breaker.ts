@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { personOf } from '../safety/approval.ts';
+import { getPrincipalName } from '../safety/approval.ts';
 import { validatorId, type ValidatorId } from '../safety/ids.ts';
 import { oneLine } from '../safety/text.ts';
 import { utcOf } from '../safety/time.ts';
@@ -121,7 +121,10 @@ export const findFreeze = ({
   );
   const stops = open
     .filter(isOperatorStop)
-    .map(({ what, by, atMs }) => `${personOf(by)} stopped all failovers (${utcOf(atMs)}): ${what}`);
+    .map(
+      ({ what, by, atMs }) =>
+        `${getPrincipalName(by)} stopped all failovers (${utcOf(atMs)}): ${what}`,
+    );
   const frozen = suspected.length > 0 ? [`The fleet is frozen: ${descriptions.join(' ')}`] : [];
   return { open, last, sentence: [...frozen, ...stops].join(' ') };
 };

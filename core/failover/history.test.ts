@@ -1,5 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { evidenceOf, parseOutputMessage, signingAfterMs, type WorkflowEvent } from './history.ts';
+import {
+  findEvidenceKind,
+  parseOutputMessage,
+  signingAfterMs,
+  type WorkflowEvent,
+} from './history.ts';
 
 const exit = (
   state: string,
@@ -18,13 +23,13 @@ const startEvent: WorkflowEvent = { id: 1, type: 'ExecutionStarted', atMs: 1_000
 describe('the kind of evidence', () => {
   test('comes from the last successful run of Fence', () => {
     expect(
-      evidenceOf([
+      findEvidenceKind([
         exit('Fence', 1, { state: 'pending' }),
         exit('Fence', 2, { state: 'fenced', kind: 'stopped' }),
       ]),
     ).toBe('stopped');
     expect(
-      evidenceOf([
+      findEvidenceKind([
         exit('Fence', 1, { state: 'fenced', kind: 'stopped' }),
         exit('Fence', 2, { state: 'fenced', kind: 'lapsed' }),
       ]),
@@ -39,7 +44,7 @@ describe('the kind of evidence', () => {
     ['half an output', [exit('Fence', 1, '{"state":"fenced"')]],
     ['no output', [{ id: 1, type: 'TaskStateExited', state: 'Fence', atMs: 1 }]],
   ])('is null for %s', (_, events) => {
-    expect(evidenceOf(events)).toBe(null);
+    expect(findEvidenceKind(events)).toBe(null);
   });
 });
 

@@ -67,7 +67,7 @@ export const findFirstSignature = (events: readonly HistoryEvent[]): HistoryEven
   );
 
 /** The kind of evidence in the last successful Fence. */
-export const evidenceOf = (events: readonly HistoryEvent[]): EvidenceKind | null =>
+export const findEvidenceKind = (events: readonly HistoryEvent[]): EvidenceKind | null =>
   findFenceProofs(events).at(-1)?.kind ?? null;
 
 /**

@@ -1,5 +1,5 @@
 import { nodeName } from '../config/config.ts';
-import { personOf } from '../safety/approval.ts';
+import { getPrincipalName } from '../safety/approval.ts';
 import type { Lease } from '../safety/lease.ts';
 import { dayMs, utcOf, type EpochMs } from '../safety/time.ts';
 import { isRepeat } from './repeat-request.ts';
@@ -202,7 +202,7 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
   const pause = paused
     ? refuse(
         'Paused',
-        `${config.id} is paused by ${personOf(paused.by)}: ${paused.reason}.`,
+        `${config.id} is paused by ${getPrincipalName(paused.by)}: ${paused.reason}.`,
         `baton resume ${config.id}`,
       )
     : null;
@@ -233,7 +233,7 @@ export const checkRequest = (input: AssessInput, lease: Lease): PreconditionResu
     checkWindow(input),
     toResult(
       'pause',
-      paused ? `paused by ${personOf(paused.by)}: ${paused.reason}` : 'not paused',
+      paused ? `paused by ${getPrincipalName(paused.by)}: ${paused.reason}` : 'not paused',
       'not paused',
       pause,
     ),

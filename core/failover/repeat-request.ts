@@ -1,5 +1,5 @@
 import { hashOf } from '../canonical.ts';
-import { personOf, type WaitingRecord } from '../safety/approval.ts';
+import { getPrincipalName, type WaitingRecord } from '../safety/approval.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { type Attempt, hashPlanBasis } from './attempts.ts';
 import type { Plan } from './plan.ts';
@@ -75,7 +75,7 @@ export const decideRepeat = (
   if (!end)
     return { state: nowMs < (move?.answerByMs ?? -Infinity) + concludeGraceMs ? 'open' : 'first' };
   // An operator who denies their own request only withdraws it.
-  if (end.name === 'Denied' && end.answeredBy.at(-1) !== personOf(last.askedBy)) {
+  if (end.name === 'Denied' && end.answeredBy.at(-1) !== getPrincipalName(last.askedBy)) {
     return { state: 'denied' };
   }
   if (!isUnanswered(last)) return { state: 'first' };

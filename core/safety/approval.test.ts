@@ -5,7 +5,7 @@ import { parseAttestedNode } from '../legacy-text.ts';
 import {
   checkApproval,
   isApprover,
-  personOf,
+  getPrincipalName,
   type ApprovalRecord,
   type Decision,
 } from './approval.ts';
@@ -310,8 +310,8 @@ describe('isApprover', () => {
 });
 
 test('an operator is identified by the session name', () => {
-  expect(personOf(alex)).toBe('alex');
-  expect(personOf('kim')).toBe('kim');
+  expect(getPrincipalName(alex)).toBe('alex');
+  expect(getPrincipalName('kim')).toBe('kim');
 });
 
 type PlanFields = Parameters<typeof checkApproval>[0]['plan'];

@@ -59,7 +59,7 @@ export type WaitingRecord = z.infer<typeof waitingRecord>;
  * once. This assumes that operators cannot choose their own session names (IAM Identity Center, or
  * a trust policy on sts:RoleSessionName).
  */
-export const personOf = (arn: string): string => arn.slice(arn.lastIndexOf('/') + 1);
+export const getPrincipalName = (arn: string): string => arn.slice(arn.lastIndexOf('/') + 1);
 
 /**
  * A session's ARN omits the path of its role. That is unambiguous, because role names are unique
@@ -124,10 +124,10 @@ export const checkApproval = (options: {
       .filter(
         ({ answer, by }) =>
           answer === 'approve' &&
-          personOf(by) !== personOf(plan.cause.by) &&
+          getPrincipalName(by) !== getPrincipalName(plan.cause.by) &&
           isApprover(plan.approval.approvers, by),
       )
-      .map(({ by }) => personOf(by)),
+      .map(({ by }) => getPrincipalName(by)),
   );
   if (approvedBy.size < plan.approval.quorum) {
     return reject(`${approvedBy.size} of ${plan.approval.quorum} people approved`);

@@ -5,7 +5,7 @@ import {
   birch,
   cedar,
   fencing,
-  questionOf,
+  makePromiseRequest,
   reportOf,
   t,
   v,
@@ -48,17 +48,25 @@ const refusalFor = (
   nowMs = at(1_000),
 ): string => {
   const before = responder(of);
-  const { answer: response, promises } = respondToRequest(before, questionOf(fields), nowMs);
-  expect(response).toEqual({ ...questionOf(fields), outcome: 'refused', why: response.why });
+  const { answer: response, promises } = respondToRequest(
+    before,
+    makePromiseRequest(fields),
+    nowMs,
+  );
+  expect(response).toEqual({
+    ...makePromiseRequest(fields),
+    outcome: 'refused',
+    why: response.why,
+  });
   expect(promises).toBe(before.promises);
   return response.why;
 };
 
 describe('a promise request', () => {
   test('an idle guard that has read no higher term promises, starting now', () => {
-    const result = respondToRequest(responder(), questionOf(), at(1_000));
+    const result = respondToRequest(responder(), makePromiseRequest(), at(1_000));
     expect(result.answer).toEqual({
-      ...questionOf(),
+      ...makePromiseRequest(),
       outcome: 'promised',
       why: 'This guard holds nothing and has read no term above 1.',
     });
@@ -66,8 +74,11 @@ describe('a promise request', () => {
   });
   test('a shorter promise does not shorten a longer one', () => {
     expect(
-      respondToRequest(responder({ promises: { untilMs: at(60_000) } }), questionOf(), at(1_000))
-        .promises,
+      respondToRequest(
+        responder({ promises: { untilMs: at(60_000) } }),
+        makePromiseRequest(),
+        at(1_000),
+      ).promises,
     ).toEqual({ untilMs: 60_000 });
   });
   test('is refused if it is addressed to another guard', () => {
@@ -89,7 +100,7 @@ describe('a promise request', () => {
     expect(refusalFor({ writer: { mode: 'writer', ackedMs: null } })).toBe(why);
     expect(refusalFor({ promises: null })).toBe(why);
     expect(refusalFor({}, {}, at(14_400_000))).toBe(why);
-    expect(respondToRequest(responder(), questionOf(), at(14_399_999)).answer.outcome).toBe(
+    expect(respondToRequest(responder(), makePromiseRequest(), at(14_399_999)).answer.outcome).toBe(
       'promised',
     );
   });
@@ -103,14 +114,14 @@ describe('a promise request', () => {
     expect(
       respondToRequest(
         responder({ hold: { ...hold, highestTermSeen: 2 } }),
-        questionOf({ term: t(2) }),
+        makePromiseRequest({ term: t(2) }),
         at(1_000),
       ).answer.outcome,
     ).toBe('promised');
   });
   test('the schemas limit every field', () => {
-    const response = { ...questionOf(), outcome: 'promised', why: 'x' };
-    expect(promiseRequest.safeParse(questionOf()).success).toBe(true);
+    const response = { ...makePromiseRequest(), outcome: 'promised', why: 'x' };
+    expect(promiseRequest.safeParse(makePromiseRequest()).success).toBe(true);
     expect(promiseResponse.safeParse(response).success).toBe(true);
     for (const of of [
       { promiseMs: 0 },
@@ -122,7 +133,7 @@ describe('a promise request', () => {
       { nonce: `b${'a'.repeat(64)}` },
       { more: 1 },
     ]) {
-      expect(promiseRequest.safeParse({ ...questionOf(), ...of }).success).toBe(false);
+      expect(promiseRequest.safeParse({ ...makePromiseRequest(), ...of }).success).toBe(false);
       expect(promiseResponse.safeParse({ ...response, ...of }).success).toBe(false);
     }
     for (const of of [{ outcome: 'perhaps' }, { why: '' }, { why: 'x'.repeat(201) }]) {
@@ -133,7 +144,7 @@ describe('a promise request', () => {
     ).toBe(true);
   });
   test('the signed text covers the purpose, the challenge and the whole message', () => {
-    expect(signedText('question', 'c', questionOf())).toBe(
+    expect(signedText('question', 'c', makePromiseRequest())).toBe(
       `["baton","question","c",{"asked":"${birch}","asker":"${amber}","nonce":"${'a'.repeat(64)}","promiseMs":15000,"term":1,"validator":"hub-1"}]`,
     );
   });
@@ -185,7 +196,10 @@ describe('the promises that a guard assumes when it takes over', () => {
 });
 
 describe('a round of requests', () => {
-  const questions = [questionOf(), questionOf({ asked: cedar, nonce: 'b'.repeat(64) })];
+  const questions = [
+    makePromiseRequest(),
+    makePromiseRequest({ asked: cedar, nonce: 'b'.repeat(64) }),
+  ];
   const round: PromiseRound = {
     term: t(1),
     sentMs: at(0),
@@ -193,7 +207,7 @@ describe('a round of requests', () => {
     requests: questions,
   };
   const response = (index: number, of: Partial<PromiseResponse> = {}): PromiseResponse => ({
-    ...(questions[index] ?? questionOf()),
+    ...(questions[index] ?? makePromiseRequest()),
     outcome: 'promised',
     why: 'w',
     ...of,
@@ -208,7 +222,7 @@ describe('a round of requests', () => {
     expect(checkUnanimous(round, [birch, cedar], [response(0), null])).toBe(none(cedar));
     expect(checkUnanimous(round, [birch, cedar], [response(0)])).toBe(none(cedar));
     expect(
-      checkUnanimous({ ...round, requests: [questionOf()] }, [birch, cedar], [response(0)]),
+      checkUnanimous({ ...round, requests: [makePromiseRequest()] }, [birch, cedar], [response(0)]),
     ).toBe(`${cedar} was not asked`);
     expect(checkUnanimous({ ...round, term: t(2) }, [birch], [response(0)])).toBe(
       `${birch} was not asked`,
@@ -306,8 +320,8 @@ test("a standby's clone reports no live promise only after the isolated original
   // The slowest clock on one machine and the fastest on the other.
   const lastRealMs = maxSilenceMs / 0.95;
   expect(
-    respondToRequest(responder({ writer: cutOff }), questionOf(), at(maxSilenceMs - 1)).answer
-      .outcome,
+    respondToRequest(responder({ writer: cutOff }), makePromiseRequest(), at(maxSilenceMs - 1))
+      .answer.outcome,
   ).toBe('promised');
   expect(lapse((lastRealMs + 60_000 / 0.95) * 1.05)).toBe('none');
   expect(lapse(16_100_000)).toBe('proof');

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { personOf, type ApprovalRecord } from './approval.ts';
+import { getPrincipalName, type ApprovalRecord } from './approval.ts';
 import type { Evidence, EvidenceKind } from './evidence.ts';
 import { term, validatorId, type NodeId } from './ids.ts';
 import type { Lease, TermOwner } from './lease.ts';
@@ -265,11 +265,13 @@ export const proveAttested = (
     return noProof('the attestation was given to another execution');
   }
   const statements = record.decisions.flatMap(({ answer, by, statement }) =>
-    answer === 'approve' && personOf(by) !== personOf(record.requester) && statement !== undefined
+    answer === 'approve' &&
+    getPrincipalName(by) !== getPrincipalName(record.requester) &&
+    statement !== undefined
       ? [{ by, statement }]
       : [],
   );
-  const attesterCount = new Set(statements.map(({ by }) => personOf(by))).size;
+  const attesterCount = new Set(statements.map(({ by }) => getPrincipalName(by))).size;
   if (attesterCount < record.quorum)
     return noProof(`${attesterCount} of ${record.quorum} people attested`);
   return {

@@ -5,7 +5,13 @@ import { blocks as asSlackTakesThem } from '../../test/support/slack.ts';
 import type { ApprovalRecord } from '../safety/approval.ts';
 import { evidenceKinds } from '../safety/evidence.ts';
 import { atStake } from '../watch/still-signing.ts';
-import { escaped, isOpen, momentOf, buildSlackMessage, type MessageContext } from './message.ts';
+import {
+  escapeSlackText,
+  isOpen,
+  formatSlackDate,
+  buildSlackMessage,
+  type MessageContext,
+} from './message.ts';
 
 const nowMs = 1_700_000_000_000;
 const until = '<!date^1700000900^{date_short_pretty} {time_secs}|2023-11-14 22:28:20 UTC>';
@@ -253,14 +259,14 @@ describe('untrusted text', () => {
     ['\ud800', ' '],
     ['', ''],
   ])('%j is %j', (text, shown) => {
-    expect(escaped(text, 100)).toBe(shown);
+    expect(escapeSlackText(text, 100)).toBe(shown);
   });
   test('is truncated between characters, never within one', () => {
-    expect(escaped('abcdef', 6)).toBe('abcde…');
-    expect(escaped('abcde', 6)).toBe('abcde');
-    expect(escaped('abc&', 6)).toBe('abc…');
-    expect(escaped('a😀b', 4)).toBe('a😀…');
-    expect(escaped('a😀b', 3)).toBe('a…');
+    expect(escapeSlackText('abcdef', 6)).toBe('abcde…');
+    expect(escapeSlackText('abcde', 6)).toBe('abcde');
+    expect(escapeSlackText('abc&', 6)).toBe('abc…');
+    expect(escapeSlackText('a😀b', 4)).toBe('a😀…');
+    expect(escapeSlackText('a😀b', 3)).toBe('a…');
   });
   test('never starts markup, adds a line or exceeds the limit', () => {
     fc.assert(
@@ -268,7 +274,7 @@ describe('untrusted text', () => {
         fc.string({ unit: 'binary', maxLength: 400 }),
         fc.integer({ min: 1, max: 300 }),
         (text, maxLength) => {
-          const shown = escaped(text, maxLength);
+          const shown = escapeSlackText(text, maxLength);
           expect(shown.length).toBeLessThanOrEqual(maxLength);
           expect(shown.replaceAll(/&(?:amp|lt|gt);/g, '')).not.toMatch(/[&<>\n\r\u2028\u2029]/);
         },
@@ -276,7 +282,7 @@ describe('untrusted text', () => {
     );
   });
   test('a timestamp is rounded down to the second', () => {
-    expect(momentOf(nowMs + 900_999)).toBe(until);
+    expect(formatSlackDate(nowMs + 900_999)).toBe(until);
   });
 });
 

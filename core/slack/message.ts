@@ -9,7 +9,7 @@ import type {
 } from '@slack/types';
 import { getDecisionCommands, shownDigits, isPending } from '../approvals/answer.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
-import { personOf, type Decision, type DisplayRecord } from '../safety/approval.ts';
+import { getPrincipalName, type Decision, type DisplayRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
 import { oneLine } from '../safety/text.ts';
 import { utcOf } from '../safety/time.ts';
@@ -33,7 +33,7 @@ const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', 
  * Escapes untrusted text as one line of at most `maxLength` characters. It cannot start Slack
  * markup or forge one of Baton's lines.
  */
-export const escaped = (text: string, maxLength: number): string => {
+export const escapeSlackText = (text: string, maxLength: number): string => {
   const letters = [...oneLine(text).replaceAll(/\s+/g, ' ')].map(
     (letter) => entities[letter] ?? letter,
   );
@@ -46,11 +46,11 @@ export const escaped = (text: string, maxLength: number): string => {
 };
 
 /** Slack shows this in each reader's time zone, and falls back to UTC. */
-export const momentOf = (atMs: number): string =>
+export const formatSlackDate = (atMs: number): string =>
   `<!date^${Math.floor(atMs / 1_000)}^{date_short_pretty} {time_secs}|${utcOf(atMs)}>`;
 
 const withLocalTimes = (text: string): string =>
-  text.replaceAll(utcTimestampPattern, (utc) => `${utc} (${momentOf(Date.parse(utc))})`);
+  text.replaceAll(utcTimestampPattern, (utc) => `${utc} (${formatSlackDate(Date.parse(utc))})`);
 
 const evidenceLabels = {
   relinquished: 'the guard gave up its term',
@@ -76,15 +76,22 @@ const risks = {
 };
 
 /** No formatting or emoji, so that a reason cannot pose as anything else. */
-export const plain = (text: string, maxLength: number): PlainTextElement => ({
+export const plainText = (text: string, maxLength: number): PlainTextElement => ({
   type: 'plain_text',
-  text: escaped(text, maxLength),
+  text: escapeSlackText(text, maxLength),
   emoji: false,
 });
 /** `verbatim` keeps Slack from turning untrusted text into links or mentions. */
-export const marked = (text: string): MrkdwnElement => ({ type: 'mrkdwn', text, verbatim: true });
+export const markdownText = (text: string): MrkdwnElement => ({
+  type: 'mrkdwn',
+  text,
+  verbatim: true,
+});
 /** Baton's own text with markup. The caller must escape any untrusted parts. */
-export const section = (text: string): SectionBlock => ({ type: 'section', text: marked(text) });
+export const section = (text: string): SectionBlock => ({
+  type: 'section',
+  text: markdownText(text),
+});
 
 export interface SlackMessage {
   /** The fallback for notifications and for clients that show no blocks. */
@@ -100,16 +107,16 @@ const labels = {
 const formatDecision =
   ({ purpose }: DisplayRecord) =>
   ({ by, answer, atMs }: Decision): string =>
-    `${answer === 'approve' ? labels[purpose].yes : 'Denied'} by ${escaped(personOf(by), 100)}, ${momentOf(atMs)}`;
+    `${answer === 'approve' ? labels[purpose].yes : 'Denied'} by ${escapeSlackText(getPrincipalName(by), 100)}, ${formatSlackDate(atMs)}`;
 
 const buildConfirmDialog = (record: DisplayRecord, action: string): ConfirmationDialog => ({
-  title: plain(`${action} ${record.validator}?`, 100),
-  text: plain(
+  title: plainText(`${action} ${record.validator}?`, 100),
+  text: plainText(
     `Plan ${record.planHash.slice(0, shownDigits)}. ${record.sentence}`,
     maxConfirmLength,
   ),
-  confirm: plain(action, 30),
-  deny: plain('Cancel', 30),
+  confirm: plainText(action, 30),
+  deny: plainText('Cancel', 30),
 });
 
 type ButtonFields = Omit<Button, 'type' | 'value'>;
@@ -123,10 +130,10 @@ const buildButtons = (record: DisplayRecord): ActionsBlock => {
       ? {
           action_id: approveAction,
           style: 'primary',
-          text: plain('Approve', 75),
+          text: plainText('Approve', 75),
           confirm: buildConfirmDialog(record, 'Approve'),
         }
-      : { action_id: attestAction, style: 'primary', text: plain('Attest…', 75) };
+      : { action_id: attestAction, style: 'primary', text: plainText('Attest…', 75) };
   return {
     type: 'actions',
     elements: [
@@ -134,7 +141,7 @@ const buildButtons = (record: DisplayRecord): ActionsBlock => {
       button({
         action_id: denyAction,
         style: 'danger',
-        text: plain('Deny', 75),
+        text: plainText('Deny', 75),
         confirm: buildConfirmDialog(record, 'Deny'),
       }),
     ],
@@ -175,7 +182,9 @@ const buildPendingBlocks = (record: DisplayRecord, { nowMs }: MessageContext): K
     ? [section(`*Accepted evidence* ${formatEvidence(record.accepts)}`)]
     : []),
   section(`*What can go wrong* ${risks[record.purpose]}`),
-  section(`*Until* ${momentOf(record.expiresAtMs)}, ${formatTimeLeft(record.expiresAtMs - nowMs)}`),
+  section(
+    `*Until* ${formatSlackDate(record.expiresAtMs)}, ${formatTimeLeft(record.expiresAtMs - nowMs)}`,
+  ),
   buildButtons(record),
   section(
     `Or type \`${getDecisionCommands(record).yes}\`, or \`${getDecisionCommands(record).no}\`.`,
@@ -201,20 +210,22 @@ export const buildSlackMessage = (record: DisplayRecord, context: MessageContext
     ...progress,
     ...record.decisions.slice(-maxDecisionsShown).map(formatDecision(record)),
   ];
-  const requestedBy = `Asked by ${escaped(personOf(record.requester), 100)}`;
+  const requestedBy = `Asked by ${escapeSlackText(getPrincipalName(record.requester), 100)}`;
   return {
-    text: escaped(header, maxHeaderLength),
+    text: escapeSlackText(header, maxHeaderLength),
     blocks: [
-      { type: 'header', text: plain(header, maxHeaderLength) },
-      ...(open && context.status ? [section(withLocalTimes(escaped(context.status, 1_000)))] : []),
-      { type: 'section', text: plain(record.sentence, maxTextLength) },
+      { type: 'header', text: plainText(header, maxHeaderLength) },
+      ...(open && context.status
+        ? [section(withLocalTimes(escapeSlackText(context.status, 1_000)))]
+        : []),
+      { type: 'section', text: plainText(record.sentence, maxTextLength) },
       ...(open ? buildPendingBlocks(record, context) : []),
       ...(lines.length === 0 ? [] : [section(lines.join('\n'))]),
       {
         type: 'context',
         elements: [
-          marked(
-            `${requestedBy} · plan \`${record.planHash.slice(0, shownDigits)}\` · <${context.link}|${escaped(record.execution, 100)}>`,
+          markdownText(
+            `${requestedBy} · plan \`${record.planHash.slice(0, shownDigits)}\` · <${context.link}|${escapeSlackText(record.execution, 100)}>`,
           ),
         ],
       },

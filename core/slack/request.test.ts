@@ -11,10 +11,10 @@ import { BatonError } from '../errors.ts';
 import {
   encodeButtonValue,
   isFromSlack,
-  metadataOf,
+  encodeDialogMetadata,
   parseSlackRequest,
   computeSlackSignature,
-  wrongIn,
+  validateForm,
 } from './request.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
@@ -325,10 +325,10 @@ describe('a dialog submission', () => {
       plan: '1'.repeat(64),
       message: { channel: 'G0X', ts: '123456789012.123456789' },
     };
-    expect(metadataOf(click)).toBe(
+    expect(encodeDialogMetadata(click)).toBe(
       `${'0'.repeat(32)}.${'1'.repeat(64)} G0X 123456789012.123456789`,
     );
-    expect(parseSubmission({ view: { private_metadata: metadataOf(click) } })).toEqual({
+    expect(parseSubmission({ view: { private_metadata: encodeDialogMetadata(click) } })).toEqual({
       ...form,
       ...click,
     });
@@ -445,8 +445,8 @@ describe('a dialog submission', () => {
 describe('validateForm', () => {
   const node = ['amber', 'i-0a11ce0000000001'];
   const wrong = (of: { statement?: string; node?: string }) =>
-    wrongIn(
-      { ...(parseSubmission({}) as Parameters<typeof wrongIn>[0]), node: 'amber', ...of },
+    validateForm(
+      { ...(parseSubmission({}) as Parameters<typeof validateForm>[0]), node: 'amber', ...of },
       node,
     );
   const name = {

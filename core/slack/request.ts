@@ -10,7 +10,7 @@ import {
 } from '../config/slack-names.ts';
 import { BatonError } from '../errors.ts';
 import { parseWith } from '../parse.ts';
-import { longestStatement, prefixNodeName, checkStatement } from '../approvals/statement.ts';
+import { maxStatementLength, prefixNodeName, checkStatement } from '../approvals/statement.ts';
 
 /**
  * Verifies and parses what Slack sends when a user presses a button or submits Baton's dialog. See
@@ -90,8 +90,9 @@ export const encodeButtonValue = (record: {
 
 /** What a dialog remembers about the message that opened it. Nothing in it is secret. */
 const metadata = /^([a-f0-9]{32})\.([a-f0-9]{64}) ([CDG][A-Z0-9]{2,20}) (\d{1,12}\.\d{1,9})$/;
-export const metadataOf = (click: Pick<SlackClick, 'approvalId' | 'plan' | 'message'>): string =>
-  `${click.approvalId}.${click.plan} ${click.message.channel} ${click.message.ts}`;
+export const encodeDialogMetadata = (
+  click: Pick<SlackClick, 'approvalId' | 'plan' | 'message'>,
+): string => `${click.approvalId}.${click.plan} ${click.message.channel} ${click.message.ts}`;
 
 /** Slack may add fields at any time, so only those that Baton reads are validated. */
 const senderFields = {
@@ -260,14 +261,14 @@ export const parseSlackRequest = (body: Uint8Array): SlackClick | SlackForm => {
  * checked against the chain.
  * @param nodeNames the node's name and id.
  */
-export const wrongIn = (
+export const validateForm = (
   form: SlackForm,
   nodeNames: readonly string[],
 ): Readonly<Record<string, string>> => {
-  const fullStatement = statementOf(form);
+  const fullStatement = getFullStatement(form);
   const problem =
-    fullStatement.length > longestStatement
-      ? `it has more than ${longestStatement} letters`
+    fullStatement.length > maxStatementLength
+      ? `it has more than ${maxStatementLength} letters`
       : checkStatement(fullStatement, nodeNames);
   const isNamed = nodeNames.some((name) => name.toLowerCase() === form.node.toLowerCase());
   return {
@@ -279,5 +280,5 @@ export const wrongIn = (
 };
 
 /** Combines both fields into the statement that is stored. */
-export const statementOf = ({ statement, node }: SlackForm): string =>
+export const getFullStatement = ({ statement, node }: SlackForm): string =>
   prefixNodeName(statement, node);

@@ -1,5 +1,5 @@
 import type { Attempt } from '../failover/attempts.ts';
-import { personOf } from '../safety/approval.ts';
+import { getPrincipalName } from '../safety/approval.ts';
 import { endWithPeriod, formatDuration } from './format.ts';
 
 /**
@@ -7,7 +7,7 @@ import { endWithPeriod, formatDuration } from './format.ts';
  * down.
  */
 export const formatAttempt = ({ askedBy, reason, end }: Attempt): string[] => [
-  endWithPeriod(`Asked by ${personOf(askedBy)}: ${reason}`),
+  endWithPeriod(`Asked by ${getPrincipalName(askedBy)}: ${reason}`),
   ...(end?.answeredBy.length ? [`Answered by ${end.answeredBy.join(', ')}.`] : []),
   ...(end ? [end.what] : []),
   ...(end && end.downMs !== null

@@ -1,7 +1,7 @@
 import type { ValidatorConfig } from '../config/config.ts';
 import { type Assessment, assessRequest } from '../failover/assess.ts';
 import type { Cause } from '../failover/plan.ts';
-import { personOf } from '../safety/approval.ts';
+import { getPrincipalName } from '../safety/approval.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
 import type { NodeView } from './nodes.ts';
@@ -65,7 +65,8 @@ export const checkCouldMove = (
   if (snapshot.restored) {
     return no('The table is a restored copy.', 'baton adopt-table validators.yaml');
   }
-  if (pause) return no(`It is paused by ${personOf(pause.by)}.`, `baton resume ${validator}`);
+  if (pause)
+    return no(`It is paused by ${getPrincipalName(pause.by)}.`, `baton resume ${validator}`);
 
   const assessment = simulateAssess(snapshot, config, {
     kind: 'failover',

@@ -49,7 +49,7 @@ export interface ValidatorView {
 }
 
 /** One visit to a state of the workflow. */
-export interface ShownStep {
+export interface StepView {
   readonly state: string;
   /** Relative to the start of the execution. */
   readonly startedMs: number;
@@ -76,7 +76,7 @@ export interface FailoverView {
   readonly now: ValidatorStatus | null;
   readonly startedMs: number | null;
   readonly lengthMs: number;
-  readonly steps: readonly ShownStep[];
+  readonly steps: readonly StepView[];
   readonly marks: readonly Milestone[];
   readonly evidence: EvidenceKind | null;
 }

@@ -1,5 +1,5 @@
 import { getDecisionCommands } from '../approvals/answer.ts';
-import { personOf, type WaitingRecord } from '../safety/approval.ts';
+import { getPrincipalName, type WaitingRecord } from '../safety/approval.ts';
 import { formatDeadline } from './standing.ts';
 import { endWithPeriod, type Named, replaceIdsWithNames } from './format.ts';
 
@@ -28,7 +28,7 @@ export const describePendingRequest = (
         ? `Approve? ${replaceIdsWithNames(named, record.sentence)}`
         : record.sentence,
     ),
-    `Asked by ${personOf(record.requester)}.`,
+    `Asked by ${getPrincipalName(record.requester)}.`,
     ...(quorum > 1 ? [`${decisions.length} of ${quorum} have agreed.`] : []),
   ];
   return {

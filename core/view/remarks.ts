@@ -1,6 +1,6 @@
 import { decideRepeat, hasYielded } from '../failover/repeat-request.ts';
 import { parseCommand, parseEndCode } from '../legacy-text.ts';
-import { personOf } from '../safety/approval.ts';
+import { getPrincipalName } from '../safety/approval.ts';
 import { utcOf } from '../safety/time.ts';
 import { getOngoingOutage } from '../watch/outage.ts';
 import type { CouldMove } from './could-move.ts';
@@ -241,7 +241,7 @@ export const listFindings = (snapshot: ValidatorSnapshot, evaluation: Evaluation
     all.push(
       note(
         'paused',
-        `Paused until ${until} by ${personOf(pause.by)}: ${pause.reason}`,
+        `Paused until ${until} by ${getPrincipalName(pause.by)}: ${pause.reason}`,
         `baton resume ${validator}`,
       ),
     );

@@ -4,11 +4,11 @@ import { namedNode } from '../failover/plan.ts';
 import { parsePlanNodes } from '../legacy-text.ts';
 import { tryParseJson } from '../parse.ts';
 import { describeStateFailure, replaceIdsWithNames } from './format.ts';
-import type { ShownStep } from './failover.ts';
+import type { StepView } from './failover.ts';
 
 /** What an execution did, from the events of its history. */
 
-interface Step extends ShownStep {
+interface Step extends StepView {
   output: string | undefined;
   sentence: string;
 }
@@ -77,7 +77,7 @@ const assessed = z.object({ nodes: z.array(namedNode) });
 const unfinished = z.object({ state: z.enum(['pending', 'exhausted']) });
 
 /** Every state that the execution entered. */
-export const stepsOf = (events: readonly HistoryEvent[]): ShownStep[] =>
+export const buildSteps = (events: readonly HistoryEvent[]): StepView[] =>
   readSteps(events).map(({ output: _, ...step }) => step);
 
 /**
@@ -91,7 +91,7 @@ export const listOperatorSteps = (
     nowMs,
     skipPolls = false,
   }: { readonly nowMs?: number | undefined; readonly skipPolls?: boolean } = {},
-): ShownStep[] => {
+): StepView[] => {
   const steps = readSteps(events, nowMs);
   const nodes = steps
     .filter(({ state }) => state === 'Assess' || state === 'Reassess')

@@ -11,7 +11,7 @@ import { findEnding } from '../../core/view/standing.ts';
 import type { ValidatorStatus } from '../../core/view/status.ts';
 import { formatDuration } from '../../core/view/format.ts';
 import { listOperatorSteps } from '../../core/view/steps.ts';
-import type { FailoverView, Milestone, ShownStep } from '../../core/view/failover.ts';
+import type { FailoverView, Milestone, StepView } from '../../core/view/failover.ts';
 
 /** Builds the view of one execution: its steps, milestones and outcome. */
 
@@ -77,7 +77,7 @@ const activityByState: Readonly<Record<string, string>> = {
 
 const buildHeadline = (
   { status, error }: Execution,
-  steps: readonly ShownStep[],
+  steps: readonly StepView[],
   lengthMs: number,
 ): string => {
   if (status === 'SUCCEEDED') return `It succeeded in ${formatDuration(lengthMs)}.`;

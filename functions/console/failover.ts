@@ -5,7 +5,7 @@ import { link, type Mode } from './links.ts';
 import { columns, command, formatSeconds, tag } from './parts.ts';
 import { renderFinding } from './card.ts';
 import { buildLanes, renderTimeline } from './timeline.ts';
-import type { FailoverView, ShownStep } from '../../core/view/failover.ts';
+import type { FailoverView, StepView } from '../../core/view/failover.ts';
 
 /** Renders the page of one failover. */
 
@@ -18,10 +18,10 @@ const statusSigns: Readonly<Record<string, readonly [sign: string, tone: string]
 /** Keeps the page readable however many times a state was repeated. */
 const maxLogLines = 400;
 
-const renderLogLine = ({ state, startedMs, sentence }: ShownStep): Html =>
+const renderLogLine = ({ state, startedMs, sentence }: StepView): Html =>
   html`<li><span class="num">+${formatSeconds(startedMs)}</span> <b>${state}</b> ${sentence}</li>`;
 
-const renderLog = (steps: readonly ShownStep[]): Html => {
+const renderLog = (steps: readonly StepView[]): Html => {
   const logged = steps.filter(({ sentence }) => sentence !== '');
   return html`<details>
     <summary>All that was said, pass by pass (${logged.length})</summary>

@@ -1,7 +1,7 @@
 import { waitingStates } from './failover-view.ts';
 import { html, type Html } from './html.ts';
 import { formatSeconds } from './parts.ts';
-import type { FailoverView, Milestone, ShownStep } from '../../core/view/failover.ts';
+import type { FailoverView, Milestone, StepView } from '../../core/view/failover.ts';
 
 /**
  * Draws a failover's timeline as SVG. Positions are percentages of the width, so that text keeps
@@ -18,7 +18,7 @@ export interface TimelineRow {
   readonly sentence: string;
 }
 
-export const buildLanes = (steps: readonly ShownStep[], lengthMs: number): TimelineRow[] => {
+export const buildLanes = (steps: readonly StepView[], lengthMs: number): TimelineRow[] => {
   const gapMs = lengthMs / 200;
   const lanes = new Map<
     string,

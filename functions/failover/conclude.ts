@@ -1,6 +1,6 @@
 import { createAttempt, truncateText, upsertAttempt } from '../../core/failover/attempts.ts';
 import { parseCommand } from '../../core/legacy-text.ts';
-import { personOf } from '../../core/safety/approval.ts';
+import { getPrincipalName } from '../../core/safety/approval.ts';
 import { oneLine } from '../../core/safety/text.ts';
 import { getNextRequestMs, describeOutlook } from '../../core/view/remarks.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
@@ -55,7 +55,7 @@ export const conclude: Task<typeof contract, keyof SnapshotSources | 'notify'> =
     atMs: snapshot.atMs,
     what: truncateText(summary, 600),
     next: replaceIdsWithNames(snapshot, input.next),
-    answeredBy: input.answeredBy.map(personOf),
+    answeredBy: input.answeredBy.map(getPrincipalName),
     downMs: getDowntimeMs(snapshot, execution),
   };
   const attempt = { ...createAttempt(input, snapshot.atMs), end };

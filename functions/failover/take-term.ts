@@ -4,7 +4,7 @@ import { BatonError } from '../../core/errors.ts';
 import { mayFenceWhileFrozen } from '../../core/failover/breaker.ts';
 import { getActivePause } from '../../core/failover/pause.ts';
 import type { Plan } from '../../core/failover/plan.ts';
-import { checkApproval, personOf } from '../../core/safety/approval.ts';
+import { checkApproval, getPrincipalName } from '../../core/safety/approval.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
 import { acceptsEvidence } from '../../core/safety/proofs.ts';
@@ -124,7 +124,7 @@ export const takeTerm: Task<
   if (paused) {
     throw new BatonError(
       'Paused',
-      `${plan.validator} was paused by ${personOf(paused.by)}: ${paused.reason}`,
+      `${plan.validator} was paused by ${getPrincipalName(paused.by)}: ${paused.reason}`,
       { fix: `baton resume ${plan.validator}` },
     );
   }

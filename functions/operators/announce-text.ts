@@ -1,6 +1,12 @@
 import type { Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
-import { evidenceOf, signingAfterMs } from '../../core/failover/history.ts';
-import { escaped, marked, plain, section, type SlackMessage } from '../../core/slack/message.ts';
+import { findEvidenceKind, signingAfterMs } from '../../core/failover/history.ts';
+import {
+  escapeSlackText,
+  markdownText,
+  plainText,
+  section,
+  type SlackMessage,
+} from '../../core/slack/message.ts';
 import { signerLabel, findEnding } from '../../core/view/standing.ts';
 
 /** Builds the Slack thread replies: notices, alarm summaries, and the result of a failover. */
@@ -14,17 +20,21 @@ const buildMessage = (
   lines: readonly string[],
   footer: string | undefined,
 ): SlackMessage => ({
-  text: escaped(header, maxHeaderLength),
+  text: escapeSlackText(header, maxHeaderLength),
   blocks: [
-    { type: 'header', text: plain(header, maxHeaderLength) },
-    ...(text.trim() === '' ? [] : [{ type: 'section' as const, text: plain(text, maxTextLength) }]),
+    { type: 'header', text: plainText(header, maxHeaderLength) },
+    ...(text.trim() === ''
+      ? []
+      : [{ type: 'section' as const, text: plainText(text, maxTextLength) }]),
     ...(lines.length === 0 ? [] : [section(lines.join('\n'))]),
-    ...(footer === undefined ? [] : [{ type: 'context' as const, elements: [marked(footer)] }]),
+    ...(footer === undefined
+      ? []
+      : [{ type: 'context' as const, elements: [markdownText(footer)] }]),
   ],
 });
 
 const formatLink = (execution: string, link: string): string =>
-  `<${link}|${escaped(execution, 100)}>`;
+  `<${link}|${escapeSlackText(execution, 100)}>`;
 
 export interface NoticeContent {
   readonly subject: string;
@@ -52,10 +62,10 @@ export const buildEndMessage = ({
   events,
 }: EndedExecution): SlackMessage => {
   const { what, who, next } = findEnding(found, events);
-  const evidence = evidenceOf(events);
+  const evidence = findEvidenceKind(events);
   const tookMs = signingAfterMs(events);
   const statusCommand = `baton status ${validator}`;
-  const line = (name: string, value: string): string => `*${name}* ${escaped(value, 500)}`;
+  const line = (name: string, value: string): string => `*${name}* ${escapeSlackText(value, 500)}`;
   const isDone = found.status === 'SUCCEEDED';
   const done = events.some(({ state }) => state === 'Cancelled') ? 'cancelled' : 'failed over';
   return buildMessage(

@@ -2,7 +2,11 @@ import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
 import { isPending, shownDigits, type DecisionRequest } from '../../core/approvals/answer.ts';
 import { countDecision, findDecisionRefusal } from '../../core/approvals/count-answer.ts';
-import { type ApprovalRecord, type Decision, personOf } from '../../core/safety/approval.ts';
+import {
+  type ApprovalRecord,
+  type Decision,
+  getPrincipalName,
+} from '../../core/safety/approval.ts';
 import { durationMs, type DurationMs } from '../../core/safety/time.ts';
 import type { answer } from '../contract.ts';
 import type { Deps } from '../middleware/deps.ts';
@@ -115,7 +119,7 @@ const resumeExecution = async (
       approvalId: record.id,
       by: approvers,
       sentence:
-        `${approved ? 'Approved' : 'Denied'} by ${approvers.map(personOf).join(', ')}.`.slice(
+        `${approved ? 'Approved' : 'Denied'} by ${approvers.map(getPrincipalName).join(', ')}.`.slice(
           0,
           2_000,
         ),

@@ -1,8 +1,8 @@
 import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { findSlackApprover } from '../../core/config/slack-names.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
-import { personOf, type ApprovalRecord } from '../../core/safety/approval.ts';
-import { escaped } from '../../core/slack/message.ts';
+import { getPrincipalName, type ApprovalRecord } from '../../core/safety/approval.ts';
+import { escapeSlackText } from '../../core/slack/message.ts';
 import type { SlackInteraction } from '../../core/slack/request.ts';
 import type { Deps } from '../middleware/deps.ts';
 
@@ -27,7 +27,7 @@ export const formatFailure = (failure: BatonError): string => {
   const prefix = isRefusal(failure)
     ? 'Not counted'
     : 'Your answer may not have been counted. Send it again; it counts only once';
-  return escaped(`${prefix}: ${failure.message}. ${failure.fix}`, maxReplyLength);
+  return escapeSlackText(`${prefix}: ${failure.message}. ${failure.fix}`, maxReplyLength);
 };
 
 /** Returns a BatonError and rethrows anything else. */
@@ -64,4 +64,4 @@ export const identifyApprover = async (
   );
 };
 
-export const formatApprover = (arn: string): string => escaped(personOf(arn), 100);
+export const formatApprover = (arn: string): string => escapeSlackText(getPrincipalName(arn), 100);

@@ -3,7 +3,12 @@ import type { SlackSettings } from '../../adapters/aws/slack-settings.ts';
 import { BatonError, type ErrorCode } from '../../core/errors.ts';
 import { parseAttestedNode } from '../../core/legacy-text.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { statementField, statementOf, wrongIn, type SlackForm } from '../../core/slack/request.ts';
+import {
+  statementField,
+  getFullStatement,
+  validateForm,
+  type SlackForm,
+} from '../../core/slack/request.ts';
 import { ErrorWithReply } from '../middleware/http.ts';
 import { recordDecision } from './record-decision.ts';
 import { buildRefusalDialog } from './slack-dialog.ts';
@@ -48,7 +53,7 @@ const recordAttestation = async (
       { fix: `baton status ${record.validator}` },
     );
   }
-  const errors = wrongIn(form, parseAttestedNode(record));
+  const errors = validateForm(form, parseAttestedNode(record));
   const invalidFields = Object.keys(errors);
   if (invalidFields.length > 0) {
     return {
@@ -63,7 +68,12 @@ const recordAttestation = async (
     plan: form.plan,
   } as const;
   const { sentence } = await recordDecision(
-    { by, request: { ...request, statement: statementOf(form) }, id: form.approvalId, probeMs },
+    {
+      by,
+      request: { ...request, statement: getFullStatement(form) },
+      id: form.approvalId,
+      probeMs,
+    },
     deps,
     signal,
   );

@@ -14,7 +14,15 @@ import { timing } from '../../core/safety/timing.ts';
 import { freePort } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { toPublicKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
-import { amber, birch, cedar, questionOf, reportOf, t, v } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  makePromiseRequest,
+  reportOf,
+  t,
+  v,
+} from '../../test/support/core.ts';
 import { requestPromise } from './client.ts';
 import { checkPeers, parseAddress, peers as peersShape, type PeersConfig } from './config.ts';
 import { Peers, type GuardView } from './peers.ts';
@@ -95,15 +103,15 @@ describe('a request', () => {
   test('gets a response', async () => {
     const { port } = await serve();
     expect(
-      await requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon()),
+      await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
     ).toMatchObject({
-      ...questionOf(),
+      ...makePromiseRequest(),
       outcome: 'promised',
     });
     expect(
       await requestPromise(
         peerAt(port),
-        questionOf({ term: t(1), asked: cedar }),
+        makePromiseRequest({ term: t(1), asked: cedar }),
         amberKey.privateKey,
         soon(),
       ),
@@ -112,10 +120,15 @@ describe('a request', () => {
   test('gets no response unless its requester signed it', async () => {
     const { port, asked: requests } = await serve();
     await expect(
-      requestPromise(peerAt(port), questionOf(), strangerKey.privateKey, soon()),
+      requestPromise(peerAt(port), makePromiseRequest(), strangerKey.privateKey, soon()),
     ).rejects.toThrow('the connection ended');
     await expect(
-      requestPromise(peerAt(port), questionOf({ asker: cedar }), amberKey.privateKey, soon()),
+      requestPromise(
+        peerAt(port),
+        makePromiseRequest({ asker: cedar }),
+        amberKey.privateKey,
+        soon(),
+      ),
     ).rejects.toThrow('the connection ended');
     expect(requests).toEqual([]);
   });
@@ -125,14 +138,19 @@ describe('a request', () => {
     await raw(
       port,
       (challenge) =>
-        (heard = encodeSignedLine('question', challenge, questionOf(), amberKey.privateKey)),
+        (heard = encodeSignedLine(
+          'question',
+          challenge,
+          makePromiseRequest(),
+          amberKey.privateKey,
+        )),
     );
     expect(requests.length).toBe(1);
     expect(countLines(await raw(port, () => heard))).toBe(1);
     expect(
       countLines(
         await raw(port, (challenge) =>
-          encodeSignedLine('answer', challenge, questionOf(), amberKey.privateKey),
+          encodeSignedLine('answer', challenge, makePromiseRequest(), amberKey.privateKey),
         ),
       ),
     ).toBe(1);
@@ -159,11 +177,11 @@ describe('a request', () => {
     const flood = Array.from({ length: 40 }, () => raw(port, () => ''));
     await systemClock.sleep(durationMs(100));
     await expect(
-      requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon()),
+      requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
     ).rejects.toThrow('the connection ended');
     await Promise.all(flood);
     expect(
-      await requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon()),
+      await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
     ).toMatchObject({
       outcome: 'promised',
     });
@@ -183,14 +201,14 @@ describe('a response', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     return (server.address() as { port: number }).port;
   };
-  const promised = { ...questionOf(), outcome: 'promised', why: 'w' } as const;
+  const promised = { ...makePromiseRequest(), outcome: 'promised', why: 'w' } as const;
   test('counts if the addressed guard signed it for this connection', async () => {
     const port = await fake((challenge) =>
       encodeSignedLine('answer', challenge, promised, birchKey.privateKey),
     );
-    expect(await requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon())).toEqual(
-      promised,
-    );
+    expect(
+      await requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
+    ).toEqual(promised);
   });
   test.each<[string, (challenge: string) => string]>([
     [
@@ -216,24 +234,29 @@ describe('a response', () => {
   ])('signed %s does not count', async (_, respond) => {
     const port = await fake(respond);
     await expect(
-      requestPromise(peerAt(port), questionOf(), amberKey.privateKey, soon()),
+      requestPromise(peerAt(port), makePromiseRequest(), amberKey.privateKey, soon()),
     ).rejects.toThrow('the answer is not signed by the guard that was asked');
   });
   test('that never arrives or never ends is abandoned', async () => {
     const short = (): AbortSignal => systemClock.timeout(durationMs(100));
     await expect(
-      requestPromise(peerAt(await fake(() => '')), questionOf(), amberKey.privateKey, short()),
+      requestPromise(
+        peerAt(await fake(() => '')),
+        makePromiseRequest(),
+        amberKey.privateKey,
+        short(),
+      ),
     ).rejects.toThrow('the connection ended');
     await expect(
       requestPromise(
         peerAt(await fake(() => 'x'.repeat(5_000))),
-        questionOf(),
+        makePromiseRequest(),
         amberKey.privateKey,
         soon(),
       ),
     ).rejects.toThrow('the line is too long');
     await expect(
-      requestPromise(peerAt(1), questionOf(), amberKey.privateKey, soon()),
+      requestPromise(peerAt(1), makePromiseRequest(), amberKey.privateKey, soon()),
     ).rejects.toThrow('the connection ended');
   });
 });

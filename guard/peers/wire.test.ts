@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { parseCompatible } from '../../core/other-builds.ts';
 import { promiseResponse, promiseRequest } from '../../core/safety/peer-promises.ts';
-import { questionOf } from '../../test/support/core.ts';
+import { makePromiseRequest } from '../../test/support/core.ts';
 import { hasValidSignature, signedLineSchema, encodeSignedLine } from './wire.ts';
 
 /** Two guards of different builds. */
@@ -13,13 +13,13 @@ const of = { what: 'line', code: 'InputInvalid' } as const;
 
 describe('a line from a newer guard', () => {
   test('is read without its unknown fields, and its signature covers them', () => {
-    const put = { ...questionOf(), region: 'eu-central-1' };
+    const put = { ...makePromiseRequest(), region: 'eu-central-1' };
     const line = parseCompatible(
       signedLineSchema(promiseRequest),
       JSON.parse(encodeSignedLine('question', challenge, put, privateKey)),
       of,
     );
-    expect(JSON.parse(JSON.stringify(line.said))).toEqual(questionOf());
+    expect(JSON.parse(JSON.stringify(line.said))).toEqual(makePromiseRequest());
     expect(hasValidSignature('question', challenge, line, publicKey)).toBe(true);
   });
   test('whose unknown field was changed in transit has an invalid signature', () => {
@@ -27,7 +27,7 @@ describe('a line from a newer guard', () => {
       encodeSignedLine(
         'question',
         challenge,
-        { ...questionOf(), region: 'eu-central-1' } as never,
+        { ...makePromiseRequest(), region: 'eu-central-1' } as never,
         privateKey,
       ),
     ) as { said: object };
@@ -40,7 +40,7 @@ describe('a line from a newer guard', () => {
   });
   test('that needs fields this build does not know is rejected, so no promise is made or counted', () => {
     const given = {
-      ...questionOf(),
+      ...makePromiseRequest(),
       outcome: 'promised',
       why: 'It holds nothing.',
       until: 5,
@@ -56,7 +56,7 @@ describe('a line from a newer guard', () => {
       encodeSignedLine(
         'question',
         challenge,
-        { ...questionOf(), promiseMs: 0 } as never,
+        { ...makePromiseRequest(), promiseMs: 0 } as never,
         privateKey,
       ),
     ) as unknown;

@@ -165,7 +165,7 @@ export const recordOf = (of: Partial<ApprovalRecord> = {}): ApprovalRecord => ({
 });
 
 /** amber's request to birch for a 15-second promise in the first term. */
-export const questionOf = (of: Partial<PromiseRequest> = {}): PromiseRequest => ({
+export const makePromiseRequest = (of: Partial<PromiseRequest> = {}): PromiseRequest => ({
   validator: v,
   asker: amber,
   asked: birch,

@@ -125,7 +125,7 @@ export class TestMemory implements WriterStore {
   }
 }
 
-export interface Bench {
+export interface GuardHarness {
   clock: VirtualClock;
   driver: TestDriver;
   lease: Lease | undefined;
@@ -155,7 +155,7 @@ export interface Bench {
 }
 
 export const withGuard = async (
-  act: (harness: Bench) => Promise<void>,
+  act: (harness: GuardHarness) => Promise<void>,
   of: {
     config?: Record<string, unknown>;
     stored?: NodeReport;
@@ -167,11 +167,11 @@ export const withGuard = async (
     peers?: GuardOptions['peers'];
     unit?: GuardOptions['unit'];
   } = {},
-): Promise<Bench> => {
+): Promise<GuardHarness> => {
   const clock = new VirtualClock();
   const driver = new TestDriver();
   const config = makeGuardConfig(of.config);
-  const harness: Bench = {
+  const harness: GuardHarness = {
     clock,
     driver,
     lease: leaseOf(),

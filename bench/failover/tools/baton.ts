@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
 import { cloudContext } from '../../../cli/local/context.ts';
-import { stepsOf } from '../../../cli/commands/explain.ts';
+import { buildSteps } from '../../../cli/commands/explain.ts';
 import { failover } from '../../../cli/commands/failover.ts';
 import type { Context } from '../../../cli/context.ts';
 import { shortLease } from '../../../core/config/short-lease.ts';
@@ -124,7 +124,7 @@ const whenEntered = async (cloud: Cloud, context: Context): Promise<readonly Ste
   if (!newest) return [];
   const events = await context.workflow.history(executionName.parse(newest.name));
   const startedMs = events[0]?.atMs ?? 0;
-  const steps = stepsOf(events).map(({ state, startedMs: sinceMs }) => ({
+  const steps = buildSteps(events).map(({ state, startedMs: sinceMs }) => ({
     name: state,
     atMs: startedMs + sinceMs,
   }));

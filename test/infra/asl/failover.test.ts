@@ -19,7 +19,7 @@ import {
   type Step,
 } from './bench.ts';
 
-/** The real state machine: every state and every end is reached. */
+/** Runs the real state machine, and reaches every state and every end. */
 
 const ending = ['Conclude', 'Concluded', 'WhichEnd'];
 
@@ -61,13 +61,13 @@ test('the candidate signs', async () => {
   expect(tookMs).toBe(60_000);
 });
 
-test('a plan that needs no approval takes the term at once', async () => {
+test('a plan that needs no approval takes the term immediately', async () => {
   const { states } = await execute({ Assess: [{ ...proceed, approvalRequired: false }] });
   expect(states.slice(0, 4)).toEqual(['Planned', 'Assess', 'Assessed', 'TakeTerm']);
 });
 
 describe('a planned move', () => {
-  // The clock of these tests begins at 2023-11-14T22:13:20Z.
+  // The test clock starts at 2023-11-14T22:13:20Z.
   const window = {
     kind: 'switchover',
     to: birch,
@@ -87,12 +87,12 @@ describe('a planned move', () => {
     expect(tookMs).toBe(2 * 3_600_000 + 60_000);
     expect(result.status).toBe('SUCCEEDED');
   });
-  test('whose window is open already begins at once', async () => {
+  test('whose window is already open starts immediately', async () => {
     const { states, tookMs } = await execute({}, { ...window, notBefore: '2023-11-14T22:00:00Z' });
     expect(states.slice(0, 3)).toEqual(['Planned', 'AwaitWindow', 'Assess']);
     expect(tookMs).toBe(60_000);
   });
-  test('that was cancelled ends, calls nobody and touches nothing', async () => {
+  test('that was cancelled ends without paging or changing anything', async () => {
     const { result, states } = await execute({ Assess: [refused('Cancelled')] }, window);
     expect(result).toEqual({
       status: 'SUCCEEDED',
@@ -111,7 +111,7 @@ describe('a planned move', () => {
       'Cancelled',
     ]);
   });
-  test('that came too late calls a person', async () => {
+  test('that missed its window pages an operator', async () => {
     const { result, states } = await execute({ Assess: [refused('WindowOver')] }, window);
     expect([result.status, ...states.slice(4)]).toEqual([
       'FAILED',
@@ -132,11 +132,11 @@ describe('a move that waits until nothing is due', () => {
     sentence: 'Later.',
   });
   const script = { TakeTerm: [later(20, 20_000), later(5, 25_000), ...(happy['TakeTerm'] ?? [])] };
-  const asked = (calls: readonly TaskCall[], name: string): Record<string, unknown>[] =>
+  const listInputs = (calls: readonly TaskCall[], name: string): Record<string, unknown>[] =>
     calls
       .filter(({ state }) => state === name)
       .map(({ args }) => (args as { Payload: Record<string, unknown> }).Payload);
-  test('asks again what it was told before, and Fence counts from nothing', async () => {
+  test("passes the previous result back to Assess, and Fence's wait starts at zero", async () => {
     const { result, states, calls, tookMs } = await execute(script);
     expect(result.status).toBe('SUCCEEDED');
     expect(states.slice(5, 13)).toEqual([
@@ -149,13 +149,13 @@ describe('a move that waits until nothing is due', () => {
       'TakeTerm',
       'Taken',
     ]);
-    expect(asked(calls, 'TakeTerm').map((one) => one['quiet'])).toEqual(
+    expect(listInputs(calls, 'TakeTerm').map((one) => one['quiet'])).toEqual(
       [0, 20_000, 25_000].map((waitedMs) => ({ waitedMs, notAfter: null })),
     );
-    expect(asked(calls, 'Fence')[0]?.['waitedMs']).toBe(0);
+    expect(listInputs(calls, 'Fence')[0]?.['waitedMs']).toBe(0);
     expect(tookMs).toBe(85_000);
   });
-  test('tells the end of its window', async () => {
+  test('passes on the end of its window', async () => {
     const notAfter = '2023-11-15T00:28:20Z';
     const { calls } = await execute(script, {
       kind: 'switchover',
@@ -163,7 +163,7 @@ describe('a move that waits until nothing is due', () => {
       notBefore: '2023-11-14T22:00:00Z',
       notAfter,
     });
-    expect(asked(calls, 'TakeTerm')[2]?.['quiet']).toEqual({ waitedMs: 25_000, notAfter });
+    expect(listInputs(calls, 'TakeTerm')[2]?.['quiet']).toEqual({ waitedMs: 25_000, notAfter });
   });
   test('is refused when something has changed meanwhile', async () => {
     const { result, states } = await execute({
@@ -174,7 +174,7 @@ describe('a move that waits until nothing is due', () => {
   });
 });
 
-test('a recorded active that has given up its term gets a new one, and nobody is fenced', async () => {
+test('a holder that relinquished its term gets a new one, without a fence', async () => {
   const { result, states } = await execute({
     TakeTerm: [{ state: 'taken', ...driven, holder: amber, candidate: amber, sentence: 'Took.' }],
     Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Again.' }],
@@ -185,7 +185,7 @@ test('a recorded active that has given up its term gets a new one, and nobody is
   expect(states).not.toContain('Fence');
 });
 
-test('what Fence has waited is counted from the term, by its own passes', async () => {
+test("Fence's wait is counted from the new term, over its own passes", async () => {
   const { calls } = await execute({});
   const waited = calls
     .filter(({ state }) => state === 'Fence')
@@ -193,7 +193,7 @@ test('what Fence has waited is counted from the term, by its own passes', async 
   expect(waited).toEqual([0, 3_000]);
 });
 
-test('an attestation goes back to Fence, which judges it', async () => {
+test('an attestation goes back to Fence, which validates it', async () => {
   const { calls, result } = await execute({
     Fence: [
       exhausted({ attestable: true }),
@@ -208,7 +208,7 @@ test('an attestation goes back to Fence, which judges it', async () => {
   expect(result.status).toBe('SUCCEEDED');
 });
 
-describe('every failure has its own end, says who may sign, and calls a person after the term was taken', () => {
+describe('every failure has its own end, reports who may sign, and pages an operator if the term was taken', () => {
   test.each<[string, Script, boolean]>([
     ['Refused', { Assess: [refused('Recovered')] }, false],
     ['Refused', { Assess: [refused('CandidateNotReady')] }, true],
@@ -311,7 +311,7 @@ describe('every failure has its own end, says who may sign, and calls a person a
   });
 });
 
-describe('the reason of an end is the true one', () => {
+describe('an end reports the real cause', () => {
   test.each<[Step, string]>([
     ['silence', 'Fence gave no answer in time.'],
     [{ throws: 'LeaseInvalid' }, 'LeaseInvalid: because.'],
@@ -330,7 +330,7 @@ describe('the reason of an end is the true one', () => {
       cause: `${what} Who may sign now: as read. Next: baton status hub-1 (execution one)`,
     });
   });
-  test('without Conclude a person is called all the same, and nothing is guessed', async () => {
+  test('if Conclude fails, an operator is still paged and nothing is guessed', async () => {
     const { result, states } = await execute({ Fence: ['silence'], Conclude: ['silence'] });
     expect(result).toMatchObject({
       error: 'FenceFailed',
@@ -362,7 +362,7 @@ describe('a new holder that does not sign', () => {
       .filter(({ state }) => state === name)
       .map(({ args }) => (args as { Payload: unknown }).Payload);
 
-  test('is fenced from nothing, after a new approval, and the next node signs', async () => {
+  test('is fenced with a fresh deadline after a new approval, and the next node signs', async () => {
     const { result, calls, states } = await execute(onTo(cedar));
     expect(result).toMatchObject({
       output: {
@@ -387,7 +387,7 @@ describe('a new holder that does not sign', () => {
     expect(sentTo(calls, 'Rejoin')).toMatchObject([{ node: amber }]);
     expect(states).toContain('CallPerson');
   });
-  test('gives the key back where no standby is ready', async () => {
+  test('returns the key if no standby is ready', async () => {
     const { result } = await execute({
       ...onTo(amber),
       Reassess: [refused('CandidateNotReady'), proceed],
@@ -398,7 +398,7 @@ describe('a new holder that does not sign', () => {
     [60, 1],
     [121, 0],
   ])(
-    'with a quarantine of %i s asks the first holder %i times',
+    'with a quarantine of %i s, tries the first holder %i times',
     async (quarantineSeconds, times) => {
       const { result, calls } = await execute({
         ...onTo(amber),
@@ -410,7 +410,7 @@ describe('a new holder that does not sign', () => {
     },
   );
   test.each(['Recovered', 'Unobservable'])(
-    'keeps the key when it is %s, and is not waited for without end',
+    'keeps the key when it is %s, and the wait is bounded',
     async (code) => {
       const script = { ...onTo(cedar), Reassess: [refused(code)] };
       expect((await execute(script)).result).toMatchObject({ output: { holder: birch, term: 2 } });
@@ -422,9 +422,9 @@ describe('a new holder that does not sign', () => {
 });
 
 test("the command in the message of an earlier release's Verify becomes the advice", async () => {
-  const sentence = 'Two people can lower that floor (baton lower-floor hub-1).';
+  const message = 'Two people can lower that floor (baton lower-floor hub-1).';
   const { result } = await execute({
-    Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence }],
+    Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, sentence: message }],
   });
   expect(result).toMatchObject({
     error: 'NotSigning',
@@ -432,11 +432,13 @@ test("the command in the message of an earlier release's Verify becomes the advi
   });
 });
 
-test('a holder whose floor is a recorded vote ends with the advice to fail back', async () => {
-  const sentence = 'The floor stays. Fail back to amber.';
+test('a holder whose starting watermark is a recorded vote ends with the advice to fail back', async () => {
+  const message = 'The floor stays. Fail back to amber.';
   const next = 'baton failover hub-1 --to amber';
   const { result, states } = await execute({
-    Verify: [{ state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, next, sentence }],
+    Verify: [
+      { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, next, sentence: message },
+    ],
   });
   expect(states).not.toContain('Reassess');
   expect(result).toMatchObject({
@@ -445,9 +447,12 @@ test('a holder whose floor is a recorded vote ends with the advice to fail back'
   });
 });
 
-test('a floor that people have lowered is given to the holder itself, and nobody is fenced', async () => {
-  const mark = { kind: 'consensus', height: 101, round: 0, step: 1 };
-  const plan = { ...proceed.plan, lower: { from: { ...mark, height: 102 }, to: mark, head: 100 } };
+test('a watermark that operators lowered goes to the same holder, without a fence', async () => {
+  const watermark = { kind: 'consensus', height: 101, round: 0, step: 1 };
+  const plan = {
+    ...proceed.plan,
+    lower: { from: { ...watermark, height: 102 }, to: watermark, head: 100 },
+  };
   const { result, states, calls } = await execute({
     Assess: [{ ...proceed, plan }],
     Reinstate: [{ ...driven, term: 3, holder: amber, sentence: 'Back.' }],
@@ -475,7 +480,7 @@ test.each([
       ],
     },
   ],
-] as [string, Script][])('transient trouble of %s is tried again', async (_, script) => {
+] as [string, Script][])('a transient error in %s is retried', async (_, script) => {
   expect((await execute(script)).result.status).toBe('SUCCEEDED');
 });
 
@@ -500,7 +505,7 @@ describe('the definition', () => {
       retries.filter(({ MaxAttempts }) => MaxAttempts === undefined || MaxAttempts > 10),
     ).toEqual([]);
   });
-  test('every state tells what it is for', () => {
+  test('every state has a comment', () => {
     expect(
       states
         .filter(([, { Comment }]) => Comment === undefined || Comment.length < 10)
@@ -557,10 +562,17 @@ describe('the ending is data', () => {
   });
 
   test('a command in the message of Verify is no advice when `next` is null', async () => {
-    const sentence = 'A vantage said: (baton lower-floor hub-1)';
+    const message = 'A vantage said: (baton lower-floor hub-1)';
     const { states } = await execute({
       Verify: [
-        { state: 'exhausted', pass: 40, waitedMs: 120_000, baseline: 40, next: null, sentence },
+        {
+          state: 'exhausted',
+          pass: 40,
+          waitedMs: 120_000,
+          baseline: 40,
+          next: null,
+          sentence: message,
+        },
       ],
     });
     expect(states).toContain('Reassess');

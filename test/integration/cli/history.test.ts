@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { evidenceOf } from '../../../core/failover/history.ts';
+import { findEvidenceKind } from '../../../core/failover/history.ts';
 import {
   baton,
   enrolled,
@@ -34,8 +34,8 @@ describe('the evidence of a fence', () => {
       { ...fence(4, { state: 'fenced', kind: 'lapsed' }), state: 'Verify' },
       fence(5, { state: 'exhausted' }),
     ];
-    expect(evidenceOf(passes)).toBe('stopped');
-    expect(evidenceOf([...passes, fence(6, { state: 'fenced', kind: 'attested' })])).toBe(
+    expect(findEvidenceKind(passes)).toBe('stopped');
+    expect(findEvidenceKind([...passes, fence(6, { state: 'fenced', kind: 'attested' })])).toBe(
       'attested',
     );
   });
@@ -45,7 +45,7 @@ describe('the evidence of a fence', () => {
     [[fence(1, { state: 'fenced', kind: 'said so' })]],
     [[{ id: 1, type: 'TaskStateExited', state: 'Fence', atMs: 1 }]],
   ])('is absent in %j', (events) => {
-    expect(evidenceOf(events)).toBe(null);
+    expect(findEvidenceKind(events)).toBe(null);
   });
 });
 

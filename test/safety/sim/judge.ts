@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
-import { type ApprovalRecord, personOf } from '../../../core/safety/approval.ts';
+import { type ApprovalRecord, getPrincipalName } from '../../../core/safety/approval.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import type { Lease } from '../../../core/safety/lease.ts';
 import { compareWatermarks, type Watermark } from '../../../core/safety/watermark.ts';
@@ -219,10 +219,10 @@ export class Judge {
     }
     for (const { by, answer } of now.decisions) {
       if (answer !== 'approve') continue;
-      if (personOf(by) === personOf(now.requester)) {
+      if (getPrincipalName(by) === getPrincipalName(now.requester)) {
         this.violate(`${by} approved what they asked for`);
       }
-      this.#yes.set(now.id, (this.#yes.get(now.id) ?? new Set()).add(personOf(by)));
+      this.#yes.set(now.id, (this.#yes.get(now.id) ?? new Set()).add(getPrincipalName(by)));
     }
   }
 

@@ -5,7 +5,7 @@ import { pollUntil } from '../../../chains/node.ts';
 import type { PreviousProbe } from '../../../chains/probe.ts';
 import { createEndpoint } from '../../../chains/round-cache.ts';
 import { callRpc } from '../../../chains/rpc.ts';
-import { keysOf } from '../../../chains/solana/keys.ts';
+import { parseKeys } from '../../../chains/solana/keys.ts';
 import { fetchGenesisHash, fetchSlot, fetchSlotMs } from '../../../chains/solana/node-rpc.ts';
 import { solanaProbe } from '../../../chains/solana/probe.ts';
 import { isValidVotesFile, readVotes, getVotesStamp } from '../../../chains/solana/saved-votes.ts';
@@ -114,8 +114,8 @@ try {
   // It takes its first sample after a minute.
   await soon('a sample of slots', async () => (await fetchSlotMs(callRpc, url, signal)) > 0);
   await soon('a final slot', async () => (await fetchSlot(callRpc, url, signal, 'finalized')) > 0);
-  const { identity } = keysOf(keyIn('validator'));
-  const voteAccount = keysOf(keyIn('vote-account')).identity;
+  const { identity } = parseKeys(keyIn('validator'));
+  const voteAccount = parseKeys(keyIn('vote-account')).identity;
   const exchanges = await checkReaders(identity, voteAccount);
   await checkProbe(identity, voteAccount);
   const saved = consensus === 'tower' ? { tower: checkTower(identity) } : {};

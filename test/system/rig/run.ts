@@ -1,5 +1,5 @@
 import { answer } from '../../../cli/commands/approve.ts';
-import { stepsOf } from '../../../cli/commands/explain.ts';
+import { buildSteps } from '../../../cli/commands/explain.ts';
 import { failover } from '../../../cli/commands/failover.ts';
 import type { EvidenceKind } from '../../../core/safety/evidence.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
@@ -115,7 +115,7 @@ const look = async (
 const whyOf = async (world: RigWorld): Promise<string> => {
   const newest = world.cloud.states.executions()[0];
   if (!newest) return 'no execution was started';
-  const steps = stepsOf(
+  const steps = buildSteps(
     await world.contextOf('requester').workflow.history(executionName.parse(newest.name)),
   );
   return steps.map(({ state, sentence }) => `${state}: ${sentence}`).join(' | ');

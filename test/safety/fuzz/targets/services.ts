@@ -2,7 +2,7 @@ import { createCipheriv } from 'node:crypto';
 import { Keys } from '../../../../adapters/aws/keys.ts';
 import { Power } from '../../../../adapters/aws/power.ts';
 import { Workflow } from '../../../../adapters/aws/workflow.ts';
-import { stepsOf } from '../../../../cli/commands/explain.ts';
+import { buildSteps } from '../../../../cli/commands/explain.ts';
 import { countDecision } from '../../../../core/approvals/count-answer.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import { executionName, nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
@@ -148,7 +148,7 @@ const workflow = target<{ events: Plain[]; output: string }>({
     const name = executionName.parse('one');
     const { sentence } = await found.describe(name);
     hold(sentence === undefined || output.includes('sentence'), 'a sentence that nobody said');
-    const steps = stepsOf(await found.history(name));
+    const steps = buildSteps(await found.history(name));
     hold(
       steps.length <= events.length &&
         steps.every((step) => typeof step.sentence === 'string' && Number.isFinite(step.tookMs)),
