@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
 import { amber, birch, fencing, leaseOf, run, t, v } from '../test/support/core.ts';
-import { withGuard, type GuardHarness } from '../test/support/guard-bench.ts';
+import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 
 /** The guard's cycle on a virtual clock. */
 

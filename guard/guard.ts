@@ -25,7 +25,7 @@ import {
 } from './options.ts';
 import { Pacer } from './pacer.ts';
 import type { GuardView } from './peers/peers.ts';
-import { isAcknowledged, type ReportFields } from './report.ts';
+import { isAcknowledged, type ReportFields } from './reporter.ts';
 
 /**
  * The guard of a validator with a lease. Each cycle reads the lease, decides with

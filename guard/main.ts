@@ -35,7 +35,7 @@ import { loadPrivateKey } from './peers/config.ts';
 import { Peers } from './peers/peers.ts';
 import { isDrill, requireSafeMachine } from './preflight.ts';
 import { createCommandRunner } from './programs.ts';
-import { Reporter } from './report.ts';
+import { Reporter } from './reporter.ts';
 import { restart } from './restart.ts';
 import { ServiceNotify } from './systemd-notify.ts';
 import { identifyHomeTable } from './table-file.ts';

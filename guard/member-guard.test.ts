@@ -10,7 +10,7 @@ import { timing } from '../core/safety/timing.ts';
 import { amber, t, v } from '../test/support/core.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { MemberGuard } from './member-guard.ts';
-import type { ReportFields } from './report.ts';
+import type { ReportFields } from './reporter.ts';
 import type { Loop } from './watchdog.ts';
 
 /** The active-active guard on a virtual clock. */

@@ -8,7 +8,7 @@ import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 import { ActionQueue } from './action-queue.ts';
 import type { GuardConfig } from './config.ts';
 import type { LogFailure } from './failure-log.ts';
-import { isAcknowledged, type Reporter } from './report.ts';
+import { isAcknowledged, type Reporter } from './reporter.ts';
 import type { Loop } from './watchdog.ts';
 
 /**

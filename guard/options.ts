@@ -6,7 +6,7 @@ import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
 import type { LogFailure } from './failure-log.ts';
 import type { Peers } from './peers/peers.ts';
-import type { Reporter, ReportFields } from './report.ts';
+import type { Reporter, ReportFields } from './reporter.ts';
 import type { ValidatorUnit } from './validator-unit.ts';
 import type { Loop } from './watchdog.ts';
 

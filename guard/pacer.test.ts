@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { birch, leaseOf } from '../test/support/core.ts';
-import { withGuard, type GuardHarness } from '../test/support/guard-bench.ts';
+import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 
 /** How often the whole guard reads and reports, on a virtual clock. */
 

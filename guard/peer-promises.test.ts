@@ -6,7 +6,7 @@ import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs, steadyMs } from '../core/safety/time.ts';
 import { rawPublicKeyOf } from '../adapters/os/ed25519.ts';
 import { birch, cedar, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
-import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-bench.ts';
+import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 import type { GuardView } from './peers/peers.ts';
 
 /**

@@ -14,7 +14,7 @@ import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/pr
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { guardConfig } from './config.ts';
 import { Guard } from './guard.ts';
-import { Reporter } from './report.ts';
+import { Reporter } from './reporter.ts';
 import { persistTerm } from './term-file.ts';
 import { WriterFile } from './writer-file.ts';
 

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { realDisk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { birch, leaseOf, reportOf, t } from '../test/support/core.ts';
-import { withGuard, type GuardHarness } from '../test/support/guard-bench.ts';
+import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 import { identifyHomeTable, type HomeTable } from './table-file.ts';
 
 const original: TableFacts = { id: 'table-a', restored: null };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { fencing, reportOf, t } from '../test/support/core.ts';
-import { TestMemory, withGuard } from '../test/support/guard-bench.ts';
+import { TestMemory, withGuard } from '../test/support/guard-harness.ts';
 
 /** A guard whose unit may have left something running. */
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { steadyMs } from '../core/safety/time.ts';
 import { birch, leaseOf, t } from '../test/support/core.ts';
-import { withGuard } from '../test/support/guard-bench.ts';
+import { withGuard } from '../test/support/guard-harness.ts';
 import { loopLimits, Watchdog, type Loop } from './watchdog.ts';
 
 /** systemd's watchdog is fed only while all loops make progress. */

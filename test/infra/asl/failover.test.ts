@@ -17,7 +17,7 @@ import {
   text,
   type Script,
   type Step,
-} from './bench.ts';
+} from './harness.ts';
 
 /** Runs the real state machine, and reaches every state and every end. */
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { birch } from '../../support/core.ts';
-import { execute, happy, proceed, type Step } from './bench.ts';
+import { execute, happy, proceed, type Step } from './harness.ts';
 
 test.each([
   ['none', 0],

@@ -3,7 +3,7 @@ import { loadTemplate } from '../../../cli/node/ejected.ts';
 import { maxHomeStackName } from '../../../cli/node/sites.ts';
 import { type Resolved, resolveTemplate, type Template } from '../../../local/template/index.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { execute } from '../asl/bench.ts';
+import { execute } from '../asl/harness.ts';
 import { stacksFor } from '../iam/other-stacks.ts';
 import { type Finding, finding, treeAt } from './finding.ts';
 

@@ -23,7 +23,7 @@ import { WriterFile } from '../../../guard/writer-file.ts';
 import { refusalCodes } from '../../../chains/cometbft/privval/write.ts';
 import { voteTypes, type Proposal, type Vote } from '../../../chains/cometbft/privval/read.ts';
 import { Signer } from '../../../chains/cometbft/privval/signer.ts';
-import { Reporter } from '../../../guard/report.ts';
+import { Reporter } from '../../../guard/reporter.ts';
 import { persistTerm, readHighestTerm } from '../../../guard/term-file.ts';
 import { StateFile } from '../../../chains/watermark-file.ts';
 import { clientsFor, type Clients, type Services } from './clients.ts';

@@ -136,7 +136,7 @@ export const leaseBugs: readonly Bug[] = [
     name: 'new-table-is-never-saved',
     story:
       'The guard does not save which table it uses, so it relinquishes its term after every restart.',
-    edits: [edit('guard/report.ts', '    void this.#home?.settle();\n', '')],
+    edits: [edit('guard/reporter.ts', '    void this.#home?.settle();\n', '')],
     catchers: [test('guard/table-file.test.ts')],
   },
   {

@@ -7,7 +7,7 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { guardConfig, type GuardConfig } from '../../guard/config.ts';
 import { Guard } from '../../guard/guard.ts';
 import type { GuardOptions } from '../../guard/options.ts';
-import { Reporter } from '../../guard/report.ts';
+import { Reporter } from '../../guard/reporter.ts';
 import type { HomeTable } from '../../guard/table-file.ts';
 import type { Loop } from '../../guard/watchdog.ts';
 import type { WriterStore } from '../../guard/writer-file.ts';
