@@ -6,7 +6,7 @@ import { kmsKeyArn } from '../core/config/kms-key.ts';
 import { BatonError } from '../core/errors.ts';
 import { parseWith } from '../core/parse.ts';
 import { validatorId } from '../core/safety/ids.ts';
-import { maxLoggedVotes, toRecordedVotes } from '../core/safety/recorded-votes.ts';
+import { maxLoggedVotes } from '../core/safety/recorded-votes.ts';
 import { durationMs } from '../core/safety/time.ts';
 import {
   heightOf,
@@ -14,7 +14,6 @@ import {
   type Watermark,
 } from '../core/safety/watermark.ts';
 import { readAllVotes } from '../functions/queries/recorded-votes.ts';
-import { readTextFile } from '../adapters/os/text-file.ts';
 import {
   checkExistingKeys,
   requireSilentKeys,
@@ -25,17 +24,12 @@ import { highestWatermark } from './shared/admission/watermark.ts';
 import { readArbiter } from './shared/arbiter-lanes.ts';
 import { type Context, parseValidator, requireYes } from './context.ts';
 import { endLease } from './end-lease.ts';
-import { writeAtomically, readOptionalText } from './init/file.ts';
+import { writeAtomically, readOptionalText } from './shared/files.ts';
 import type { CommandResult } from './output.ts';
-import { parseYaml } from './shared/yaml.ts';
 import { readFinalWatermark } from './export-state.ts';
 
-/**
- * `baton export-key` and `import-key`: move a sealed key to another stack, together with what it
- * may have signed.
- */
-
-const exportedKey = z.strictObject({
+/** The file that `export-key` writes and `import-key` reads. */
+export const exportedKey = z.strictObject({
   format: z.literal(1),
   validator: validatorId,
   keyArn: kmsKeyArn,
@@ -98,6 +92,10 @@ const alreadyExported = (validator: string, to = 'somebody else'): BatonError =>
     fix: 'Export it from there.',
   });
 
+/**
+ * `baton export-key`: ends a retired validator's signing, and writes its key sealed for another
+ * stack, together with what it may have signed.
+ */
 export const exportKey = async (
   context: Context,
   name: string,
@@ -177,54 +175,5 @@ export const exportKey = async (
       `  next, as its custodian: baton import-key ${file}`,
     ],
     json: { validator, file, watermark },
-  };
-};
-
-export const importKey = async (
-  context: Context,
-  file: string,
-): Promise<CommandResult<'import-key'>> => {
-  const fix = 'Give the file that baton export-key wrote.';
-  const text = readTextFile(file, { field: 'FILE', maxBytes: 1_000_000, fix });
-  const {
-    validator,
-    keyArn,
-    vault: sealed,
-    votes = [],
-  } = parseWith(exportedKey, parseYaml(text, file), { what: file, code: 'InputInvalid', fix });
-  if (!context.keys.isOwn(keyArn)) {
-    throw new BatonError(
-      'KeyInvalid',
-      `${file} is sealed for ${keyArn}, which is not the key of this stack`,
-      { fix: 'Name the right stack with --stack and --profile.' },
-    );
-  }
-  if (await context.records.past.retirement(validator)) {
-    throw new BatonError('ValidatorRetired', `${validator} is retired in this stack`, {
-      fix: 'Seal the recovery copy under another id: docs/retire.md.',
-    });
-  }
-  const existing = await context.records.readVault(validator);
-  if (existing && existing.box !== sealed.box) {
-    throw new BatonError('AlreadyEnrolled', `another key of ${validator} is sealed here already`, {
-      fix: `baton doctor ${validator} --vault`,
-    });
-  }
-  await context.records.votes.append(
-    validator,
-    votes.flatMap((vote) => toRecordedVotes(null, vote)),
-  );
-  if (!existing) {
-    // A stored validator gets a key only through the admission check of `apply`.
-    const { vaults } = context.records;
-    const isStored = (await context.records.readConfig(validator)) !== undefined;
-    await (isStored ? vaults.stage(validator, sealed) : vaults.write(validator, sealed));
-  }
-  return {
-    lines: [
-      `The key of ${validator} is sealed in this stack.`,
-      '  next: baton apply validators.yaml',
-    ],
-    json: { validator, sealed: true },
   };
 };

@@ -1,17 +1,9 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getUpcomingMove, type PlannedMove } from '../../core/failover/planned-move.ts';
-import { parseWith } from '../../core/parse.ts';
-import {
-  executionName,
-  validatorId,
-  type ExecutionName,
-  type NodeId,
-  type ValidatorId,
-} from '../../core/safety/ids.ts';
+import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { loadConfig, nodeLabel, type Context } from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { nodeLabel, type Context } from '../context.ts';
 import { formatInstant, type MoveWindow } from './move-window.ts';
 import type { CommandResult } from '../output.ts';
 
@@ -110,68 +102,5 @@ export const planMove = async (
       status: 'RUNNING',
       planned: { to: move.to, notBeforeMs, notAfterMs },
     },
-  };
-};
-
-const parseValidatorFromExecution = (execution: ExecutionName): ValidatorId =>
-  parseWith(validatorId, execution.split('.')[0], {
-    what: 'EXECUTION',
-    code: 'InputInvalid',
-    fix: 'baton status shows the planned moves.',
-  });
-
-/**
- * Whether the execution has finished waiting. From then on it is an ordinary failover, and cannot
- * be cancelled.
- */
-const hasBegun = async (context: Context, execution: ExecutionName): Promise<boolean> => {
-  const events = await context.workflow.history(execution);
-  return events.some(({ type, state }) => type.endsWith('StateEntered') && state === 'Assess');
-};
-
-/**
- * `baton cancel`: cancels a planned move that is still waiting. The execution is not stopped: it
- * sees the cancellation when its window opens, and ends.
- */
-export const cancel = async (context: Context, name: string): Promise<CommandResult<'cancel'>> => {
-  const execution = parseWith(executionName, name, {
-    what: 'EXECUTION',
-    code: 'InputInvalid',
-    fix: 'baton status shows the planned moves.',
-  });
-  const { config } = await loadConfig(context, parseValidatorFromExecution(execution));
-  const move = await context.records.readPlanned(config.id);
-  if (move?.execution !== execution) {
-    throw new BatonError('MoveUnknown', `${execution} is not a planned move of ${config.id}`, {
-      field: 'EXECUTION',
-      fix: `baton status ${config.id}`,
-    });
-  }
-  const by = move.cancelledBy ?? (await context.whoAmI());
-  if (
-    move.cancelledBy === undefined &&
-    !(await context.records.writePlanned(config.id, { ...move, cancelledBy: by }, execution))
-  ) {
-    throw new BatonError(
-      'MovePlanned',
-      `another move of ${config.id} was planned in the meantime`,
-      {
-        fix: `baton status ${config.id}`,
-      },
-    );
-  }
-  const begun = await hasBegun(context, execution);
-  return {
-    lines: begun
-      ? [
-          'It has already started and may continue. Baton never stops a move half-way.',
-          `  next: baton explain ${execution}   (baton deny ${config.id} while it waits for approval)`,
-        ]
-      : [
-          `Cancelled by ${by}: ${config.id} stays as it is. The execution ends by itself when its time comes.`,
-          `  next: baton status ${config.id}`,
-        ],
-    json: { validator: config.id, execution, cancelled: !begun, by },
-    exitCode: begun ? exitCodes.refused : exitCodes.done,
   };
 };

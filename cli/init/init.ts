@@ -8,14 +8,8 @@ import { BatonError } from '../../core/errors.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { parseAnswers, type InitAnswers } from './answers.ts';
-import {
-  addToDraft,
-  createDraft,
-  requireFree,
-  readOptionalText,
-  writeAtomically,
-  type Draft,
-} from './file.ts';
+import { addToDraft, createDraft, type Draft } from './file.ts';
+import { readOptionalText, requireFree, writeAtomically } from '../shared/files.ts';
 import {
   listCommands,
   buildNodeSteps,
@@ -167,19 +161,13 @@ const runInit = async (
     const timing = explainTiming(steps.config.timing).sentence;
     return {
       ...steps,
-      made: draft,
+      draft,
       timing,
-      isAgreed: await confirmDraft(draft, options, getTerminal, timing),
+      isConfirmed: await confirmDraft(draft, options, getTerminal, timing),
     };
   };
-  const {
-    config,
-    nodes,
-    commands,
-    made: draft,
-    timing,
-    isAgreed: isConfirmed,
-  } = await (options.answers === undefined
+  const { config, nodes, commands, draft, timing, isConfirmed } = await (options.answers ===
+  undefined
     ? withBackNavigation(terminal(), (replaying) => buildDraft(() => replaying))
     : buildDraft(terminal));
   const json = { file: out, validator: config.id, timing, nodes, commands };

@@ -4,7 +4,7 @@ import { canonicalJson } from '../../core/canonical.ts';
 import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
-import { writeAtomically } from '../init/file.ts';
+import { writeAtomically } from '../shared/files.ts';
 import { parseYamlDocument, readValidatorsText, parseYaml } from '../shared/yaml.ts';
 import { setupFailed } from './step.ts';
 
@@ -81,7 +81,7 @@ const locateEntry = async (file: string, { config, node }: NodeEntry) => {
   const validators = parseValidators(text, file);
   const validatorIndex = validators.findIndex(({ id }) => id === config.id);
   const index = validators[validatorIndex]?.nodes.findIndex(({ name }) => name === node.name) ?? -1;
-  return { text, validators, at: validatorIndex, index, document: parseYamlDocument(text, file) };
+  return { text, validators, validatorIndex, index, document: parseYamlDocument(text, file) };
 };
 
 export const writeField = async (
@@ -90,7 +90,7 @@ export const writeField = async (
   field: 'id' | 'principal',
   value: string,
 ): Promise<void> => {
-  const { text, validators, at: validatorIndex, index, document } = await locateEntry(file, entry);
+  const { text, validators, validatorIndex, index, document } = await locateEntry(file, entry);
   if (validators[validatorIndex]?.nodes[index]?.[field] === value) return;
   const node = resolvePath(document, ['validators', validatorIndex, 'nodes', index]);
   if (!isMap(node)) {
@@ -112,7 +112,7 @@ export const dropEntry = async (
   entry: NodeEntry,
   holder: string,
 ): Promise<boolean> => {
-  const { text, validators, at: validatorIndex, index, document } = await locateEntry(file, entry);
+  const { text, validators, validatorIndex, index, document } = await locateEntry(file, entry);
   const validator = resolvePath(document, ['validators', validatorIndex]);
   const nodes = resolvePath(document, ['validators', validatorIndex, 'nodes']);
   if (!isMap(validator) || !isSeq(nodes) || !nodes.delete(index)) return false;
@@ -127,6 +127,7 @@ export const dropEntry = async (
       return false;
     }
   } catch {
+    // Without the entry, the file no longer serializes or validates.
     return false;
   }
   await writeAtomically(after, file, { exactly: text });

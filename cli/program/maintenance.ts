@@ -130,6 +130,6 @@ export const registerMaintenance = (program: Program, run: Run): void => {
     .command('import-key <file>')
     .description('store a key that export-key has sealed for this stack')
     .action(
-      run(async (context, file) => (await import('../export-key.ts')).importKey(context, file)),
+      run(async (context, file) => (await import('../import-key.ts')).importKey(context, file)),
     );
 };

@@ -72,7 +72,7 @@ export const registerMoves = (program: Program, run: Run): void => {
     .description('cancel a planned move that has not started')
     .action(
       run(async (context, execution) => {
-        const { cancel } = await import('../failover/planned-move.ts');
+        const { cancel } = await import('../cancel.ts');
         return cancel(context, execution);
       }),
     );
