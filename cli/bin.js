@@ -1,11 +1,11 @@
 #!/usr/bin/env node
 // The installed command. Every Node version can parse this file, so an old one prints a clear
 // message.
-const least = 22;
+const minNodeVersion = 22;
 
-if (Number.parseInt(process.versions.node, 10) < least) {
+if (Number.parseInt(process.versions.node, 10) < minNodeVersion) {
   process.stderr.write(
-    `Baton needs Node ${least} or later, and this is Node ${process.versions.node}.\n  next: install it from https://nodejs.org\n`,
+    `Baton needs Node ${minNodeVersion} or later, and this is Node ${process.versions.node}.\n  next: install it from https://nodejs.org\n`,
   );
   process.exitCode = 2;
 } else {

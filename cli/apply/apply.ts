@@ -175,8 +175,8 @@ export const apply = async (
   );
   const admitted = new Map(admissions.map((admission) => [admission.config.id, admission]));
   const newKeys = admissions.filter(({ mustBeSilent }) => mustBeSilent);
-  for (const { warning: low } of (await readStartingWatermarks(context, newKeys)).values()) {
-    if (low !== null) context.output.progress(`! ${low}`);
+  for (const { warning } of (await readStartingWatermarks(context, newKeys)).values()) {
+    if (warning !== null) context.output.progress(`! ${warning}`);
   }
   const planned = stored.changes.map((change) =>
     withStagedKey(change, admitted.get(change.config.id)),

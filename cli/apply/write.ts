@@ -24,12 +24,12 @@ const firstTerm = 1 as Term;
  */
 export const replaceConfig = async (
   context: Context,
-  { config, storedHash: over, before: replaced }: Change,
+  { config, storedHash, before: replaced }: Change,
   written: readonly string[] = [],
 ): Promise<void> => {
-  if (replaced && over !== hashOf(config))
+  if (replaced && storedHash !== hashOf(config))
     await context.records.past.savePrevious(replaced, config);
-  if (await context.records.writeConfig(config, { over })) return;
+  if (await context.records.writeConfig(config, { over: storedHash })) return;
   const done =
     written.length === 0 ? 'nothing was written' : `written before that: ${written.join('; ')}`;
   throw new BatonError(

@@ -274,7 +274,7 @@ describe('lapsed', () => {
   });
   test('under the policy ask, is expected only if the new node was one of the guard’s peers', () => {
     const withPeers = (...nodes: (typeof birch)[]) => ({
-      lost: { report: reportOf({ asks: nodes }) },
+      holder: { report: reportOf({ asks: nodes }) },
     });
     expect(predict('lapsed', withPeers(birch, cedar))[0]).toBe('expected');
     expect(predict('lapsed', withPeers(birch))).toEqual([

@@ -136,7 +136,7 @@ export const readMachines = async (
   const signal = context.clock.timeout(readMs);
   const { stackReader: reader, records, chains } = context;
   const nodes = config.nodes.map(({ id }) => id);
-  const [away, agents, machines, watched, head, kmsKey] = await Promise.all([
+  const [remoteNodes, agents, machines, watched, head, kmsKey] = await Promise.all([
     readRemoteSites(reader, config, signal),
     observe(reader.agents(nodes, signal)),
     observe(reader.machines(nodes, signal)),
@@ -144,7 +144,7 @@ export const readMachines = async (
     observe(chains.getHead(config, signal)),
     readKmsKey(context, config, signal),
   ]);
-  return { stack: reader.stack, remoteNodes: away, agents, machines, watched, head, kmsKey };
+  return { stack: reader.stack, remoteNodes, agents, machines, watched, head, kmsKey };
 };
 
 export const readClients = async (

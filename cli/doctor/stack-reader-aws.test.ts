@@ -48,7 +48,7 @@ const stsWithDate = (date: string | undefined): STSClient => {
 const setUp = (
   respond: (requests: SentRequest, index: number) => Reply,
   of: { topic?: string; sts?: STSClient } = {},
-): { look: StackReader; asked: SentRequest[] } => {
+): { reader: StackReader; requests: SentRequest[] } => {
   const requests: SentRequest[] = [];
   const client = <
     C extends { middlewareStack: { add: (middleware: never, options: never) => void } },
@@ -87,29 +87,29 @@ const setUp = (
     topic: of.topic,
     clock: { epochMs: () => epochMs(1_700_000_000_500) },
   });
-  return { look: reader, asked: requests };
+  return { reader, requests };
 };
 const signal = someSignal();
 
 describe('reads', () => {
   test('a document, as JSON', async () => {
-    const { look: reader, asked: requests } = setUp(() => ({ Content: '{"a":1}' }));
+    const { reader, requests } = setUp(() => ({ Content: '{"a":1}' }));
     expect(await reader.document('baton-fence', signal)).toEqual({ a: 1 });
     expect(requests).toEqual([
       { action: 'GetDocument', input: { Name: 'baton-fence', DocumentFormat: 'JSON' } },
     ]);
   });
   test('the state of the key', async () => {
-    const { look: reader, asked: requests } = setUp(() => ({
+    const { reader, requests } = setUp(() => ({
       KeyMetadata: { KeyState: 'Disabled' },
     }));
     expect(await reader.keyState(signal)).toBe('Disabled');
     expect(requests[0]?.input).toEqual({ KeyId: 'arn:aws:kms:us-east-1:123456789012:key/k' });
-    expect(await setUp(() => ({})).look.keyState(signal)).toBe('unknown');
+    expect(await setUp(() => ({})).reader.keyState(signal)).toBe('unknown');
   });
   test('alarms of both kinds, over all pages', async () => {
     const since = new Date(1_600_000_000_000);
-    const { look: reader, asked: requests } = setUp((_, index) =>
+    const { reader, requests } = setUp((_, index) =>
       index === 0
         ? {
             MetricAlarms: [
@@ -154,7 +154,7 @@ describe('reads', () => {
     ]);
   });
   test('confirmed and pending subscriptions', async () => {
-    const { look: reader } = setUp(
+    const { reader } = setUp(
       () => ({
         Subscriptions: [
           { SubscriptionArn: 'arn:aws:sns:x' },
@@ -167,12 +167,12 @@ describe('reads', () => {
       },
     );
     expect(await reader.subscriptions(signal)).toEqual({ confirmed: 1, pending: 2 });
-    const { look: without, asked: requests } = setUp(() => ({}));
+    const { reader: without, requests } = setUp(() => ({}));
     expect(await without.subscriptions(signal)).toBe(null);
     expect(requests).toEqual([]);
   });
   test('schedules', async () => {
-    const { look: reader, asked: requests } = setUp(() => ({
+    const { reader, requests } = setUp(() => ({
       Schedules: [
         { Name: 'baton-W', State: 'ENABLED' },
         { Name: 'baton-prod-WatchSchedule-1' },
@@ -183,7 +183,7 @@ describe('reads', () => {
     expect(requests[0]?.input).toMatchObject({ NamePrefix: 'baton-' });
   });
   test('agents, with one filter', async () => {
-    const { look: reader, asked: requests } = setUp(() => ({
+    const { reader, requests } = setUp(() => ({
       InstanceInformationList: [{ InstanceId: amber, PingStatus: 'Online' }],
     }));
     expect(await reader.agents([amber, cedar], signal)).toEqual({ [amber]: 'Online' });
@@ -192,7 +192,7 @@ describe('reads', () => {
     });
   });
   test('instances one at a time, so that an unknown one hides no other', async () => {
-    const { look: reader, asked: requests } = setUp(({ input }) =>
+    const { reader, requests } = setUp(({ input }) =>
       (input['InstanceIds'] as string[])[0] === amber
         ? {
             Reservations: [
@@ -216,13 +216,13 @@ describe('reads', () => {
       [birch]: undefined,
     });
     expect(requests).toHaveLength(2);
-    const bare = setUp(() => ({ Reservations: [{ Instances: [{}] }] })).look;
+    const bare = setUp(() => ({ Reservations: [{ Instances: [{}] }] })).reader;
     expect(await bare.machines([amber], signal)).toEqual({
       [amber]: { state: 'unknown', tag: null },
     });
   });
   test('the clock skew, from the Date header of a response', async () => {
-    const { look: reader } = setUp(() => ({}), {
+    const { reader } = setUp(() => ({}), {
       sts: stsWithDate('Tue, 14 Nov 2023 22:13:10 GMT'),
     });
     expect(await reader.clockAheadMs(signal)).toBe(10_500);
@@ -231,7 +231,7 @@ describe('reads', () => {
 
 describe('a failure', () => {
   const refusing = (): StackReader =>
-    setUp(() => namedError('AccessDeniedException'), { topic: 'arn:t' }).look;
+    setUp(() => namedError('AccessDeniedException'), { topic: 'arn:t' }).reader;
   test.each<[string, (reader: StackReader) => Promise<unknown>]>([
     ['ssm:GetDocument of x', (reader) => reader.document('x', signal)],
     ['kms:DescribeKey', (reader) => reader.keyState(signal)],
@@ -248,17 +248,17 @@ describe('a failure', () => {
     });
   });
   test('is reported for a document that is not JSON, and for a response without a date', async () => {
-    await expect(setUp(() => ({})).look.document('x', signal)).rejects.toMatchObject({
+    await expect(setUp(() => ({})).reader.document('x', signal)).rejects.toMatchObject({
       code: 'ProbeFailed',
     });
     await expect(
-      setUp(() => ({}), { sts: stsWithDate(undefined) }).look.clockAheadMs(signal),
+      setUp(() => ({}), { sts: stsWithDate(undefined) }).reader.clockAheadMs(signal),
     ).rejects.toMatchObject({
       message: 'AWS’s reply has no date',
     });
   });
   test('is reported for an endless list', async () => {
-    const { look: reader, asked: requests } = setUp(() => ({ NextToken: 'more' }));
+    const { reader, requests } = setUp(() => ({ NextToken: 'more' }));
     await expect(reader.alarms(signal)).rejects.toMatchObject({
       message: 'cloudwatch:DescribeAlarms has more than 10 pages',
     });

@@ -87,10 +87,10 @@ export const buildNodeSteps = (
 ): NodeSteps => {
   const id = hasId(node) ? node.id : '';
   const { unit = 'NAME.service' } = install;
-  const { setup, getSocketPath: socketOf } = getChain(config);
+  const { setup, getSocketPath } = getChain(config);
   const activeActive = config.custody === 'gate';
   const guardChain = setup.node(config.chain, install);
-  const socket = socketOf ? ` --socket ${install.socket ?? '/run/NAME/privval.sock'}` : '';
+  const socket = getSocketPath ? ` --socket ${install.socket ?? '/run/NAME/privval.sock'}` : '';
   return {
     node: node.name,
     role: hasPrincipal(node) ? parseRoleName(node.principal) : '',

@@ -101,10 +101,10 @@ export const prompt = async <S extends z.ZodType>(
   terminal: Terminal,
   question: Question<S>,
 ): Promise<z.input<S>> => {
-  const { field, text: about, schema, fallback, read = (line) => line } = question;
+  const { field, text, schema, fallback, read = (line) => line } = question;
   for (let tries = 0; tries < maxTries; tries += 1) {
     const line = (
-      await terminal.ask(`${about}${fallback === undefined ? '' : ` [${fallback}]`}: `)
+      await terminal.ask(`${text}${fallback === undefined ? '' : ` [${fallback}]`}: `)
     ).trim();
     const value = read(line === '' && fallback !== undefined ? fallback : line);
     const parsed = schema.safeParse(value);
@@ -117,18 +117,18 @@ export const prompt = async <S extends z.ZodType>(
 /** @throws BatonError InputInvalid after twenty answers that are neither yes nor no. */
 export const promptYesNo = async (
   terminal: Terminal,
-  about: string,
+  text: string,
   fallback: boolean,
 ): Promise<boolean> => {
   for (let tries = 0; tries < maxTries; tries += 1) {
-    const line = (await terminal.ask(`${about} [${fallback ? 'Y/n' : 'y/N'}]: `))
+    const line = (await terminal.ask(`${text} [${fallback ? 'Y/n' : 'y/N'}]: `))
       .trim()
       .toLowerCase();
     if (line === '') return fallback;
     if (/^(y|yes|n|no)$/.test(line)) return line.startsWith('y');
     terminal.print('  Type y or n.');
   }
-  throw tooManyTries(about);
+  throw tooManyTries(text);
 };
 
 /** Splits a comma-separated list. */

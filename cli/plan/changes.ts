@@ -167,7 +167,7 @@ export const diffText = async (
     id: hashOf({
       file: createHash('sha256').update(text).digest('hex'),
       fleet,
-      stored: diffs.map(({ fingerprint: seen }) => seen),
+      stored: diffs.map(({ fingerprint }) => fingerprint),
     }),
   };
 };

@@ -190,13 +190,10 @@ export const withWatermarkWarning = (change: Change, far: FarWatermark | null): 
 export const requireAccepted = async (
   context: Pick<Context, 'confirm' | 'output'>,
   far: FarWatermark,
-  {
-    accepted,
-    mayPrompt: mayAsk,
-  }: { readonly accepted: string | undefined; readonly mayPrompt: boolean },
+  { accepted, mayPrompt }: { readonly accepted: string | undefined; readonly mayPrompt: boolean },
 ): Promise<void> => {
   if (accepted?.split(',').includes(String(far.height)) === true) return;
-  if (mayAsk && accepted === undefined) {
+  if (mayPrompt && accepted === undefined) {
     context.output.progress(`! ${far.sentence}`);
     if (await context.confirm(`To accept that, type ${far.height}:`, String(far.height))) return;
   }

@@ -124,8 +124,8 @@ export const registerInspection = (program: Program, run: Run, runOffline: RunOf
     )
     .action(
       run(async (context, name, validator) => {
-        const { runExplain: explainAny } = await import('../explain/policy.ts');
-        return explainAny(context, name, validator);
+        const { runExplain } = await import('../explain/policy.ts');
+        return runExplain(context, name, validator);
       }),
     );
   program

@@ -49,15 +49,14 @@ export const listKnownNames = async (
   options: GlobalOptions,
 ): Promise<readonly string[]> => {
   const read = async (): Promise<readonly string[]> => {
-    const { ids, readConfig: configOf } = await (isStackSpecified(options)
-      ? fromStack(options)
-      : fromFile());
+    const { ids, readConfig } = await (isStackSpecified(options) ? fromStack(options) : fromFile());
     if (kind === 'validator') return ids;
     const typedIds = ids.filter((id) => typed.includes(id));
     const configs = await Promise.all(
-      (typedIds.length > 0 ? typedIds : ids.slice(0, maxValidators)).map(configOf),
+      (typedIds.length > 0 ? typedIds : ids.slice(0, maxValidators)).map(readConfig),
     );
     return configs.flatMap((config) => namesSchema.parse(config).nodes.map(({ name }) => name));
   };
+  // An error message would garble the line that the user is typing.
   return (await Promise.race([read().catch(() => []), systemClock.sleep(timeoutMs)])) ?? [];
 };

@@ -115,8 +115,8 @@ const registerExport = (program: Program, run: Run): void => {
     )
     .action(
       run(async (context, validator, options) => {
-        const { exportState: exportStateOf } = await import('../export-state.ts');
-        return exportStateOf(context, validator, options);
+        const { exportState } = await import('../export-state.ts');
+        return exportState(context, validator, options);
       }),
     );
 };
@@ -172,9 +172,9 @@ export const registerInit = (program: Program, runOffline: RunOffline): void => 
     .action(
       runOffline(async (_output, options) => {
         const { init } = await import('../init/init.ts');
-        const { openTerminal: terminalHere } = await import('../init/terminal.ts');
+        const { openTerminal } = await import('../init/terminal.ts');
         const stack = await loadGuardStack(program.opts());
-        return init({ ...options, stack, terminal: terminalHere });
+        return init({ ...options, stack, terminal: openTerminal });
       }),
     );
 };

@@ -92,7 +92,7 @@ describe('the next step', () => {
   test('is to wait while the machine is not ready', () => {
     expect(decideNextStep(recoveryState({ notReady: 'it is not synced' }))).toEqual({
       step: 'wait',
-      why: 'it is not synced',
+      reason: 'it is not synced',
     });
   });
   test('is to refuse, without waiting, if no proof is possible', () => {

@@ -62,14 +62,14 @@ const formatProspect = ({ kind, outlook, sentence }: Prospect): string =>
 const printFindings = (
   context: Context,
   { config, caller }: { config: ValidatorConfig; caller: string },
-  { state: seen, floor, from }: RecoveryReading,
+  { state, floor, from }: RecoveryReading,
 ): void => {
-  const { to, lease, prospects, notReady } = seen;
+  const { to, lease, prospects, notReady } = state;
   const label = nodeLabel(config, to.id);
   const approval = describeApproval(config, caller);
   for (const line of [
     `${label} is ${notReady === null ? 'ready to take over' : `not ready: ${notReady}`}.`,
-    `What could prove that ${nodeLabel(config, lease.holder)} cannot sign, as ${seen.validator}'s policy accepts it:`,
+    `What could prove that ${nodeLabel(config, lease.holder)} cannot sign, as ${state.validator}'s policy accepts it:`,
     ...prospects.map(formatProspect),
     describeWatermark(floor, { to: to.name, from }),
     ...(approval === null ? [] : [approval]),
@@ -83,7 +83,7 @@ const waitForNextStep = async (
   context: Context,
   config: ValidatorConfig,
   options: { node: NodeConfig; caller: string; wait: boolean },
-): Promise<{ looked: RecoveryReading; next: Exclude<NextStep, { step: 'wait' }> }> => {
+): Promise<{ reading: RecoveryReading; next: Exclude<NextStep, { step: 'wait' }> }> => {
   for (let count = 1; ; count += 1) {
     const reading = await readRecoveryState(context, config.id, {
       to: options.node,
@@ -91,7 +91,7 @@ const waitForNextStep = async (
     });
     const next = decideNextStep(reading.state);
     if (count === 1) printFindings(context, { config, caller: options.caller }, reading);
-    if (next.step !== 'wait') return { looked: reading, next };
+    if (next.step !== 'wait') return { reading, next };
     if (!options.wait || count >= maxPolls) {
       throw new BatonError(
         'CandidateNotReady',
@@ -206,7 +206,7 @@ export const recover = async (
       `${node.name} is configured. The role ${role} cannot start a failover; a requester must continue.`,
     ]);
   }
-  const { looked: reading, next } = await waitForNextStep(context, config, {
+  const { reading, next } = await waitForNextStep(context, config, {
     node,
     caller,
     wait: options.wait === true,

@@ -51,6 +51,7 @@ const findRegion = async (): Promise<string | undefined> => {
   try {
     return await newClient().config.region();
   } catch {
+    // The SDK throws if it finds no Region.
     return process.env['AWS_DEFAULT_REGION'] ?? process.env['BATON_STATE_MACHINE']?.split(':')[3];
   }
 };

@@ -55,9 +55,9 @@ const formatSummary = ({
   ]),
 ];
 
-const formatDetails = ({ snapshot: seen, view, planned, fences }: StatusEntry): string[] => [
+const formatDetails = ({ snapshot, view, planned, fences }: StatusEntry): string[] => [
   ...formatSummary(view),
-  ...(seen.config ? formatPlannedMove(seen.config, planned) : []),
+  ...(snapshot.config ? formatPlannedMove(snapshot.config, planned) : []),
   ...view.nodes.map(({ name, id, text }) => `  ${name} (${id}): ${text}`),
   ...(view.execution === null ? [] : [`  execution: ${view.execution}`]),
   `  ${fences?.sentence ?? 'What the last test of its fences found cannot be read.'}${fences?.ok ? '' : `   next: baton fence-test ${view.validator}`}`,

@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { LambdaClient } from '@aws-sdk/client-lambda';
 import { requestLimits } from '../../adapters/aws/clients.ts';
 import { pinStable } from '../../adapters/aws/stable-alias.ts';
+import { BatonError } from '../../core/errors.ts';
 import type { Admin } from '../node/admin.ts';
-import { setupFailed, runStep } from '../node/step.ts';
+import { rerunHint, setupFailed, runStep } from '../node/step.ts';
 
 export const canaryParameter = 'CanaryValidators';
 
@@ -30,11 +31,11 @@ const samDeploy = async ({ home, ejected }: Admin, canaries: string): Promise<vo
     cwd: ejected.folder,
     stdio: ['inherit', process.stderr, process.stderr],
   });
-  await once(sam, 'close').catch(() => {
-    throw setupFailed(
-      'sam cannot be started',
-      'Install the SAM CLI, or deploy the stack yourself and add --skip-stack.',
-    );
+  await once(sam, 'close').catch((cause: unknown) => {
+    throw new BatonError('SetupFailed', 'sam cannot be started', {
+      cause,
+      fix: `Install the SAM CLI, or deploy the stack yourself and add --skip-stack. ${rerunHint}`,
+    });
   });
   if (sam.exitCode !== 0) throw setupFailed('sam deploy failed', 'Fix the error shown above.');
 };
