@@ -47,7 +47,7 @@ export const buildProgram = (
   const program = new Command('baton')
     .description('Moves the right to sign to a healthy standby. Never lets two nodes sign.')
     .option('--json', 'print one JSON object', false)
-    .option('--verbose', 'print stack traces', false)
+    .option('--verbose', 'print stack traces and ignored errors', false)
     .option('--stack <name>', 'the CloudFormation stack (default: baton)')
     .option('--region <name>', 'its AWS Region')
     .option('--profile <name>', 'the AWS profile to use')

@@ -12,7 +12,7 @@ import { utcOf } from '../../core/safety/time.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import type { Context } from '../context.ts';
-import type { CommandResult } from '../output.ts';
+import { logAndReturn, type CommandResult } from '../output.ts';
 import { readFreeText } from '../shared/free-text.ts';
 import { formatHourlyLimits, liftHourlyLimit, readHourlyLimits } from './hourly-limit.ts';
 
@@ -50,14 +50,17 @@ const maxConcurrency = 20;
 const findInterruptedFailovers = async ({
   records,
   lease,
+  output,
 }: Context): Promise<readonly string[] | null> => {
-  const fleet = await records.readFleet().catch(() => null);
+  const fleet = await records.readFleet().catch(logAndReturn(output, 'read the fleet', null));
   if (fleet === null) return null;
   const leases = await mapConcurrently(fleet, maxConcurrency, (validator) =>
-    lease.read(validator).then(
-      (found) => ({ validator, phase: found?.phase ?? null }),
-      () => null,
-    ),
+    lease
+      .read(validator)
+      .then(
+        (found) => ({ validator, phase: found?.phase ?? null }),
+        logAndReturn(output, `read the lease of ${validator}`, null),
+      ),
   );
   if (leases.includes(null)) return null;
   return leases.flatMap((entry) =>
@@ -79,7 +82,9 @@ const formatInterrupted = (halfway: readonly string[] | null, frozen: boolean): 
 
 const show = async (context: Context): Promise<CommandResult<'breaker'>> => {
   const frozen = await readFreeze(context);
-  const { clearance } = await context.records.readBreaker().catch(() => ({ clearance: undefined }));
+  const { clearance } = await context.records
+    .readBreaker()
+    .catch(logAndReturn(context.output, 'read the breaker’s history', { clearance: undefined }));
   const chains = await readHourlyLimits(context);
   const history = (clearance?.history ?? []).map(
     ({ through, by, reason, atMs }) =>
@@ -162,11 +167,10 @@ const clear = async (
 const stopReasonSchema = suspicion.shape.what;
 
 /** @returns whether the alert was sent. */
-const notifyStop = ({ requests }: Context): Promise<boolean> =>
-  requests.request({ want: 'tell-stop' }).then(
-    () => true,
-    () => false,
-  );
+const notifyStop = ({ requests, output }: Context): Promise<boolean> =>
+  requests
+    .request({ want: 'tell-stop' })
+    .then(() => true, logAndReturn(output, 'send the alert', false));
 
 /**
  * Stops all failovers with one write. Every function on the way to a key release reads that item.

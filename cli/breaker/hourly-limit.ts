@@ -9,7 +9,7 @@ import {
 import { utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { loadConfig, parseValidator, type Context } from '../context.ts';
-import type { CommandResult } from '../output.ts';
+import { logAndReturn, type CommandResult } from '../output.ts';
 import { readFreeText } from '../shared/free-text.ts';
 
 /**
@@ -39,9 +39,11 @@ export interface ChainStarts {
 
 type LimitedChain = Pick<ChainStarts, 'chain' | 'validator'>;
 
-const readConfigs = async ({ records }: Context): Promise<ValidatorConfig[]> => {
+const readConfigs = async ({ records, output }: Context): Promise<ValidatorConfig[]> => {
   const found = await mapConcurrently(await records.readFleet(), maxConcurrency, (validator) =>
-    records.readConfig(validator).catch(() => undefined),
+    records
+      .readConfig(validator)
+      .catch(logAndReturn(output, `read the configuration of ${validator}`, undefined)),
   );
   return found.flatMap((stored) => stored?.config ?? []);
 };
@@ -64,7 +66,9 @@ const readChainStarts = async (context: Context, limited: LimitedChain): Promise
       listRecentStarts(record, nowMs),
       maxConcurrency,
       async ({ execution, atMs, refused = false }) => {
-        const found = await workflow.find(execution).catch(() => undefined);
+        const found = await workflow
+          .find(execution)
+          .catch(logAndReturn(context.output, `read ${execution}`, undefined));
         return { execution, atMs, refused, status: found?.status ?? null };
       },
     );

@@ -235,7 +235,8 @@ describe('every single change is detected', () => {
         const whole = formatBundle(some).text;
         expect(checkBundle(whole)).toMatchObject({ ok: true });
         const all = splitLines(whole);
-        const [one, two] = [at % all.length, other % all.length];
+        const one = at % all.length;
+        const two = other % all.length;
         const removedLine = all.filter((_, index) => index !== one);
         expect(checkBundle(joinLines(removedLine)).ok).toBe(false);
         expect(

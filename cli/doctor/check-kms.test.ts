@@ -12,7 +12,8 @@ const config = configOf((one) => {
     principal: roleArn(`baton-node-${name}`),
   }));
 });
-const [amber, birch] = [roleArn('baton-node-amber'), roleArn('baton-node-birch')];
+const amber = roleArn('baton-node-amber');
+const birch = roleArn('baton-node-birch');
 const deny = (of: Record<string, unknown> = {}) => ({
   Statement: [
     {

@@ -231,7 +231,10 @@ class RealDrill {
       ) {
         return reason;
       }
-      if (!silent) [headBefore, before] = [await head(), after];
+      if (!silent) {
+        headBefore = await head();
+        before = after;
+      }
     }
   }
 

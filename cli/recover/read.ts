@@ -105,7 +105,7 @@ export const readRecoveryState = async (
     config,
     lease,
     node,
-    lost: holder,
+    holder,
     to: to.id,
     caller,
     stack: context.stackReader.stack,

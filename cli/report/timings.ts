@@ -22,7 +22,8 @@ const stateOutput = z.looseObject({ state: z.string().optional(), answer: z.stri
 const waitingStates: readonly string[] = ['RequestApproval', 'RequestAttestation'];
 
 const sumWaitingMs = (events: readonly WorkflowEvent[]): number => {
-  let [sum, sinceMs]: [number, number | null] = [0, null];
+  let sum = 0;
+  let sinceMs: number | null = null;
   for (const { type, state = '', atMs } of events) {
     if (
       sinceMs !== null &&

@@ -16,7 +16,7 @@ import { readSnapshots } from '../../functions/queries/snapshot.ts';
 import { loadConfig, type Context, parseValidator } from '../context.ts';
 import { toExitCode } from '../exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
-import type { CommandResult } from '../output.ts';
+import { logAndReturn, type CommandResult } from '../output.ts';
 import { formatFrozen } from '../breaker/breaker.ts';
 import { describeHeldBack } from '../breaker/hourly-limit.ts';
 import { type StatusEntry, formatStatus } from './format.ts';
@@ -40,16 +40,18 @@ const withBatchedReads = (context: Context): Context => {
 };
 
 const readEntry = async (
-  { records, fenceTests, clock }: Context,
+  { records, fenceTests, clock, output }: Context,
   snapshot: ValidatorSnapshot,
 ): Promise<StatusEntry> => {
   const { validator, config } = snapshot;
   const [planned, fences] = await Promise.all([
     records.readPlanned(validator),
-    fenceTests.read(validator).then(
-      (record) => (config ? describeFences({ config, record }, clock.epochMs()) : null),
-      () => null,
-    ),
+    fenceTests
+      .read(validator)
+      .then(
+        (record) => (config ? describeFences({ config, record }, clock.epochMs()) : null),
+        logAndReturn(output, `read the fence test of ${validator}`, null),
+      ),
   ]);
   return {
     snapshot,

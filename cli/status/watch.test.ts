@@ -9,7 +9,8 @@ afterEach(() => {
 });
 
 test('a forgotten watch ends after half a day', async () => {
-  let [slept, shown] = [0, 0];
+  let slept = 0;
+  let shown = 0;
   const context = {
     records: {
       readFleet: async () => {

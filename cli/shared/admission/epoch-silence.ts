@@ -24,9 +24,9 @@ const readVantages = (
 ): Promise<VantageResult[]> =>
   Promise.all(
     config.vantages.map(async ({ name: vantage, url }) => {
-      const answers = cache.forVantage({ kind: config.chain.kind, vantage, url });
-      const at = { url, answers, signal: clock.timeout(readMs) };
-      const result = await readEpochSilence(config, at, (read, blocks) => {
+      const vantageCache = cache.forVantage({ kind: config.chain.kind, vantage, url });
+      const endpoint = { url, cache: vantageCache, signal: clock.timeout(readMs) };
+      const result = await readEpochSilence(config, endpoint, (read, blocks) => {
         if (read % blocksPerProgressLine !== 0 && read !== blocks) return;
         output.progress(`${config.id}: read ${read} of ${blocks} slots from ${vantage}.`);
       });

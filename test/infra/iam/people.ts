@@ -35,7 +35,7 @@ import { failover } from '../../../cli/commands/failover.ts';
 import { fenceTest } from '../../../cli/fence-test.ts';
 import { history } from '../../../cli/history.ts';
 import { pause, resume } from '../../../cli/pause.ts';
-import { cancel } from '../../../cli/failover/planned-move.ts';
+import { cancel } from '../../../cli/cancel.ts';
 import { readmit } from '../../../cli/readmit.ts';
 import { recover } from '../../../cli/recover/recover.ts';
 import { report } from '../../../cli/report/report.ts';
