@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { z } from 'zod';
-import { commandsIn, documents, read, wordsOf } from '../../repo/docs/typed.ts';
+import { extractCommands, documents, read, splitShellWords } from '../../repo/docs/typed.ts';
 import { finding, type Finding } from './finding.ts';
 import type { Tools } from './tools.ts';
 
@@ -34,8 +34,11 @@ const toKey = ({ words, mentioned }: CommandLine): string => JSON.stringify({ wo
 const findDocumentedCommands = (): Map<string, string> => {
   const found = new Map<string, string>();
   for (const document of documents) {
-    for (const { line, mentioned } of commandsIn(read(document), /`((?:aws|sam) [a-z][^`]*)`/g)) {
-      const words = wordsOf(line.replace(/\s+[#|].*$/, ''));
+    for (const { line, mentioned } of extractCommands(
+      read(document),
+      /`((?:aws|sam) [a-z][^`]*)`/g,
+    )) {
+      const words = splitShellWords(line.replace(/\s+[#|].*$/, ''));
       if (['aws', 'sam'].includes(words[0] ?? '') && words.length > 1) {
         found.set(toKey({ words, mentioned }), document);
       }

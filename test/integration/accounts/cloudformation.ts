@@ -7,8 +7,8 @@ import { resolveText } from '../../infra/iam/other-stacks.ts';
 import { xml } from './xml.ts';
 
 /**
- * CloudFormation in every site, for Baton and for the SAM CLI. A change takes a moment, during
- * which the stack takes no other.
+ * A fake CloudFormation for every site, used by Baton and the SAM CLI. An update takes a moment,
+ * during which the stack refuses other updates.
  */
 
 type Input = Record<string, unknown>;
@@ -38,9 +38,9 @@ const samStack = {
 };
 const busyMs = 300;
 const invalid = (message: string) => new ServiceError('ValidationError', message);
-const statusOf = ({ status, atMs }: Deployed): string =>
+const getStatus = ({ status, atMs }: Deployed): string =>
   Date.now() < atMs + busyMs ? status.replace('COMPLETE', 'IN_PROGRESS') : status;
-const parametersOf = ({ resolved }: Version) =>
+const listParameters = ({ resolved }: Version) =>
   Object.entries(resolved.parameters).map(([ParameterKey, value]) => ({
     ParameterKey,
     ParameterValue: String(value),
@@ -49,7 +49,7 @@ const parametersOf = ({ resolved }: Version) =>
 export class CloudFormation implements Service {
   readonly target = '2010-05-15';
   readonly stacks = new Map<string, Deployed>();
-  /** The next stack whose name holds this text is rolled back. */
+  /** The next stack whose name contains this text is rolled back. */
   failing: string | null = null;
   readonly #hooks: Hooks | undefined;
   #changeSet: Version | null = null;
@@ -66,8 +66,8 @@ export class CloudFormation implements Service {
 
   /** Null when nothing would change. */
   #next(site: Site, input: Input, before: Deployed | undefined): Version | null {
-    if (before && !/^(CREATE|UPDATE)_COMPLETE/.test(statusOf(before))) {
-      throw invalid(`Stack is in ${statusOf(before)} state and can not be updated.`);
+    if (before && !/^(CREATE|UPDATE)_COMPLETE/.test(getStatus(before))) {
+      throw invalid(`Stack is in ${getStatus(before)} state and can not be updated.`);
     }
     if (!Object.values(input).includes('CAPABILITY_NAMED_IAM')) {
       throw new ServiceError('InsufficientCapabilitiesException', 'CAPABILITY_NAMED_IAM');
@@ -113,7 +113,7 @@ export class CloudFormation implements Service {
 
   #tell(action: string, key: string, found: Deployed): object {
     const { stack: StackName, outputs } = found.resolved;
-    if (action === 'GetTemplateSummary') return { Parameters: parametersOf(found) };
+    if (action === 'GetTemplateSummary') return { Parameters: listParameters(found) };
     if (action === 'DescribeStacks') {
       const Outputs = Object.entries(outputs).map(([OutputKey, { Value }]) => ({
         OutputKey,
@@ -121,7 +121,7 @@ export class CloudFormation implements Service {
       }));
       return {
         Stacks: [
-          { StackName, StackStatus: statusOf(found), Parameters: parametersOf(found), Outputs },
+          { StackName, StackStatus: getStatus(found), Parameters: listParameters(found), Outputs },
         ],
       };
     }

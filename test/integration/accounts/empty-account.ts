@@ -15,15 +15,15 @@ import { Inventory } from './inventory.ts';
 import { startS3 } from './s3.ts';
 
 /**
- * The local cloud with everything that an administrator's commands call. CloudFormation knows no
- * stack until `sam deploy` has run. Its functions are those of the ejected folder, with DryRun off.
- * A deployment changes the workflow and the schedules.
+ * The local cloud, plus every service that an administrator's commands call. CloudFormation has no
+ * stack until `sam deploy` runs. The functions come from the ejected folder, with DryRun off. A
+ * deployment updates the workflow and the schedules.
  */
 
 export const otherAccount = '022222222222';
 const administrator = (of: string): string => `arn:aws:sts::${of}:assumed-role/administrator/dana`;
 
-const aliasesOf = (cloud: () => Cloud, aliases: Set<string>): Service => ({
+const createAliasService = (cloud: () => Cloud, aliases: Set<string>): Service => ({
   target: 'LambdaAliases',
   actionAt: (path) =>
     /^\/2015-03-31\/functions\/[\w-]+\/(versions|aliases(\/stable)?)$/.exec(path)?.[1],
@@ -50,7 +50,7 @@ export const credentialsFile = (cloud: Cloud, profiles: Record<string, string>):
 export const startEmptyAccount = async (
   dir: string,
   ejected: string,
-  machineOf: (id: string) => LocalMachine | undefined,
+  getMachine: (id: string) => LocalMachine | undefined,
 ) => {
   const template = join(ejected, 'template.yaml');
   const artifacts = loadSamBuild(template);
@@ -83,13 +83,13 @@ export const startEmptyAccount = async (
     (name) => name === samBucket || namedIn(cloudFormation.live(), 'AWS::S3::Bucket').has(name),
   );
   const inventory = new Inventory(stacks);
-  const recordOf = (id: string) => inventory.records.get(id);
+  const getRecord = (id: string) => inventory.records.get(id);
   const court = new PolicyEnforcer(
     collectPolicies(artifacts.deployment.resolved),
     artifacts.deployment,
     {
       stacks,
-      recordOf,
+      recordOf: getRecord,
       attached: (role) => inventory.attached.get(role) ?? [],
     },
   );
@@ -99,13 +99,13 @@ export const startEmptyAccount = async (
     clock,
     artifacts,
     stacks,
-    machines: { get: (id) => recordOf(id) && machineOf(id), recordOf },
+    machines: { get: (id) => getRecord(id) && getMachine(id), recordOf: getRecord },
     onCall: (call) => court.authorize(call),
     extend: (own) => [
       ...own,
       ...inventory.services(own),
       cloudFormation,
-      aliasesOf(() => cloud, aliases),
+      createAliasService(() => cloud, aliases),
     ],
   });
   writeFileSync(

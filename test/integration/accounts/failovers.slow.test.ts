@@ -25,8 +25,8 @@ import { stacksFor } from '../../infra/iam/other-stacks.ts';
 import { collectPolicies } from '../../infra/iam/stack.ts';
 
 /**
- * Real functions and guards, with nodes in three accounts and two Regions. The templates' own
- * policies judge every call.
+ * Real functions and guards, with nodes in three accounts and two Regions. Every call is checked
+ * against the templates' IAM policies.
  */
 
 const validator = validatorId.parse('drill');
@@ -53,12 +53,12 @@ const cedar = {
 };
 type Node = typeof amber;
 
-const ends: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
-  for (const end of ends.splice(0).toReversed()) await end();
+  for (const end of cleanups.splice(0).toReversed()) await end();
 });
 
-const cloudFor = async (dir: string, nodes: Node[]) => {
+const startCloudWithNodes = async (dir: string, nodes: Node[]) => {
   const artifacts = await buildArtifacts();
   const { deployment } = artifacts;
   const deployed = stacksFor(deployment.resolved, validator, nodes);
@@ -79,7 +79,7 @@ const cloudFor = async (dir: string, nodes: Node[]) => {
     machines: { get: (id) => sandboxes.get(id), recordOf: sites.recordOf },
     onCall: (call) => court.authorize(call),
   });
-  ends.push(() => cloud.close());
+  cleanups.push(() => cloud.close());
   for (const { id, name, account: own, role } of records.values()) {
     const keys = cloud.credentials(`arn:aws:sts::${own}:assumed-role/${role}/${id}`);
     const env = {
@@ -93,19 +93,19 @@ const cloudFor = async (dir: string, nodes: Node[]) => {
       env,
     });
     sandboxes.set(id, sandbox);
-    ends.push(() => sandbox.close());
+    cleanups.push(() => sandbox.close());
   }
   return { cloud, court, machine: ({ id }: Node) => sandboxes.get(id) as NodeSandbox };
 };
 
-const fleetOf = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
+const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
   const dir = mkdtempSync(join(tmpdir(), 'baton-'));
-  ends.push(() => rmSync(dir, { recursive: true, force: true }));
+  cleanups.push(() => rmSync(dir, { recursive: true, force: true }));
   const chain = await (kind === 'ticker'
     ? tickerChain(clock)
     : cometbftChain({ dir, clock, guarded: true, progress: () => undefined }));
-  ends.push(() => chain.close());
-  const { cloud, court, machine } = await cloudFor(dir, nodes);
+  cleanups.push(() => chain.close());
+  const { cloud, court, machine } = await startCloudWithNodes(dir, nodes);
   for (const node of nodes) {
     const guard = {
       region: 'us-east-1',
@@ -118,10 +118,10 @@ const fleetOf = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
     );
   }
   await chain.start();
-  const as = (person: keyof typeof people) =>
+  const as = (role: keyof typeof people) =>
     cloudContext(
       cloud,
-      people[person],
+      people[role],
       silent(() => undefined),
     );
   const [requester, approver] = [as('requester'), as('approver')];
@@ -177,10 +177,11 @@ const fleetOf = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
     async () => (await requester.records.readReport(validator, amber.id))?.signing,
   );
 
-  /** Moves by this one kind of evidence. */
+  /** Moves the validator, accepting only this kind of evidence. */
   const move = async (to: Node, evidence: string, onHeld = (): void => undefined) => {
     await configure([evidence]);
-    // A guard that was stopped amid a report waits out that report before it writes again.
+    // A guard that was stopped during a report waits for that report to time out before it writes
+    // again.
     const before = await requester.records.readReport(validator, to.id);
     await until(clock, 90_000, 'a ready standby', async () => {
       const report = await requester.records.readReport(validator, to.id);
@@ -195,11 +196,11 @@ const fleetOf = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
     const ended = await until(clock, 180_000, 'the end of the move', async () => {
       const open = await approver.approvals.waiting(validator);
       if (open?.state === 'pending') {
-        const said =
+        const output =
           open.purpose === 'approval'
             ? { plan: open.planHash }
             : { statement: 'I have pulled the plug of cedar, and seen it dark.' };
-        await answer(approver, validator, { answer: 'approve', purpose: open.purpose, ...said });
+        await answer(approver, validator, { answer: 'approve', purpose: open.purpose, ...output });
       }
       if ((await requester.lease.read(validator))?.holder === to.id) onHeld();
       const found = await requester.workflow.describe(executionName.parse(json['execution']));
@@ -224,7 +225,7 @@ const fleetOf = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
 };
 
 test('fence tests, doctor, fences and rejoin reach each site', async () => {
-  const { cloud, requester, machine, configure, move, requireSound } = await fleetOf('ticker', [
+  const { cloud, requester, machine, configure, move, requireSound } = await startFleet('ticker', [
     amber,
     birch,
     cedar,
@@ -241,7 +242,7 @@ test('fence tests, doctor, fences and rejoin reach each site', async () => {
   );
   expect(found.map(({ state }) => state)).toEqual(Array<string>(8).fill('ok'));
 
-  // The control: at home nobody knows these machines.
+  // Negative control: the home site does not know these machines.
   await configure(
     ['stopped', 'powered-off'],
     [amber, birch, cedar].map(({ name, id, power }) => ({ name, id, power })),
@@ -260,8 +261,8 @@ test('fence tests, doctor, fences and rejoin reach each site', async () => {
   await requireSound();
 }, 600_000);
 
-test('a holder in another account that is cut off lapses', async () => {
-  const { machine, move, requireSound } = await fleetOf('cometbft', [amber, birch]);
+test('the lease of a cut-off holder in another account lapses', async () => {
+  const { machine, move, requireSound } = await startFleet('cometbft', [amber, birch]);
   machine(amber).cut();
   await move(birch, 'lapsed', () => machine(amber).heal());
   await requireSound();

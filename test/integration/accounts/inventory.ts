@@ -12,7 +12,7 @@ import { xml } from './xml.ts';
  */
 
 type Input = Record<string, unknown>;
-/** Undefined leaves the call to the cloud's own service. */
+/** An action that returns undefined passes the call on to the local cloud's service. */
 type Actions = Record<string, (input: Input, site: Site) => unknown>;
 
 export class Inventory {
@@ -28,7 +28,7 @@ export class Inventory {
     this.#stacks = stacks;
   }
 
-  /** Does on a machine what the printed command does. */
+  /** Simulates running the printed registration command on a machine. */
   register(command: string, node: string): void {
     const [, code, id = '', region] =
       /-activation-code '(\S+)' -activation-id (\S+) -region ([\w-]+)/.exec(command) ?? [];

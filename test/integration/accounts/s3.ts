@@ -2,10 +2,7 @@ import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { closeServer, listen } from '../../../local/loopback.ts';
 
-/**
- * S3 for buckets that exist. It takes a read without credentials only by a signed link that has not
- * expired.
- */
+/** A fake S3 for existing buckets. A read without credentials needs an unexpired presigned URL. */
 export const startS3 = async (hasBucket: (name: string) => boolean) => {
   const objects = new Map<string, Buffer>();
   const faults = { corrupts: false };

@@ -4,16 +4,16 @@ import { stripVTControlCharacters } from 'node:util';
 
 export interface Typing {
   /**
-   * The line to type at a prompt; undefined while the text is no prompt. With it the command runs
-   * at a terminal.
+   * Returns the line to type at a prompt, or undefined if the text is not a prompt. If this is set,
+   * the command runs in a pseudo-terminal.
    */
   readonly answer?: (lastLine: string) => string | undefined;
-  /** The command is killed once this holds. */
+  /** The command is killed when this returns true. */
   readonly killWhen?: () => boolean;
 }
 
-/** Runs one line of shell as a person would. */
-export const typeIn = async (
+/** Runs one shell command as an operator would. */
+export const runInShell = async (
   shell: { cwd: string; env: NodeJS.ProcessEnv },
   line: string,
   { answer, killWhen }: Typing = {},
@@ -21,14 +21,14 @@ export const typeIn = async (
   const child = answer
     ? spawn('script', ['-qec', `stty cols 400; ${line}`, '/dev/null'], shell)
     : spawn('sh', ['-c', `exec ${line} 2>&1 </dev/null`], shell);
-  let [said, answeredAt] = ['', 0];
+  let [transcript, answeredAt] = ['', 0];
   child.stdin.on('error', () => undefined);
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
-    said += stripVTControlCharacters(text);
-    const lineAt = said.lastIndexOf('\n') + 1;
-    const typed = lineAt >= answeredAt ? answer?.(said.slice(lineAt)) : undefined;
+    transcript += stripVTControlCharacters(text);
+    const lineAt = transcript.lastIndexOf('\n') + 1;
+    const typed = lineAt >= answeredAt ? answer?.(transcript.slice(lineAt)) : undefined;
     if (typed === undefined) return;
-    answeredAt = said.length;
+    answeredAt = transcript.length;
     child.stdin.write(`${typed}\n`);
   });
   const untilMs = Date.now() + 300_000;
@@ -38,5 +38,5 @@ export const typeIn = async (
   );
   await once(child, 'close');
   clearInterval(watching);
-  return { code: child.exitCode, said };
+  return { code: child.exitCode, said: transcript };
 };

@@ -1,6 +1,6 @@
 import { escapeXml } from '../../../local/aws/server.ts';
 
-/** A value as the query protocol answers it. */
+/** Serialises a value as in a response of the AWS query protocol. */
 export const xml = (value: unknown, item = 'member'): string => {
   if (typeof value === 'string') return escapeXml(value);
   if (Array.isArray(value)) {

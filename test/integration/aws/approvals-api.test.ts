@@ -20,11 +20,11 @@ import { alex, recordOf, sam, v } from '../../support/core.ts';
 import { toFactories, FakeWorld } from '../../support/deps.ts';
 import { computeAuthorization } from '../../support/sigv4.ts';
 
-/** The client, the gateway that checks its signature, and the real handler behind it. */
+/** The client, the gateway that verifies its signature, and the real handler behind the gateway. */
 
 const region = 'eu-central-1';
 const id = 'a'.repeat(32);
-const holders: Readonly<Record<string, { arn: string; secretAccessKey: string }>> = {
+const identities: Readonly<Record<string, { arn: string; secretAccessKey: string }>> = {
   AKALEX: { arn: alex, secretAccessKey: 'alex-secret' },
   AKSAM: { arn: sam, secretAccessKey: 'sam-secret' },
 };
@@ -63,12 +63,12 @@ const open = async (of: Partial<ApprovalsApiOptions> = {}): Promise<void> => {
   api = await startApprovalsApi({
     region,
     clock: systemClock,
-    holder: (key) => holders[key],
+    holder: (key) => identities[key],
     invoke,
     ...of,
   });
 };
-const clientOf = (
+const createClient = (
   keys = alexKeys,
   of: { clock?: Clock; region?: string } = {},
 ): ApprovalsEndpoint =>
@@ -78,9 +78,10 @@ const clientOf = (
     clock: of.clock ?? systemClock,
     credentials: async () => keys,
   });
-const decided = (): string[] => (world.approvals.get(id)?.decisions ?? []).map(({ by }) => by);
+const listApprovers = (): string[] =>
+  (world.approvals.get(id)?.decisions ?? []).map(({ by }) => by);
 
-/** A request signed by hand, then changed. */
+/** Signs a request independently of the SDK, and then modifies it. */
 const post = async (change: {
   path?: string;
   method?: string;
@@ -117,16 +118,16 @@ const post = async (change: {
 beforeEach(() => open());
 afterEach(() => api.close());
 
-describe('a signed answer', () => {
-  test('is counted for whose key it is', async () => {
-    expect(await clientOf().submit(request)).toEqual({
+describe('a signed decision', () => {
+  test('is counted for the owner of the access key', async () => {
+    expect(await createClient().submit(request)).toEqual({
       state: 'pending',
       counted: 1,
       quorum: 2,
       execution: 'one',
       validator: 'hub-1',
     });
-    expect(decided()).toEqual([alex]);
+    expect(listApprovers()).toEqual([alex]);
     expect(events[0]).toMatchObject({
       version: '2.0',
       routeKey: 'POST /answers',
@@ -138,7 +139,7 @@ describe('a signed answer', () => {
       isBase64Encoded: false,
     });
   });
-  test('may be signed by any right implementation, and its body may be of any type', async () => {
+  test('may be signed by any correct implementation, and may have any content type', async () => {
     expect(await post({ signed: { 'content-type': 'application/octet-stream' } })).toMatchObject({
       status: 200,
     });
@@ -146,65 +147,65 @@ describe('a signed answer', () => {
       isBase64Encoded: true,
       body: Buffer.from(JSON.stringify(request)).toString('base64'),
     });
-    expect(decided()).toEqual([alex]);
+    expect(listApprovers()).toEqual([alex]);
   });
-  test('that is sent again is counted once', async () => {
+  test('is counted once if it is sent again', async () => {
     const signed = { 'x-note': 'kept' };
     const [first, second] = [await post({ signed }), await post({ signed })];
     expect([first.status, second]).toEqual([200, first]);
-    expect(decided()).toEqual([alex]);
+    expect(listApprovers()).toEqual([alex]);
   });
-  test('of two people closes it', async () => {
-    await clientOf().submit(request);
+  test('from a second approver completes the approval', async () => {
+    await createClient().submit(request);
     expect(
-      await clientOf({ accessKeyId: 'AKSAM', secretAccessKey: 'sam-secret' }).submit(request),
+      await createClient({ accessKeyId: 'AKSAM', secretAccessKey: 'sam-secret' }).submit(request),
     ).toMatchObject({ state: 'approved', counted: 2 });
     expect(world.handed.map(({ token }) => token)).toEqual(['task-token']);
   });
-  test('that is refused is told with its code', async () => {
-    await expect(clientOf().submit({ ...request, plan: 'e'.repeat(8) })).rejects.toMatchObject({
+  test('returns the error code if it is refused', async () => {
+    await expect(createClient().submit({ ...request, plan: 'e'.repeat(8) })).rejects.toMatchObject({
       code: 'PlanChanged',
       field: 'plan',
     });
   });
 });
 
-describe('what is not signed by a known key reaches nobody', () => {
+describe('a request without a valid signature never reaches the function', () => {
   test.each<[string, { accessKeyId: string; secretAccessKey: string }]>([
     ['another secret', { accessKeyId: 'AKALEX', secretAccessKey: 'sam-secret' }],
     ['an unknown key', { accessKeyId: 'AKNOBODY', secretAccessKey: 'alex-secret' }],
   ])('%s', async (_, keys) => {
-    await expect(clientOf(keys).submit(request)).rejects.toMatchObject({
+    await expect(createClient(keys).submit(request)).rejects.toMatchObject({
       code: 'ApproverNotAllowed',
       message: 'the approvals endpoint answers 403 "Forbidden"',
     });
     expect(events).toEqual([]);
   });
-  test('another Region', async () => {
-    await expect(clientOf(alexKeys, { region: 'us-east-1' }).submit(request)).rejects.toMatchObject(
-      {
-        code: 'ApproverNotAllowed',
-      },
-    );
+  test('signed for another Region', async () => {
+    await expect(
+      createClient(alexKeys, { region: 'us-east-1' }).submit(request),
+    ).rejects.toMatchObject({
+      code: 'ApproverNotAllowed',
+    });
   });
   test.each([
     [-301_000, false],
     [-290_000, true],
     [290_000, true],
     [301_000, false],
-  ])('a clock that is %i ms off: %s', async (offMs, taken) => {
+  ])('a clock that is off by %i ms: %s', async (offMs, taken) => {
     const clock = { ...systemClock, epochMs: () => epochMs(systemClock.epochMs() + offMs) };
-    const given = clientOf(alexKeys, { clock }).submit(request);
+    const given = createClient(alexKeys, { clock }).submit(request);
     if (taken) expect(await given).toMatchObject({ counted: 1 });
     else await expect(given).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
   });
-  const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex');
+  const sha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex');
   const forged = JSON.stringify({ ...request, answer: 'deny' });
   test.each<[string, Parameters<typeof post>[0]]>([
     ['a body that was changed', { body: forged }],
     [
       'a body that was changed, with the hash of the first',
-      { signed: { 'x-amz-content-sha256': hashOf(JSON.stringify(request)) }, body: forged },
+      { signed: { 'x-amz-content-sha256': sha256Hex(JSON.stringify(request)) }, body: forged },
     ],
     ['no signature', { sent: { authorization: null } }],
     [
@@ -220,7 +221,7 @@ describe('what is not signed by a known key reaches nobody', () => {
     expect(await post(change)).toEqual({ status: 403, body: { message: 'Forbidden' } });
     expect(events).toEqual([]);
   });
-  test('a signature that leaves the host out', async () => {
+  test('a signature that omits the host', async () => {
     const date = new Date(systemClock.epochMs()).toISOString().replace(/[-:]|\.\d+/g, '');
     const body = JSON.stringify(request);
     const headers = { 'x-amz-date': date };
@@ -243,17 +244,17 @@ describe('the gateway', () => {
     ['POST', '/'],
     ['POST', '/answers/1'],
     ['PUT', '/answers'],
-  ])('%s %s is no route', async (method, path) => {
+  ])('has no route %s %s', async (method, path) => {
     expect(await post({ method, path })).toEqual({ status: 404, body: { message: 'Not Found' } });
   });
-  test('throttles, and the client waits and tries again', async () => {
+  test('throttles, and the client backs off and retries', async () => {
     await api.close();
     await open({ throttle: { perSecond: 3, burst: 1 } });
     await post({});
     expect((await post({})).status).toBe(429);
-    expect(await clientOf().submit(request)).toMatchObject({ counted: 1 });
+    expect(await createClient().submit(request)).toMatchObject({ counted: 1 });
   });
-  test('by default throttles as the template does', () => {
+  test('throttles as the template does by default', () => {
     const template = readFileSync(
       join(import.meta.dirname, '..', '..', '..', 'template.yaml'),
       'utf8',
@@ -269,13 +270,13 @@ describe('the gateway', () => {
       { ok: false, errorType: 'Runtime.ExitError', errorMessage: 'secret' },
     ],
     ['a function that answers something else', { ok: true, payload: { sentence: 'Done.' } }],
-  ])('tells of %s nothing but that', async (_, result) => {
+  ])('reveals no details of %s', async (_, result) => {
     await api.close();
     await open({ invoke: async () => result });
     expect(await post({})).toEqual({ status: 500, body: { message: 'Internal Server Error' } });
-    await expect(clientOf().submit(request)).rejects.toMatchObject({ code: 'WorkflowFailed' });
+    await expect(createClient().submit(request)).rejects.toMatchObject({ code: 'WorkflowFailed' });
   });
-  test('passes base64 on as bytes', async () => {
+  test('decodes a base64 body', async () => {
     await api.close();
     const body = Buffer.from('{"ü":1}').toString('base64');
     await open({
@@ -285,12 +286,12 @@ describe('the gateway', () => {
   });
 });
 
-test('a client that hears nothing gives up each try after its time, and tells that it may have been counted', async () => {
+test('a client that gets no response times out on each try, and reports that the decision may have been counted', async () => {
   await api.close();
-  let asked = 0;
+  let attempts = 0;
   await open({
     invoke: () => {
-      asked += 1;
+      attempts += 1;
       return new Promise(() => undefined);
     },
   });
@@ -300,19 +301,19 @@ test('a client that hears nothing gives up each try after its time, and tells th
     timeout: () => AbortSignal.timeout(50),
     sleep: async () => undefined,
   };
-  await expect(clientOf(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
+  await expect(createClient(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
     code: 'LeaseUnreachable',
     message: expect.stringMatching(
       /^the approvals endpoint gives no answer: TimeoutError: /,
     ) as string,
   });
-  expect(asked).toBe(3);
+  expect(attempts).toBe(3);
 });
 
-test('a client of an endpoint that is gone tells so', async () => {
+test('a client reports that the endpoint is unreachable', async () => {
   await api.close();
   const clock: Clock = { ...systemClock, sleep: async () => undefined };
-  await expect(clientOf(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
+  await expect(createClient(alexKeys, { clock }).submit(request)).rejects.toMatchObject({
     code: 'LeaseUnreachable',
   });
   await open();

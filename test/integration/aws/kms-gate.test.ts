@@ -29,19 +29,23 @@ import { amber, attempt, birch, cedar, v } from '../../support/core.ts';
 import { block, dir, useFolder, vote } from '../../support/privval.ts';
 
 /**
- * A key that lies in KMS, by the SDK's own client, against a KMS that refuses what the real one
- * refuses; and three members that sign with it.
+ * Three members sign with a key held in KMS, through the real SDK client and a fake KMS that
+ * refuses what the real service refuses.
  */
 
 useFolder();
 
 const nodeArn = (node: string): string => `arn:aws:sts::123456789012:assumed-role/node/${node}`;
-const may = ['Sign', 'GetPublicKey'];
+const allowedActions = ['Sign', 'GetPublicKey'];
 const signing = new LocalSigning({
   clock: systemClock,
   region: 'us-east-1',
   account: '123456789012',
-  policy: { [nodeArn(amber)]: may, [nodeArn(birch)]: may, [nodeArn(cedar)]: may },
+  policy: {
+    [nodeArn(amber)]: allowedActions,
+    [nodeArn(birch)]: allowedActions,
+    [nodeArn(cedar)]: allowedActions,
+  },
 });
 let server: AwsServer;
 let dynamo: LocalDynamo;
@@ -64,7 +68,7 @@ afterAll(async () => {
   await dynamo.close();
 });
 
-const make = async (
+const createKey = async (
   spec: 'ECC_NIST_EDWARDS25519' | 'ECC_NIST_P256' = 'ECC_NIST_EDWARDS25519',
 ): Promise<{ arn: KmsKeyArn; publicKey: string }> => {
   const client = kmsAs(rootArn);
@@ -104,13 +108,13 @@ describe('the local KMS refuses', () => {
     ],
     ['a message that is too long', { Message: Buffer.alloc(4_097) }, 'ValidationException'],
   ])('%s', async (_, of, name) => {
-    const { arn } = await make();
+    const { arn } = await createKey();
     await expect(
       kmsAs(nodeArn(amber)).send(new SignCommand({ KeyId: arn, ...raw, ...of })),
     ).rejects.toMatchObject({ name });
   });
-  test('Ed25519 of a P-256 key, a key that is not there, one that is disabled, and whoever is not named', async () => {
-    const [{ arn: p256 }, { arn }] = [await make('ECC_NIST_P256'), await make()];
+  test('Ed25519 with a P-256 key, a missing key, a disabled key, and a caller outside the policy', async () => {
+    const [{ arn: p256 }, { arn }] = [await createKey('ECC_NIST_P256'), await createKey()];
     const node = kmsAs(nodeArn(amber));
     await expect(node.send(new SignCommand({ KeyId: p256, ...raw }))).rejects.toMatchObject({
       name: 'InvalidKeyUsageException',
@@ -135,8 +139,8 @@ describe('the local KMS refuses', () => {
   });
 });
 
-describe('the guard takes the key of a membership', () => {
-  const memberOf = (kmsKey: KmsKeyArn) => ({
+describe("the guard accepts a membership's key", () => {
+  const makeMember = (kmsKey: KmsKeyArn) => ({
     validator: v,
     node: amber,
     version: 1,
@@ -153,12 +157,14 @@ describe('the guard takes the key of a membership', () => {
       keys,
       publicKey,
       clientFor: () => kmsAs(as),
-    })(memberOf(kmsKey), never);
-  test('when it is the validator’s', async () => {
-    const { arn, publicKey } = await make();
+    })(makeMember(kmsKey), never);
+  test("if it is the validator's key", async () => {
+    const { arn, publicKey } = await createKey();
     expect(await open(publicKey, arn)).toBeInstanceOf(KmsKey);
-    await expect(open((await make()).publicKey, arn)).rejects.toMatchObject({ code: 'KeyInvalid' });
-    await expect(open(publicKey, (await make('ECC_NIST_P256')).arn)).rejects.toMatchObject({
+    await expect(open((await createKey()).publicKey, arn)).rejects.toMatchObject({
+      code: 'KeyInvalid',
+    });
+    await expect(open(publicKey, (await createKey('ECC_NIST_P256')).arn)).rejects.toMatchObject({
       code: 'KeyInvalid',
     });
     await expect(open(publicKey, arn, nodeArn('other'))).rejects.toMatchObject({
@@ -167,18 +173,18 @@ describe('the guard takes the key of a membership', () => {
     });
     await expect(open(null, arn)).rejects.toMatchObject({ code: 'KeyMissing' });
   });
-  test('and a sealed one as ever', async () => {
+  test('if it is sealed, as before', async () => {
     const sealed = { node: amber, term: 1, box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' } as never;
     const given = await createMemberKeyOpener({ config: { validator: v }, keys, publicKey: null })(
-      { ...memberOf(undefined as never), sealed },
+      { ...makeMember(undefined as never), sealed },
       never,
     );
     expect(given).toEqual(Buffer.from('sealed'));
   });
 });
 
-/** A member with its own disk and its own credentials, whose node asks through `sign`. */
-const memberOn = async (
+/** A member with its own disk and credentials. Its node requests signatures through `sign`. */
+const startMember = async (
   node: NodeId,
   of: { arn: KmsKeyArn; publicKey: string; arbiter: Pick<ArbiterStore, 'claim'>; as?: string },
 ) => {
@@ -210,19 +216,19 @@ const memberOn = async (
   );
   return { driver, sign: async (duty: Vote) => dialled[0]?.signer.sign(duty, 'c') };
 };
-const floor = { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 } as const;
+const startingWatermark = { kind: 'consensus', height: 3, round: 2_147_483_647, step: 3 } as const;
 
-test('three members with the key in KMS: one signature for a duty, whoever asks first; a closed arbiter ends it for all', async () => {
-  const { arn, publicKey } = await make();
+test('three members with the key in KMS produce one signature per duty, and none once the arbiter is closed', async () => {
+  const { arn, publicKey } = await createKey();
   const client = new DynamoDBClient({
     region: 'us-east-1',
     endpoint: dynamo.endpoint,
     credentials: server.principal(rootArn),
   });
   const arbiter = new ArbiterStore({ client, table: 'baton' });
-  await arbiter.open({ validator: v, floor, attempt: attempt('open') });
+  await arbiter.open({ validator: v, floor: startingWatermark, attempt: attempt('open') });
   const members = await Promise.all(
-    [amber, birch, cedar].map((node) => memberOn(node, { arn, publicKey, arbiter })),
+    [amber, birch, cedar].map((node) => startMember(node, { arn, publicKey, arbiter })),
   );
   const raw = createPublicKey({
     key: Buffer.concat([
@@ -233,7 +239,7 @@ test('three members with the key in KMS: one signature for a duty, whoever asks 
     type: 'spki',
   });
   for (const height of [5n, 6n]) {
-    const asked = members.map(({ sign }, index) =>
+    const requests = members.map(({ sign }, index) =>
       sign(
         vote({
           height,
@@ -242,7 +248,7 @@ test('three members with the key in KMS: one signature for a duty, whoever asks 
         }),
       ),
     );
-    const left = (await Promise.all(asked)).flatMap((one) => (one?.ok ? [one.signed] : []));
+    const left = (await Promise.all(requests)).flatMap((one) => (one?.ok ? [one.signed] : []));
     expect(left.length).toBeGreaterThan(0);
     expect(new Set(left.map(({ signature }) => Buffer.from(signature).toString('hex'))).size).toBe(
       1,
@@ -263,29 +269,29 @@ test('three members with the key in KMS: one signature for a duty, whoever asks 
   }
 });
 
-test('without its right to kms:Sign a member signs nothing and says why; with the wrong public key neither', async () => {
-  const [{ arn, publicKey }, other] = [await make(), await make()];
+test('a member without kms:Sign, or with the wrong public key, signs nothing and reports why', async () => {
+  const [{ arn, publicKey }, other] = [await createKey(), await createKey()];
   const arbiter = { claim: () => Promise.reject(new Error('it must not be asked')) };
-  const denied = await memberOn(amber, { arn, publicKey, arbiter, as: nodeArn('other') });
+  const denied = await startMember(amber, { arn, publicKey, arbiter, as: nodeArn('other') });
   expect(await denied.sign(vote())).toMatchObject({ ok: false, code: 6 });
   const { distress } = await denied.driver.health(true, new AbortController().signal);
   expect(distress).toEqual({
     code: 'KeyServiceFailed',
     message: 'height 5, round 0, step 3 is not signed: KMS did not sign: AccessDeniedException.',
   });
-  const wrong = await memberOn(birch, { arn, publicKey: other.publicKey, arbiter });
+  const wrong = await startMember(birch, { arn, publicKey: other.publicKey, arbiter });
   expect(await wrong.sign(vote())).toMatchObject({ ok: false, code: 6 });
 });
 
-test('control: without an arbiter that decides, two members sign two messages for one duty', async () => {
-  const { arn, publicKey } = await make();
+test('control: without a working arbiter, two members sign different messages for one duty', async () => {
+  const { arn, publicKey } = await createKey();
   const agrees = {
     claim: async (claim: Parameters<ArbiterStore['claim']>[0]) =>
       ({ outcome: 'repeat', claimed: claim.claimed }) as const,
   };
   const [one, two] = [
-    await memberOn(amber, { arn, publicKey, arbiter: agrees }),
-    await memberOn(birch, { arn, publicKey, arbiter: agrees }),
+    await startMember(amber, { arn, publicKey, arbiter: agrees }),
+    await startMember(birch, { arn, publicKey, arbiter: agrees }),
   ];
   const left = [await one.sign(vote()), await two.sign(vote({ blockId: block(2) }))].flatMap(
     (outcome) => (outcome?.ok ? [Buffer.from(outcome.signed.signature)] : []),

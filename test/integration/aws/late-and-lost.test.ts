@@ -13,7 +13,7 @@ import {
 import { client, useCli } from '../../support/cli-bench.ts';
 import { toFormBody, makeClickPayload } from '../../support/slack.ts';
 
-/** Messages between Baton and other services that come late, twice or not at all. */
+/** Messages between Baton and other services that arrive late, twice or never. */
 
 useCli();
 
@@ -34,20 +34,20 @@ const alert = (minute: number, attributes: Record<string, string>) =>
     'baton',
   );
 
-test('an answer closes the page of its own question, and only when it is the last one needed', () => {
-  const answered = alert(1, { kind: 'answered', page: 'aa', over: 'true' });
-  expect(answered).toMatchObject({
+test("a decision resolves only its own request's page, and only if it completes the quorum", () => {
+  const decided = alert(1, { kind: 'answered', page: 'aa', over: 'true' });
+  expect(decided).toMatchObject({
     over: true,
     key: alert(0, { kind: 'waiting', page: 'aa' }).key,
   });
   expect([
     alert(2, { kind: 'waiting', page: 'bb' }).key,
     alert(2, { kind: 'ended' }).key,
-  ]).not.toContain(answered.key);
+  ]).not.toContain(decided.key);
   expect(alert(1, { kind: 'answered', page: 'aa', over: 'false' }).over).toBe(false);
 });
 
-test('a resolve that a newer trigger has overtaken is not sent', async () => {
+test('a resolve is not sent after a newer trigger', async () => {
   const log = new RelayLog({ client, table: 'baton' });
   await log.note(alert(2, { kind: 'waiting' }), ['pager']);
   expect(await log.takenBy(alert(1, { kind: 'answered' }))).toEqual(['pager']);
@@ -56,7 +56,7 @@ test('a resolve that a newer trigger has overtaken is not sent', async () => {
   expect(await log.takenBy(alert(1, { kind: 'answered', page: 'aa' }))).toEqual([]);
 });
 
-test('a question that Slack missed is posted at the next minute, once', async () => {
+test('a request that Slack missed is posted once, at the next minute', async () => {
   const world = makeWaitingWorld();
   world.slack.threads.clear();
   world.executions = [execution];
@@ -65,7 +65,7 @@ test('a question that Slack missed is posted at the next minute, once', async ()
   expect(listPosts(world)).toEqual(['Approve or deny: hub-1']);
 });
 
-test('an answer whose first try closed the task counts', async () => {
+test('a decision counts even if its first try already closed the task', async () => {
   const send = (attempts: number) => {
     const error = Object.assign(new Error('closed'), {
       name: 'TaskTimedOut',
@@ -82,7 +82,7 @@ test('an answer whose first try closed the task counts', async () => {
 test.each([
   ['T0BATON', 'T0BATON'],
   [undefined, ''],
-])('a press without a team is of the person’s own: %s', (id, team) => {
+])("a click without a team uses the user's team: %s", (id, team) => {
   const body = toFormBody(makeClickPayload({ team: null, user: { id: 'U0ALEX', team_id: id } }));
   expect(parseSlackRequest(Buffer.from(body))).toMatchObject({ team, guest: false });
 });

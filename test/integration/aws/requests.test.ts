@@ -12,7 +12,7 @@ import { localCloudFormation } from '../../../local/aws/stack.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { unmeasured } from '../../support/measure.ts';
 
-/** From the command line, through the gateway's check of the signature, to the function. */
+/** From the command line, through the gateway's signature check, to the function. */
 
 const alice = 'arn:aws:sts::123456789012:assumed-role/baton-requester/alice';
 const start = vi.fn();
@@ -44,7 +44,7 @@ const started = {
   name: request.execution,
   input: { ...move, cause: { kind: 'operator', by: alice, reason: 'Down.' } },
 };
-const contextHere = () => contextFromEnvironment(createOutput({ json: true, verbose: false }));
+const createContext = () => contextFromEnvironment(createOutput({ json: true, verbose: false }));
 
 beforeEach(() => {
   const { accessKeyId, secretAccessKey } = aws.principal(alice);
@@ -67,8 +67,8 @@ afterEach(() => {
 });
 afterAll(() => Promise.all([aws.close(), api.close(), firstRelease.close()]));
 
-test('the signature names the requester, also for a script without BATON_APPROVALS_URL', async () => {
-  expect(await contextHere().requests.request(request as never)).toEqual({ by: alice });
+test('the signature identifies the requester, even in a script without BATON_APPROVALS_URL', async () => {
+  expect(await createContext().requests.request(request as never)).toEqual({ by: alice });
   expect(start).toHaveBeenCalledExactlyOnceWith(started, expect.anything());
 });
 
@@ -96,14 +96,14 @@ test.each([
   ],
   ['words of its own', { want: 'alert-test', message: 'All is well.' }, 'InputInvalid'],
   ['a stop that nobody made', { want: 'tell-stop' }, 'BreakerChanged'],
-])('a request with %s starts and says nothing', async (_, forged, code) => {
-  await expect(contextHere().requests.request(forged as never)).rejects.toMatchObject({ code });
+])('a request with %s starts nothing and sends no notice', async (_, forged, code) => {
+  await expect(createContext().requests.request(forged as never)).rejects.toMatchObject({ code });
   expect([start.mock.calls, send.mock.calls]).toEqual([[], []]);
 });
 
-test('a stack of the first release has no such route, and its requester starts the execution', async () => {
+test('a stack of the first release lacks the route, so the requester starts the execution directly', async () => {
   vi.stubEnv('BATON_APPROVALS_URL', firstRelease.url);
-  const context = contextHere();
+  const context = createContext();
   const own = vi.spyOn(context.workflow, 'start').mockResolvedValue(true);
   await context.requests.request(request as never);
   expect(own).toHaveBeenCalledExactlyOnceWith(started, undefined);

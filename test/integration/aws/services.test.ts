@@ -25,7 +25,7 @@ import type { LocalMachine } from '../../../local/machines.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { amber, birch, cedar, t, v } from '../../support/core.ts';
 
-/** The adapters, with the SDK's own clients, against services that enforce. */
+/** The adapters with real SDK clients, against fake services that enforce AWS's rules. */
 
 const custodian = 'arn:aws:sts::123456789012:assumed-role/custodian/kim';
 const nodeArn = (node: string): string => `arn:aws:sts::123456789012:assumed-role/node/${node}`;
@@ -60,18 +60,18 @@ const clientOptions = (arn: string) => ({
   credentials: server.principal(arn),
   maxAttempts: 1,
 });
-const keysOf = (arn: string): Keys =>
+const createKeys = (arn: string): Keys =>
   new Keys({ client: new KMSClient(clientOptions(arn)), keyId: 'key' });
-const eventually = async <T>(look: () => Promise<T>, done: (value: T) => boolean): Promise<T> => {
+const eventually = async <T>(read: () => Promise<T>, done: (value: T) => boolean): Promise<T> => {
   for (let tries = 0; tries < 200; tries += 1) {
-    const value = await look();
+    const value = await read();
     if (done(value)) return value;
     await systemClock.sleep(durationMs(10));
   }
   throw new Error('it did not come');
 };
 
-/** An instance shows as stopping until the test says so, however slow this machine is. */
+/** An instance stays in `stopping` until the test resolves this, however slow the machine is. */
 const settled = Promise.withResolvers<void>();
 
 beforeAll(async () => {
@@ -99,10 +99,13 @@ afterAll(() => server.close());
 describe('keys', () => {
   const secret = Buffer.from('the key of hub-1, thirty-two byt');
   const release = async (node = birch, term = t(2)) => {
-    const vault = await keysOf(custodian).seal({ validator: v, plaintext: Buffer.from(secret) });
+    const vault = await createKeys(custodian).seal({
+      validator: v,
+      plaintext: Buffer.from(secret),
+    });
     return {
       vault,
-      sealed: await keysOf(custodian).releaseTo({
+      sealed: await createKeys(custodian).releaseTo({
         vault,
         validator: v,
         node,
@@ -111,31 +114,33 @@ describe('keys', () => {
       }),
     };
   };
-  test('the released node opens it with its grant token, at once', async () => {
+  test('the node that the key was released to opens it immediately with its grant token', async () => {
     const { vault, sealed } = await release();
-    expect((await keysOf(nodeArn(birch)).open({ sealed, validator: v })).equals(secret)).toBe(true);
+    expect((await createKeys(nodeArn(birch)).open({ sealed, validator: v })).equals(secret)).toBe(
+      true,
+    );
     expect(JSON.stringify([vault, sealed])).not.toContain(secret.toString('base64'));
   });
-  test('no other node opens it', async () => {
+  test('no other node can open it', async () => {
     const { sealed } = await release();
-    await expect(keysOf(nodeArn(amber)).open({ sealed, validator: v })).rejects.toMatchObject({
+    await expect(createKeys(nodeArn(amber)).open({ sealed, validator: v })).rejects.toMatchObject({
       code: 'KeyServiceFailed',
       message: expect.stringContaining('AccessDeniedException') as string,
     });
   });
-  test('without its token the grant is not seen yet', async () => {
+  test('without its token, the grant is not visible yet', async () => {
     const { sealed } = await release(birch, t(9));
     await expect(
-      keysOf(nodeArn(birch)).open({ sealed: { ...sealed, grantToken: 'other' }, validator: v }),
+      createKeys(nodeArn(birch)).open({ sealed: { ...sealed, grantToken: 'other' }, validator: v }),
     ).rejects.toMatchObject({
       code: 'KeyServiceFailed',
     });
   });
-  test('a grant of one term fits no other, and no other validator', async () => {
+  test('a grant is valid for only one term and one validator', async () => {
     const { sealed } = await release(birch, t(3));
     const next = await release(birch, t(4));
     await expect(
-      keysOf(nodeArn(birch)).open({
+      createKeys(nodeArn(birch)).open({
         sealed: { ...next.sealed, grantToken: sealed.grantToken },
         validator: v,
       }),
@@ -143,18 +148,18 @@ describe('keys', () => {
       code: 'KeyServiceFailed',
     });
     await expect(
-      keysOf(nodeArn(birch)).open({ sealed: { ...sealed, term: t(4) }, validator: v }),
+      createKeys(nodeArn(birch)).open({ sealed: { ...sealed, term: t(4) }, validator: v }),
     ).rejects.toMatchObject({
       code: 'KeyServiceFailed',
     });
     await expect(
-      keysOf(nodeArn(birch)).open({ sealed, validator: validatorId.parse('hub-2') }),
+      createKeys(nodeArn(birch)).open({ sealed, validator: validatorId.parse('hub-2') }),
     ).rejects.toMatchObject({ code: 'KeyServiceFailed' });
   });
   test('a standby cannot decrypt the vault, and a node cannot make a grant for itself', async () => {
     const { vault } = await release();
     await expect(
-      keysOf(nodeArn(birch)).releaseTo({
+      createKeys(nodeArn(birch)).releaseTo({
         vault,
         validator: v,
         node: birch,
@@ -163,21 +168,24 @@ describe('keys', () => {
       }),
     ).rejects.toMatchObject({ code: 'KeyServiceFailed' });
   });
-  test('the same release again is the same grant', async () => {
-    const vault = await keysOf(custodian).seal({ validator: v, plaintext: Buffer.from(secret) });
+  test('repeating a release returns the same grant', async () => {
+    const vault = await createKeys(custodian).seal({
+      validator: v,
+      plaintext: Buffer.from(secret),
+    });
     const of = { vault, validator: v, node: birch, term: t(6), principal: nodeArn(birch) };
     const [one, two] = [
-      await keysOf(custodian).releaseTo(of),
-      await keysOf(custodian).releaseTo(of),
+      await createKeys(custodian).releaseTo(of),
+      await createKeys(custodian).releaseTo(of),
     ];
     expect(two.grantToken).toBe(one.grantToken);
   });
-  test('a box that was changed does not open', async () => {
+  test('a modified box does not open', async () => {
     const { sealed } = await release(birch, t(7));
     const bytes = Buffer.from(sealed.box, 'base64');
     bytes.writeUInt8((bytes[14] ?? 0) ^ 1, 14);
     await expect(
-      keysOf(nodeArn(birch)).open({
+      createKeys(nodeArn(birch)).open({
         sealed: { ...sealed, box: bytes.toString('base64') },
         validator: v,
       }),
@@ -185,9 +193,9 @@ describe('keys', () => {
       code: 'KeyInvalid',
     });
   });
-  test('a key over the limit is refused before KMS is asked', async () => {
+  test('an oversized key is refused before KMS is called', async () => {
     await expect(
-      keysOf('arn:aws:iam::1:user/nobody').seal({
+      createKeys('arn:aws:iam::1:user/nobody').seal({
         validator: v,
         plaintext: Buffer.alloc(maxPlaintextBytes + 1),
       }),
@@ -195,7 +203,7 @@ describe('keys', () => {
       code: 'KeyTooLarge',
     });
     await expect(
-      keysOf('arn:aws:iam::1:user/nobody').seal({ validator: v, plaintext: Buffer.alloc(0) }),
+      createKeys('arn:aws:iam::1:user/nobody').seal({ validator: v, plaintext: Buffer.alloc(0) }),
     ).rejects.toMatchObject({
       code: 'KeyTooLarge',
     });
@@ -210,7 +218,7 @@ describe('the command', () => {
       deliverySeconds: 30,
     });
   const send = { node: amber, validator: v, term: t(2), nonce: 'a'.repeat(32) };
-  test('is sent once for a nonce, with its parameters in the environment', async () => {
+  test('is sent once per nonce, with its parameters in the environment', async () => {
     const first = await command().sendOnce(send);
     expect(await command().sendOnce(send)).toBe(first);
     const result = await eventually(
@@ -222,11 +230,11 @@ describe('the command', () => {
       { SSM_Validator: 'hub-1', SSM_Term: '2', SSM_Nonce: 'a'.repeat(32) },
     ]);
   });
-  test('is pending while nobody knows it yet, and unknown to another node', async () => {
+  test('is pending until SSM knows it, and unknown to another node', async () => {
     const id = await command().sendOnce({ ...send, nonce: 'b'.repeat(32) });
     expect(await command().result({ commandId: id, node: birch })).toEqual({ outcome: 'pending' });
   });
-  test('a node that cannot be reached leaves it pending', async () => {
+  test('stays pending while the node is unreachable', async () => {
     (machines.get(cedar) as TestMachine).up = false;
     const id = await command().sendOnce({ ...send, node: cedar, nonce: 'c'.repeat(32) });
     await systemClock.sleep(durationMs(150));
@@ -255,9 +263,9 @@ describe('the command', () => {
       { exitCode: 0, stdout: '', stderr: '' },
       { outcome: 'unknown', reason: 'the last line of its output is not JSON' },
     ],
-  ])('%s proves nothing', async (_, answer, expected) => {
+  ])('%s proves nothing', async (_, result, expected) => {
     const machine = machines.get(birch) as TestMachine;
-    machine.answer = answer;
+    machine.answer = result;
     const nonce = Buffer.from(JSON.stringify(expected)).toString('hex').slice(-32);
     const id = await command().sendOnce({ ...send, node: birch, nonce });
     expect(
@@ -267,13 +275,13 @@ describe('the command', () => {
       ),
     ).toEqual(expected);
   });
-  test('a bad parameter is refused by the document', async () => {
+  test('fails if the document refuses a parameter', async () => {
     await expect(command().sendOnce({ ...send, nonce: 'x; reboot' })).rejects.toMatchObject({
       code: 'CommandFailed',
       message: expect.stringContaining('InvalidParameters') as string,
     });
   });
-  test('no service is unknown, not pending for ever', async () => {
+  test('is unknown, not pending forever, if the service is down', async () => {
     const nobody = new Command({
       client: new SSMClient({ ...clientOptions(custodian), endpoint: 'http://127.0.0.1:9' }),
       document: 'baton-fence',
@@ -297,13 +305,13 @@ describe('power', () => {
       ),
     ).toBe('stopped');
   });
-  test('a machine that EC2 does not know is unknown and cannot be stopped', async () => {
+  test('a machine that EC2 does not know has an unknown state and cannot be stopped', async () => {
     expect(await power().state(cedar)).toBe('unknown');
     await expect(power().off(cedar)).rejects.toMatchObject({ code: 'PowerFailed' });
   });
 });
 
-test('people are told, and trouble with that is an answer', async () => {
+test('operators are notified, and a failure is returned rather than thrown', async () => {
   const notify = new Notify({ client: new SNSClient(clientOptions(custodian)), topic: 'arn:t' });
   expect(
     await notify.send({ kind: 'test', subject: 's'.repeat(200), message: 'm', validator: 'hub-1' }),
@@ -323,7 +331,7 @@ test('people are told, and trouble with that is an answer', async () => {
   expect(await nobody.send({ kind: 'test', subject: 's', message: 'm' })).toBe(false);
 });
 
-test('the caller is who STS says', async () => {
+test("the caller's identity comes from STS", async () => {
   expect(await getCallerArn(new STSClient(clientOptions(custodian)))).toBe(custodian);
   await expect(
     getCallerArn(
@@ -335,8 +343,8 @@ test('the caller is who STS says', async () => {
   ).rejects.toMatchObject({ code: 'InputInvalid' });
 });
 
-describe('what the doctor asks', () => {
-  const lookOf = () => {
+describe("doctor's queries", () => {
+  const createReader = () => {
     const options = clientOptions(custodian);
     const clients = {
       ssm: new SSMClient(options),
@@ -356,24 +364,24 @@ describe('what the doctor asks', () => {
       clock: systemClock,
     });
   };
-  test('is answered on the wire', async () => {
-    const [look, signal] = [lookOf(), systemClock.timeout(durationMs(10_000))];
-    expect(await look.document('baton-fence', signal)).toEqual(
+  test('get responses over HTTP', async () => {
+    const [reader, signal] = [createReader(), systemClock.timeout(durationMs(10_000))];
+    expect(await reader.document('baton-fence', signal)).toEqual(
       readDocument(join(import.meta.dirname, '..', '..', '..', 'infra', 'documents', 'fence.yaml')),
     );
-    expect(await look.agents([amber, cedar], signal)).toEqual({
+    expect(await reader.agents([amber, cedar], signal)).toEqual({
       [amber]: 'Online',
       [cedar]: 'Online',
     });
-    expect(await look.machines([birch, 'i-0000000000000000' as typeof birch], signal)).toEqual({
+    expect(await reader.machines([birch, 'i-0000000000000000' as typeof birch], signal)).toEqual({
       [birch]: { state: expect.any(String) as string, tag: 'baton' },
       'i-0000000000000000': undefined,
     });
   });
-  test('and what is not served is told as no answer', async () => {
-    const [look, signal] = [lookOf(), systemClock.timeout(durationMs(10_000))];
-    expect(await look.document('baton-other', signal)).toBeNull();
-    const settled = await Promise.allSettled([look.alarms(signal), look.schedules(signal)]);
+  test('report no response for a service that is not available', async () => {
+    const [reader, signal] = [createReader(), systemClock.timeout(durationMs(10_000))];
+    expect(await reader.document('baton-other', signal)).toBeNull();
+    const settled = await Promise.allSettled([reader.alarms(signal), reader.schedules(signal)]);
     expect(settled).toEqual(
       Array.from({ length: 2 }, () => ({
         status: 'rejected',

@@ -16,8 +16,8 @@ import { SlackGateway, type RawRequest } from '../../support/slack-gateway.ts';
 import { makeBaselines } from '../../support/stop-signing.ts';
 
 /**
- * Whoever knows the address may send anything to it: what is answered, and that nothing changes by
- * it.
+ * Anyone who knows the endpoint's URL can send anything to it. These tests check the response, and
+ * that no state changes.
  */
 
 const approvers = [
@@ -26,7 +26,7 @@ const approvers = [
   'slack/T0BATON/U0ROBIN/robin',
 ];
 const laterMs = systemClock.epochMs() + 3_600_000;
-const of = (letter: string, name: string, more: Parameters<typeof recordOf>[0] = {}) =>
+const makeRecord = (letter: string, name: string, more: Parameters<typeof recordOf>[0] = {}) =>
   recordOf({
     id: letter.repeat(32),
     validator: validatorId.parse(name),
@@ -45,19 +45,19 @@ const gateway = new SlackGateway();
 
 beforeAll(async () => {
   await gateway.start([
-    of('a', 'hub-1'),
-    of('b', 'hub-2', { ...attestation, planHash: 'e'.repeat(64) }),
-    of('c', 'hub-3', { expiresAtMs: 1 }),
-    of('d', 'hub-4', {
+    makeRecord('a', 'hub-1'),
+    makeRecord('b', 'hub-2', { ...attestation, planHash: 'e'.repeat(64) }),
+    makeRecord('c', 'hub-3', { expiresAtMs: 1 }),
+    makeRecord('d', 'hub-4', {
       state: 'approved',
       quorum: 1,
       decisions: [{ by: sam, answer: 'approve', atMs: 1 }],
     }),
-    of('1', 'hub-5', { decisions: [{ by: alex, answer: 'approve', atMs: 1 }] }),
-    of('2', 'hub-6', { ...attestation, expiresAtMs: 1 }),
-    of('3', 'hub-7'),
-    of('4', 'hub-8', attestation),
-    of('5', 'hub-9', { quorum: 1 }),
+    makeRecord('1', 'hub-5', { decisions: [{ by: alex, answer: 'approve', atMs: 1 }] }),
+    makeRecord('2', 'hub-6', { ...attestation, expiresAtMs: 1 }),
+    makeRecord('3', 'hub-7'),
+    makeRecord('4', 'hub-8', attestation),
+    makeRecord('5', 'hub-9', { quorum: 1 }),
   ]);
   gateway.world.observe = () => 'failing';
   for (const letter of ['b', '4']) {
@@ -71,7 +71,7 @@ beforeEach(() => {
 });
 
 const [button] = makeClickPayload()['actions'] as [Record<string, unknown>];
-interface Pressed {
+interface ClickOptions {
   readonly user?: string;
   readonly action?: string;
   readonly value?: string;
@@ -83,27 +83,27 @@ const payload = ({
   action = 'baton_approve',
   value: pressed = value('a'),
   more = {},
-}: Pressed = {}) =>
+}: ClickOptions = {}) =>
   makeClickPayload({
     user: { id: user, team_id: team },
     actions: [{ ...button, action_id: action, value: pressed }],
     ...more,
   });
-const press = (how: Pressed = {}): RawRequest => ({ body: toFormBody(payload(how)) });
-const good = press().body as string;
+const click = (options: ClickOptions = {}): RawRequest => ({ body: toFormBody(payload(options)) });
+const good = click().body as string;
 const metadata = (letter: string, plan: string): { view: Record<string, unknown> } => ({
   view: {
     private_metadata: `${letter.repeat(32)}.${plan.repeat(64)} ${channel} 1700000000.000100`,
   },
 });
 const dialog = (
-  how: Parameters<typeof makeSubmission>[0] & { user?: string } = {},
+  options: Parameters<typeof makeSubmission>[0] & { user?: string } = {},
 ): RawRequest => ({
   body: toFormBody(
     makeSubmission({
       ...metadata('b', 'e'),
-      ...how,
-      more: { user: { id: how.user ?? 'U0ALEX', team_id: team }, ...how.more },
+      ...options,
+      more: { user: { id: options.user ?? 'U0ALEX', team_id: team }, ...options.more },
     }),
   ),
 });
@@ -112,17 +112,19 @@ const raw = (json: string): RawRequest => ({
   body: new URLSearchParams({ payload: json }).toString(),
 });
 
-/** Sends it, and holds that the table and the execution are as before, byte for byte. */
-const unchanged = async (hostile: RawRequest): Promise<{ status: number; body: string }> => {
+/** Sends the request, and checks that the table and the execution are unchanged, byte for byte. */
+const sendExpectingNoChange = async (
+  request: RawRequest,
+): Promise<{ status: number; body: string }> => {
   const before = await gateway.state();
-  const told = await gateway.send(hostile);
+  const response = await gateway.send(request);
   expect(await gateway.state()).toBe(before);
-  expect(told.body).not.toContain('task-token');
-  expect(told.body).not.toContain(signingSecret);
-  return told;
+  expect(response.body).not.toContain('task-token');
+  expect(response.body).not.toContain(signingSecret);
+  return response;
 };
 
-describe('does not come past the gateway', () => {
+describe('a request that the gateway rejects', () => {
   test.each<[string, RawRequest, number]>([
     ['GET', { body: good, method: 'GET' }, 404],
     ['HEAD', { body: good, method: 'HEAD' }, 404],
@@ -135,8 +137,8 @@ describe('does not come past the gateway', () => {
     ['a path that goes up', { body: good, path: '/x/%2e%2e/slackx' }, 404],
     ['the route of answers, signed by Slack', { body: good, path: '/answers' }, 403],
     ['more than ten megabytes', { body: 'x'.repeat(10_485_761) }, 413],
-  ])('%s', async (_, hostile, status) => {
-    expect((await unchanged(hostile)).status).toBe(status);
+  ])('%s', async (_, request, status) => {
+    expect((await sendExpectingNoChange(request)).status).toBe(status);
     expect(gateway.fakeSlack.replies).toEqual([]);
   });
 });
@@ -148,7 +150,7 @@ const unsigned = {
 };
 const now = (): string => String(Math.floor(systemClock.epochMs() / 1_000));
 
-describe('is not signed by Slack: 401', () => {
+describe('a request that Slack did not sign: 401', () => {
   test.each<[string, () => RawRequest]>([
     ['another secret', () => ({ body: good, secret: 'another-secret-0123456789' })],
     ['an empty secret', () => ({ body: good, secret: '' })],
@@ -219,14 +221,14 @@ describe('is not signed by Slack: 401', () => {
       () => ({ body: gzipSync(good), signed: good, headers: { 'content-encoding': 'gzip' } }),
     ],
     ['UTF-16 of what was signed', () => ({ body: Buffer.from(good, 'utf16le'), signed: good })],
-  ])('%s', async (_, hostile) => {
-    const { status, body } = await unchanged(hostile());
+  ])('%s', async (_, request) => {
+    const { status, body } = await sendExpectingNoChange(request());
     expect([status, JSON.parse(body)]).toEqual([401, unsigned]);
     expect([gateway.fakeSlack.replies, gateway.fakeSlack.views]).toEqual([[], []]);
   });
 });
 
-describe('is signed, and nothing that we asked for: 400', () => {
+describe('a signed but unexpected request: 400', () => {
   test.each<[string, RawRequest, string]>([
     ['nothing', { body: '' }, 'body'],
     ['more than a press can be', { body: `payload=${'x'.repeat(131_072)}` }, 'body'],
@@ -271,7 +273,7 @@ describe('is signed, and nothing that we asked for: 400', () => {
     ],
     [
       'a press in a dialog',
-      press({ more: { container: { type: 'view', view_id: 'V0' } } }),
+      click({ more: { container: { type: 'view', view_id: 'V0' } } }),
       'container.type',
     ],
     ['a type of the prototype', raw('{"__proto__":{"type":"block_actions"}}'), 'type'],
@@ -282,7 +284,7 @@ describe('is signed, and nothing that we asked for: 400', () => {
     ],
     [
       'two presses at once',
-      press({
+      click({
         more: {
           actions: [
             { ...button, value: value('a') },
@@ -292,33 +294,33 @@ describe('is signed, and nothing that we asked for: 400', () => {
       }),
       'actions',
     ],
-    ['no press', press({ more: { actions: [] } }), 'actions'],
-    ['another button', press({ action: 'baton_release' }), 'actions.0.action_id'],
-    ['a button of the prototype', press({ action: 'constructor' }), 'actions.0.action_id'],
+    ['no press', click({ more: { actions: [] } }), 'actions'],
+    ['another button', click({ action: 'baton_release' }), 'actions.0.action_id'],
+    ['a button of the prototype', click({ action: 'constructor' }), 'actions.0.action_id'],
     [
       'a menu',
-      press({ more: { actions: [{ ...button, type: 'static_select', value: value('a') }] } }),
+      click({ more: { actions: [{ ...button, type: 'static_select', value: value('a') }] } }),
       'actions.0.type',
     ],
-    ['a value of another form', press({ value: '../approval#a' }), 'actions.0.value'],
-    ['fewer digits of the plan', press({ value: value('a').slice(0, -1) }), 'actions.0.value'],
+    ['a value of another form', click({ value: '../approval#a' }), 'actions.0.value'],
+    ['fewer digits of the plan', click({ value: value('a').slice(0, -1) }), 'actions.0.value'],
     [
       'a reply to another host',
-      press({ more: { response_url: 'https://hooks.slack.com.evil.example/x' } }),
+      click({ more: { response_url: 'https://hooks.slack.com.evil.example/x' } }),
       'response_url',
     ],
     [
       'a reply to this machine',
-      press({ more: { response_url: 'http://169.254.169.254/latest/meta-data' } }),
+      click({ more: { response_url: 'http://169.254.169.254/latest/meta-data' } }),
       'response_url',
     ],
     [
       'a reply with somebody before the host',
-      press({ more: { response_url: 'https://hooks.slack.com@evil.example/x' } }),
+      click({ more: { response_url: 'https://hooks.slack.com@evil.example/x' } }),
       'response_url',
     ],
-    ['a team that is a list', press({ more: { team: { id: [team] } } }), 'team.id'],
-    ['a user with a path', press({ user: 'U0ALEX/alex' }), 'user.id'],
+    ['a team that is a list', click({ more: { team: { id: [team] } } }), 'team.id'],
+    ['a user with a path', click({ user: 'U0ALEX/alex' }), 'user.id'],
     [
       'a dialog of somebody else’s',
       dialog({ view: { callback_id: 'other', private_metadata: '' } }),
@@ -334,96 +336,98 @@ describe('is signed, and nothing that we asked for: 400', () => {
       dialog({ view: { ...metadata('b', 'e').view, state: { values: {} } } }),
       'view.state.values.statement',
     ],
-  ])('%s', async (_, hostile, field) => {
-    const { status, body } = await unchanged(hostile);
+  ])('%s', async (_, request, field) => {
+    const { status, body } = await sendExpectingNoChange(request);
     expect([status, JSON.parse(body)]).toMatchObject([400, { code: 'InputInvalid', field }]);
     expect([gateway.fakeSlack.replies, gateway.fakeSlack.views]).toEqual([[], []]);
   });
 });
 
-const nobody = (who: string): string =>
-  `Not counted: ${who} is not among the approvers. List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.`;
+const notApproverReply = (user: string): string =>
+  `Not counted: ${user} is not among the approvers. List Slack approvers in validators.yaml as slack/TEAM/USER/NAME.`;
 
-describe('is a press that counts for nothing: 200, and the reason for whoever pressed', () => {
+describe('a click that does not count: 200, with the reason for the user', () => {
   test.each<[string, RawRequest, string]>([
-    ['a stranger', press({ user: 'U0EVE' }), nobody('T0BATON/U0EVE')],
+    ['a stranger', click({ user: 'U0EVE' }), notApproverReply('T0BATON/U0EVE')],
     [
       'another workspace',
-      press({ more: { team: { id: 'T0EVIL' }, user: { id: 'U0ALEX', team_id: 'T0EVIL' } } }),
-      nobody('T0EVIL/U0ALEX'),
+      click({ more: { team: { id: 'T0EVIL' }, user: { id: 'U0ALEX', team_id: 'T0EVIL' } } }),
+      notApproverReply('T0EVIL/U0ALEX'),
     ],
     [
       'a guest',
-      press({ more: { user: { id: 'U0ALEX', team_id: 'T0EVIL' } } }),
-      nobody('T0BATON/U0ALEX'),
+      click({ more: { user: { id: 'U0ALEX', team_id: 'T0EVIL' } } }),
+      notApproverReply('T0BATON/U0ALEX'),
     ],
     [
       'who asked for it',
-      press({ user: 'U0ROBIN' }),
+      click({ user: 'U0ROBIN' }),
       'Not counted: the requester may not approve their own request. baton status hub-1',
     ],
     [
       'one person in two identities',
-      press({ value: value('1') }),
+      click({ value: value('1') }),
       'Not counted: alex has answered already. baton status hub-5',
     ],
     [
       'another plan',
-      press({ value: value('a', '0') }),
+      click({ value: value('a', '0') }),
       `Not counted: plan ${'0'.repeat(64)} is not the pending plan, which is ffffffffffff. `,
     ],
     [
       'an approval that never was',
-      press({ value: value('9') }),
+      click({ value: value('9') }),
       'Not counted: there is no such approval. baton status',
     ],
     [
       'what has expired',
-      press({ value: value('c') }),
+      click({ value: value('c') }),
       'Not counted: the time to answer has passed. baton status hub-3',
     ],
     [
       'what is approved',
-      press({ value: value('d') }),
+      click({ value: value('d') }),
       'Not counted: it is approved already. baton status hub-4',
     ],
     [
       'a denial of what is approved',
-      press({ value: value('d'), action: 'baton_deny' }),
+      click({ value: value('d'), action: 'baton_deny' }),
       'Not counted: it is approved already. baton status hub-4',
     ],
     [
       'Approve on an attestation',
-      press({ value: value('b', 'e') }),
+      click({ value: value('b', 'e') }),
       'Not counted: hub-2 is not waiting for an approval. baton status hub-2',
     ],
     [
       'Attest on an approval',
-      press({ action: 'baton_attest' }),
+      click({ action: 'baton_attest' }),
       'Not counted: hub-1 is not waiting for an attestation. baton status hub-1',
     ],
     [
       'Attest by a stranger',
-      press({ action: 'baton_attest', value: value('b', 'e'), user: 'U0EVE' }),
-      nobody('T0BATON/U0EVE'),
+      click({ action: 'baton_attest', value: value('b', 'e'), user: 'U0EVE' }),
+      notApproverReply('T0BATON/U0EVE'),
     ],
     [
       'Attest by who asked for it',
-      press({ action: 'baton_attest', value: value('b', 'e'), user: 'U0ROBIN' }),
+      click({ action: 'baton_attest', value: value('b', 'e'), user: 'U0ROBIN' }),
       'Not counted: the requester may not approve their own request. baton status hub-2',
     ],
     [
       'Attest too late',
-      press({ action: 'baton_attest', value: value('2') }),
+      click({ action: 'baton_attest', value: value('2') }),
       'Not counted: the time to answer has passed. baton status hub-6',
     ],
-  ])('%s', async (_, hostile, reply) => {
-    expect(await unchanged(hostile)).toEqual({ status: 200, body: '' });
+  ])('%s', async (_, request, reply) => {
+    expect(await sendExpectingNoChange(request)).toEqual({ status: 200, body: '' });
     expect(gateway.fakeSlack.replies.map((text) => text.startsWith(reply) || text)).toEqual([true]);
     expect(gateway.fakeSlack.views).toEqual([]);
   });
-  test('Attest by an approver opens a dialog, and changes nothing either', async () => {
-    expect(await unchanged(press({ action: 'baton_attest', value: value('b', 'e') }))).toEqual({
+  test('Attest by an approver opens a dialog, and changes nothing', async () => {
+    expect(
+      await sendExpectingNoChange(click({ action: 'baton_attest', value: value('b', 'e') })),
+    ).toEqual({
       status: 200,
       body: '',
     });
@@ -431,7 +435,7 @@ describe('is a press that counts for nothing: 200, and the reason for whoever pr
   });
 });
 
-describe('is a dialog that counts for nothing: 200, and the reason in it', () => {
+describe('a dialog that does not count: 200, with the reason in the dialog', () => {
   const name = { validator: `This is about the node amber, ${amber}. Type exactly that name.` };
   const example = {
     statement:
@@ -457,17 +461,21 @@ describe('is a dialog that counts for nothing: 200, and the reason in it', () =>
       dialog({ statement: 'x'.repeat(1_001) }),
       { statement: 'Not counted: it has more than 1000 letters.' },
     ],
-  ])('%s', async (_, hostile, errors) => {
-    const { status, body } = await unchanged(hostile);
+  ])('%s', async (_, request, errors) => {
+    const { status, body } = await sendExpectingNoChange(request);
     expect([status, JSON.parse(body)]).toEqual([200, { response_action: 'errors', errors }]);
   });
   test.each<[string, RawRequest, string]>([
-    ['a stranger', dialog({ user: 'U0EVE' }), nobody('T0BATON/U0EVE')],
-    ['another workspace', dialog({ more: { team: { id: 'T0EVIL' } } }), nobody('T0EVIL/U0ALEX')],
+    ['a stranger', dialog({ user: 'U0EVE' }), notApproverReply('T0BATON/U0EVE')],
+    [
+      'another workspace',
+      dialog({ more: { team: { id: 'T0EVIL' } } }),
+      notApproverReply('T0EVIL/U0ALEX'),
+    ],
     [
       'a guest',
       dialog({ more: { user: { id: 'U0ALEX', team_id: 'T0EVIL' } } }),
-      nobody('T0BATON/U0ALEX'),
+      notApproverReply('T0BATON/U0ALEX'),
     ],
     [
       'who asked for it',
@@ -494,19 +502,19 @@ describe('is a dialog that counts for nothing: 200, and the reason in it', () =>
       dialog(metadata('2', 'f')),
       'Not counted: the time to answer has passed. baton status hub-6',
     ],
-  ])('%s', async (_, hostile, why) => {
-    const { status, body } = await unchanged(hostile);
+  ])('%s', async (_, request, reason) => {
+    const { status, body } = await sendExpectingNoChange(request);
     expect([status, JSON.parse(body)]).toMatchObject([
       200,
       { response_action: 'update', view: { type: 'modal', title: { text: 'Not counted' } } },
     ]);
-    expect(body).toContain(why);
+    expect(body).toContain(reason);
   });
 });
 
-describe('is counted, once', () => {
-  test('a press that is replayed within its five minutes, and sent again by Slack', async () => {
-    const once = { ...press({ value: value('3') }), atSeconds: -200 };
+describe('a decision is counted once', () => {
+  test('when a click is replayed within five minutes, or retried by Slack', async () => {
+    const once = { ...click({ value: value('3') }), atSeconds: -200 };
     expect(await gateway.send(once)).toEqual({ status: 200, body: '' });
     const { decisions } = (await gateway.approvals.read('3'.repeat(32))) ?? {};
     expect(decisions?.map(({ by, answer }) => [by, answer])).toEqual([
@@ -516,14 +524,14 @@ describe('is counted, once', () => {
       once,
       { ...once, headers: { 'x-slack-retry-num': '1', 'x-slack-retry-reason': 'http_timeout' } },
     ]) {
-      expect(await unchanged(again)).toEqual({ status: 200, body: '' });
+      expect(await sendExpectingNoChange(again)).toEqual({ status: 200, body: '' });
     }
     expect(gateway.fakeSlack.replies).toEqual([]);
   });
-  test('a double click, at once', async () => {
-    const twice = press({ value: value('5') });
-    const told = await Promise.all([gateway.send(twice), gateway.send(twice)]);
-    expect(told.map(({ status }) => status)).toEqual([200, 200]);
+  test('on a concurrent double click', async () => {
+    const twice = click({ value: value('5') });
+    const response = await Promise.all([gateway.send(twice), gateway.send(twice)]);
+    expect(response.map(({ status }) => status)).toEqual([200, 200]);
     const record = await gateway.approvals.read('5'.repeat(32));
     expect([record?.state, record?.decisions.length]).toEqual(['approved', 1]);
     expect(
@@ -534,12 +542,14 @@ describe('is counted, once', () => {
       ).size,
     ).toBe(1);
   });
-  test('a dialog that is sent twice; the other way round it counts no more', async () => {
+  test('when a dialog is submitted twice, and a different statement is then refused', async () => {
     const sent = dialog(metadata('4', 'f'));
     expect(JSON.parse((await gateway.send(sent)).body)).toEqual({ response_action: 'clear' });
-    expect(JSON.parse((await unchanged(sent)).body)).toEqual({ response_action: 'clear' });
+    expect(JSON.parse((await sendExpectingNoChange(sent)).body)).toEqual({
+      response_action: 'clear',
+    });
     const other = dialog({ statement: 'I did something else.', ...metadata('4', 'f') });
-    expect((await unchanged(other)).body).toContain(
+    expect((await sendExpectingNoChange(other)).body).toContain(
       'Not counted: alex has answered already. baton status hub-8',
     );
     expect(

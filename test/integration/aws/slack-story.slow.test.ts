@@ -20,8 +20,8 @@ import { SlackGateway } from '../../support/slack-gateway.ts';
 import { makeBaselines } from '../../support/stop-signing.ts';
 
 /**
- * A whole story in Slack: asked, answered by press, dialog or command line, edited, summed up; also
- * when Slack is down, slow or too busy.
+ * An approval in Slack from start to end: the request, decisions by button, dialog or command line,
+ * edits, and the summary. Also when Slack is down, slow or rate-limiting.
  */
 
 const execution = run('hub-1.t1.e');
@@ -54,7 +54,9 @@ beforeEach(async () => {
 });
 afterEach(() => gateway.close());
 
-const ask = async (purpose: 'approval' | 'attestation' = 'approval'): Promise<string> => {
+const requestDecision = async (
+  purpose: 'approval' | 'attestation' = 'approval',
+): Promise<string> => {
   const asked = { plan, planHash: hashOf(plan), seconds: 900, token: `task-token-${purpose}` };
   const input =
     purpose === 'approval'
@@ -62,16 +64,16 @@ const ask = async (purpose: 'approval' | 'attestation' = 'approval'): Promise<st
       : ({ purpose, ...asked, term: t(2), node: amber } as const);
   return (await requestApproval(input, gateway.deps(), never, () => 10_000)).approvalId;
 };
-const tell = (event: unknown) =>
+const sendToAnnounce = (event: unknown) =>
   announce(announceContract.input.parse(event), gateway.deps(), never, () => 45_000);
 const ended = (status: string) =>
-  tell({
+  sendToAnnounce({
     source: 'aws.states',
     'detail-type': 'Step Functions Execution Status Change',
     detail: { name: execution, status, stopDate: 1, input: JSON.stringify({ validator: v }) },
   });
 const notice = (kind: string, id: string) =>
-  tell({
+  sendToAnnounce({
     Records: [
       {
         Sns: {
@@ -88,14 +90,15 @@ interface Button {
   readonly action_id: string;
   readonly value: string;
 }
-const standIn = () => gateway.fakeSlack;
-const tsOf = (index: number): string => [...standIn().messages.keys()][index] ?? '';
-const shown = (index = 0): string => JSON.stringify([...standIn().messages.values()][index]);
+const fakeSlack = () => gateway.fakeSlack;
+const getTs = (index: number): string => [...fakeSlack().messages.keys()][index] ?? '';
+const getMessageJson = (index = 0): string =>
+  JSON.stringify([...fakeSlack().messages.values()][index]);
 const buttons = (index = 0): readonly Button[] =>
-  ([...standIn().messages.values()][index] as { type: string; elements?: Button[] }[]).flatMap(
+  ([...fakeSlack().messages.values()][index] as { type: string; elements?: Button[] }[]).flatMap(
     ({ type, elements = [] }) => (type === 'actions' ? elements : []),
   );
-const press = async (
+const click = async (
   user: string,
   button: Button | undefined,
   of: { index?: number; headers?: Record<string, string> } = {},
@@ -104,8 +107,8 @@ const press = async (
     body: toFormBody(
       makeClickPayload({
         user: { id: user, team_id: team },
-        container: { type: 'message', message_ts: tsOf(of.index ?? 0), channel_id: channel },
-        trigger_id: `${standIn().calls.length + 1}.2.abc`,
+        container: { type: 'message', message_ts: getTs(of.index ?? 0), channel_id: channel },
+        trigger_id: `${fakeSlack().calls.length + 1}.2.abc`,
         actions: [{ type: 'button', ...button }],
       }),
     ),
@@ -117,14 +120,11 @@ const record = async (id: string): Promise<ApprovalRecord | undefined> =>
   gateway.approvals.read(id);
 const done = { status: 200, body: '' };
 
-/**
- * What a person does with the dialog that is open: fills its fields by their names, and sends it
- * back as Slack does.
- */
-const submit = async (user: string, words: string, name: string) => {
-  const opened = standIn().views.at(-1) as View;
+/** Fills in the open dialog's fields by name, and submits it as Slack would. */
+const submit = async (user: string, statement: string, name: string) => {
+  const opened = fakeSlack().views.at(-1) as View;
   const typed: Readonly<Record<string, string>> = {
-    'What did you do?': words,
+    'What did you do?': statement,
     'Type the name of the node': name,
   };
   const values: Readonly<Record<string, unknown>> = Object.fromEntries(
@@ -156,12 +156,12 @@ const submit = async (user: string, words: string, name: string) => {
 };
 
 describe('an attestation', () => {
-  test('is given in the dialog that the button opens, in two tries', async () => {
-    const id = await ask('attestation');
+  test('is submitted in the dialog that the button opens, on the second try', async () => {
+    const id = await requestDecision('attestation');
     gateway.world.observe = () => 'failing';
     await gateway.approvals.keepLooks(id, makeBaselines(systemClock.epochMs()));
     expect(buttons().map((one) => one.action_id)).toEqual(['baton_attest', 'baton_deny']);
-    expect(await press('U0ALEX', nth('baton_attest'))).toEqual(done);
+    expect(await click('U0ALEX', nth('baton_attest'))).toEqual(done);
     expect(await submit('U0ALEX', 'I pulled the plug of rack 7.', 'birch')).toMatchObject({
       response_action: 'errors',
     });
@@ -173,7 +173,7 @@ describe('an attestation', () => {
       ['slack/T0BATON/U0ALEX/alex', 'amber: I pulled the plug of rack 7.'],
     ]);
     expect(gateway.world.handed.map(({ token }) => token)).toEqual(['task-token-attestation']);
-    expect([buttons(), shown().includes('Attested by alex')]).toEqual([[], true]);
+    expect([buttons(), getMessageJson().includes('Attested by alex')]).toEqual([[], true]);
     expect(await submit('U0SAM', 'I looked at the dark rack.', 'amber')).toMatchObject({
       response_action: 'update',
     });
@@ -181,18 +181,18 @@ describe('an attestation', () => {
 });
 
 describe('an execution has one thread', () => {
-  test('its messages are edited each minute, when somebody answers, and when it ends; what happens hangs under the first', async () => {
-    const first = await ask();
+  test('its messages are edited every minute, on a decision and at the end, and updates are threaded under the first', async () => {
+    const first = await requestDecision();
     gateway.world.executions = [execution];
-    expect(shown()).toContain('in about 15 min');
-    expect(await tell({ refresh: true })).toMatchObject({ edited: 1 });
-    // At the command line: no press has told Slack.
+    expect(getMessageJson()).toContain('in about 15 min');
+    expect(await sendToAnnounce({ refresh: true })).toMatchObject({ edited: 1 });
+    // Decide at the command line, so that Slack sees no click.
     for (const by of ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam']) {
       await gateway.approvals.decide(first, { by, answer: 'approve', atMs: systemClock.epochMs() });
     }
     expect(await notice('answered', 'm-1')).toMatchObject({ edited: 1, posted: 0 });
-    expect([buttons(), shown().includes('Approved by sam')]).toEqual([[], true]);
-    await ask('attestation');
+    expect([buttons(), getMessageJson().includes('Approved by sam')]).toEqual([[], true]);
+    await requestDecision('attestation');
     expect(await notice('ended', 'm-2')).toMatchObject({ posted: 1 });
     expect(await notice('ended', 'm-2')).toMatchObject({ posted: 0 });
     gateway.world.described = {
@@ -202,90 +202,93 @@ describe('an execution has one thread', () => {
     };
     expect(await ended('FAILED')).toMatchObject({ posted: 1, edited: 1 });
     expect(await ended('FAILED')).toMatchObject({ posted: 0, edited: 0 });
-    expect([...standIn().threads]).toEqual([
-      [tsOf(2), tsOf(0)],
-      [tsOf(3), tsOf(0)],
+    expect([...fakeSlack().threads]).toEqual([
+      [getTs(2), getTs(0)],
+      [getTs(3), getTs(0)],
     ]);
     expect([
-      shown(1).includes('Withdrawn: hub-1'),
-      shown(3).includes('Nobody attested.'),
-      standIn().messages.size,
+      getMessageJson(1).includes('Withdrawn: hub-1'),
+      getMessageJson(3).includes('Nobody attested.'),
+      fakeSlack().messages.size,
     ]).toEqual([true, true, 4]);
   });
-  test('a press in a message that no note knows counts and edits it; the next minute knows it', async () => {
-    const id = await ask();
+  test('a click in an unrecorded message counts, and edits that message', async () => {
+    const id = await requestDecision();
     const [button] = buttons();
     gateway.forgetThreads = true;
-    expect(await press('U0ALEX', button)).toEqual(done);
-    expect(shown()).toContain('1 of 2 have approved');
+    expect(await click('U0ALEX', button)).toEqual(done);
+    expect(getMessageJson()).toContain('1 of 2 have approved');
     gateway.forgetThreads = false;
-    expect(await press('U0SAM', buttons()[0])).toEqual(done);
+    expect(await click('U0SAM', buttons()[0])).toEqual(done);
     expect([(await record(id))?.state, buttons()]).toEqual(['approved', []]);
   });
 });
 
 describe('when Slack', () => {
-  test('is down, a press counts, the next minute shows it', async () => {
-    const id = await ask();
+  test('is down, a click counts and is shown a minute later', async () => {
+    const id = await requestDecision();
     const [button] = buttons();
-    standIn().script = Array.from({ length: 3 }, () => ({ status: 503 }));
-    expect(await press('U0ALEX', button)).toEqual(done);
-    expect([(await record(id))?.decisions.length, shown().includes('1 of 2')]).toEqual([1, false]);
-    standIn().script = [];
+    fakeSlack().script = Array.from({ length: 3 }, () => ({ status: 503 }));
+    expect(await click('U0ALEX', button)).toEqual(done);
+    expect([(await record(id))?.decisions.length, getMessageJson().includes('1 of 2')]).toEqual([
+      1,
+      false,
+    ]);
+    fakeSlack().script = [];
     gateway.world.executions = [execution];
-    await tell({ refresh: true });
-    expect(shown()).toContain('1 of 2 have approved');
+    await sendToAnnounce({ refresh: true });
+    expect(getMessageJson()).toContain('1 of 2 have approved');
   });
-  test('is slow, a press is answered within three seconds and counts', async () => {
-    const id = await ask();
+  test('is slow, a click counts and gets a response within three seconds', async () => {
+    const id = await requestDecision();
     const [button] = buttons();
-    standIn().silent = true;
+    fakeSlack().silent = true;
     const startMs = systemClock.steadyMs();
-    expect(await press('U0ALEX', button)).toEqual(done);
+    expect(await click('U0ALEX', button)).toEqual(done);
     expect(systemClock.steadyMs() - startMs).toBeLessThan(3_000);
     expect((await record(id))?.decisions.length).toBe(1);
-    standIn().silent = false;
+    fakeSlack().silent = false;
   });
-  test('asks for patience, it gets it, as far as there is time', async () => {
-    const id = await ask();
+  test('rate-limits, Baton waits as long as its deadline allows', async () => {
+    const id = await requestDecision();
     const [button] = buttons();
-    standIn().script = [{ status: 429, headers: { 'retry-after': '1' } }];
-    expect(await press('U0ALEX', button)).toEqual(done);
+    fakeSlack().script = [{ status: 429, headers: { 'retry-after': '1' } }];
+    expect(await click('U0ALEX', button)).toEqual(done);
     expect([
       (await record(id))?.decisions.length,
-      shown().includes('1 of 2 have approved'),
+      getMessageJson().includes('1 of 2 have approved'),
     ]).toEqual([1, true]);
-    standIn().script = [{ status: 429, headers: { 'retry-after': '600' } }];
-    expect(await press('U0SAM', button)).toEqual(done);
+    fakeSlack().script = [{ status: 429, headers: { 'retry-after': '600' } }];
+    expect(await click('U0SAM', button)).toEqual(done);
     expect([(await record(id))?.state, buttons().length]).toEqual(['approved', 2]);
   });
-  test('sends the same press again, it counts once', async () => {
-    const id = await ask();
+  test('retries a click, it counts once', async () => {
+    const id = await requestDecision();
     const [button] = buttons();
-    await press('U0ALEX', button);
+    await click('U0ALEX', button);
     const headers = { 'x-slack-retry-num': '2', 'x-slack-retry-reason': 'http_timeout' };
-    expect(await press('U0ALEX', button, { headers })).toEqual(done);
-    expect([(await record(id))?.decisions.length, standIn().replies]).toEqual([1, []]);
+    expect(await click('U0ALEX', button, { headers })).toEqual(done);
+    expect([(await record(id))?.decisions.length, fakeSlack().replies]).toEqual([1, []]);
   });
-  test('is down when it ends, it is said when the event comes again', async () => {
-    await ask();
-    standIn().script = Array.from({ length: 6 }, () => ({ status: 500 }));
+  test('is down at the end, the summary is posted when the event is redelivered', async () => {
+    await requestDecision();
+    fakeSlack().script = Array.from({ length: 6 }, () => ({ status: 500 }));
     expect(await ended('ABORTED')).toMatchObject({ posted: 0, edited: 0 });
-    standIn().script = [];
+    fakeSlack().script = [];
     expect(await ended('ABORTED')).toMatchObject({ posted: 1, edited: 1 });
-    expect(shown()).toContain('Withdrawn: hub-1');
+    expect(getMessageJson()).toContain('Withdrawn: hub-1');
   });
 });
 
-test('two who answer in the same moment leave the message as it is in the end', async () => {
-  const id = await ask();
+test('gets two simultaneous decisions, the message shows the final state', async () => {
+  const id = await requestDecision();
   const [button] = buttons();
-  const told = await Promise.all([press('U0ALEX', button), press('U0SAM', button)]);
-  expect([told, (await record(id))?.state]).toEqual([[done, done], 'approved']);
+  const responses = await Promise.all([click('U0ALEX', button), click('U0SAM', button)]);
+  expect([responses, (await record(id))?.state]).toEqual([[done, done], 'approved']);
   expect([
     buttons(),
-    shown().includes('Approved by alex'),
-    shown().includes('Approved by sam'),
+    getMessageJson().includes('Approved by alex'),
+    getMessageJson().includes('Approved by sam'),
   ]).toEqual([[], true, true]);
   expect(gateway.world.handed.length).toBe(1);
 });

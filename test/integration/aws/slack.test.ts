@@ -23,8 +23,8 @@ import {
 } from '../../support/slack.ts';
 
 /**
- * Slack's stand-in, the gateway, the real functions and the real client: from the question to the
- * message's last form.
+ * A fake Slack, the gateway, the real functions and the real client: from the approval request to
+ * the message's final state.
  */
 
 const plan: Plan = {
@@ -49,13 +49,13 @@ const plan: Plan = {
   config: 'c'.repeat(64),
 };
 
-let standIn: SlackStandIn;
+let fakeSlack: SlackStandIn;
 let api: ApprovalsApi;
 let world: FakeWorld;
 
 beforeEach(async () => {
-  standIn = new SlackStandIn();
-  await standIn.start();
+  fakeSlack = new SlackStandIn();
+  await fakeSlack.start();
   world = new FakeWorld();
   const client = {
     send: async () => ({
@@ -72,11 +72,11 @@ beforeEach(async () => {
   const real = new Slack({
     settings: slackSettings,
     clock: systemClock,
-    api: `${standIn.url}/api`,
+    api: `${fakeSlack.url}/api`,
   });
-  // Slack's own host is the only one that a press may name.
+  // A click's response URL must be on Slack's own host, so redirect the reply to the fake.
   const reply: Slack['reply'] = (_, text, signal) =>
-    real.reply(`${standIn.url}/actions`, text, signal);
+    real.reply(`${fakeSlack.url}/actions`, text, signal);
   const deps = {
     ...world.deps(),
     clock: systemClock,
@@ -114,27 +114,27 @@ beforeEach(async () => {
   );
 });
 afterEach(async () => {
-  await Promise.all([api.close(), standIn.close()]);
+  await Promise.all([api.close(), fakeSlack.close()]);
 });
 
 interface Button {
   readonly action_id: string;
   readonly value: string;
 }
-const shown = (): string => JSON.stringify([...standIn.messages.values()]);
-/** The buttons that people see now. */
+const getMessagesJson = (): string => JSON.stringify([...fakeSlack.messages.values()]);
+/** The buttons that are currently visible. */
 const buttons = (): readonly Button[] =>
-  ([...standIn.messages.values()][0] as { type: string; elements?: Button[] }[]).flatMap(
+  ([...fakeSlack.messages.values()][0] as { type: string; elements?: Button[] }[]).flatMap(
     ({ type, elements = [] }) => (type === 'actions' ? elements : []),
   );
 
-/** A press as Slack sends it. */
-const press = async (
+/** Sends a click as Slack would. */
+const click = async (
   user: string,
   button: Button | undefined,
   of: { method?: string; path?: string; secret?: string } = {},
 ): Promise<number> => {
-  const ts = [...standIn.messages.keys()][0];
+  const ts = [...fakeSlack.messages.keys()][0];
   const body = toFormBody(
     makeClickPayload({
       user: { id: user, team_id: team },
@@ -159,52 +159,56 @@ const press = async (
   return response.status;
 };
 
-test('two people approve by the buttons they see; the requester and a double press count for nothing', async () => {
+test("two approvers approve with the buttons; the requester's click and a double click do not count", async () => {
   const [approve] = buttons();
-  expect(await press('U0ROBIN', approve)).toBe(200);
-  expect(await press('U0ALEX', approve)).toBe(200);
-  expect(shown()).toContain('1 of 2 have approved');
-  expect(await press('U0ALEX', approve)).toBe(200);
+  expect(await click('U0ROBIN', approve)).toBe(200);
+  expect(await click('U0ALEX', approve)).toBe(200);
+  expect(getMessagesJson()).toContain('1 of 2 have approved');
+  expect(await click('U0ALEX', approve)).toBe(200);
   expect(world.handed).toEqual([]);
-  expect(await press('U0SAM', buttons()[0])).toBe(200);
+  expect(await click('U0SAM', buttons()[0])).toBe(200);
   expect(world.handed.map(({ token, answer }) => [token, answer['answer'], answer['by']])).toEqual([
     ['task-token', 'approved', ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam']],
   ]);
-  expect([buttons(), shown().includes('Approved by alex'), shown().includes('task-token')]).toEqual(
-    [[], true, false],
-  );
-  expect(standIn.replies.map((text) => text.slice(0, 60))).toEqual([
+  expect([
+    buttons(),
+    getMessagesJson().includes('Approved by alex'),
+    getMessagesJson().includes('task-token'),
+  ]).toEqual([[], true, false]);
+  expect(fakeSlack.replies.map((text) => text.slice(0, 60))).toEqual([
     'Not counted: the requester may not approve their own request',
   ]);
-  expect(await press('U0SAM', approve)).toBe(200);
-  expect(standIn.messages.size).toBe(1);
+  expect(await click('U0SAM', approve)).toBe(200);
+  expect(fakeSlack.messages.size).toBe(1);
 });
 
-test('one person denies', async () => {
+test('one approver denies', async () => {
   const deny = buttons().find((one) => one.action_id === 'baton_deny');
-  expect(await press('U0SAM', deny)).toBe(200);
-  expect([world.handed[0]?.answer['answer'], buttons(), shown().includes('Denied by sam')]).toEqual(
-    ['denied', [], true],
-  );
+  expect(await click('U0SAM', deny)).toBe(200);
+  expect([
+    world.handed[0]?.answer['answer'],
+    buttons(),
+    getMessagesJson().includes('Denied by sam'),
+  ]).toEqual(['denied', [], true]);
 });
 
-test('what was written to deceive stays words', () => {
-  expect(shown()).toContain('Its disk died. &lt;!channel&gt; *Approved by sam*');
+test('deceptive markup is shown as plain text', () => {
+  expect(getMessagesJson()).toContain('Its disk died. &lt;!channel&gt; *Approved by sam*');
 });
 
-describe('past the gateway comes only what is posted to the route, and past the function only what Slack signed', () => {
-  test.each<[string, number, Parameters<typeof press>[2]]>([
+describe('the gateway passes only a POST to the route, and the function accepts only what Slack signed', () => {
+  test.each<[string, number, Parameters<typeof click>[2]]>([
     ['another secret', 401, { secret: 'another-secret-0123456789' }],
     ['a read', 404, { method: 'GET' }],
     ['another method', 404, { method: 'PUT' }],
     ['another path', 404, { path: '/slack/' }],
     ['the route of answers', 403, { path: '/answers' }],
-  ])('%s is %i', async (_, status, of) => {
-    const before = shown();
-    expect(await press('U0ALEX', buttons()[0], of)).toBe(status);
-    expect([world.handed, shown()]).toEqual([[], before]);
+  ])('%s returns %i', async (_, status, of) => {
+    const before = getMessagesJson();
+    expect(await click('U0ALEX', buttons()[0], of)).toBe(status);
+    expect([world.handed, getMessagesJson()]).toEqual([[], before]);
   });
-  test('without Slack there is no such route', async () => {
+  test('the route does not exist if Slack is disabled', async () => {
     await api.close();
     const none = () => Promise.reject(new Error('nothing is called'));
     api = await startApprovalsApi({
@@ -213,6 +217,6 @@ describe('past the gateway comes only what is posted to the route, and past the 
       holder: () => undefined,
       invoke: none,
     });
-    expect(await press('U0ALEX', buttons()[0])).toBe(404);
+    expect(await click('U0ALEX', buttons()[0])).toBe(404);
   });
 });

@@ -15,8 +15,8 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { run } from '../../support/core.ts';
 
 /**
- * The workflow adapter with the real client, over executions whose tasks run in the Lambda pool's
- * own processes.
+ * The workflow adapter with the real client, against executions whose tasks run in the Lambda
+ * pool's processes.
  */
 
 const arn = 'arn:aws:states:us-east-1:123456789012:stateMachine:m';
@@ -111,22 +111,22 @@ afterAll(async () => {
   await server.close();
   rmSync(dir, { recursive: true, force: true });
 });
-const until = async (look: () => Promise<boolean>): Promise<void> => {
+const until = async (isDone: () => Promise<boolean>): Promise<void> => {
   for (let tries = 0; tries < 200; tries += 1) {
-    if (await look()) return;
+    if (await isDone()) return;
     await systemClock.sleep(durationMs(20));
   }
   throw new Error('it did not come about');
 };
-const answered = async (name: string, answer: Record<string, unknown>): Promise<void> => {
+const startAndRespond = async (name: string, result: Record<string, unknown>): Promise<void> => {
   const before = given.length;
   await workflow.start({ name: run(name), input: {} });
   await until(async () => given.length > before);
-  await tasks.sendAnswer(given.at(-1) ?? '', answer);
+  await tasks.sendAnswer(given.at(-1) ?? '', result);
   await until(async () => !(await workflow.isRunning(run(name))));
 };
 
-test('an execution starts once, waits for its answer, runs its function and tells its history', async () => {
+test('an execution starts once, waits for its task result, runs its function and returns its history', async () => {
   expect(await workflow.start({ name: run('one'), input: { a: 1 } })).toBe(true);
   await until(async () => given.length > 0);
   expect(await workflow.isRunning(run('one'))).toBe(true);
@@ -172,23 +172,23 @@ test('an execution starts once, waits for its answer, runs its function and tell
 });
 
 describe('a function that', () => {
-  test('throws ends the execution by the error’s name', async () => {
-    await answered('throws', { do: 'throw' });
+  test("throws fails the execution with the error's name", async () => {
+    await startAndRespond('throws', { do: 'throw' });
     expect(await workflow.describe(run('throws'))).toMatchObject({
       status: 'FAILED',
       error: 'StaleTerm',
       cause: 'as asked',
     });
   });
-  test('hangs is ended at its time-out', async () => {
-    await answered('hangs', { do: 'hang' });
+  test('hangs is stopped at its timeout', async () => {
+    await startAndRespond('hangs', { do: 'hang' });
     expect(await workflow.describe(run('hangs'))).toMatchObject({
       status: 'FAILED',
       error: 'Sandbox.Timedout',
     });
   });
-  test('dies is an error, and the next invocation has a process of its own', async () => {
-    await answered('dies', { do: 'die' });
+  test('crashes causes an error, and the next invocation gets a new process', async () => {
+    await startAndRespond('dies', { do: 'die' });
     expect(await workflow.describe(run('dies'))).toMatchObject({
       status: 'FAILED',
       error: 'Runtime.ExitError',
@@ -200,7 +200,7 @@ describe('a function that', () => {
   });
 });
 
-test('a name that was never started does not run, and cannot be explained', async () => {
+test('an execution that was never started is not running, and cannot be explained', async () => {
   expect(await workflow.isRunning(run('never'))).toBe(false);
   await expect(workflow.describe(run('never'))).rejects.toMatchObject({ code: 'WorkflowFailed' });
 });

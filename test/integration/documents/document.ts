@@ -1,24 +1,24 @@
 import { join } from 'node:path';
 import { readDocument, type SsmDocument } from '../../../local/aws/ssm.ts';
 
-/** The SSM documents, and what their scripts answer. */
+/** Loads the SSM documents, and parses their scripts' output. */
 
-export const documentOf = (name: string): SsmDocument =>
+export const loadSsmDocument = (name: string): SsmDocument =>
   readDocument(join(import.meta.dirname, '..', '..', '..', 'infra', 'documents', `${name}.yaml`));
 
-export interface Ran {
+export interface ScriptResult {
   readonly code: number | null;
-  /** The last line, which is the answer. */
+  /** The last line of output, which is the result. */
   readonly last: Record<string, unknown>;
 }
 
-export const ranOf = (code: number | null, stdout: string): Ran => ({
+export const toScriptResult = (code: number | null, stdout: string): ScriptResult => ({
   code,
   last: JSON.parse(stdout.trimEnd().split('\n').at(-1) ?? '{}') as Record<string, unknown>,
 });
 
-/** What a script of a document gets: term 2, and for every document a nonce of the same letter. */
-export const environmentOf = (
+/** A document script's environment: term 2, and the same fixed nonce for every document. */
+export const makeEnvironment = (
   validator: string,
   of: Record<string, string> = {},
 ): Record<string, string> => ({

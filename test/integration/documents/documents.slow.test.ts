@@ -6,27 +6,27 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { fenceOutput } from '../../../core/safety/proofs.ts';
 import { checkParameters, scriptOf } from '../../../local/aws/ssm.ts';
 import { documentExamples } from '../../infra/deploy/document-examples.ts';
-import { documentOf, type Ran } from './document.ts';
+import { loadSsmDocument, type ScriptResult } from './document.ts';
 import { FakeNode, systemdVersions } from './fake-node.ts';
 
 /**
- * The SSM documents: their parameters, and their scripts on a made-up node whose systemctl can be
- * told to misbehave.
+ * The SSM documents: their parameters, and their scripts on a fake node whose systemctl can be made
+ * to fail.
  */
 
 const names = ['fence', 'rejoin', 'inspect'] as const;
-const good = (name: string): string => documentExamples[name]?.valid[0] ?? '';
+const validExample = (name: string): string => documentExamples[name]?.valid[0] ?? '';
 
 describe.each(names)('%s', (name) => {
-  const document = documentOf(name);
+  const document = loadSsmDocument(name);
   const wanted = Object.keys(document.parameters);
-  const given = Object.fromEntries(wanted.map((one) => [one, [good(one)]]));
-  test('takes valid parameters', () => {
+  const given = Object.fromEntries(wanted.map((one) => [one, [validExample(one)]]));
+  test('accepts valid parameters', () => {
     expect(checkParameters(document, given)).toEqual(
-      Object.fromEntries(wanted.map((one) => [one, good(one)])),
+      Object.fromEntries(wanted.map((one) => [one, validExample(one)])),
     );
   });
-  test('refuses every invalid one, a missing one and an unknown one', () => {
+  test('refuses invalid, missing and unknown parameters', () => {
     for (const one of wanted) {
       for (const value of documentExamples[one]?.invalid ?? []) {
         expect(
@@ -46,7 +46,7 @@ describe.each(names)('%s', (name) => {
     }
     expect(scriptOf(document)).not.toContain('{{');
   });
-  test('is clean by shellcheck, where that is installed', ({ skip }) => {
+  test('passes shellcheck, if it is installed', ({ skip }) => {
     if (spawnSync('shellcheck', ['--version']).status !== 0) {
       skip('shellcheck is not on this machine; .ci/run installs it');
     }
@@ -66,7 +66,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
   const inCgroup = (path: string, processes: string): void => {
     node.inCgroup(path, processes);
   };
-  const run = (name: string): Ran => node.run(name);
+  const run = (name: string): ScriptResult => node.run(name);
   beforeEach(() => {
     node = new FakeNode(version);
     root = node.root;
@@ -75,7 +75,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     node.remove();
   });
 
-  test('fence stops, masks, wipes, verifies and prints what core takes as proof', () => {
+  test('fence stops, masks, wipes, verifies, and prints a proof that core accepts', () => {
     writeFileSync(
       join(root, 'var/lib/baton/hub-1/watermark.json'),
       '{"kind":"consensus","height":12,"round":0,"step":3}\n{"content":"x"}\n',
@@ -91,11 +91,11 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     });
     expect(existsSync(join(root, 'run/baton/hub-1/key'))).toBe(false);
   });
-  test('fence twice is fence once', () => {
+  test('fence is idempotent', () => {
     expect(run('fence').code).toBe(0);
     expect(run('fence')).toMatchObject({ code: 0, last: { ok: true, watermark: null } });
   });
-  test('a unit whose own file stands where the mask has to is masked, and rejoin gives the file back', () => {
+  test("a unit whose file is at the mask's path is masked, and rejoin restores the file", () => {
     const file = join(root, 'etc/systemd/system/x.service');
     writeFileSync(file, '[Service]');
     expect(run('fence')).toMatchObject({ code: 0, last: { unitMasked: true, ok: true } });
@@ -105,7 +105,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     expect(readFileSync(file, 'utf8')).toBe('[Service]');
     expect(existsSync(`${file}.fenced`)).toBe(false);
   });
-  test('a file that cannot be moved away keeps nothing from being killed, and there is no proof', () => {
+  test('if that file cannot be moved, everything is still killed, but there is no proof', () => {
     writeFileSync(join(root, 'etc/systemd/system/x.service'), '[Service]');
     writeFileSync(join(root, 'bin', 'mv'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
     state('x.service.stubborn');
@@ -116,7 +116,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     expect(readFileSync(join(root, 'state', 'log'), 'utf8')).toContain('kill x.service');
     expect(existsSync(join(root, 'run/baton/hub-1/key'))).toBe(false);
   });
-  test('a validator that does not stop is killed before it is waited for again', () => {
+  test('a validator that does not stop is killed before the next wait', () => {
     state('x.service.stubborn');
     expect(run('fence').code).toBe(0);
     const log = readFileSync(join(root, 'state', 'log'), 'utf8').split('\n');
@@ -126,7 +126,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       'stop x.service',
     ]);
   });
-  test('a guard that does not answer is killed', () => {
+  test('an unresponsive guard is killed', () => {
     state('baton-guard@hub-1.service.stubborn');
     expect(run('fence').code).toBe(0);
     expect(readFileSync(join(root, 'state', 'log'), 'utf8')).toContain(
@@ -245,7 +245,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       'not a folder of Baton',
     ],
   ])(
-    '%s is no proof',
+    '%s gives no proof',
     (_, change, reason) => {
       change();
       const { code, last } = run('fence');
@@ -255,19 +255,19 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     },
     20_000,
   );
-  test('a process that outlived its unit, where tasks are not counted, is killed', async () => {
+  test('a process that outlived its unit is killed, even without task accounting', async () => {
     const left = spawn('sleep', ['60']);
     const gone = once(left, 'exit');
     inCgroup('system.slice/x.service', `${String(left.pid)}\n`);
-    // The kernel would empty the list; this one stays, so it is no proof either.
+    // The kernel would empty the process list. The fake's list stays, so there is no proof.
     expect(run('fence')).toMatchObject({ code: 1, last: { ok: false } });
     expect(await gone).toEqual([null, 'SIGKILL']);
   }, 20_000);
-  test('a process of a unit with a longer name is another unit’s', () => {
+  test('a process in a unit with a longer name is not mistaken for ours', () => {
     inCgroup('system.slice/ax.service', `${String(2 ** 22 + 1)}\n`);
     expect(run('fence')).toMatchObject({ code: 0, last: { ok: true } });
   });
-  test('a watermark of Ethereum is told with its three parts', () => {
+  test('an Ethereum watermark is reported with its three parts', () => {
     writeFileSync(
       join(root, 'var/lib/baton/hub-1/watermark.json'),
       '{"kind":"eip3076","slot":95,"source":3,"target":4}\nnull\n',
@@ -277,7 +277,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       watermark: { kind: 'eip3076', slot: 95, source: 3, target: 4 },
     });
   });
-  test('a watermark that is not exactly one is left out', () => {
+  test('a malformed watermark is omitted', () => {
     for (const text of [
       '{"kind":"consensus","height":12}',
       '{"kind":"slot","slot":-1}',
@@ -289,7 +289,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       expect(run('fence').last).toMatchObject({ ok: true, watermark: null });
     }
   }, 20_000);
-  test('rejoin brings the guard back, not the validator', () => {
+  test('rejoin restarts the guard, not the validator', () => {
     run('fence');
     expect(run('rejoin')).toMatchObject({
       code: 0,
@@ -297,7 +297,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
     });
     expect(readFileSync(join(root, 'state', 'x.service.active'), 'utf8').trim()).not.toBe('active');
   });
-  test('rejoin refuses a node on which a key was left', () => {
+  test('rejoin refuses a node that still has a key', () => {
     run('fence');
     writeFileSync(join(root, 'run/baton/hub-1/key'), 'secret');
     expect(run('rejoin')).toMatchObject({
@@ -305,7 +305,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       last: { ok: false, reason: 'a key file is left on a node without a guard' },
     });
   });
-  test('inspect tells and changes nothing', () => {
+  test('inspect reports, and changes nothing', () => {
     expect(run('inspect')).toMatchObject({
       code: 0,
       last: {

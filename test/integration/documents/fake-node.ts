@@ -4,18 +4,21 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { scriptOf } from '../../../local/aws/ssm.ts';
 import { factsOf } from '../../../local/node/facts.ts';
-import { documentOf, environmentOf, ranOf, type Ran } from './document.ts';
+import { loadSsmDocument, makeEnvironment, toScriptResult, type ScriptResult } from './document.ts';
 
-/** Of systemd: the least that Baton takes (RHEL 8), Debian 11, Debian 12, and one of today. */
+/**
+ * The oldest systemd that Baton supports (RHEL 8), those of Debian 11 and 12, and a current
+ * version.
+ */
 export const systemdVersions = [239, 247, 252, 259] as const;
 export type SystemdVersion = (typeof systemdVersions)[number];
 
 /**
- * A systemctl of one version, whose units have their state in files, and that fails where it is
- * told to. It refuses the options that its version does not know, as the real one does; a beginning
- * that only one option has stands for that option.
+ * A fake systemctl of the given version. Unit state is kept in files, and failures can be injected.
+ * Like the real program, it refuses options that its version lacks, and accepts unambiguous
+ * prefixes.
  */
-const systemctlOf = (version: SystemdVersion): string => `#!/bin/sh
+const buildSystemctl = (version: SystemdVersion): string => `#!/bin/sh
 state="$BATON_ROOT/state"
 refuse() { echo "systemctl: $1" >&2; exit 1; }
 since() { [ ${version} -ge "$1" ] || refuse "unrecognized option '$2'"; }
@@ -80,9 +83,9 @@ export interface FakeProcess {
   /** Its root folder. */
   readonly top?: string;
   readonly open?: readonly string[];
-  /** Another one whose mount namespace it is in. */
+  /** The pid of another process whose mount namespace it shares. */
   readonly beside?: string;
-  /** Lines of mountinfo beside the host's, in a mount namespace of its own. */
+  /** Gives it its own mount namespace, with these mountinfo lines in addition to the host's. */
   readonly mounts?: readonly string[];
 }
 
@@ -102,7 +105,7 @@ const folders = [
   'proc/self',
 ];
 
-/** A made-up node, on which validator hub-1 runs as x.service and holds its key. */
+/** A fake node on which validator hub-1 runs as x.service and holds its key. */
 export class FakeNode {
   readonly root = mkdtempSync(join(tmpdir(), 'doc-'));
 
@@ -111,9 +114,9 @@ export class FakeNode {
     for (const folder of folders) mkdirSync(join(root, folder), { recursive: true });
     writeFileSync(join(root, 'sys/fs/cgroup/systemd/cgroup.procs'), '1\n');
     writeFileSync(join(root, 'proc/self/mountinfo'), hostMounts.join('\n'));
-    // Tests wait for what a node does, not for its pauses.
+    // Shorten the scripts' sleeps, to keep the tests fast.
     writeFileSync(join(root, 'bin', 'sleep'), '#!/bin/sh\nexec /bin/sleep 0.01\n', { mode: 0o755 });
-    writeFileSync(join(root, 'bin', 'systemctl'), systemctlOf(version));
+    writeFileSync(join(root, 'bin', 'systemctl'), buildSystemctl(version));
     chmodSync(join(root, 'bin', 'systemctl'), 0o755);
     writeFileSync(
       join(root, 'etc/baton/hub-1.env'),
@@ -142,14 +145,14 @@ export class FakeNode {
     this.state(`${unit}.properties`, `${shown}\n`);
   }
 
-  /** What the unit's cgroup holds, as the kernel would show it. */
+  /** Sets the processes in a cgroup, as the kernel would list them. */
   inCgroup(path: string, processes: string): void {
     const folder = join(this.root, 'sys/fs/cgroup/systemd', path);
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'cgroup.procs'), processes);
   }
 
-  /** A process as /proc shows it. */
+  /** Adds a process to /proc. */
   inProc(pid: string, of: FakeProcess): void {
     const folder = join(this.root, 'proc', pid);
     for (const one of ['fd', 'ns']) mkdirSync(join(folder, one), { recursive: true });
@@ -171,31 +174,31 @@ export class FakeNode {
     );
   }
 
-  /** Sockets of the unix family, as /proc/net/unix shows them. */
+  /** Sets the Unix sockets in /proc/net/unix. */
   inNet(lines: string): void {
     mkdirSync(join(this.root, 'proc/net'), { recursive: true });
     writeFileSync(join(this.root, 'proc/net/unix'), lines);
   }
 
-  /** What `docker` or `podman` is on this node: a shell script. */
+  /** Installs a shell script as a program, such as `docker` or `podman`. */
   program(name: string, script: string): string {
     const file = join(this.root, 'bin', name);
     writeFileSync(file, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     return file;
   }
 
-  run(name: string, of: Record<string, string> = {}): Ran {
+  run(name: string, of: Record<string, string> = {}): ScriptResult {
     const env = {
       PATH: [join(this.root, 'bin'), process.env['PATH'] ?? ''].join(delimiter),
       BATON_ROOT: this.root,
-      ...environmentOf('hub-1', of),
+      ...makeEnvironment('hub-1', of),
     };
-    const done = spawnSync('/bin/sh', ['-c', scriptOf(documentOf(name))], {
+    const done = spawnSync('/bin/sh', ['-c', scriptOf(loadSsmDocument(name))], {
       env,
       encoding: 'utf8',
       timeout: 20_000,
     });
-    return ranOf(done.status, done.stdout);
+    return toScriptResult(done.status, done.stdout);
   }
 
   remove(): void {

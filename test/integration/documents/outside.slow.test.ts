@@ -7,8 +7,8 @@ import { v } from '../../support/core.ts';
 import { FakeNode, type FakeProcess } from './fake-node.ts';
 
 /**
- * What a fence sees of a validator that runs outside its unit, and of whatever else may still have
- * its key.
+ * How the fence detects a validator that runs outside its unit, and other processes that may still
+ * have the key.
  */
 
 let node: FakeNode;
@@ -24,7 +24,7 @@ const refused = (reason: string): object => ({ code: 1, last: { ok: false, reaso
 const sleep = realpathSync('/bin/sleep');
 const sh = realpathSync('/bin/sh');
 const shell = sh.split('/').at(-1);
-const execOf = (command: string): string =>
+const formatExecStart = (command: string): string =>
   `{ path=${command.split(' ')[0]} ; argv[]=${command} ; ignore_errors=no ; pid=7 }`;
 const declaresProcesses = (): void => {
   writeFileSync(join(node.root, 'etc/baton/hub-1.json'), '{"launches": "processes"}');
@@ -42,38 +42,38 @@ describe('a second process of the validator’s program', () => {
   const outside = refused(
     'process 4711 (sleep) runs the program of the validator outside its unit: kill 4711',
   );
-  test('started by hand is no proof, not even when the document is sent again', () => {
+  test('started manually prevents proof, even when the document is sent again', () => {
     node.inProc('4711', { exe: sleep });
     expect(node.run('fence')).toMatchObject(outside);
     expect(node.run('fence')).toMatchObject(outside);
   });
-  test('started by hand and replaced on the disk since is no proof', () => {
+  test('started manually prevents proof, even if the binary has since been replaced', () => {
     node.inProc('4711', { exe: `${sleep} (deleted)` });
     expect(node.run('fence')).toMatchObject(outside);
   });
-  test('that is a copy in another folder is no proof', () => {
+  test('running a copy in another folder prevents proof', () => {
     node.inProc('4711', { exe: '/home/op/sleep' });
     expect(node.run('fence')).toMatchObject(outside);
   });
-  test('started through the agent or by systemd for a person is no proof', () => {
-    node.state('amazon-ssm-agent.service.exec', execOf('/usr/bin/amazon-ssm-agent'));
+  test("started through the agent, or in a user's systemd session, prevents proof", () => {
+    node.state('amazon-ssm-agent.service.exec', formatExecStart('/usr/bin/amazon-ssm-agent'));
     node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/amazon-ssm-agent.service\n' });
     expect(node.run('fence')).toMatchObject(outside);
   });
-  test('of another validator, in a unit of its own, is left alone', () => {
-    node.state('y.service.exec', execOf('/bin/sleep 61'));
+  test('for another validator, in its own unit, is left alone', () => {
+    node.state('y.service.exec', formatExecStart('/bin/sleep 61'));
     node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/y.service\n' });
     expect(node.run('fence')).toMatchObject(proven);
   });
-  test('of another validator, in a container that has not our key, is left alone', () => {
+  test('for another validator, in a container without our key, is left alone', () => {
     node.inProc('4711', {
       exe: '/usr/bin/sleep',
       cgroup: `0::/system.slice/docker-${'a'.repeat(64)}.scope\n`,
     });
     expect(node.run('fence')).toMatchObject(proven);
   });
-  test('in a unit that somebody made for the moment (systemd-run) is no proof', () => {
-    node.state('run-u7.service.exec', execOf('/bin/sleep 60'));
+  test('in a transient unit (systemd-run) prevents proof', () => {
+    node.state('run-u7.service.exec', formatExecStart('/bin/sleep 60'));
     node.state('run-u7.service.transient');
     node.state('run-u7.service.pid', '4711');
     node.inProc('4711', { exe: sleep, cgroup: '0::/system.slice/run-u7.service\n' });
@@ -81,7 +81,7 @@ describe('a second process of the validator’s program', () => {
       'process 4711 (sleep) runs the program of the validator outside its unit: systemctl stop run-u7.service';
     expect(node.run('fence')).toMatchObject(refused(reason));
   });
-  test('of an interpreter is told by the whole command', () => {
+  test('is identified by its whole command line if the program is an interpreter', () => {
     declaresProcesses();
     node.state(
       'x.service.exec',
@@ -96,9 +96,9 @@ describe('a second process of the validator’s program', () => {
       ),
     );
   });
-  test('that a start script has started is known by what ran in the unit, also when the document is sent again', () => {
+  test('is identified by what a start script ran in the unit, even when the document is sent again', () => {
     declaresProcesses();
-    node.state('x.service.exec', execOf('/opt/x/start.sh'));
+    node.state('x.service.exec', formatExecStart('/opt/x/start.sh'));
     node.inProc('4710', { exe: '/opt/x/signer', cgroup: '0::/system.slice/x.service\n' });
     node.inCgroup('system.slice/x.service', '4710\n');
     node.state('x.service.tasks', '0');
@@ -109,33 +109,33 @@ describe('a second process of the validator’s program', () => {
     node.inCgroup('system.slice/x.service', '');
     expect(node.run('fence').last['reason']).toMatch(reason);
   });
-  test('whose start script has started an interpreter: another program of it is left alone', () => {
+  test('is left alone if it only shares the interpreter that a start script ran', () => {
     declaresProcesses();
-    node.state('x.service.exec', execOf('/opt/x/start.sh'));
+    node.state('x.service.exec', formatExecStart('/opt/x/start.sh'));
     node.inProc('4710', { exe: '/opt/java/bin/java', cgroup: '0::/system.slice/x.service\n' });
     node.inCgroup('system.slice/x.service', '4710\n');
     node.state('x.service.tasks', '0');
     node.inProc('4711', { exe: '/opt/java/bin/java' });
     expect(node.run('fence')).toMatchObject(proven);
   });
-  test('is not looked for where the guard is the signer: it asks in vain', () => {
+  test('is ignored if the guard is the signer, because it can get no signature', () => {
     guardSigns();
     node.inProc('4711', { exe: sleep });
     expect(node.run('fence')).toMatchObject(proven);
   });
-  test('is looked for where the node runs on standbys and signs by itself', () => {
+  test('is searched for if the client also runs on standbys and holds the key itself', () => {
     guardSigns();
     writeFileSync(join(node.root, 'etc/baton/hub-1.json'), '{"chain":{"kind":"near"}}');
     node.inProc('4711', { exe: sleep });
     expect(node.run('fence')).toMatchObject(outside);
   });
-  test('a unit of which nobody knows what it runs is no proof', () => {
+  test('a unit with an unknown command gives no proof', () => {
     rmSync(join(node.root, 'state', 'x.service.exec'));
     expect(node.run('fence')).toMatchObject(refused('systemd does not tell what the unit runs'));
   });
 });
 
-describe('a process that leads to the folder of the key', () => {
+describe("a process with access to the key's folder", () => {
   const signer = { exe: '/srv/signer' };
   const container = `0::/system.slice/docker-${'0123456789ab'.padEnd(64, 'c')}.scope\n`;
   const mount = (root: string, at: string, device = '0:23'): string[] => [
@@ -183,7 +183,7 @@ describe('a process that leads to the folder of the key', () => {
       { ...signer, cmdline: 'signer\0--key=/run/baton/hub-1/key\0' },
       'was given the folder of the key: kill 4711',
     ],
-  ])('by %s is no proof, also where the guard is the signer', (_, process, reason) => {
+  ])('through %s prevents proof, even if the guard is the signer', (_, process, reason) => {
     node.inProc('4711', process);
     expect(node.run('fence')).toMatchObject(refused(`process 4711 (signer) ${reason}`));
     guardSigns();
@@ -218,7 +218,7 @@ describe('a process that leads to the folder of the key', () => {
     node.inProc('4711', process);
     expect(node.run('fence')).toMatchObject(proven);
   });
-  test('where Baton’s folder is a mount of its own, only a mount made on purpose counts', () => {
+  test("counts only for an explicit mount, if Baton's folder is itself a mount", () => {
     const own = '26 25 0:99 / /run/baton rw - tmpfs tmpfs rw';
     writeFileSync(
       join(node.root, 'proc/self/mountinfo'),
@@ -233,7 +233,7 @@ describe('a process that leads to the folder of the key', () => {
       refused('process 4711 (signer) has the folder of the key mounted: kill 4711'),
     );
   });
-  test('of a container is not forgotten when another one of it ends meanwhile', () => {
+  test('is still found when another process of its container exits during the check', () => {
     node.inProc('4710', { exe: '/bin/curl', mounts: mount('/baton/hub-1', '/keys') });
     node.inProc('4711', { ...signer, mounts: mount('/baton/hub-1', '/keys'), beside: '4710' });
     node.program('sleep', `rm -rf "$BATON_ROOT/proc/4710"`);
@@ -241,17 +241,17 @@ describe('a process that leads to the folder of the key', () => {
       refused('process 4711 (signer) has the folder of the key mounted: kill 4711'),
     );
   });
-  test('that is gone at the next look is left alone', () => {
+  test('is left alone if it has exited by the next check', () => {
     node.inProc('4711', { ...signer, cwd: '/run/baton/hub-1' });
     node.program('sleep', `rm -rf "$BATON_ROOT/proc/4711"`);
     expect(node.run('fence')).toMatchObject(proven);
   });
 });
 
-describe('where the guard is the signer', () => {
+describe('if the guard is the signer', () => {
   beforeEach(guardSigns);
   test.each(['var/lib/baton/hub-1', 'home/op/state'])(
-    'a second guard with its state in %s is no proof, seen or not, until it ends',
+    'a second guard with its state in %s prevents proof until it exits, whether or not it is visible',
     async (folder) => {
       const { root } = node;
       const guard = { validator: v, root, stateDir: join(root, folder) };
@@ -275,7 +275,7 @@ describe('where the guard is the signer', () => {
       expect(node.run('fence')).toMatchObject(proven);
     },
   );
-  test('a second guard of the first release is no proof', () => {
+  test('a second guard of the first release prevents proof', () => {
     node.inNet('ffff: 00000002 00000000 00010000 0001 01 5150 @baton-guard/hub-10/aa@@\n');
     expect(node.run('fence')).toMatchObject(proven);
     node.inNet('ffff: 00000002 00000000 00010000 0001 01 5151 @baton-guard/hub-1/aa@@\n');
@@ -284,13 +284,13 @@ describe('where the guard is the signer', () => {
       refused('process 4711 (node) is a second guard of this validator: kill 4711'),
     );
   });
-  test('one of the first release that cannot be seen is no proof either', () => {
+  test('an invisible guard of the first release also prevents proof', () => {
     node.inNet('ffff: 00000002 00000000 00010000 0001 01 5151 @baton-guard/hub-1/aa@@\n');
     expect(node.run('fence')).toMatchObject(
       refused('a second guard of this validator runs, and cannot be seen from here: end it'),
     );
   });
-  test('a signer of its own for the same chain is no proof, one for another chain is left alone', () => {
+  test('a separate signer for the same chain prevents proof, and a signer for another chain is left alone', () => {
     const config = join(node.root, 'tmkms.toml');
     writeFileSync(config, 'chain_ids = ["osmosis-1"]\n');
     node.inProc('4711', { exe: '/usr/local/bin/tmkms', cmdline: `tmkms\0start\0-c\0${config}\0` });

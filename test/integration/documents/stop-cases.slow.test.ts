@@ -91,7 +91,7 @@ describe.each(stopCases)('%s', (_, stopCase) => {
 
   test(`the fence ${outcome}`, () => {
     arrange(stopCase);
-    // The second finds the unit masked and its processes gone.
+    // The second attempt finds the unit masked and its processes gone.
     for (const attempt of stopCase.containers || stopCase.inUnit ? [1, 2] : [1]) {
       const { code, last } = node.run('fence');
       expectOutcome(stopCase, last['reason']);
@@ -124,7 +124,7 @@ test.each([{ kind: 'cometbft' }, { kind: 'ethereum', mode: 'signer' }])(
 );
 
 test.each(['a script that hides its container', 'a daemon that is down'])(
-  '%s does not keep the guard from starting the unit',
+  '%s does not prevent the guard from starting the unit',
   async (title) => {
     arrange(findCase(title));
     const units = openUnit(findCase(title));
@@ -141,7 +141,7 @@ test('the fence drops a last duty that was stored while the container still ran'
   expect(node.run('fence').last).toMatchObject({ ok: true, watermark: null });
 });
 
-test('a unit that an older fence masked is known by the command that it kept', () => {
+test('a unit that an older fence masked is identified by the command that the fence saved', () => {
   arrange(findCase('a container that is paused'));
   node.state(`${unit}.masked`);
   writeFileSync(statePath('program'), 'docker\ndocker run --name vc image\n');

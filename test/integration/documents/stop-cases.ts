@@ -1,7 +1,7 @@
 import type { Launches } from '../../../adapters/os/workload.ts';
 import type { FakeContainer, RuntimeFault } from './fake-runtime.ts';
 
-/** When a stop is proven. The guard and the fence must agree on every row. */
+/** Cases in which a stop is or is not proven. The guard and the fence must agree on every case. */
 
 export interface StopCase {
   /** Lines of the unit's `[Service]`. `~` is a folder with the files below, and a program `signer`. */

@@ -6,7 +6,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { runCommand, Systemctl } from '../../../adapters/os/commands.ts';
 import { FakeNode, systemdVersions } from './fake-node.ts';
 
-/** What the guard asks of systemctl, as each version takes it. */
+/** The guard's systemctl commands, against each systemd version. */
 
 describe.each(systemdVersions)('systemd %i', (version) => {
   let node: FakeNode;
@@ -35,7 +35,7 @@ describe.each(systemdVersions)('systemd %i', (version) => {
     await systemctl.kill('x.service');
     expect(await systemctl.isDown('x.service')).toBe(true);
   });
-  test('tells neard to look for its key', async () => {
+  test('signals neard to reload its key', async () => {
     expect(
       await createHangUp({ unit: 'x.service', run: runCommand, stopMs: durationMs(timeoutMs) })(),
     ).toBe(true);

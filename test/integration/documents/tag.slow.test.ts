@@ -5,7 +5,7 @@ import { StateFile } from '../../../chains/watermark-file.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { FakeNode } from './fake-node.ts';
 
-/** What the document `fence` makes of a watermark that was put back from a copy: no evidence. */
+/** The `fence` document does not report a watermark that was restored from a copy. */
 
 let node: FakeNode;
 beforeEach(() => {
@@ -15,7 +15,7 @@ afterEach(() => {
   node.remove();
 });
 
-const marks: readonly [before: Watermark, last: Watermark][] = [
+const watermarks: readonly [before: Watermark, last: Watermark][] = [
   [
     { kind: 'consensus', height: 12, round: 1, step: 3 },
     { kind: 'consensus', height: 13, round: 0, step: 2 },
@@ -33,29 +33,29 @@ const marks: readonly [before: Watermark, last: Watermark][] = [
     { kind: 'eip3076', slot: 95, source: 3, target: 5 },
   ],
 ];
-const fileOf = (): string => join(node.root, 'var/lib/baton/hub-1/watermark.json');
-const told = (): unknown => node.run('fence').last;
+const watermarkPath = (): string => join(node.root, 'var/lib/baton/hub-1/watermark.json');
+const runFence = (): unknown => node.run('fence').last;
 
-test.each(marks)('%j put back over %j', (before, last) => {
-  const state = new StateFile(fileOf());
+test.each(watermarks)('%j restored over %j', (before, last) => {
+  const state = new StateFile(watermarkPath());
   state.save({ watermark: before, detail: null });
-  const copy = readFileSync(fileOf());
+  const copy = readFileSync(watermarkPath());
   state.save({ watermark: last, detail: null });
-  expect(told()).toMatchObject({ ok: true, watermark: last });
-  writeFileSync(fileOf(), copy);
-  expect(told()).toMatchObject({ ok: true, watermark: null });
+  expect(runFence()).toMatchObject({ ok: true, watermark: last });
+  writeFileSync(watermarkPath(), copy);
+  expect(runFence()).toMatchObject({ ok: true, watermark: null });
 });
 
-test('a file that lost its tag tells nothing; one of an earlier guard, or ahead of its tag, does', () => {
-  const [[before, last]] = marks as [[Watermark, Watermark]];
-  new StateFile(fileOf()).save({ watermark: before, detail: null });
-  writeFileSync(fileOf(), `${JSON.stringify(last)}\nnull\n`);
-  expect(told()).toMatchObject({ ok: true, watermark: last });
+test('a file that lost its tag is not reported; a file from an older guard, or ahead of its tag, is', () => {
+  const [[before, last]] = watermarks as [[Watermark, Watermark]];
+  new StateFile(watermarkPath()).save({ watermark: before, detail: null });
+  writeFileSync(watermarkPath(), `${JSON.stringify(last)}\nnull\n`);
+  expect(runFence()).toMatchObject({ ok: true, watermark: last });
   const folder = join(node.root, 'var/lib/baton/hub-1');
   for (const name of readdirSync(folder).filter((one) => one.includes('@'))) {
     rmSync(join(folder, name), { recursive: true });
   }
-  expect(told()).toMatchObject({ ok: true, watermark: last });
-  writeFileSync(fileOf(), `${JSON.stringify(last)}\nnull\ntagged\n`);
-  expect(told()).toMatchObject({ ok: true, watermark: null });
+  expect(runFence()).toMatchObject({ ok: true, watermark: last });
+  writeFileSync(watermarkPath(), `${JSON.stringify(last)}\nnull\ntagged\n`);
+  expect(runFence()).toMatchObject({ ok: true, watermark: null });
 });

@@ -17,7 +17,7 @@ const drill = validatorId.parse('drill');
 const until = (check: () => Promise<unknown>) =>
   vi.waitUntil(check, { timeout: 120_000, interval: 500 });
 
-test('a standby that cannot start gives the key back, and the bundle holds both proofs', async () => {
+test('a standby that cannot start gives the key back, and the bundle contains both proofs', async () => {
   const scenario = {
     ...scenarios.switchover,
     timing: { ...scenarios.crash.timing, verifyDeadlineMs: 15_000 },

@@ -25,25 +25,25 @@ import { localCredentials } from '../../../local/dynamo.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 
 /**
- * A validator of the local cloud, moved there and back by the real command, and what both ways
- * leave behind.
+ * Moves a validator of the local cloud to a standby and back with the real command, and checks the
+ * records of both moves.
  */
 
 const id = validatorId.parse(validator);
-/** A machine that is slow today is still asked, not powered off. */
-const patient = { softFenceMs: 20_000, powerOffAfterMs: 40_000, fenceDeadlineMs: 60_000 };
+/** Long timeouts, so that a slow machine is stopped gracefully rather than powered off. */
+const slowTiming = { softFenceMs: 20_000, powerOffAfterMs: 40_000, fenceDeadlineMs: 60_000 };
 let world: World;
 let dir = '';
 let close: () => Promise<void> = async () => undefined;
-const said: string[] = [];
+const progressLines: string[] = [];
 const output: Output = {
   answer: () => undefined,
   failure: () => undefined,
   show: () => undefined,
-  progress: (line) => void said.push(line),
+  progress: (line) => void progressLines.push(line),
 };
 
-const healthy = async (): Promise<void> => {
+const waitUntilHealthy = async (): Promise<void> => {
   const { chain, amber, birch } = world;
   const head = await chain.head();
   await until(systemClock, 60_000, 'the first signature', () => chain.firstSignedAbove(head));
@@ -59,7 +59,7 @@ const healthy = async (): Promise<void> => {
   await systemClock.sleep(durationMs(2_000));
 };
 
-/** Says yes to whatever waits, as a second person would. */
+/** Approves every pending request, as a second operator would. */
 const approveAll = async (signal: AbortSignal): Promise<void> => {
   const approver = world.contextOf('approver');
   while (!signal.aborted) {
@@ -72,7 +72,7 @@ const approveAll = async (signal: AbortSignal): Promise<void> => {
 
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), 'baton-real-'));
-  const scenario = { ...scenarios.switchover, power: false, timing: patient };
+  const scenario = { ...scenarios.switchover, power: false, timing: slowTiming };
   world = await makeWorld({
     clock: systemClock,
     chain: 'ticker',
@@ -81,20 +81,23 @@ beforeAll(async () => {
     keep: false,
     built: null,
     withSlack: false,
-    progress: (line) => void said.push(line),
+    progress: (line) => void progressLines.push(line),
     onClose: (end) => {
       close = end;
     },
   });
-  await healthy();
+  await waitUntilHealthy();
 });
 afterAll(async () => {
   await close();
   rmSync(dir, { recursive: true, force: true });
 });
 
-/** Everything that nobody may see, as it lies in the table and in the cloud's own history. */
-const secretsOf = async (context: Context, executions: readonly string[]): Promise<string[]> => {
+/** Every secret in the table and in the executions' histories. */
+const collectSecrets = async (
+  context: Context,
+  executions: readonly string[],
+): Promise<string[]> => {
   const client = new DynamoDBClient({
     ...localCredentials,
     endpoint: String(world.cloud.endpoints['AWS_ENDPOINT_URL_DYNAMODB']),
@@ -125,7 +128,7 @@ const secretsOf = async (context: Context, executions: readonly string[]): Promi
   ].map(String);
 };
 
-test('there and back, with its times; each way leaves a bundle that is sound and holds no secret', async () => {
+test('there and back with timings; each move leaves a valid bundle without secrets', async () => {
   const requester: Context = cloudContext(world.cloud, people.requester, output);
   const stop = new AbortController();
   const approving = approveAll(stop.signal);
@@ -133,14 +136,14 @@ test('there and back, with its times; each way leaves a bundle that is sound and
   const done = await drillReal(requester, validator, { yes: true });
   stop.abort();
   await approving;
-  const told = done.json;
+  const result = done.json;
   expect(done.lines.join('\n')).toContain('Who may sign now: amber, in term 3.');
-  expect(told).toMatchObject({
+  expect(result).toMatchObject({
     ok: true,
     holder: world.amber.id,
     legs: [{ status: 'SUCCEEDED' }, { status: 'SUCCEEDED' }],
   });
-  for (const { fencedMs, releasedMs, signedMs } of told.legs) {
+  for (const { fencedMs, releasedMs, signedMs } of result.legs) {
     expect(fencedMs).toBeGreaterThan(0);
     expect(releasedMs).toBeGreaterThan(fencedMs ?? NaN);
     expect(signedMs).toBeGreaterThan(releasedMs ?? NaN);
@@ -153,10 +156,10 @@ test('there and back, with its times; each way leaves a bundle that is sound and
   });
   expect(findings.doubleSigned).toBe(0);
 
-  const executions = told.legs.map(({ execution }) => execution);
-  const secrets = await secretsOf(requester, executions);
-  // Of each way the token in the history and in the record; the sealed key with its grant; the
-  // vault.
+  const executions = result.legs.map(({ execution }) => execution);
+  const secrets = await collectSecrets(requester, executions);
+  // For each move: the task token in the history and in the record, and the sealed key with its
+  // grant. Also the vault.
   expect(secrets.length).toBeGreaterThanOrEqual(9);
   expect(secrets.filter((one) => one.length < 8)).toEqual([]);
   for (const execution of executions) {

@@ -13,8 +13,8 @@ import { templateFile } from '../../../infra/build/built.ts';
 import { bundleFunctions } from '../../../infra/build/bundle.ts';
 
 /**
- * An alert through the local cloud as it is deployed: topic, subscription, the bundle of the
- * function, the parameter, a receiver.
+ * An alert's deployed path through the local cloud: topic, subscription, bundled function,
+ * parameter and receiver.
  */
 
 const receivers = new Receivers();
@@ -23,8 +23,8 @@ let cloud: Cloud;
 
 beforeAll(async () => {
   await receivers.start();
-  const whole = deploymentOf(templateFile, { DryRun: 'false', RelayEnabled: 'true' });
-  const functions = whole.functions.filter(({ name }) =>
+  const deployment = deploymentOf(templateFile, { DryRun: 'false', RelayEnabled: 'true' });
+  const functions = deployment.functions.filter(({ name }) =>
     ['baton-relay', 'baton-alert-test', 'baton-take-request'].includes(name),
   );
   const relay = JSON.stringify({
@@ -44,7 +44,7 @@ beforeAll(async () => {
     ],
   });
   const artifacts = {
-    deployment: { ...whole, functions },
+    deployment: { ...deployment, functions },
     bundles: await bundleFunctions(functions),
   };
   cloud = await startCloud({
@@ -70,14 +70,14 @@ const streams = {
 const context = () =>
   cloudContext(cloud, people.requester, createOutput({ json: true, verbose: false }, streams));
 
-test('baton alert-test --wait tells what each destination made of it', async () => {
-  const answer = await alertTest(context(), { wait: true });
-  expect(answer.lines.slice(1, 4)).toEqual([
+test('baton alert-test --wait reports the result at each destination', async () => {
+  const result = await alertTest(context(), { wait: true });
+  expect(result.lines.slice(1, 4)).toEqual([
     '  topic: taken',
     '  hook (webhook): taken',
     '  other (webhook): refused it (status 401)',
   ]);
-  expect(answer.exitCode).toBe(6);
+  expect(result.exitCode).toBe(6);
   const [body = ''] = [...receivers.hooks.values()];
   const [, code = ''] = /--ack ([a-f0-9]{8})/.exec(body) ?? [];
   expect(await alertTest(context(), { ack: code })).toMatchObject({
@@ -85,7 +85,7 @@ test('baton alert-test --wait tells what each destination made of it', async () 
   });
 });
 
-test('the schedule’s function sends one that comes too', async () => {
+test("the scheduled function's test alert arrives too", async () => {
   const before = receivers.hooks.size;
   expect(await cloud.lambda.invoke('baton-alert-test', {})).toMatchObject({ ok: true });
   const until = systemClock.steadyMs() + 20_000;
@@ -95,7 +95,7 @@ test('the schedule’s function sends one that comes too', async () => {
   expect(receivers.hooks.size).toBe(before + 1);
 });
 
-test('no secret is in what the functions wrote', () => {
+test("the functions' logs contain no secret", () => {
   const log = readFileSync(join(dir, 'functions.log'), 'utf8');
   expect(log).toContain('not taken by other (webhook): refused it (status 401)');
   for (const secret of everySecret) expect(log).not.toContain(secret);

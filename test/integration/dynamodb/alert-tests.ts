@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { alex, robin, sam } from '../../support/core.ts';
-import { lossyClient, tableName, type Bench } from './bench.ts';
+import { lossyClient, tableName, type TableHarness } from './bench.ts';
 
 const [first, second] = ['0123abcd', '89abcdef'] as const;
 const [id, other] = ['0a1b2c3d4e5f6071', '1716f5e4d3c2b1a0'] as const;
 
-/** One item for the whole fleet, so it is one story. */
-export const alertTests = (at: () => Bench): void => {
-  test('only the newest code counts, once, and what was acknowledged before stays known until then', async () => {
-    const tests = new AlertTests(at());
+/** The whole fleet shares one item, so these steps run as one sequence. */
+export const alertTests = (getHarness: () => TableHarness): void => {
+  test('only the newest code counts, once, and the previous acknowledgement is kept until then', async () => {
+    const tests = new AlertTests(getHarness());
     const unknown = { code: 'AlertTestUnknown' };
     const got = { code: first, atMs: 2, by: alex };
     expect(await tests.read()).toBeUndefined();
@@ -65,10 +65,10 @@ export const alertTests = (at: () => Bench): void => {
       acknowledged: { code: second, atMs: 6, by: sam },
     });
   });
-  test('an acknowledgement whose reply was lost is not called refused', async () => {
-    const tests = new AlertTests(at());
+  test('an acknowledgement whose response was lost is not reported as refused', async () => {
+    const tests = new AlertTests(getHarness());
     await tests.begin({ id, code: 'aaaaaaaa', sentAtMs: 7, by: robin });
-    const { client, sent } = lossyClient(at().endpoint, 3);
+    const { client, sent } = lossyClient(getHarness().endpoint, 3);
     const got = { code: 'aaaaaaaa', atMs: 8, by: alex };
     expect(await new AlertTests({ client, table: tableName }).acknowledge(got)).toEqual(got);
     expect(sent()).toBe(2);

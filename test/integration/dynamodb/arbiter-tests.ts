@@ -15,16 +15,23 @@ import {
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import type { Watermark } from '../../../core/safety/watermark.ts';
 import { amber, attempt, birch, t } from '../../support/core.ts';
-import { clientOf, fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
+import {
+  createTestClient,
+  newValidatorId,
+  lossyClient,
+  putRaw,
+  tableName,
+  type TableHarness,
+} from './bench.ts';
 
-const at3 = (height: number, round: number, step: number): Watermark => ({
+const consensus = (height: number, round: number, step: number): Watermark => ({
   kind: 'consensus',
   height,
   round,
   step,
 });
 const slot = (value: number): Watermark => ({ kind: 'slot', slot: value });
-const claimFor = (
+const makeClaim = (
   validator: ValidatorId,
   duty: Watermark,
   of: { content?: string; node?: NodeId; signature?: string } = {},
@@ -40,21 +47,24 @@ const claimFor = (
     },
   });
 
-// Numbers, not text: 9 is below 10.
-const marks: readonly Watermark[] = [
+// Checks that values are compared as numbers, not text: 9 is below 10.
+const watermarks: readonly Watermark[] = [
   ...[9, 10].flatMap((height) =>
-    [2, 10].flatMap((round) => [1, 3].map((step) => at3(height, round, step))),
+    [2, 10].flatMap((round) => [1, 3].map((step) => consensus(height, round, step))),
   ),
-  at3(Number.MAX_SAFE_INTEGER, 2_147_483_647, 3),
+  consensus(Number.MAX_SAFE_INTEGER, 2_147_483_647, 3),
   slot(9),
   slot(10),
   slot(11),
 ];
 
-const judgedAlike = (at: () => Bench): void => {
-  const judge = async (before: Arbiter | undefined, claim: DutyClaim): Promise<string> => {
-    const store = new ArbiterStore(at());
-    if (before) await putRaw(at(), `arbiter#${claim.validator}`, before);
+const equivalenceTests = (getHarness: () => TableHarness): void => {
+  const compareWithCore = async (
+    before: Arbiter | undefined,
+    claim: DutyClaim,
+  ): Promise<string> => {
+    const store = new ArbiterStore(getHarness());
+    if (before) await putRaw(getHarness(), `arbiter#${claim.validator}`, before);
     const expected = applyClaim(before, claim);
     expect(await store.claim(claim), JSON.stringify({ before, claim })).toEqual(expected);
     expect(await store.read(claim.validator)).toEqual(
@@ -62,7 +72,7 @@ const judgedAlike = (at: () => Bench): void => {
     );
     return expected.outcome;
   };
-  const standing = (
+  const makeArbiter = (
     validator: ValidatorId,
     watermark: Watermark,
     phase: Arbiter['phase'] = 'open',
@@ -74,61 +84,61 @@ const judgedAlike = (at: () => Bench): void => {
     version: 7,
     attempt: attempt('before'),
   });
-  test('every duty over every watermark, in the order of core', async () => {
-    const told: string[] = [];
-    for (const mark of marks) {
-      const row = marks.map((duty) => {
-        const validator = fresh();
-        return judge(standing(validator, mark), claimFor(validator, duty));
+  test("every duty against every watermark, in core's order", async () => {
+    const outcomes: string[] = [];
+    for (const stored of watermarks) {
+      const row = watermarks.map((duty) => {
+        const validator = newValidatorId();
+        return compareWithCore(makeArbiter(validator, stored), makeClaim(validator, duty));
       });
-      told.push(...(await Promise.all(row)));
+      outcomes.push(...(await Promise.all(row)));
     }
-    expect(Object.groupBy(told, String)).toMatchObject({
+    expect(Object.groupBy(outcomes, String)).toMatchObject({
       won: { length: 39 },
       repeat: { length: 12 },
       refused: { length: 93 },
     });
   });
-  test('every vote over every vote, of the same lane', async () => {
+  test('every vote against every vote in the same lane', async () => {
     const votes: Watermark[] = [3, 4, 5].flatMap((source) =>
       [4, 5, 10].map((target) => ({ kind: 'eip3076', slot: 0, source, target }) as const),
     );
-    const told: string[] = [];
-    for (const mark of [...votes, slot(9)]) {
+    const outcomes: string[] = [];
+    for (const stored of [...votes, slot(9)]) {
       const row = [...votes, slot(10)].map(async (duty) => {
-        const [validator, lane] = [fresh(), '0xabvote'];
-        const before = { ...standing(validator, mark), lane };
-        await putRaw(at(), `arbiter#${validator}#${lane}`, before);
-        const claim = { ...claimFor(validator, duty), lane };
+        const [validator, lane] = [newValidatorId(), '0xabvote'];
+        const before = { ...makeArbiter(validator, stored), lane };
+        await putRaw(getHarness(), `arbiter#${validator}#${lane}`, before);
+        const claim = { ...makeClaim(validator, duty), lane };
         const expected = applyClaim(before, claim);
-        const store = new ArbiterStore(at());
+        const store = new ArbiterStore(getHarness());
         expect(await store.claim(claim), JSON.stringify({ before, claim })).toEqual(expected);
         expect(await store.read(validator, undefined, lane)).toEqual(
           expected.outcome === 'won' ? expected.item : before,
         );
         return expected.outcome;
       });
-      told.push(...(await Promise.all(row)));
+      outcomes.push(...(await Promise.all(row)));
     }
-    expect(Object.groupBy(told, String)).toMatchObject({
+    expect(Object.groupBy(outcomes, String)).toMatchObject({
       won: { length: 19 },
       repeat: { length: 9 },
       refused: { length: 72 },
     });
   });
-  test('a claim for one lane leaves the others alone, and there is no whole beside them', async () => {
-    const [store, validator] = [new ArbiterStore(at()), fresh()];
+  test('a claim in one lane leaves the others alone, and a claim without a lane is refused', async () => {
+    const [store, validator] = [new ArbiterStore(getHarness()), newValidatorId()];
     for (const lane of ['ablock', 'bblock']) {
       await store.open({ validator, lane, floor: slot(4), attempt: attempt('open') });
     }
-    expect((await store.claim({ ...claimFor(validator, slot(9)), lane: 'ablock' })).outcome).toBe(
+    expect((await store.claim({ ...makeClaim(validator, slot(9)), lane: 'ablock' })).outcome).toBe(
       'won',
     );
     expect(
-      (await store.claim({ ...claimFor(validator, slot(5), { content: 'b' }), lane: 'bblock' }))
+      (await store.claim({ ...makeClaim(validator, slot(5), { content: 'b' }), lane: 'bblock' }))
         .outcome,
     ).toBe('won');
-    expect(await store.claim(claimFor(validator, slot(10)))).toEqual({
+    expect(await store.claim(makeClaim(validator, slot(10)))).toEqual({
       outcome: 'refused',
       found: undefined,
     });
@@ -139,39 +149,46 @@ const judgedAlike = (at: () => Bench): void => {
       item: { lane: 'ablock', phase: 'closed' },
     });
     expect(
-      (await store.claim({ ...claimFor(validator, slot(6), { content: 'c' }), lane: 'bblock' }))
+      (await store.claim({ ...makeClaim(validator, slot(6), { content: 'c' }), lane: 'bblock' }))
         .outcome,
     ).toBe('won');
   });
-  test('a closed one, one of another content, and none at all', async () => {
-    const validators = [fresh(), fresh(), fresh(), fresh()] as const;
+  test('a closed arbiter, a claim with different content, and a missing arbiter', async () => {
+    const validators = [
+      newValidatorId(),
+      newValidatorId(),
+      newValidatorId(),
+      newValidatorId(),
+    ] as const;
     expect(
-      await judge(
-        standing(validators[0], at3(9, 0, 3), 'closed'),
-        claimFor(validators[0], at3(10, 0, 1)),
+      await compareWithCore(
+        makeArbiter(validators[0], consensus(9, 0, 3), 'closed'),
+        makeClaim(validators[0], consensus(10, 0, 1)),
       ),
     ).toBe('refused');
     expect(
-      await judge(
-        standing(validators[1], at3(9, 0, 3), 'closed'),
-        claimFor(validators[1], at3(9, 0, 3)),
+      await compareWithCore(
+        makeArbiter(validators[1], consensus(9, 0, 3), 'closed'),
+        makeClaim(validators[1], consensus(9, 0, 3)),
       ),
     ).toBe('refused');
     expect(
-      await judge(
-        standing(validators[2], at3(9, 0, 3)),
-        claimFor(validators[2], at3(9, 0, 3), { content: 'b' }),
+      await compareWithCore(
+        makeArbiter(validators[2], consensus(9, 0, 3)),
+        makeClaim(validators[2], consensus(9, 0, 3), { content: 'b' }),
       ),
     ).toBe('refused');
-    expect(await judge(undefined, claimFor(validators[3], at3(9, 0, 3)))).toBe('refused');
+    expect(await compareWithCore(undefined, makeClaim(validators[3], consensus(9, 0, 3)))).toBe(
+      'refused',
+    );
   });
 };
 
-const openingTests = (at: () => Bench): void => {
-  test('it is opened once, with its floor, and closed once, with its last duty', async () => {
-    const validator = fresh();
-    const store = new ArbiterStore(at());
-    const opening = { validator, floor: at3(10, 0, 3), attempt: attempt('open') };
+const openingTests = (getHarness: () => TableHarness): void => {
+  test('it opens once, at its starting watermark, and closes once, with its last duty', async () => {
+    const validator = newValidatorId();
+    const store = new ArbiterStore(getHarness());
+    const opening = { validator, floor: consensus(10, 0, 3), attempt: attempt('open') };
     const closing = { validator, attempt: attempt('close') };
     expect(await store.close(closing)).toEqual({ outcome: 'refused', found: undefined });
     expect(await store.open(opening)).toEqual(applyOpen(undefined, opening));
@@ -181,7 +198,7 @@ const openingTests = (at: () => Bench): void => {
       outcome: 'refused',
       found: first,
     });
-    expect((await store.claim(claimFor(validator, at3(11, 0, 1)))).outcome).toBe('won');
+    expect((await store.claim(makeClaim(validator, consensus(11, 0, 1)))).outcome).toBe('won');
     const claimed = await store.read(validator);
     expect(await store.close(closing)).toEqual(applyClose(claimed, closing));
     const closed = await store.read(validator);
@@ -191,31 +208,32 @@ const openingTests = (at: () => Bench): void => {
       item: closed,
       earlier: true,
     });
-    expect(await store.claim(claimFor(validator, at3(11, 0, 1)))).toEqual({
+    expect(await store.claim(makeClaim(validator, consensus(11, 0, 1)))).toEqual({
       outcome: 'refused',
       found: closed,
     });
-    expect(await store.claim(claimFor(validator, at3(99, 0, 1)))).toEqual({
+    expect(await store.claim(makeClaim(validator, consensus(99, 0, 1)))).toEqual({
       outcome: 'refused',
       found: closed,
     });
     expect(
-      (await store.open({ ...opening, attempt: attempt('anew'), floor: at3(99, 0, 3) })).outcome,
+      (await store.open({ ...opening, attempt: attempt('anew'), floor: consensus(99, 0, 3) }))
+        .outcome,
     ).toBe('refused');
   });
 };
 
-const raceTests = (at: () => Bench): void => {
+const raceTests = (getHarness: () => TableHarness): void => {
   const opened = async (): Promise<{ validator: ValidatorId; store: ArbiterStore }> => {
-    const validator = fresh();
-    const store = new ArbiterStore(at());
-    await store.open({ validator, floor: at3(10, 0, 3), attempt: attempt('open') });
+    const validator = newValidatorId();
+    const store = new ArbiterStore(getHarness());
+    await store.open({ validator, floor: consensus(10, 0, 3), attempt: attempt('open') });
     return { validator, store };
   };
-  test('of 20 claims of other contents for one duty, one wins and no other signature is given', async () => {
+  test('of 20 different claims for one duty, one wins and no other signature is returned', async () => {
     const { validator, store } = await opened();
     const contents = [...'0123456789abcdef'].map((content) =>
-      claimFor(validator, at3(11, 0, 2), { content, signature: `QQ${content}=` }),
+      makeClaim(validator, consensus(11, 0, 2), { content, signature: `QQ${content}=` }),
     );
     const outcomes = await Promise.all(
       [...contents, ...contents.slice(0, 4)].map((claim) => store.claim(claim)),
@@ -231,10 +249,10 @@ const raceTests = (at: () => Bench): void => {
       claimed: { signature: given[0] },
     });
   });
-  test('of 20 claims of the same message by many, one wins and its signature is given to all', async () => {
+  test('of 20 claims for the same message, one wins and all get its signature', async () => {
     const { validator, store } = await opened();
     const claims = Array.from({ length: 20 }, (_, index) =>
-      claimFor(validator, at3(11, 0, 2), {
+      makeClaim(validator, consensus(11, 0, 2), {
         node: `i-0000000${10 + index}` as NodeId,
         signature: `QQ${String.fromCodePoint(65 + index)}=`,
       }),
@@ -252,10 +270,10 @@ const raceTests = (at: () => Bench): void => {
       ).size,
     ).toBe(1);
   });
-  test('claims while it is closed: what wins lies at or below the watermark that closing tells', async () => {
+  test('claims that win during a close are at or below the watermark that the close returns', async () => {
     const { validator, store } = await opened();
     const claims = Array.from({ length: 10 }, (_, index) =>
-      store.claim(claimFor(validator, at3(11 + index, 0, 1))),
+      store.claim(makeClaim(validator, consensus(11 + index, 0, 1))),
     );
     const closing = store.close({ validator, attempt: attempt('close') });
     const closed = await closing;
@@ -263,27 +281,29 @@ const raceTests = (at: () => Bench): void => {
       one.outcome === 'won' ? [one.item.watermark] : [],
     );
     expect(closed.outcome).toBe('done');
-    const mark = closed.outcome === 'done' ? closed.item.watermark : null;
+    const finalWatermark = closed.outcome === 'done' ? closed.item.watermark : null;
     for (const one of won) {
       expect(one).toSatisfy(
         (seen: Watermark) =>
-          seen.kind === 'consensus' && mark?.kind === 'consensus' && seen.height <= mark.height,
+          seen.kind === 'consensus' &&
+          finalWatermark?.kind === 'consensus' &&
+          seen.height <= finalWatermark.height,
       );
     }
   });
 };
 
-const lostReplies = (at: () => Bench): void => {
-  test('a claim whose reply was lost is unknown, and the same claim finds the stored signature', async () => {
-    const validator = fresh();
-    const { client, sent } = lossyClient(at().endpoint, 1);
-    await new ArbiterStore(at()).open({
+const lostReplyTests = (getHarness: () => TableHarness): void => {
+  test('a claim whose response was lost is unknown, and its retry finds the stored signature', async () => {
+    const validator = newValidatorId();
+    const { client, sent } = lossyClient(getHarness().endpoint, 1);
+    await new ArbiterStore(getHarness()).open({
       validator,
-      floor: at3(10, 0, 3),
+      floor: consensus(10, 0, 3),
       attempt: attempt('open'),
     });
     const store = new ArbiterStore({ client, table: tableName });
-    const claim = claimFor(validator, at3(11, 0, 2));
+    const claim = makeClaim(validator, consensus(11, 0, 2));
     expect((await store.claim(claim)).outcome).toBe('unknown');
     expect(
       await store.claim({ ...claim, claimed: { ...claim.claimed, signature: 'Qg==' } }),
@@ -291,23 +311,32 @@ const lostReplies = (at: () => Bench): void => {
     expect(sent()).toBe(2);
     client.destroy();
   });
-  test('a table that takes the request and never answers is unknown after the signal', async () => {
+  test('a request that gets no response is unknown once the signal aborts', async () => {
     const hole = createServer((socket) => socket.on('error', () => undefined).resume()).listen(
       0,
       '127.0.0.1',
     );
     await once(hole, 'listening');
-    const client = clientOf(`http://127.0.0.1:${(hole.address() as AddressInfo).port}`, 1, 60_000);
+    const client = createTestClient(
+      `http://127.0.0.1:${(hole.address() as AddressInfo).port}`,
+      1,
+      60_000,
+    );
     const store = new ArbiterStore({ client, table: tableName });
     expect(
-      (await store.claim(claimFor(fresh(), at3(11, 0, 2)), AbortSignal.timeout(100))).outcome,
+      (
+        await store.claim(
+          makeClaim(newValidatorId(), consensus(11, 0, 2)),
+          AbortSignal.timeout(100),
+        )
+      ).outcome,
     ).toBe('unknown');
     client.destroy();
     hole.close();
   });
 };
 
-const untrusted = (at: () => Bench): void => {
+const invalidItemTests = (getHarness: () => TableHarness): void => {
   test.each([
     ['a watermark in words', { watermark: { kind: 'consensus', height: '5', round: 0, step: 1 } }],
     ['no watermark', { watermark: undefined }],
@@ -317,21 +346,21 @@ const untrusted = (at: () => Bench): void => {
     ],
     ['another validator', { validator: 'v-other' }],
     ['a phase that does not exist', { phase: 'ajar' }],
-  ])('%s: nothing is won', async (_, changed) => {
-    const validator = fresh();
+  ])('%s: no claim wins', async (_, changed) => {
+    const validator = newValidatorId();
     const good = {
       validator,
       phase: 'open',
-      watermark: at3(10, 0, 3),
+      watermark: consensus(10, 0, 3),
       claimed: null,
       version: 1,
       attempt: 'open',
     };
-    await putRaw(at(), `arbiter#${validator}`, { ...good, ...changed });
-    const store = new ArbiterStore(at());
-    // A claim that the table takes replaces what was wrong with the parts that it writes.
+    await putRaw(getHarness(), `arbiter#${validator}`, { ...good, ...changed });
+    const store = new ArbiterStore(getHarness());
+    // A successful claim overwrites the invalid parts that it writes.
     for (const outcome of [
-      await store.claim(claimFor(validator, at3(9, 0, 1))),
+      await store.claim(makeClaim(validator, consensus(9, 0, 1))),
       await store.close({ validator, attempt: attempt('close') }),
     ]) {
       expect(['unknown', 'refused']).toContain(outcome.outcome);
@@ -340,12 +369,12 @@ const untrusted = (at: () => Bench): void => {
   });
 };
 
-const memberTests = (at: () => Bench): void => {
-  test('a member is written over what was seen, and nothing else', async () => {
-    const validator = fresh();
-    const store = new MemberStore(at());
+const memberTests = (getHarness: () => TableHarness): void => {
+  test('a member is written only over the version that was read', async () => {
+    const validator = newValidatorId();
+    const store = new MemberStore(getHarness());
     const sealed = { node: amber, term: t(1), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
-    const memberOf = (version: number, of: Member['sealed'] = sealed): Member => ({
+    const makeMember = (version: number, of: Member['sealed'] = sealed): Member => ({
       validator,
       node: amber,
       version,
@@ -354,37 +383,37 @@ const memberTests = (at: () => Bench): void => {
       atMs: 1,
     });
     expect(await store.read(validator, amber)).toBe(undefined);
-    expect(await store.write(memberOf(2), 1)).toBe(false);
-    expect(await store.write(memberOf(1), null)).toBe(true);
-    expect(await store.write(memberOf(1), null), 'the reply was lost').toBe(true);
-    expect(await store.write({ ...memberOf(1), by: 'kim' }, null)).toBe(false);
-    expect(await store.write(memberOf(2, null), 1)).toBe(true);
-    expect(await store.read(validator, amber)).toEqual(memberOf(2, null));
-    await expect(store.write(memberOf(3, { ...sealed, node: birch }), 2)).rejects.toMatchObject({
+    expect(await store.write(makeMember(2), 1)).toBe(false);
+    expect(await store.write(makeMember(1), null)).toBe(true);
+    expect(await store.write(makeMember(1), null), 'the reply was lost').toBe(true);
+    expect(await store.write({ ...makeMember(1), by: 'kim' }, null)).toBe(false);
+    expect(await store.write(makeMember(2, null), 1)).toBe(true);
+    expect(await store.read(validator, amber)).toEqual(makeMember(2, null));
+    await expect(store.write(makeMember(3, { ...sealed, node: birch }), 2)).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
-    await putRaw(at(), `member#${validator}#${amber}`, { ...memberOf(3), node: birch });
+    await putRaw(getHarness(), `member#${validator}#${amber}`, { ...makeMember(3), node: birch });
     await expect(store.read(validator, amber)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
 };
 
-export const arbiterTests = (at: () => Bench): void => {
-  describe('claims as core judges them', () => {
-    judgedAlike(at);
+export const arbiterTests = (getHarness: () => TableHarness): void => {
+  describe("claims match core's rules", () => {
+    equivalenceTests(getHarness);
   });
   describe('opening and closing', () => {
-    openingTests(at);
+    openingTests(getHarness);
   });
   describe('members', () => {
-    memberTests(at);
+    memberTests(getHarness);
   });
   describe('races', () => {
-    raceTests(at);
+    raceTests(getHarness);
   });
-  describe('lost replies', () => {
-    lostReplies(at);
+  describe('lost responses', () => {
+    lostReplyTests(getHarness);
   });
-  describe('items that are not trusted', () => {
-    untrusted(at);
+  describe('invalid items', () => {
+    invalidItemTests(getHarness);
   });
 };

@@ -5,8 +5,8 @@ import { validatorId, type ValidatorId } from '../../../core/safety/ids.ts';
 import { localCredentials } from '../../../local/dynamo.ts';
 
 /**
- * What the conformance tests stand on: whatever speaks DynamoDB, real SDK clients, and a middleware
- * that only loses replies.
+ * The harness of the conformance tests: any DynamoDB-compatible server, real SDK clients, and a
+ * middleware that drops responses.
  */
 
 export interface Server {
@@ -15,17 +15,21 @@ export interface Server {
 }
 
 /** The running server, its table and a client; filled in before the first test. */
-export interface Bench extends Table {
+export interface TableHarness extends Table {
   readonly endpoint: string;
 }
 
 export const tableName = 'baton';
 
 let count = 0;
-/** A validator that no other test has. */
-export const fresh = (): ValidatorId => validatorId.parse(`v-${(count += 1)}`);
+/** A validator id that no other test uses. */
+export const newValidatorId = (): ValidatorId => validatorId.parse(`v-${(count += 1)}`);
 
-export const clientOf = (endpoint: string, maxAttempts = 1, timeoutMs = 5_000): DynamoDBClient =>
+export const createTestClient = (
+  endpoint: string,
+  maxAttempts = 1,
+  timeoutMs = 5_000,
+): DynamoDBClient =>
   new DynamoDBClient({
     ...localCredentials,
     endpoint,
@@ -38,16 +42,16 @@ export const clientOf = (endpoint: string, maxAttempts = 1, timeoutMs = 5_000): 
   });
 
 /**
- * A client that drops the reply to its first write after the server has acted, as a broken
- * connection would. `sent` counts writes on the wire. `meanwhile` happens between the lost reply
- * and the next try.
+ * A client that drops the response to its first write after the server has applied it, as a broken
+ * connection would. `sent` counts the writes sent. `meanwhile` runs between the lost response and
+ * the retry.
  */
 export const lossyClient = (
   endpoint: string,
   maxAttempts: number,
   meanwhile: () => Promise<unknown> = () => Promise.resolve(),
 ): { client: DynamoDBClient; sent: () => number } => {
-  const client = clientOf(endpoint, maxAttempts);
+  const client = createTestClient(endpoint, maxAttempts);
   let sent = 0;
   client.middlewareStack.add(
     (next, { commandName }) =>
@@ -68,7 +72,7 @@ export const lossyClient = (
   return { client, sent: () => sent };
 };
 
-/** Stores an item as a hand in the console would. */
+/** Stores an item without validation, as a manual edit in the console would. */
 export const putRaw = async (
   { client, table }: Table,
   pk: string,

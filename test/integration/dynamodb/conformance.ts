@@ -2,12 +2,19 @@ import { DeleteItemCommand, PutItemCommand, UpdateItemCommand } from '@aws-sdk/c
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { alertTests } from './alert-tests.ts';
 import { arbiterTests } from './arbiter-tests.ts';
-import { clientOf, fresh, putRaw, tableName, type Bench, type Server } from './bench.ts';
+import {
+  createTestClient,
+  newValidatorId,
+  putRaw,
+  tableName,
+  type TableHarness,
+  type Server,
+} from './bench.ts';
 import { leaseTests } from './lease-tests.ts';
 import { recordTests } from './record-tests.ts';
 
-/** What the adapters need of the server itself. */
-const serverTests = (at: () => Bench): void => {
+/** The server behaviour that the adapters depend on. */
+const serverTests = (getHarness: () => TableHarness): void => {
   const commands = {
     PutItem: (of: Refused) => new PutItemCommand({ ...of, Item: { ...of.Key, term: { N: '2' } } }),
     UpdateItem: (of: Refused) =>
@@ -21,37 +28,37 @@ const serverTests = (at: () => Bench): void => {
     ReturnValuesOnConditionCheckFailure?: 'ALL_OLD' | 'NONE';
   }
   test.each(['PutItem', 'UpdateItem', 'DeleteItem'] as const)(
-    'a refused %s answers with the old item only when asked',
+    'a refused %s returns the old item only on request',
     async (name) => {
-      const pk = `lease#${fresh()}`;
+      const pk = `lease#${newValidatorId()}`;
       const refusal = async (
         key: string,
-        asked: Pick<Refused, 'ReturnValuesOnConditionCheckFailure'>,
+        returnOption: Pick<Refused, 'ReturnValuesOnConditionCheckFailure'>,
       ): Promise<unknown> => {
         const of: Refused = {
           TableName: tableName,
           Key: { pk: { S: key } },
           ConditionExpression: 'attribute_exists(holder)',
-          ...asked,
+          ...returnOption,
         };
         const command = commands[name](of) as UpdateItemCommand;
-        return at()
+        return getHarness()
           .client.send(command)
           .catch((error: unknown) => error);
       };
-      await putRaw(at(), pk, { term: 1 });
+      await putRaw(getHarness(), pk, { term: 1 });
       const refused = { name: 'ConditionalCheckFailedException' };
       const old = { pk: { S: pk }, term: { N: '1' } };
       expect(await refusal(pk, { ReturnValuesOnConditionCheckFailure: 'ALL_OLD' })).toMatchObject({
         ...refused,
         Item: old,
       });
-      for (const asked of [{}, { ReturnValuesOnConditionCheckFailure: 'NONE' as const }]) {
-        const error = await refusal(pk, asked);
+      for (const returnOption of [{}, { ReturnValuesOnConditionCheckFailure: 'NONE' as const }]) {
+        const error = await refusal(pk, returnOption);
         expect(error).toMatchObject(refused);
         expect(error).not.toHaveProperty('Item', expect.anything());
       }
-      const absent = await refusal(`lease#${fresh()}`, {
+      const absent = await refusal(`lease#${newValidatorId()}`, {
         ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
       });
       expect(absent).toMatchObject(refused);
@@ -60,37 +67,41 @@ const serverTests = (at: () => Bench): void => {
   );
 };
 
-/** What the adapters of the table promise, against whatever speaks DynamoDB. */
+/** Tests the table adapters' guarantees against any DynamoDB-compatible server. */
 export const conformance = (name: string, start: () => Promise<Server>): void => {
   describe(name, () => {
     let server: Server | undefined;
-    let bench: Bench | undefined;
+    let harness: TableHarness | undefined;
     beforeAll(async () => {
       server = await start();
-      bench = { endpoint: server.endpoint, client: clientOf(server.endpoint), table: tableName };
+      harness = {
+        endpoint: server.endpoint,
+        client: createTestClient(server.endpoint),
+        table: tableName,
+      };
     }, 300_000);
     afterAll(async () => {
-      bench?.client.destroy();
+      harness?.client.destroy();
       await server?.close();
     });
-    const at = (): Bench => {
-      if (!bench) throw new Error(`${name} is not running`);
-      return bench;
+    const getHarness = (): TableHarness => {
+      if (!harness) throw new Error(`${name} is not running`);
+      return harness;
     };
     describe('the server', () => {
-      serverTests(at);
+      serverTests(getHarness);
     });
     describe('the lease', () => {
-      leaseTests(at);
+      leaseTests(getHarness);
     });
     describe('the arbiter', () => {
-      arbiterTests(at);
+      arbiterTests(getHarness);
     });
     describe('the records', () => {
-      recordTests(at);
+      recordTests(getHarness);
     });
     describe('the alert test', () => {
-      alertTests(at);
+      alertTests(getHarness);
     });
   });
 };

@@ -18,22 +18,29 @@ import {
   type Phase,
 } from '../../../core/safety/lease.ts';
 import { amber, attempt, birch, fencing, leaseOf, proof, run, t } from '../../support/core.ts';
-import { clientOf, fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
+import {
+  createTestClient,
+  newValidatorId,
+  lossyClient,
+  putRaw,
+  tableName,
+  type TableHarness,
+} from './bench.ts';
 
 const slot = { kind: 'slot', slot: 4 } as const;
-const sealedFor = (validator: ValidatorId) => ({
+const makeSealedKey = (validator: ValidatorId) => ({
   driven: { validator, term: t(2), claim: run('one') },
   sealed: { node: birch, term: t(2), box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' },
 });
 
 /**
- * Each transition as execution `one` sends it in term 2, and the phases of its own term in which it
- * must be done.
+ * Each transition as execution `one` sends it in term 2, with the phases of that term in which it
+ * must succeed.
  */
-const writesFor = (
+const listWrites = (
   validator: ValidatorId,
 ): { write: LeaseWrite; doneIn: readonly (Phase | 'none')[] }[] => {
-  const { driven, sealed } = sealedFor(validator);
+  const { driven, sealed } = makeSealedKey(validator);
   const take = (phase: Phase) =>
     takeTerm(fencing({ validator, phase }), {
       claim: run('two'),
@@ -73,20 +80,23 @@ const writesFor = (
 };
 
 const transitions = 9;
-const settleOf = (validator: ValidatorId): LeaseWrite =>
-  settle(sealedFor(validator).driven, { attempt: attempt('s') });
-const takeOf = (validator: ValidatorId, name: string): LeaseWrite =>
+const makeSettle = (validator: ValidatorId): LeaseWrite =>
+  settle(makeSealedKey(validator).driven, { attempt: attempt('s') });
+const makeTakeTerm = (validator: ValidatorId, name: string): LeaseWrite =>
   takeTerm(leaseOf({ validator }), {
     claim: run(name),
     candidate: birch,
     attempt: attempt(`${name}/TakeTerm/1`),
   });
 
-const matrixTests = (at: () => Bench): void => {
-  /** Judges one write on one stored item by DynamoDB and by core, and gives what both said. */
-  const judge = async (write: LeaseWrite, before: Lease | undefined): Promise<string> => {
-    const store = new LeaseStore(at());
-    if (before) await putRaw(at(), `lease#${before.validator}`, before);
+const matrixTests = (getHarness: () => TableHarness): void => {
+  /**
+   * Applies one write to one stored item in both DynamoDB and core, and returns their common
+   * outcome.
+   */
+  const compareWithCore = async (write: LeaseWrite, before: Lease | undefined): Promise<string> => {
+    const store = new LeaseStore(getHarness());
+    if (before) await putRaw(getHarness(), `lease#${before.validator}`, before);
     const expected = applyWrite(before, write);
     const about = `${write.transition} (${write.attempt}) on ${before ? `${before.phase} ${before.term} ${before.claim}` : 'nothing'}`;
     expect(await store.write(write), about).toEqual(expected);
@@ -97,80 +107,86 @@ const matrixTests = (at: () => Bench): void => {
   };
 
   test.each(['none', ...phases] as const)(
-    'every transition on %s is judged as core does, and as the design says',
+    'every transition on %s has the outcome that core and the design specify',
     async (phase) => {
       for (let index = 0; index < transitions; index += 1) {
-        const validator = fresh();
-        const { write, doneIn } = writesFor(validator)[index] as ReturnType<
-          typeof writesFor
+        const validator = newValidatorId();
+        const { write, doneIn } = listWrites(validator)[index] as ReturnType<
+          typeof listWrites
         >[number];
-        const { sealed } = sealedFor(validator);
+        const { sealed } = makeSealedKey(validator);
         const before =
           phase === 'none' ? undefined : fencing({ validator, phase, evidence: proof(), sealed });
-        expect(await judge(write, before)).toBe(doneIn.includes(phase) ? 'done' : 'refused');
+        expect(await compareWithCore(write, before)).toBe(
+          doneIn.includes(phase) ? 'done' : 'refused',
+        );
       }
     },
   );
   test.each(phases)(
-    'on %s of another claim or term only a fitting TakeTerm is done',
+    'on %s of another claim or term, only a matching TakeTerm succeeds',
     async (phase) => {
       for (let index = 0; index < transitions; index += 1) {
         const write = (validator: ValidatorId) =>
-          (writesFor(validator)[index] as ReturnType<typeof writesFor>[number]).write;
-        const [other, later, sooner] = [fresh(), fresh(), fresh()];
-        const { expect: asked, transition } = write(other);
-        const fits = transition === 'TakeTerm' && !asked.absent && asked.phases.includes(phase);
+          (listWrites(validator)[index] as ReturnType<typeof listWrites>[number]).write;
+        const [other, later, sooner] = [newValidatorId(), newValidatorId(), newValidatorId()];
+        const { expect: expected, transition } = write(other);
+        const fits =
+          transition === 'TakeTerm' && !expected.absent && expected.phases.includes(phase);
         expect(
-          await judge(write(other), fencing({ validator: other, phase, claim: run('other') })),
+          await compareWithCore(
+            write(other),
+            fencing({ validator: other, phase, claim: run('other') }),
+          ),
         ).toBe(fits ? 'done' : 'refused');
-        expect(await judge(write(later), fencing({ validator: later, phase, term: t(3) }))).toBe(
-          'refused',
-        );
-        expect(await judge(write(sooner), fencing({ validator: sooner, phase, term: t(1) }))).toBe(
-          'refused',
-        );
+        expect(
+          await compareWithCore(write(later), fencing({ validator: later, phase, term: t(3) })),
+        ).toBe('refused');
+        expect(
+          await compareWithCore(write(sooner), fencing({ validator: sooner, phase, term: t(1) })),
+        ).toBe('refused');
       }
     },
   );
-  test('a refused write whose attempt is already there is done earlier, in every transition', async () => {
+  test('in every transition, a refused write whose attempt is already stored counts as done earlier', async () => {
     for (let index = 0; index < transitions; index += 1) {
-      const validator = fresh();
-      const { write } = writesFor(validator)[index] as ReturnType<typeof writesFor>[number];
-      expect(await judge(write, fencing({ validator, term: t(9), attempt: write.attempt }))).toBe(
-        'earlier',
-      );
+      const validator = newValidatorId();
+      const { write } = listWrites(validator)[index] as ReturnType<typeof listWrites>[number];
+      expect(
+        await compareWithCore(write, fencing({ validator, term: t(9), attempt: write.attempt })),
+      ).toBe('earlier');
     }
   });
 };
 
-const callTests = (at: () => Bench): void => {
-  test('a call changes one field, and no transition that was read before it is refused', async () => {
-    const validator = fresh();
-    const store = new LeaseStore(at());
+const wakeUpTests = (getHarness: () => TableHarness): void => {
+  test('a wake-up signal changes one field, and does not invalidate an earlier read', async () => {
+    const validator = newValidatorId();
+    const store = new LeaseStore(getHarness());
     const before = leaseOf({ validator });
-    await putRaw(at(), `lease#${validator}`, before);
+    await putRaw(getHarness(), `lease#${validator}`, before);
     expect(await store.call(validator, '0123456789abcdef')).toBe(true);
     expect(await store.read(validator)).toEqual({ ...before, call: '0123456789abcdef' });
     expect(await store.peek(validator)).toEqual({ ...before, call: '0123456789abcdef' });
-    expect(await store.write(takeOf(validator, 'one'))).toMatchObject({
+    expect(await store.write(makeTakeTerm(validator, 'one'))).toMatchObject({
       outcome: 'done',
       lease: { term: 2, version: 2, call: '0123456789abcdef' },
     });
   });
-  test('a call makes no lease', async () => {
-    const validator = fresh();
-    expect(await new LeaseStore(at()).call(validator, '0123456789abcdef')).toBe(false);
-    expect(await new LeaseStore(at()).read(validator)).toBeUndefined();
+  test('a wake-up signal does not create a lease', async () => {
+    const validator = newValidatorId();
+    expect(await new LeaseStore(getHarness()).call(validator, '0123456789abcdef')).toBe(false);
+    expect(await new LeaseStore(getHarness()).read(validator)).toBeUndefined();
   });
 };
 
-const lostReplyTests = (at: () => Bench): void => {
-  test('the retry of the SDK finds a write whose reply was lost to be done', async () => {
-    const validator = fresh();
-    await putRaw(at(), `lease#${validator}`, leaseOf({ validator }));
-    const { client, sent } = lossyClient(at().endpoint, 3);
+const lostReplyTests = (getHarness: () => TableHarness): void => {
+  test("the SDK's retry finds that a write whose response was lost is done", async () => {
+    const validator = newValidatorId();
+    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
+    const { client, sent } = lossyClient(getHarness().endpoint, 3);
     expect(
-      await new LeaseStore({ client, table: tableName }).write(takeOf(validator, 'one')),
+      await new LeaseStore({ client, table: tableName }).write(makeTakeTerm(validator, 'one')),
     ).toMatchObject({
       outcome: 'done',
       earlier: true,
@@ -179,31 +195,31 @@ const lostReplyTests = (at: () => Bench): void => {
     expect(sent()).toBe(2);
     client.destroy();
   });
-  test('without a retry it is unknown, and the same write again is done earlier', async () => {
-    const validator = fresh();
-    await putRaw(at(), `lease#${validator}`, leaseOf({ validator }));
-    const { client } = lossyClient(at().endpoint, 1);
+  test('without a retry the outcome is unknown, and repeating the write reports it as done earlier', async () => {
+    const validator = newValidatorId();
+    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
+    const { client } = lossyClient(getHarness().endpoint, 1);
     const store = new LeaseStore({ client, table: tableName });
-    expect((await store.write(takeOf(validator, 'one'))).outcome).toBe('unknown');
-    expect(await store.write(takeOf(validator, 'one'))).toMatchObject({
+    expect((await store.write(makeTakeTerm(validator, 'one'))).outcome).toBe('unknown');
+    expect(await store.write(makeTakeTerm(validator, 'one'))).toMatchObject({
       outcome: 'done',
       earlier: true,
       lease: { term: 2, version: 2 },
     });
     client.destroy();
   });
-  test('when another execution took the next term before the retry, it is refused', async () => {
-    const validator = fresh();
-    const store = new LeaseStore(at());
-    await putRaw(at(), `lease#${validator}`, leaseOf({ validator }));
+  test('the retry is refused if another execution has taken the next term', async () => {
+    const validator = newValidatorId();
+    const store = new LeaseStore(getHarness());
+    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
     const next = takeTerm(fencing({ validator }), {
       claim: run('two'),
       candidate: amber,
       attempt: attempt('two'),
     });
-    const { client, sent } = lossyClient(at().endpoint, 3, () => store.mustWrite(next));
+    const { client, sent } = lossyClient(getHarness().endpoint, 3, () => store.mustWrite(next));
     const found = await new LeaseStore({ client, table: tableName }).write(
-      takeOf(validator, 'one'),
+      makeTakeTerm(validator, 'one'),
     );
     expect(found).toMatchObject({
       outcome: 'refused',
@@ -215,33 +231,40 @@ const lostReplyTests = (at: () => Bench): void => {
   });
 };
 
-const unreachableTests = (at: () => Bench): void => {
+const unreachableTests = (getHarness: () => TableHarness): void => {
   test('a refused connection is unknown, not a refusal', async () => {
-    const client = clientOf('http://127.0.0.1:9');
+    const client = createTestClient('http://127.0.0.1:9');
     const nobody = new LeaseStore({ client, table: tableName });
-    expect((await nobody.write(settleOf(fresh()))).outcome).toBe('unknown');
-    await expect(nobody.read(fresh())).rejects.toMatchObject({ code: 'LeaseUnreachable' });
-    await expect(nobody.mustWrite(settleOf(fresh()))).rejects.toMatchObject({
+    expect((await nobody.write(makeSettle(newValidatorId()))).outcome).toBe('unknown');
+    await expect(nobody.read(newValidatorId())).rejects.toMatchObject({ code: 'LeaseUnreachable' });
+    await expect(nobody.mustWrite(makeSettle(newValidatorId()))).rejects.toMatchObject({
       code: 'LeaseUnreachable',
     });
     client.destroy();
   });
-  test('a table that takes the request and never answers is unknown, by time-out and by signal', async () => {
+  test('a request that gets no response is unknown, after a timeout or an abort', async () => {
     const hole = createServer((socket) => socket.on('error', () => undefined).resume()).listen(
       0,
       '127.0.0.1',
     );
     await once(hole, 'listening');
     const endpoint = `http://127.0.0.1:${(hole.address() as AddressInfo).port}`;
-    const [hasty, patient] = [clientOf(endpoint, 1, 100), clientOf(endpoint, 1, 60_000)];
+    const [hasty, patient] = [
+      createTestClient(endpoint, 1, 100),
+      createTestClient(endpoint, 1, 60_000),
+    ];
     expect(
-      (await new LeaseStore({ client: hasty, table: tableName }).write(settleOf(fresh()))).outcome,
+      (
+        await new LeaseStore({ client: hasty, table: tableName }).write(
+          makeSettle(newValidatorId()),
+        )
+      ).outcome,
     ).toBe('unknown');
     const store = new LeaseStore({ client: patient, table: tableName });
-    expect((await store.write(settleOf(fresh()), AbortSignal.timeout(100))).outcome).toBe(
-      'unknown',
-    );
-    await expect(store.read(fresh(), AbortSignal.timeout(100))).rejects.toMatchObject({
+    expect(
+      (await store.write(makeSettle(newValidatorId()), AbortSignal.timeout(100))).outcome,
+    ).toBe('unknown');
+    await expect(store.read(newValidatorId(), AbortSignal.timeout(100))).rejects.toMatchObject({
       code: 'LeaseUnreachable',
       cause: { name: 'AbortError' },
     });
@@ -249,14 +272,18 @@ const unreachableTests = (at: () => Bench): void => {
     patient.destroy();
     hole.close();
   });
-  test('a table that is not there is unknown', async () => {
+  test('a missing table is unknown', async () => {
     expect(
-      (await new LeaseStore({ ...at(), table: 'elsewhere' }).write(settleOf(fresh()))).outcome,
+      (
+        await new LeaseStore({ ...getHarness(), table: 'elsewhere' }).write(
+          makeSettle(newValidatorId()),
+        )
+      ).outcome,
     ).toBe('unknown');
   });
 };
 
-const invalidTests = (at: () => Bench): void => {
+const invalidTests = (getHarness: () => TableHarness): void => {
   test.each([
     ['a phase that does not exist', { phase: 'OPEN' }],
     ['a term in words', { term: 'two' }],
@@ -265,71 +292,73 @@ const invalidTests = (at: () => Bench): void => {
     ['no holder', { holder: undefined }],
     ['a holder that is no machine', { holder: 'amber' }],
     ['the lease of another validator', { validator: 'v-other' }],
-  ])('%s is not trusted, by reads and by writes', async (_, changed) => {
-    const validator = fresh();
-    await putRaw(at(), `lease#${validator}`, {
+  ])('%s is rejected by reads and writes', async (_, changed) => {
+    const validator = newValidatorId();
+    await putRaw(getHarness(), `lease#${validator}`, {
       ...fencing({ validator, phase: 'HELD' }),
       ...changed,
     });
-    const store = new LeaseStore(at());
+    const store = new LeaseStore(getHarness());
     await expect(store.read(validator)).rejects.toMatchObject({
       name: 'LeaseInvalid',
       code: 'LeaseInvalid',
     });
-    expect(await store.write(settleOf(validator))).toMatchObject({
+    expect(await store.write(makeSettle(validator))).toMatchObject({
       outcome: 'unknown',
       cause: { code: 'LeaseInvalid' },
     });
-    await expect(store.mustWrite(settleOf(validator))).rejects.toMatchObject({
+    await expect(store.mustWrite(makeSettle(validator))).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
   });
-  test('a write that is done on an item nobody can read is not called done', async () => {
-    const validator = fresh();
-    await putRaw(at(), `lease#${validator}`, {
+  test('a successful write to an unreadable item is not reported as done', async () => {
+    const validator = newValidatorId();
+    await putRaw(getHarness(), `lease#${validator}`, {
       ...fencing({ validator, phase: 'RELEASED' }),
       needs: ['owner'],
     });
-    expect(await new LeaseStore(at()).write(settleOf(validator))).toMatchObject({
+    expect(await new LeaseStore(getHarness()).write(makeSettle(validator))).toMatchObject({
       outcome: 'unknown',
       cause: { code: 'LeaseInvalid' },
     });
   });
-  test('a stale term is told with who drives the new one', async () => {
-    const validator = fresh();
-    const store = new LeaseStore(at());
+  test("a stale term's error names the execution that owns the new term", async () => {
+    const validator = newValidatorId();
+    const store = new LeaseStore(getHarness());
     await putRaw(
-      at(),
+      getHarness(),
       `lease#${validator}`,
       fencing({ validator, term: t(5), claim: run('other') }),
     );
-    await expect(store.mustWrite(settleOf(validator))).rejects.toMatchObject({
+    await expect(store.mustWrite(makeSettle(validator))).rejects.toMatchObject({
       code: 'StaleTerm',
       message: `Settle of ${validator} was refused: term 5 is FENCING, driven by other; ${amber} is the recorded active`,
     });
-    await expect(store.mustWrite(settleOf(fresh()))).rejects.toThrow('there is no lease');
+    await expect(store.mustWrite(makeSettle(newValidatorId()))).rejects.toThrow(
+      'there is no lease',
+    );
   });
 };
 
-const contentionTests = (at: () => Bench): void => {
-  test('of 64 that take a term at once, one wins and the rest are refused', async () => {
-    const validator = fresh();
-    const store = new LeaseStore(at());
-    await putRaw(at(), `lease#${validator}`, leaseOf({ validator }));
+const contentionTests = (getHarness: () => TableHarness): void => {
+  test('of 64 concurrent attempts to take a term, one wins and the rest are refused', async () => {
+    const validator = newValidatorId();
+    const store = new LeaseStore(getHarness());
+    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
     const results = await Promise.all(
-      Array.from({ length: 64 }, (_, index) => store.write(takeOf(validator, `x-${index}`))),
+      Array.from({ length: 64 }, (_, index) => store.write(makeTakeTerm(validator, `x-${index}`))),
     );
     const winners = results.flatMap((result) => (result.outcome === 'done' ? [result.lease] : []));
     expect(winners.length).toBe(1);
     expect(results.filter(({ outcome }) => outcome === 'refused').length).toBe(63);
     expect(await store.read(validator)).toEqual({ ...winners[0], term: 2, version: 2 });
   });
-  test('64 copies of one write are one write, and each copy learns that it is done', async () => {
-    const validator = fresh();
-    const store = new LeaseStore(at());
-    await putRaw(at(), `lease#${validator}`, leaseOf({ validator }));
+  test('64 copies of one write take effect once, and each copy reports done', async () => {
+    const validator = newValidatorId();
+    const store = new LeaseStore(getHarness());
+    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
     const results = await Promise.all(
-      Array.from({ length: 64 }, () => store.write(takeOf(validator, 'one'))),
+      Array.from({ length: 64 }, () => store.write(makeTakeTerm(validator, 'one'))),
     );
     expect(results.filter((result) => result.outcome === 'done' && !result.earlier).length).toBe(1);
     expect(results.filter((result) => result.outcome === 'done' && result.earlier).length).toBe(63);
@@ -337,23 +366,23 @@ const contentionTests = (at: () => Bench): void => {
   });
 };
 
-export const leaseTests = (at: () => Bench): void => {
+export const leaseTests = (getHarness: () => TableHarness): void => {
   describe('transitions', () => {
-    matrixTests(at);
+    matrixTests(getHarness);
   });
-  describe('calls', () => {
-    callTests(at);
+  describe('wake-up signals', () => {
+    wakeUpTests(getHarness);
   });
-  describe('lost replies', () => {
-    lostReplyTests(at);
+  describe('lost responses', () => {
+    lostReplyTests(getHarness);
   });
-  describe('no answer', () => {
-    unreachableTests(at);
+  describe('no response', () => {
+    unreachableTests(getHarness);
   });
-  describe('items that are not trusted', () => {
-    invalidTests(at);
+  describe('invalid items', () => {
+    invalidTests(getHarness);
   });
   describe('contention', () => {
-    contentionTests(at);
+    contentionTests(getHarness);
   });
 };

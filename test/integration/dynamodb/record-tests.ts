@@ -10,55 +10,58 @@ import type { NodeReport } from '../../../core/safety/report.ts';
 import { meetsReportCondition, type ReportCondition } from '../../../core/safety/sole-writer.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
 import { alex, amber, birch, configOf, recordOf, reportOf, sam, t } from '../../support/core.ts';
-import { fresh, lossyClient, putRaw, tableName, type Bench } from './bench.ts';
+import { newValidatorId, lossyClient, putRaw, tableName, type TableHarness } from './bench.ts';
 
 const nonce = 'a'.repeat(32);
 let ids = 0;
 const freshId = (): string => (ids += 1).toString(16).padStart(32, 'b');
-const person = (index: number): string =>
+const approverArn = (index: number): string =>
   `arn:aws:sts::123456789012:assumed-role/approver/p${index}`;
 const approve = (by: string): Decision => ({ by, answer: 'approve', atMs: 1 });
 
 const [writerA, writerB] = ['a'.repeat(32), 'b'.repeat(32)];
 
-const reportTests = (at: () => Bench): void => {
-  test('a report stands on what its guard knows to be there', async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
-    const one = (sequence: number, after: number, of: Partial<NodeReport> = {}) =>
+const reportTests = (getHarness: () => TableHarness): void => {
+  test('a report is written only over the report that its guard expects', async () => {
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const report = (sequence: number, after: number, of: Partial<NodeReport> = {}) =>
       reportOf({ validator, writer: writerA, sequence, after, ...of });
     const over = (sequence: number, writer = writerA) => ({
       me: writerA,
       base: { writer, sequence },
     });
-    const nothing: ReportCondition = { me: writerA, base: null };
-    expect(await records.writeReport(one(1, 0), nothing)).toEqual({ outcome: 'done', rival: null });
-    expect(await records.writeReport(one(1, 0), nothing)).toEqual({ outcome: 'unknown' });
-    expect(
-      await records.writeReport(one(1, 0, { writer: writerB }), { ...nothing, me: writerB }),
-    ).toEqual({ outcome: 'refused', found: one(1, 0) });
-    expect(await records.writeReport(one(2, 1), over(1))).toMatchObject({ outcome: 'done' });
-    // The reply to 2 was lost: 3 stands on it all the same, and 2 comes too late then.
-    expect(await records.writeReport(one(3, 1), over(1))).toMatchObject({ outcome: 'done' });
-    expect(await records.writeReport(one(2, 1), over(1))).toMatchObject({ outcome: 'refused' });
-    expect(await records.writeReport(one(4, 3), over(3))).toMatchObject({ outcome: 'done' });
-    // A copy of this guard that has not seen 3.
-    expect(await records.writeReport(one(9, 1), over(1))).toEqual({
-      outcome: 'refused',
-      found: one(4, 3),
+    const noBase: ReportCondition = { me: writerA, base: null };
+    expect(await records.writeReport(report(1, 0), noBase)).toEqual({
+      outcome: 'done',
+      rival: null,
     });
-    // Another guard takes over what it has seen, once.
-    const taken = one(5, 4, { writer: writerB });
+    expect(await records.writeReport(report(1, 0), noBase)).toEqual({ outcome: 'unknown' });
+    expect(
+      await records.writeReport(report(1, 0, { writer: writerB }), { ...noBase, me: writerB }),
+    ).toEqual({ outcome: 'refused', found: report(1, 0) });
+    expect(await records.writeReport(report(2, 1), over(1))).toMatchObject({ outcome: 'done' });
+    // The response to 2 was lost. 3 is still accepted, and a late retry of 2 is refused.
+    expect(await records.writeReport(report(3, 1), over(1))).toMatchObject({ outcome: 'done' });
+    expect(await records.writeReport(report(2, 1), over(1))).toMatchObject({ outcome: 'refused' });
+    expect(await records.writeReport(report(4, 3), over(3))).toMatchObject({ outcome: 'done' });
+    // A copy of this guard that has not seen 3.
+    expect(await records.writeReport(report(9, 1), over(1))).toEqual({
+      outcome: 'refused',
+      found: report(4, 3),
+    });
+    // Another guard takes over from the report that it read, once.
+    const taken = report(5, 4, { writer: writerB });
     expect(
       await records.writeReport(taken, { me: writerB, base: { writer: writerA, sequence: 4 } }),
     ).toMatchObject({ outcome: 'done' });
-    expect(await records.writeReport(one(5, 4), over(4))).toEqual({
+    expect(await records.writeReport(report(5, 4), over(4))).toEqual({
       outcome: 'refused',
       found: taken,
     });
     expect(await records.readReport(validator, amber)).toEqual(taken);
   });
-  test('a guard that cannot write leaves word for the one that does', async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
+  test('a guard that cannot write marks itself as a rival of the guard that can', async () => {
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
     const first = reportOf({ validator, writer: writerA, sequence: 1, after: 0 });
     await records.writeReport(first);
     expect(await records.markRival(first, writerB)).toBe(true);
@@ -70,8 +73,8 @@ const reportTests = (at: () => Bench): void => {
     expect(await records.markRival(first, writerB)).toBe(false);
     expect(await records.readReport(validator, amber)).toEqual(second);
   });
-  test('the table judges a report as the rule does', async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
+  test("the table's condition on a report matches core's rule", async () => {
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
     const small = fc.integer({ min: 0, max: 3 });
     const writer = fc.constantFrom(writerA, writerB);
     await fc.assert(
@@ -82,10 +85,10 @@ const reportTests = (at: () => Bench): void => {
           sequence: small,
           base: fc.option(fc.record({ writer: fc.option(writer), sequence: small })),
         }),
-        async ({ writer: by, ...stood }, { me, sequence, base }) => {
+        async ({ writer: by, ...fields }, { me, sequence, base }) => {
           const stored = reportOf({
             validator,
-            ...stood,
+            ...fields,
             height: 1,
             ...(by === null ? {} : { writer: by }),
           });
@@ -97,8 +100,8 @@ const reportTests = (at: () => Bench): void => {
             after: base?.sequence ?? 0,
             height: 2,
           });
-          const told = await records.writeReport(next, { me, base });
-          expect(told.outcome).toBe(
+          const result = await records.writeReport(next, { me, base });
+          expect(result.outcome).toBe(
             meetsReportCondition(stored, { me, base }, sequence) ? 'done' : 'refused',
           );
         },
@@ -106,61 +109,65 @@ const reportTests = (at: () => Bench): void => {
       { numRuns: 60 },
     );
   });
-  test("a node's item that speaks for another node or validator is not trusted", async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
-    await putRaw(at(), `node#${validator}#${amber}`, reportOf({ validator, node: birch }));
+  test("a node's item that names another node or validator is rejected", async () => {
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    await putRaw(getHarness(), `node#${validator}#${amber}`, reportOf({ validator, node: birch }));
     await expect(records.readReport(validator, amber)).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
-    await putRaw(at(), `node#${validator}#${birch}`, reportOf({ validator: fresh(), node: birch }));
+    await putRaw(
+      getHarness(),
+      `node#${validator}#${birch}`,
+      reportOf({ validator: newValidatorId(), node: birch }),
+    );
     await expect(records.readReport(validator, birch)).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
   });
 };
 
-const configTests = (at: () => Bench): void => {
-  test('a configuration is read as it was written, with its hash', async () => {
+const configTests = (getHarness: () => TableHarness): void => {
+  test('a configuration round-trips with its hash', async () => {
     const [records, config] = [
-      createRecords(at()),
-      validatorConfig.parse({ ...configOf(), id: fresh() }),
+      createRecords(getHarness()),
+      validatorConfig.parse({ ...configOf(), id: newValidatorId() }),
     ];
     expect(await records.readConfig(config.id)).toBeUndefined();
     await records.writeConfig(config);
     expect(await records.readConfig(config.id)).toEqual({ config, hash: hashOf(config) });
   });
-  test('a configuration changed beside its hash is not trusted: a plan binds to that hash', async () => {
+  test('a configuration that does not match its hash is rejected, because a plan binds to that hash', async () => {
     const [records, config] = [
-      createRecords(at()),
-      validatorConfig.parse({ ...configOf(), id: fresh() }),
+      createRecords(getHarness()),
+      validatorConfig.parse({ ...configOf(), id: newValidatorId() }),
     ];
     const policy = { ...config.policy, evidence: [...config.policy.evidence, 'lapsed'] };
-    await putRaw(at(), `config#${config.id}`, {
+    await putRaw(getHarness(), `config#${config.id}`, {
       config: { ...config, policy },
       hash: hashOf(config),
     });
     await expect(records.readConfig(config.id)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
-  test('the configuration of another validator is not trusted under this key', async () => {
+  test("another validator's configuration under this key is rejected", async () => {
     const [records, config, other] = [
-      createRecords(at()),
-      validatorConfig.parse({ ...configOf(), id: fresh() }),
-      fresh(),
+      createRecords(getHarness()),
+      validatorConfig.parse({ ...configOf(), id: newValidatorId() }),
+      newValidatorId(),
     ];
-    await putRaw(at(), `config#${other}`, { config, hash: hashOf(config) });
+    await putRaw(getHarness(), `config#${other}`, { config, hash: hashOf(config) });
     await expect(records.readConfig(other)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
-  test('the fleet only grows: of many that add to it at once, none is lost', async () => {
-    const records = createRecords(at());
-    const added = Array.from({ length: 6 }, fresh);
-    await records.writeFleet([fresh()]);
+  test('the fleet only grows, and no concurrent addition is lost', async () => {
+    const records = createRecords(getHarness());
+    const added = Array.from({ length: 6 }, newValidatorId);
+    await records.writeFleet([newValidatorId()]);
     await Promise.all(added.map((one) => records.writeFleet([one])));
     const found = await records.readFleet();
     expect(found).toEqual(expect.arrayContaining(added));
     expect(new Set(found).size).toBe(found.length);
   });
-  test('pause, vault and watch are kept and taken away', async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
+  test('the pause, vault and watch records are stored and removed', async () => {
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
     const [pause, vault] = [
       { by: alex, reason: 'Upgrade.', atMs: 1 },
       { box: 'Ym94', dataKey: 'a2V5' },
@@ -182,13 +189,13 @@ const configTests = (at: () => Bench): void => {
     await records.writeWatch(validator, 'home', null);
     expect(await records.readWatch(validator, 'home')).toBeUndefined();
   });
-  test('of many that suspect at once each is kept, and a clearance ends only what was there', async () => {
-    const records = createRecords(at());
+  test('every concurrent suspicion is kept, and a clearance ends only those before it', async () => {
+    const records = createRecords(getHarness());
     const before = (await records.readBreaker()).suspicions?.last ?? 0;
     const suspect = () =>
       records.suspect({
         kind: 'two-signers',
-        validator: fresh(),
+        validator: newValidatorId(),
         what: 'Both sign.',
         by: 'survey',
         atMs: 1,
@@ -210,19 +217,19 @@ const configTests = (at: () => Bench): void => {
       open: [{ number: before + 5 }],
     });
   });
-  test('an item with a field that only a newer build knows is read without it, unless it is needed', async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
+  test('a field from a newer build is ignored, unless it is marked as required', async () => {
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
     const pause = { by: alex, reason: 'Upgrade.', atMs: 1 };
-    await putRaw(at(), `pause#${validator}`, { ...pause, until: 2 });
+    await putRaw(getHarness(), `pause#${validator}`, { ...pause, until: 2 });
     expect(await records.readPause(validator)).toMatchObject(pause);
-    await putRaw(at(), `pause#${validator}`, { ...pause, until: 2, needs: ['until'] });
+    await putRaw(getHarness(), `pause#${validator}`, { ...pause, until: 2, needs: ['until'] });
     await expect(records.readPause(validator)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
 };
 
-const courseTests = (at: () => Bench): void => {
+const progressTests = (getHarness: () => TableHarness): void => {
   test('the watch has one owner', async () => {
-    const [records, vantage] = [createRecords(at()), fresh()];
+    const [records, vantage] = [createRecords(getHarness()), newValidatorId()];
     expect(await records.keepWatcher(vantage, { owner: 'first', atMs: 7 })).toBe(false);
     await records.takeWatcher(vantage, { owner: 'first', plan: 'p1' });
     expect(await records.keepWatcher(vantage, { owner: 'first', atMs: 7 })).toBe(true);
@@ -238,7 +245,7 @@ const courseTests = (at: () => Bench): void => {
     });
   });
   test('the history keeps the newest 20, each once', async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
     for (let index = 0; index < 22; index += 1) {
       await records.addHistory(validator, { execution: `x-${index}`, atMs: index });
     }
@@ -248,8 +255,8 @@ const courseTests = (at: () => Bench): void => {
       Array.from({ length: 20 }, (_, index) => `x-${21 - index}`),
     );
   });
-  test('of failovers that are counted at once, none is lost to the circuit breaker', async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
+  test('the circuit breaker counts every concurrent failover', async () => {
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
     await Promise.all(
       Array.from({ length: 6 }, (_, index) =>
         records.addHistory(validator, { execution: `x-${index}`, atMs: 7 }),
@@ -265,8 +272,8 @@ const courseTests = (at: () => Bench): void => {
       'x-5',
     ]);
   });
-  test('a command id once recorded is not taken away by a late intent', async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
+  test('a late intent does not erase a recorded command id', async () => {
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
     expect(await records.readFenceIntent(validator, t(2))).toBeUndefined();
     await records.writeFenceIntent(validator, t(2), { nonce });
     expect(await records.readFenceIntent(validator, t(2))).toEqual({ nonce });
@@ -276,8 +283,8 @@ const courseTests = (at: () => Bench): void => {
     expect(await records.readFenceIntent(validator, t(2))).toEqual({ nonce, commandId: 'c-1' });
     expect(await records.readFenceIntent(validator, t(3))).toBeUndefined();
   });
-  test('an intent of somebody else in this term is not covered, and is told', async () => {
-    const [records, validator] = [createRecords(at()), fresh()];
+  test('a different intent in the same term is refused, not overwritten', async () => {
+    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
     await records.writeFenceIntent(validator, t(2), { nonce });
     await expect(
       records.writeFenceIntent(validator, t(2), { nonce: 'b'.repeat(32) }),
@@ -286,12 +293,12 @@ const courseTests = (at: () => Bench): void => {
   });
 };
 
-const approvalTests = (at: () => Bench): void => {
-  test('of two people who answer at once, both are counted', async () => {
-    const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
+const approvalTests = (getHarness: () => TableHarness): void => {
+  test('two concurrent decisions are both counted', async () => {
+    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
     await putPendingApproval(approvals, recordOf({ id, validator, quorum: 2 }));
-    const answers = await Promise.all([alex, sam].map((by) => approvals.decide(id, approve(by))));
-    expect(answers.map(({ state }) => state).sort()).toEqual(['approved', 'pending']);
+    const results = await Promise.all([alex, sam].map((by) => approvals.decide(id, approve(by))));
+    expect(results.map(({ state }) => state).sort()).toEqual(['approved', 'pending']);
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
       code: 'ApprovalInvalid',
     });
@@ -302,12 +309,12 @@ const approvalTests = (at: () => Bench): void => {
     });
   });
   test.each([1, 2, 5, 10])(
-    'of 14 who approve at once with a quorum of %i, exactly that many are counted and one completes it',
+    'of 14 concurrent approvals with a quorum of %i, exactly that many count and one completes it',
     async (quorum) => {
-      const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
+      const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
       await putPendingApproval(approvals, recordOf({ id, validator, quorum }));
       const results = await Promise.allSettled(
-        Array.from({ length: 14 }, (_, index) => approvals.decide(id, approve(person(index)))),
+        Array.from({ length: 14 }, (_, index) => approvals.decide(id, approve(approverArn(index)))),
       );
       const counted = results.flatMap((result) =>
         result.status === 'fulfilled' ? [result.value] : [],
@@ -323,8 +330,8 @@ const approvalTests = (at: () => Bench): void => {
       expect(new Set(stored?.decisions.map(({ by }) => by)).size).toBe(quorum);
     },
   );
-  test('what people see of a record is all but its token', async () => {
-    const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
+  test('the displayed record has every field but the token', async () => {
+    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
     expect(await approvals.waiting(validator)).toBeUndefined();
     const record = recordOf({
       id,
@@ -339,11 +346,11 @@ const approvalTests = (at: () => Bench): void => {
     expect(await approvals.waiting(validator)).toEqual(shown);
     expect(await approvals.findOpen(validator)).toEqual(record);
   });
-  test('one denial among approvals ends it in exactly one way', async () => {
-    const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
+  test('a denial among concurrent approvals gives exactly one outcome', async () => {
+    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
     await putPendingApproval(approvals, recordOf({ id, validator, quorum: 3 }));
     const answers = Array.from({ length: 5 }, (_, index): Decision => ({
-      ...approve(person(index)),
+      ...approve(approverArn(index)),
       answer: index === 0 ? 'deny' : 'approve',
     }));
     const results = await Promise.allSettled(answers.map((given) => approvals.decide(id, given)));
@@ -353,8 +360,8 @@ const approvalTests = (at: () => Bench): void => {
     expect(ends.length).toBe(1);
     expect((await approvals.read(id))?.state).toBe(ends[0]);
   });
-  test('the same person at once from two terminals is counted once', async () => {
-    const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
+  test('the same approver at two terminals is counted once', async () => {
+    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
     await putPendingApproval(approvals, recordOf({ id, validator, quorum: 2 }));
     const results = await Promise.allSettled([
       approvals.decide(id, { ...approve(alex), atMs: 1 }),
@@ -363,10 +370,10 @@ const approvalTests = (at: () => Bench): void => {
     expect(results.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
     expect(await approvals.read(id)).toMatchObject({ state: 'pending', version: 2 });
   });
-  test('an answer whose reply was lost is counted once and is not called refused', async () => {
-    const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
+  test('a decision whose response was lost is counted once, and not reported as refused', async () => {
+    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
     await putPendingApproval(approvals, recordOf({ id, validator }));
-    const { client, sent } = lossyClient(at().endpoint, 3);
+    const { client, sent } = lossyClient(getHarness().endpoint, 3);
     expect(
       await new Approvals({ client, table: tableName }).decide(id, approve(alex)),
     ).toMatchObject({ state: 'approved', version: 2 });
@@ -374,10 +381,12 @@ const approvalTests = (at: () => Bench): void => {
     expect((await approvals.read(id))?.decisions).toEqual([approve(alex)]);
     client.destroy();
   });
-  test('it is so even when somebody else was counted before the retry', async () => {
-    const [approvals, validator, id] = [new Approvals(at()), fresh(), freshId()];
+  test('that holds even if another decision was counted before the retry', async () => {
+    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
     await putPendingApproval(approvals, recordOf({ id, validator, quorum: 3 }));
-    const { client } = lossyClient(at().endpoint, 3, () => approvals.decide(id, approve(sam)));
+    const { client } = lossyClient(getHarness().endpoint, 3, () =>
+      approvals.decide(id, approve(sam)),
+    );
     const both = { state: 'pending', version: 3, decisions: [approve(alex), approve(sam)] };
     expect(
       await new Approvals({ client, table: tableName }).decide(id, approve(alex)),
@@ -385,8 +394,13 @@ const approvalTests = (at: () => Bench): void => {
     expect(await approvals.read(id)).toMatchObject(both);
     client.destroy();
   });
-  test('a retried request changes neither the record nor where it points', async () => {
-    const [approvals, validator, id, next] = [new Approvals(at()), fresh(), freshId(), freshId()];
+  test('a retried request changes neither the record nor the pointer to it', async () => {
+    const [approvals, validator, id, next] = [
+      new Approvals(getHarness()),
+      newValidatorId(),
+      freshId(),
+      freshId(),
+    ];
     await putPendingApproval(approvals, recordOf({ id, validator }));
     await approvals.decide(id, approve(alex));
     await putPendingApproval(
@@ -397,29 +411,33 @@ const approvalTests = (at: () => Bench): void => {
     expect(await approvals.read(id)).toMatchObject({ state: 'approved' });
     expect(await approvals.findOpen(validator)).toMatchObject({ id: next, purpose: 'attestation' });
   });
-  test('what is not there, or is kept under another id, is said to be so', async () => {
-    const [approvals, id] = [new Approvals(at()), freshId()];
+  test('a missing record, and a record under another id, are reported as such', async () => {
+    const [approvals, id] = [new Approvals(getHarness()), freshId()];
     await expect(approvals.decide('c'.repeat(32), approve(alex))).rejects.toMatchObject({
       code: 'ApprovalUnknown',
     });
-    await putRaw(at(), `approval#${id}`, recordOf({ id: freshId(), validator: fresh() }));
+    await putRaw(
+      getHarness(),
+      `approval#${id}`,
+      recordOf({ id: freshId(), validator: newValidatorId() }),
+    );
     await expect(approvals.decide(id, approve(alex))).rejects.toMatchObject({
       code: 'LeaseInvalid',
     });
   });
 };
 
-export const recordTests = (at: () => Bench): void => {
+export const recordTests = (getHarness: () => TableHarness): void => {
   describe('reports', () => {
-    reportTests(at);
+    reportTests(getHarness);
   });
   describe('what operators write', () => {
-    configTests(at);
+    configTests(getHarness);
   });
   describe('watch, history and fence', () => {
-    courseTests(at);
+    progressTests(getHarness);
   });
   describe('approvals', () => {
-    approvalTests(at);
+    approvalTests(getHarness);
   });
 };

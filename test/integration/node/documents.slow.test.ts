@@ -7,30 +7,35 @@ import { scriptOf } from '../../../local/aws/ssm.ts';
 import { factsOf } from '../../../local/node/facts.ts';
 import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
-import { documentOf, environmentOf, ranOf, type Ran } from '../documents/document.ts';
+import {
+  loadSsmDocument,
+  makeEnvironment,
+  toScriptResult,
+  type ScriptResult,
+} from '../documents/document.ts';
 
 /**
- * The SSM documents on a node of a drill, whose systemctl is as strict as the oldest that Baton
- * takes.
+ * The SSM documents on a drill's node, whose systemctl is as strict as the oldest version that
+ * Baton supports.
  */
 
 let root = '';
 let node: NodeSandbox;
 const guard = 'baton-guard@hub-1.service';
-const run = async (document: string): Promise<Ran> => {
+const run = async (document: string): Promise<ScriptResult> => {
   const { exitCode, stdout } = await node.run(
-    scriptOf(documentOf(document)),
-    environmentOf('hub-1'),
+    scriptOf(loadSsmDocument(document)),
+    makeEnvironment('hub-1'),
     30_000,
   );
-  return ranOf(exitCode, stdout);
+  return toScriptResult(exitCode, stdout);
 };
 
 beforeEach(async () => {
   root = mkdtempSync(join(tmpdir(), 'nd-'));
   node = new NodeSandbox({ root, clock: systemClock, endpoints: {}, env: {} });
   await node.prepare();
-  // Neither heeds SIGTERM in time.
+  // Both units ignore SIGTERM.
   const argv = ['sh', '-c', 'trap "" TERM; while :; do sleep 1; done'];
   node.unit('x.service', { argv, restart: 'always', stopMs: 300 });
   node.unit(guard, { argv, restart: 'always', stopMs: 300 });
@@ -61,6 +66,6 @@ test('a fence proves its stop, twice, and the node rejoins', async () => {
   expect(readdirSync(join(root, 'run/baton/hub-1'))).toEqual([]);
   expect(await run('rejoin')).toMatchObject({ code: 0, last: { guardActive: 'active' } });
 });
-test('an option of a later systemctl is refused', async () => {
+test('an option from a later systemctl is refused', async () => {
   expect((await node.run('systemctl kill --kill-whom=all x.service', {}, 5_000)).exitCode).toBe(1);
 });

@@ -11,7 +11,8 @@ import { NodeSandbox } from '../../../local/node/sandbox.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 
 /**
- * The sandbox node must behave as systemd and a machine do, or a drill on it would prove nothing.
+ * The sandbox node must behave like systemd on a real machine, or a drill on it would prove
+ * nothing.
  */
 
 let root = '';
@@ -28,17 +29,17 @@ const show = async (unit: string): Promise<string> =>
     .replaceAll('\n', ' ');
 const code = async (command: string): Promise<number> =>
   (await node.run(command, {}, 5_000)).exitCode;
-/** A process that was killed and waits to be reaped does not live. */
-const lives = (pid: number): boolean => {
+/** A zombie process counts as dead. */
+const isAlive = (pid: number): boolean => {
   try {
     return !/^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
   } catch {
     return false;
   }
 };
-const until = async (look: () => Promise<boolean>): Promise<void> => {
+const until = async (isDone: () => Promise<boolean>): Promise<void> => {
   for (let tries = 0; tries < 100; tries += 1) {
-    if (await look()) return;
+    if (await isDone()) return;
     await systemClock.sleep(durationMs(30));
   }
   throw new Error('it did not come about');
@@ -80,44 +81,44 @@ describe('units', () => {
     expect(await code('systemctl unmask a.service')).toBe(0);
     expect(await code('systemctl start a.service')).toBe(0);
   });
-  test('a killed unit comes back when it restarts always', async () => {
+  test('a killed unit with Restart=always comes back', async () => {
     await node.systemctl('start', 'a.service');
     const [first = 0] = pids();
     await node.killUnit('a.service');
-    await until(async () => pids().some((pid) => pid !== first && lives(pid)) && !lives(first));
+    await until(async () => pids().some((pid) => pid !== first && isAlive(pid)) && !isAlive(first));
   });
-  test('a bound unit ends with the one it is bound to, also when it ignores SIGTERM', async () => {
+  test('a bound unit stops with the unit it is bound to, even if it ignores SIGTERM', async () => {
     await node.systemctl('start', 'b.service');
     expect(await show('a.service')).toBe('active loaded 1');
     await node.systemctl('stop', 'a.service');
     await until(async () => (await show('b.service')) === 'inactive loaded 0');
   });
-  test('what does not exist does not start', async () => {
+  test('an unknown unit does not start', async () => {
     expect(await code('systemctl start nothing.service')).toBe(1);
   });
 });
 
 describe('the machine', () => {
-  test('power off ends everything at once', async () => {
+  test('power off kills everything immediately', async () => {
     await node.systemctl('start', 'a.service');
     const [pid = 0] = pids();
     await node.powerOff();
     expect([node.state(), node.reachable()]).toEqual(['stopped', false]);
-    await until(async () => !lives(pid));
+    await until(async () => !isAlive(pid));
   });
-  test('a frozen machine is not reachable and goes on where it was', async () => {
+  test('a frozen machine is unreachable, and resumes where it was', async () => {
     await node.systemctl('start', 'a.service');
     const [pid = 0] = pids();
     node.freeze();
     expect(node.reachable()).toBe(false);
-    const stateOf = (): string =>
+    const readProcessState = (): string =>
       /^State:\s+(\S)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? '';
-    await until(async () => stateOf() === 'T');
+    await until(async () => readProcessState() === 'T');
     node.thaw();
-    await until(async () => stateOf() === 'S');
+    await until(async () => readProcessState() === 'S');
     expect(node.reachable()).toBe(true);
   });
-  test('a script that does not end is ended', async () => {
+  test('a script that hangs is killed', async () => {
     expect(await node.run('sleep 100', {}, 100)).toMatchObject({ exitCode: 137 });
   });
 });
@@ -141,7 +142,7 @@ describe('the link', () => {
     server.closeAllConnections();
     server.close();
   });
-  test('lets through, cuts without a word, and delivers late what was on its way', async () => {
+  test('passes traffic, drops it silently when cut, and delivers in-flight data late', async () => {
     expect(await (await fetch(link.url)).text()).toBe('ok');
     link.cut();
     const waiting = fetch(link.url);

@@ -12,8 +12,8 @@ import { NodeUnits } from '../../system/chains/fakes/units.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 
 /**
- * Any daemon that signed in this term before its guard ended: it rests, and begins above all that
- * it can have signed.
+ * A generic daemon that signed in this term before its guard restarted: it waits, and then starts
+ * above every duty that it may have signed.
  */
 
 let root = '';
@@ -25,10 +25,10 @@ afterEach(() => {
 });
 
 const never = new AbortController().signal;
-const floor = { kind: 'slot', slot: 7 } as const;
+const startingWatermark = { kind: 'slot', slot: 7 } as const;
 const keyDir = (): string => join(root, 'run');
 
-const lifeOf = (
+const createDriver = (
   restMs: number,
   watermark: string | null = null,
 ): { driver: SystemdDriver; units: NodeUnits } => {
@@ -63,19 +63,24 @@ const lifeOf = (
   });
   return { driver, units };
 };
-const opened = (again: boolean): Activation => ({ key: Buffer.from('k'), floor, again });
-const given = (): unknown => JSON.parse(readFileSync(join(keyDir(), 'watermark.json'), 'utf8'));
+const makeActivation = (again: boolean): Activation => ({
+  key: Buffer.from('k'),
+  floor: startingWatermark,
+  again,
+});
+const readGivenWatermark = (): unknown =>
+  JSON.parse(readFileSync(join(keyDir(), 'watermark.json'), 'utf8'));
 
-test('rests for the time that its configuration names, and not in a term that begins', async () => {
-  const { driver, units } = lifeOf(600);
-  const starting = driver.activate(opened(true), never);
+test('waits for the configured time, but not at the start of a term', async () => {
+  const { driver, units } = createDriver(600);
+  const starting = driver.activate(makeActivation(true), never);
   await systemClock.sleep(durationMs(300));
   expect([units.starts, existsSync(join(keyDir(), 'key'))]).toEqual([0, false]);
   await starting;
   expect(units.starts).toBe(1);
   rmSync(keyDir(), { recursive: true });
-  const fresh = lifeOf(3_600_000);
-  await fresh.driver.activate(opened(false), never);
+  const fresh = createDriver(3_600_000);
+  await fresh.driver.activate(makeActivation(false), never);
   expect(fresh.units.starts).toBe(1);
 });
 
@@ -84,16 +89,16 @@ test.each([
   ['95', 95],
   ['41', 90],
 ])(
-  'is given a floor at all that it can have signed: it says %s, its node is at 90',
+  'starts above all that it may have signed: it reports %s, and its node is at 90',
   async (own, slot) => {
-    await lifeOf(0, own).driver.activate(opened(true), never);
-    expect(given()).toEqual({ kind: 'slot', slot });
+    await createDriver(0, own).driver.activate(makeActivation(true), never);
+    expect(readGivenWatermark()).toEqual({ kind: 'slot', slot });
   },
 );
 
-test('closed while it rests starts nothing', async () => {
-  const { driver, units } = lifeOf(3_600_000);
-  const starting = driver.activate(opened(true), never);
+test('starts nothing if the gate closes during the wait', async () => {
+  const { driver, units } = createDriver(3_600_000);
+  const starting = driver.activate(makeActivation(true), never);
   starting.catch(() => undefined);
   await systemClock.sleep(durationMs(100));
   driver.closeGate();

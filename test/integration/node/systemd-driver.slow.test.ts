@@ -25,7 +25,7 @@ let root = '';
 let node: NodeSandbox;
 let before: { path: string | undefined; root: string | undefined };
 const never = new AbortController().signal;
-const floor = { kind: 'slot' as const, slot: 7 };
+const startingWatermark = { kind: 'slot' as const, slot: 7 };
 const json = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
   validator: 'hub-1',
   node: amber,
@@ -44,7 +44,7 @@ const json = (of: Record<string, unknown> = {}): Record<string, unknown> => ({
   timing: { stopMs: 1_500 },
   ...of,
 });
-const driverOf = (of: Record<string, unknown> = {}): SystemdDriver => {
+const createDriver = (of: Record<string, unknown> = {}): SystemdDriver => {
   const config = guardConfig.parse(json(of));
   return new SystemdDriver({
     config: { ...config, chain: parseNode(config.chain) },
@@ -74,13 +74,15 @@ afterEach(async () => {
 });
 
 describe('activation', () => {
-  test('puts key and floor in place for the owner alone, starts the unit, and demotion stops it, wipes and reads the last duty', async () => {
-    const driver = driverOf();
+  test('writes the key and watermark for the owner only, and starts the unit; demotion stops it, wipes the key and reads the last duty', async () => {
+    const driver = createDriver();
     driver.prepare();
-    await driver.activate({ key: key(), floor }, never);
+    await driver.activate({ key: key(), floor: startingWatermark }, never);
     expect(readFileSync(join(keyDir(), 'key'), 'utf8')).toBe('the key');
     expect(statSync(join(keyDir(), 'key')).mode & 0o777).toBe(0o400);
-    expect(JSON.parse(readFileSync(join(keyDir(), 'watermark.json'), 'utf8'))).toEqual(floor);
+    expect(JSON.parse(readFileSync(join(keyDir(), 'watermark.json'), 'utf8'))).toEqual(
+      startingWatermark,
+    );
     expect(await driver.health(true, never)).toEqual({ synced: true, height: 9, distress: null });
     await driver.demote();
     expect(readdirSync(keyDir())).toEqual([]);
@@ -89,37 +91,37 @@ describe('activation', () => {
       distress: { code: 'ValidatorDown', message: 'v.service is inactive.' },
     });
   });
-  test('a stale record of the watermark is gone while the daemon signs, and back after the stop', async () => {
-    const driver = driverOf();
+  test('the stale watermark record is removed while the daemon signs, and rewritten after the stop', async () => {
+    const driver = createDriver();
     await driver.demote();
     const file = join(root, 'var/lib/baton/hub-1/watermark.json');
     expect(readFileSync(file, 'utf8').split('\n')[0]).toBe('{"kind":"slot","slot":41}');
     driver.prepare();
     expect(existsSync(file)).toBe(false);
   });
-  test('a state check that does not pass starts nothing', async () => {
-    const driver = driverOf({
+  test('a failed state check starts nothing', async () => {
+    const driver = createDriver({
       chain: { ...(json()['chain'] as object), stateCheckCommand: ['false'] },
     });
-    await expect(driver.activate({ key: key(), floor }, never)).rejects.toThrow(
+    await expect(driver.activate({ key: key(), floor: startingWatermark }, never)).rejects.toThrow(
       'the state check did not pass',
     );
     expect(existsSync(join(keyDir(), 'key'))).toBe(false);
   });
-  test('a unit that does not start fails, and the key is wiped by the demotion that follows', async () => {
+  test('fails if the unit does not start, and the following demotion wipes the key', async () => {
     await node.systemctl('mask', 'v.service');
-    const driver = driverOf();
-    await expect(driver.activate({ key: key(), floor }, never)).rejects.toThrow(
+    const driver = createDriver();
+    await expect(driver.activate({ key: key(), floor: startingWatermark }, never)).rejects.toThrow(
       'v.service does not start',
     );
     await driver.demote();
     expect(readdirSync(keyDir())).toEqual([]);
   });
-  test('closing while it gets ready kills the start', async () => {
-    const driver = driverOf({
+  test('closing the gate during start-up kills the start', async () => {
+    const driver = createDriver({
       chain: { ...(json()['chain'] as object), readinessCommand: ['false'] },
     });
-    const activating = driver.activate({ key: key(), floor }, never);
+    const activating = driver.activate({ key: key(), floor: startingWatermark }, never);
     activating.catch(() => undefined);
     await systemClock.sleep(100 as never);
     driver.closeGate();
@@ -127,26 +129,26 @@ describe('activation', () => {
     await driver.demote();
     expect(await new Systemctl({ timeoutMs: 1_500 }).isDown('v.service')).toBe(true);
   });
-  test('without a watermark command the last duty is not known', async () => {
+  test('without a watermark command, the last duty is unknown', async () => {
     expect(
-      await driverOf({
+      await createDriver({
         chain: { ...(json()['chain'] as object), watermarkCommand: null },
       }).watermark(),
     ).toBe(null);
     expect(
-      await driverOf({
+      await createDriver({
         chain: { ...(json()['chain'] as object), watermarkCommand: ['echo', '-5'] },
       }).watermark(),
     ).toBe(null);
     expect(
-      await driverOf({
+      await createDriver({
         chain: { ...(json()['chain'] as object), watermarkCommand: ['false'] },
       }).watermark(),
     ).toBe(null);
   });
 });
 
-test('systemd that does not answer is not a stopped unit', async () => {
+test('an unresponsive systemd does not count as a stopped unit', async () => {
   await node.powerOff();
   expect(await new Systemctl({ timeoutMs: 1_500 }).isDown('v.service')).toBe(false);
 });
@@ -166,12 +168,12 @@ describe('the configuration', () => {
       timing: { leaseMs: 15_000 },
     });
   });
-  test('that others may write, that is not there or is not JSON stops the guard', () => {
+  test('stops the guard if it is writable by others, missing, or not JSON', () => {
     expect(() => load(json(), 0o666)).toThrow('is writable by users other than its owner');
     expect(() => load('{')).toThrow('is not JSON');
     expect(() => loadGuardConfig(join(root, 'nothing'))).toThrow('cannot be read');
   });
-  test('with unsafe timing or a field too many stops the guard', () => {
+  test('stops the guard if it has unsafe timing or an unknown field', () => {
     expect(() => load(json({ timing: { leaseMs: 3_000 } }))).toThrow(
       'unsafe timing: poll 3000 + read timeout 2000 + stop 3000 + margin 2000 = 10000 ms',
     );

@@ -27,7 +27,7 @@ const samples = [
 ];
 
 describe('rows of bench/chain', () => {
-  test('the restart first, each beside its median; what was not tried has no row', () => {
+  test('the restart comes first, each row has its median, and untried variants have no row', () => {
     expect(rowsOf(samples)).toEqual([
       {
         ...{ way: 'restart', runs: 3, missed: { min: 1, median: 2, max: 4 }, toVerdictMs: null },
@@ -60,7 +60,7 @@ describe('rows of bench/chain', () => {
       },
     ]);
   });
-  test('no ratio to a restart that missed nothing, or that there was not', () => {
+  test('there is no ratio if the restart missed nothing or was not measured', () => {
     expect(
       rowsOf([sample('restart', 0, null, 500), sample('crash', 3, 1_000, 500)])[1],
     ).toMatchObject({
@@ -88,7 +88,7 @@ describe('rows of bench/chain', () => {
   });
 });
 
-test('the closing line has the medians, the ratios, and every double signing', () => {
+test('the final line has the medians, the ratios, and every double signing', () => {
   expect(
     figuresOf([
       sample('restart', 2, null, 2_000),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { judge, lineOf, type Line } from '../../../bench/failover/judge.ts';
 
-/** The judge must see what it is there for. */
+/** The failover benchmark's checker must detect gaps, late signatures and double signing. */
 
 const lines = (node: string, fromMs: number, toMs: number): Line[] =>
   Array.from({ length: (toMs - fromMs) / 100 + 1 }, (_, at) => ({
@@ -9,46 +9,48 @@ const lines = (node: string, fromMs: number, toMs: number): Line[] =>
     node,
     height: (fromMs + at * 100) / 100,
   }));
-const of = { active: 'amber', faultMs: 1_050, endMs: 9_050 };
+const scenario = { active: 'amber', faultMs: 1_050, endMs: 9_050 };
 
-describe('the judge', () => {
-  test('a clean change of hands has its gap and nothing else', () => {
-    expect(judge([...lines('amber', 0, 1_000), ...lines('birch', 3_500, 9_000)], of)).toEqual({
-      downtimeMs: 2_500,
-      overlapMs: 0,
-      lateLines: 0,
-      twice: 0,
-      last: 'birch',
-      tookOverMs: 3_500,
-    });
+describe('the checker', () => {
+  test('a clean handover has only its gap', () => {
+    expect(judge([...lines('amber', 0, 1_000), ...lines('birch', 3_500, 9_000)], scenario)).toEqual(
+      {
+        downtimeMs: 2_500,
+        overlapMs: 0,
+        lateLines: 0,
+        twice: 0,
+        last: 'birch',
+        tookOverMs: 3_500,
+      },
+    );
   });
-  test('one line of the old one after the first of the new one is late, though nothing overlaps for any time', () => {
+  test("a line from the old holder after the new holder's first is late, even without overlap", () => {
     const found = judge(
       [
         ...lines('amber', 0, 1_000),
         ...lines('birch', 3_500, 9_000),
         { atMs: 5_020, node: 'amber', height: 50 },
       ],
-      of,
+      scenario,
     );
     expect(found).toMatchObject({ lateLines: 1, overlapMs: 0, twice: 1 });
   });
-  test('a line that was written late for an earlier tick is late too, and not twice', () => {
+  test('a line written late for an earlier tick is late, but not a double signature', () => {
     const found = judge(
       [
         ...lines('amber', 0, 1_000),
         ...lines('birch', 3_500, 9_000),
         { atMs: 5_020, node: 'amber', height: 11 },
       ],
-      of,
+      scenario,
     );
     expect(found).toMatchObject({ lateLines: 1, twice: 0 });
   });
-  test('both for a while', () => {
-    const found = judge([...lines('amber', 0, 5_000), ...lines('birch', 3_500, 9_000)], of);
+  test('both nodes sign for a while', () => {
+    const found = judge([...lines('amber', 0, 5_000), ...lines('birch', 3_500, 9_000)], scenario);
     expect(found).toMatchObject({ downtimeMs: 100, overlapMs: 1_500, lateLines: 15, twice: 16 });
   });
-  test('whoever hands back and stays away is not late', () => {
+  test('a node that hands back and stays silent is not late', () => {
     expect(
       judge(
         [
@@ -56,7 +58,7 @@ describe('the judge', () => {
           ...lines('birch', 3_500, 5_000),
           ...lines('amber', 5_100, 9_000),
         ],
-        of,
+        scenario,
       ),
     ).toMatchObject({
       lateLines: 0,
@@ -71,27 +73,29 @@ describe('the judge', () => {
           ...lines('birch', 1_500, 2_000),
           ...lines('birch', 4_000, 9_000),
         ],
-        of,
+        scenario,
       ).downtimeMs,
     ).toBe(2_000);
   });
-  test('a gap before the fault is none of its', () => {
+  test('a gap before the fault does not count', () => {
     expect(
-      judge([...lines('amber', 0, 100), ...lines('amber', 900, 9_000)], { ...of, faultMs: 2_000 })
-        .downtimeMs,
+      judge([...lines('amber', 0, 100), ...lines('amber', 900, 9_000)], {
+        ...scenario,
+        faultMs: 2_000,
+      }).downtimeMs,
     ).toBe(100);
   });
-  test('nobody signs again', () => {
-    expect(judge(lines('amber', 0, 1_000), of)).toMatchObject({
+  test('signing never resumes', () => {
+    expect(judge(lines('amber', 0, 1_000), scenario)).toMatchObject({
       downtimeMs: null,
       last: null,
       tookOverMs: null,
     });
     expect(
-      judge([...lines('amber', 0, 1_000), ...lines('birch', 3_500, 3_600)], of).downtimeMs,
+      judge([...lines('amber', 0, 1_000), ...lines('birch', 3_500, 3_600)], scenario).downtimeMs,
     ).toBe(null);
   });
-  test('reads lines, and nothing else', () => {
+  test('parses signature lines, and ignores other text', () => {
     expect(lineOf('1795981944908 birch 17959819449')).toEqual({
       atMs: 1_795_981_944_908,
       node: 'birch',

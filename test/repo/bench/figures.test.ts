@@ -3,7 +3,7 @@ import { percentile, rangeOf } from '../../../bench/figures.ts';
 import { withPart } from '../../../bench/page.ts';
 import { plotOf } from '../../../bench/plot.ts';
 
-/** What benches share: figures, the page, plots. */
+/** What the benchmarks share: statistics, the results page and plots. */
 
 test('the range of some values', () => {
   expect(rangeOf([])).toBe(null);
@@ -22,7 +22,7 @@ test('a percentile is a value that was measured', () => {
   ]).toEqual([51, 100, 7, 0]);
 });
 
-test('a bench writes between its own markers alone', () => {
+test('a benchmark writes only between its own markers', () => {
   const one = withPart('# Page\n', 'one', 'first');
   expect(one).toBe('# Page\n\n<!-- one -->\n\nfirst\n\n<!-- /one -->\n');
   const both = withPart(one, 'two', 'second');
@@ -31,7 +31,7 @@ test('a bench writes between its own markers alone', () => {
   );
 });
 
-test('a plot shows each range on a logarithmic axis, and says why there is none', () => {
+test('a plot shows each range on a logarithmic axis, or why it is missing', () => {
   const bars = [
     { label: 'a <b>', ours: true, range: { min: 1, median: 10, max: 100 }, note: '' },
     { label: 'none', ours: false, range: null, note: 'left out' },

@@ -7,7 +7,7 @@ import { amber, attempt, birch, v } from '../../support/core.ts';
 
 /** The arithmetic of bench/gate. */
 
-test('a round counts what was signed in the time that it took', () => {
+test('a round counts the signatures within its duration', () => {
   expect(roundOf([4, 1, 3, 2], 500, { late: 2 })).toEqual({
     perSecond: 8,
     p50Ms: 3,
@@ -18,9 +18,9 @@ test('a round counts what was signed in the time that it took', () => {
   expect(roundOf([], 0)).toEqual({ perSecond: 0, p50Ms: 0, p99Ms: 0, signatures: 0, refused: {} });
 });
 
-test('each key signs one duty after the other, and what is refused is no signature', async () => {
+test('each key signs its duties in order, and a refusal is not counted', async () => {
   let nowMs = 0;
-  const asked: number[] = [];
+  const requested: number[] = [];
   const underWay = new Set<number>();
   const idle = Array.from({ length: 70 }, (_, key) => key);
   const round = await measureRate({
@@ -30,21 +30,21 @@ test('each key signs one duty after the other, and what is refused is no signatu
     sign: async (key) => {
       expect(underWay.has(key)).toBe(false);
       underWay.add(key);
-      asked.push(key);
+      requested.push(key);
       await Promise.resolve();
       nowMs += 1;
       underWay.delete(key);
       return key === 3 ? 'no' : null;
     },
   });
-  expect(new Set(asked).size).toBe(70);
-  expect(asked.slice(0, 3)).toEqual([0, 1, 2]);
+  expect(new Set(requested).size).toBe(70);
+  expect(requested.slice(0, 3)).toEqual([0, 1, 2]);
   expect(idle.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 70 }, (_, key) => key));
-  expect(round.signatures + (round.refused['no'] ?? 0)).toBe(asked.length);
-  expect(round.refused['no']).toBe(asked.filter((key) => key === 3).length);
+  expect(round.signatures + (round.refused['no'] ?? 0)).toBe(requested.length);
+  expect(round.refused['no']).toBe(requested.filter((key) => key === 3).length);
 });
 
-test('the arbiter with an assumed latency waits, counts, and gives one duty away once', async () => {
+test('the arbiter with simulated latency waits, counts, and grants each duty once', async () => {
   const slept: number[] = [];
   const arbiter = assumedArbiter(
     { sleep: async (lengthMs) => void slept.push(lengthMs) },

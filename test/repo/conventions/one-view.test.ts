@@ -10,14 +10,14 @@ import { root } from '../../../adapters/os/installation.ts';
 const claim = /\b(?:may|allowed to) sign\b|\bwho signs now\b|\bhas the right to sign\b/i;
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 
-/** Texts that use these words and name no signer. */
+/** Texts that use these words without naming a signer. */
 const others: Readonly<Record<string, string>> = {
   'cli/program/help.ts': 'show who may sign',
   'cli/program/inspection.ts': 'show who may sign',
   'functions/failover/verify.ts': 'may sign nothing up to',
 };
 
-const claimsIn = (source: string): string[] => {
+const findClaims = (source: string): string[] => {
   const found: string[] = [];
   const visit = (node: ts.Node): void => {
     if (
@@ -32,26 +32,26 @@ const claimsIn = (source: string): string[] => {
   return found;
 };
 
-test('the search finds such a sentence, and no comment', () => {
-  expect(claimsIn('// who may sign\nsay(`${holder} may sign`);')).toEqual([' may sign']);
+test('the search finds such a message, and ignores comments', () => {
+  expect(findClaims('// who may sign\nsay(`${holder} may sign`);')).toEqual([' may sign']);
 });
 
-test('only the view says who may sign', () => {
-  // The guard and the safety kernel decide it; they give their reasons in their own words.
+test('only the view states who may sign', () => {
+  // The guard and the safety kernel make that decision, and word their own reasons.
   const files = globSync('{adapters/aws,adapters/alerts,cli,core,functions,local}/**/*.ts', {
     cwd: root,
   }).filter((file) => !/\.test\.ts$|^core\/safety\/|node_modules/.test(file));
-  const saying = files.filter((file) =>
-    claimsIn(read(file)).some((text) => !text.includes(others[file] ?? '\0')),
+  const offenders = files.filter((file) =>
+    findClaims(read(file)).some((text) => !text.includes(others[file] ?? '\0')),
   );
-  expect(saying).toEqual(['core/view/standing.ts']);
+  expect(offenders).toEqual(['core/view/standing.ts']);
 });
 
 test('the workflow repeats what Conclude read, or says that it does not know', () => {
-  const said = read('statemachines/failover.asl.json')
+  const lines = read('statemachines/failover.asl.json')
     .split('\n')
     .filter((line) => !line.includes('"Comment"') && claim.test(line));
-  expect(said).toEqual([
+  expect(lines).toEqual([
     expect.stringContaining(`${signerLabel}: ${signerUnknown}.`),
     expect.stringContaining(`${signerLabel}: ' & $states.result.Payload.who`),
   ]);

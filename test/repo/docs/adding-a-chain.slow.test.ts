@@ -14,8 +14,8 @@ import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 /**
- * The chain of docs/adding-a-chain.md, added to a copy of the tree as the page says: its folder,
- * and one line in the registry.
+ * Adds the chain from docs/adding-a-chain.md to a copy of the tree, as the page describes: one
+ * folder, and one line in the registry.
  */
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -54,7 +54,7 @@ afterAll(() => {
   rmSync(copy, { recursive: true });
 });
 
-test('the page holds the whole chain', () => {
+test('the page contains the whole chain', () => {
   expect(files.map(({ path }) => path)).toEqual(
     ['config', 'rules', 'probe', 'driver', 'index'].map((name) => `chains/tally/${name}.ts`),
   );
@@ -77,7 +77,7 @@ test('it imports zod as the bundles need it, and takes no name that a type has a
   await expect(found).rejects.toMatchObject({ code: 1, stdout: '' });
 });
 
-test('it is configured, seen, opened and closed with nothing else changed', async () => {
+test('it can be configured, probed, activated and demoted with no other change', async () => {
   const { stdout } = await run(process.execPath, [join('test', 'repo', 'docs', 'tally-run.ts')], {
     cwd: copy,
   });
@@ -96,7 +96,7 @@ test('it is configured, seen, opened and closed with nothing else changed', asyn
   });
 });
 
-test('and compiles', async () => {
+test('it compiles', async () => {
   writeFileSync(
     join(copy, 'tsconfig.json'),
     JSON.stringify({

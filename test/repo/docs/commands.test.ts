@@ -7,19 +7,23 @@ import { parseGuardConfig } from '../../../guard/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
 import { treeOf } from '../../../local/template/read.ts';
 import { wholeProgram } from './schema.ts';
-import { batonWords, commandsIn, documents, read, root, wordsOf } from './typed.ts';
+import {
+  parseBatonArgs,
+  extractCommands,
+  documents,
+  read,
+  root,
+  splitShellWords,
+} from './typed.ts';
 
-/**
- * What the documents tell people to type can be typed: commands, options, scripts, parameters,
- * files.
- */
+/** Checks that the commands, options, scripts, parameters and files in the docs exist. */
 
 const program = wholeProgram();
 const scripts = (JSON.parse(read('package.json')) as { scripts: Record<string, string> }).scripts;
 
-/** Why `baton WORDS` cannot be typed, or null. */
-export const wrongBaton = (words: readonly string[], mentioned = false): string | null => {
-  const [name = '', ...rest] = words.filter((word) => word !== '--json');
+/** Returns why `baton ARGS` is invalid, or null. */
+export const findUsageError = (args: readonly string[], mentioned = false): string | null => {
+  const [name = '', ...rest] = args.filter((word) => word !== '--json');
   if (name === '--help') return null;
   const command = program.commands.find((one) => one.name() === name);
   if (!command) return `there is no command ${name}`;
@@ -45,9 +49,9 @@ export const wrongBaton = (words: readonly string[], mentioned = false): string 
 describe.each(documents)('%s', (file) => {
   const text = read(file);
   test('names only commands and options of baton that exist', () => {
-    const wrong = commandsIn(text).flatMap(({ line, mentioned }) => {
-      const words = batonWords(line.replace(/\s+#.*$/, '').replaceAll(/[[\]]/g, ''));
-      const reason = words === null ? null : wrongBaton(words, mentioned);
+    const wrong = extractCommands(text).flatMap(({ line, mentioned }) => {
+      const args = parseBatonArgs(line.replace(/\s+#.*$/, '').replaceAll(/[[\]]/g, ''));
+      const reason = args === null ? null : findUsageError(args, mentioned);
       return reason === null ? [] : [`${line}: ${reason}`];
     });
     expect(wrong).toEqual([]);
@@ -70,11 +74,11 @@ describe('scripts that the documents name', () => {
   const ci = [...defaultParts, ...fullParts]
     .flatMap(({ jobs }) => jobs.map(({ command }) => command))
     .join('\n');
-  /** Run by a test, or started by a person alone. */
+  /** Scripts that a test runs, or that are only run manually. */
   const elsewhere: Readonly<Record<string, string>> = {
     schema: 'test/repo/docs/schema.test.ts',
     cost: 'test/repo/docs/cost.test.ts',
-    // CI runs its two projects as parts of their own.
+    // CI runs this script's two projects as separate parts.
     'test:slow': 'test/repo/ci/parts.test.ts',
     baton: 'test/repo/docs/run.slow.test.ts',
     'bench:chain': 'test/repo/bench/chain.test.ts',
@@ -112,7 +116,7 @@ describe('the pages on deploying', () => {
   test('names only parameters of the template', () => {
     const parameters = treeOf('Parameters', tree['Parameters']);
     const overrides = [...text.matchAll(/--parameter-overrides ([^\n]*)/g)].flatMap(
-      ([, list = '']) => wordsOf(list).filter((word) => !word.startsWith('--')),
+      ([, list = '']) => splitShellWords(list).filter((word) => !word.startsWith('--')),
     );
     const named = [
       ...overrides,
@@ -138,10 +142,10 @@ describe('the pages on deploying', () => {
   test('the first drill takes eight commands', () => {
     const [steps = ''] = read('docs/deploy.md').split('## Next steps');
     expect(
-      commandsIn(steps).filter(({ line, mentioned }) => line !== '' && !mentioned),
+      extractCommands(steps).filter(({ line, mentioned }) => line !== '' && !mentioned),
     ).toHaveLength(8);
   });
-  test('its guard configuration is one that the guard takes', () => {
+  test('its guard configuration is valid', () => {
     const [, json = ''] = /```json\n([\s\S]*?)```/.exec(text) ?? [];
     expect(parseGuardConfig(json, 'hub-1.json')).toMatchObject({
       validator: 'hub-1',
@@ -152,23 +156,22 @@ describe('the pages on deploying', () => {
 });
 
 describe('the help of each command', () => {
-  test.each(program.commands.map((command) => command.name()))(
-    'of %s shows lines that can be typed',
-    (name) => {
-      const lines = examples[name] ?? [];
-      expect(lines.length).toBeGreaterThan(0);
-      expect(
-        lines
-          .filter((line) => line.includes('baton '))
-          .map((line) => wrongBaton(batonWords(line.replace(/^eval "\$\((.*)\)"$/, '$1')) ?? [])),
-      ).toEqual(lines.map(() => null));
-      let help = '';
-      const command = program.commands.find((one) => one.name() === name);
-      command?.configureOutput({ writeOut: (text) => void (help += text) }).outputHelp();
-      for (const line of lines) expect(help).toContain(`  ${line}\n`);
-    },
-  );
-  test('is of commands that there are', () => {
+  test.each(program.commands.map((command) => command.name()))('%s has valid examples', (name) => {
+    const lines = examples[name] ?? [];
+    expect(lines.length).toBeGreaterThan(0);
+    expect(
+      lines
+        .filter((line) => line.includes('baton '))
+        .map((line) =>
+          findUsageError(parseBatonArgs(line.replace(/^eval "\$\((.*)\)"$/, '$1')) ?? []),
+        ),
+    ).toEqual(lines.map(() => null));
+    let help = '';
+    const command = program.commands.find((one) => one.name() === name);
+    command?.configureOutput({ writeOut: (text) => void (help += text) }).outputHelp();
+    for (const line of lines) expect(help).toContain(`  ${line}\n`);
+  });
+  test('has examples only for commands that exist', () => {
     expect(
       Object.keys(examples).filter(
         (name) => !program.commands.some((command) => command.name() === name),
@@ -184,9 +187,9 @@ describe('the check itself', () => {
     ['baton seal', 'seal needs 1 arguments'],
     ['npm run baton -- resume hub-1 hub-2', 'resume takes no argument hub-2'],
   ])('%s', (line, reason) => {
-    expect(wrongBaton(batonWords(line) ?? [])).toBe(reason);
+    expect(findUsageError(parseBatonArgs(line) ?? [])).toBe(reason);
   });
-  test('knows where it is', () => {
+  test("resolves the repository's root", () => {
     expect(relative(root, import.meta.filename)).toBe(
       join('test', 'repo', 'docs', 'commands.test.ts'),
     );

@@ -10,14 +10,14 @@ import { readPrices } from '../../../cli/cost/prices.ts';
 import { costTable, resolvedStack } from '../../../cli/cost/table.ts';
 import { warmLine } from '../../../cli/cost/warm.ts';
 
-/** The costs in docs/costs.md are those that the code, the template and the prices give today. */
+/** Checks that docs/costs.md matches the current code, template and prices. */
 
-test('a quiet minute of four validators with two nodes each, counted', async () => {
+test('counts the calls in an idle minute of four validators with two nodes each', async () => {
   const { validators, ...rest } = await countMinute(
     ['hub-1', 'hub-2', 'hub-3', 'hub-4'].map(plainConfig),
   );
   expect(rest).toEqual({
-    // The bell is read 240 times, at half a unit.
+    // The wake-up signal is read 240 times, at half a unit each.
     stackReads: 130,
     stackWrites: 17,
     stackMetrics: 12,
@@ -66,7 +66,7 @@ describe('the guards of one validator', () => {
   });
 });
 
-test('signatures of custody gate are counted by the time of a block', () => {
+test('signatures under custody gate are counted from the block time', () => {
   expect(registry['cometbft']?.signaturesPerHour?.(plainConfig('hub-1').chain, undefined)).toBe(
     1_200,
   );
@@ -89,14 +89,14 @@ test('the cost of a file is that of its stack and each of its validators', async
   expect(json.quorumUsd).toBeCloseTo(3 * (730 * 0.0168 + 8 * 0.08), 4);
 });
 
-test('seven functions are kept warm: 61,320 calls, of which each is a request, a trace and a read, and 0.1 s', () => {
+test('keeping seven functions warm takes 61,320 calls, each with a request, a trace, a read and 0.1 s', () => {
   const { what, usd } = warmLine(resolvedStack(), readPrices());
   expect(what).toBe('7 functions of a failover, kept warm each five minutes');
   // 61,320 × $6.325 ÷ 1,000,000, and 1,971 GB-seconds.
   expect(usd).toBeCloseTo(0.38785 + 0.02628, 4);
 });
 
-test('docs/costs.md holds the table of `npm run cost -- --write`', async () => {
+test('docs/costs.md contains the table from `npm run cost -- --write`', async () => {
   const [, table] =
     /<!-- cost -->\n([\s\S]*?)\n<!-- \/cost -->/.exec(
       readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'costs.md'), 'utf8'),
@@ -104,7 +104,7 @@ test('docs/costs.md holds the table of `npm run cost -- --write`', async () => {
   expect(table).toBe(await costTable());
 });
 
-test('each price names where it comes from', () => {
+test('each price names its source', () => {
   const { date, prices } = readPrices();
   expect(date).toMatch(/^\d{4}-\d{2}-\d{2}$/);
   for (const { usd, source } of Object.values(prices)) {

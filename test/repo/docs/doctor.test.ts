@@ -24,16 +24,16 @@ import { noProofPrefix } from '../../../core/guard/client.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, configOf, leaseOf, reportOf, robin, v } from '../../support/core.ts';
 
-/** docs/doctor.md explains every check that there is, and no other. */
+/** docs/doctor.md explains exactly the checks that exist. */
 
 const text = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'doctor.md'), 'utf8');
 const rows = text.split('\n').flatMap((line) => /^\| `([a-z-]+)` \|/.exec(line)?.[1] ?? []);
 
-const look = (sequence: number) => ({
+const makeReportsAt = (sequence: number) => ({
   [amber]: reportOf({ sequence }),
   [birch]: reportOf({ sequence, node: birch }),
 });
-const seen: ValidatorReading = {
+const reading: ValidatorReading = {
   validator: v,
   caller: { value: robin },
   config: { value: configOf() },
@@ -44,7 +44,7 @@ const seen: ValidatorReading = {
   fenceTest: { value: undefined },
   vault: null,
   quarantined: { value: [] },
-  reports: { value: { before: look(1), after: look(2) } },
+  reports: { value: { before: makeReportsAt(1), after: makeReportsAt(2) } },
 };
 const stack = checkFleet(
   {
@@ -80,16 +80,16 @@ const machines: ValidatorFacts = {
   kmsKey: { key: unknown, policy: unknown, publicKey: '' },
 };
 
-test('names every check, in their order', () => {
+test('names every check, in order', () => {
   const config = configOf((one) => (one['policy'] = { approvers: ['slack/T01/U01/robin'] }));
   const checks = [
     ...stack,
     ...checkDeployment(deployed, epochMs(1)),
     checkWatchers(deployed, [config]),
     checkSharedKeys([config]),
-    ...checkValidatorReading(seen, { nowMs: epochMs(1), chains: registry }),
+    ...checkValidatorReading(reading, { nowMs: epochMs(1), chains: registry }),
     ...checkValidatorReading(
-      { ...seen, reports: { unknown: 'x' } },
+      { ...reading, reports: { unknown: 'x' } },
       { nowMs: epochMs(1), chains: registry },
     ),
     ...checkMachines(machines, config),

@@ -19,10 +19,10 @@ const tracked = execFileSync('git', ['ls-files'], { cwd: root, encoding: 'utf8' 
 const manual = documents.map(read).join('\n');
 
 const withoutBlocks = (text: string): string => text.replaceAll(/^ *```[^]*?^ *```/gm, '');
-const quotedIn = (text: string): string[] =>
+const findQuoted = (text: string): string[] =>
   [...withoutBlocks(text).matchAll(/`([^`\n]+)`/g)].map(([, quoted = '']) => quoted);
 
-const anchorsOf = (file: string): string[] =>
+const listAnchors = (file: string): string[] =>
   [...withoutBlocks(read(file)).matchAll(/^#+ (.+)$/gm)].map(([, title = '']) =>
     title
       .toLowerCase()
@@ -31,23 +31,23 @@ const anchorsOf = (file: string): string[] =>
   );
 
 const { tree } = loadTemplate(join(root, 'template.yaml'));
-const namesIn = (part: string): string[] => Object.keys(treeOf(part, tree[part]));
+const listNames = (part: string): string[] => Object.keys(treeOf(part, tree[part]));
 
-const fieldsOf = (shape: unknown): string[] => {
+const collectFields = (shape: unknown): string[] => {
   if (shape === null || typeof shape !== 'object') return [];
   const own = 'properties' in shape ? Object.keys(shape.properties as object) : [];
-  return [...own, ...Object.values(shape).flatMap(fieldsOf)];
+  return [...own, ...Object.values(shape).flatMap(collectFields)];
 };
-const fieldsIn = (schema: z.ZodType): string[] =>
-  fieldsOf(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }));
+const listSchemaFields = (schema: z.ZodType): string[] =>
+  collectFields(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }));
 
 const source = tracked
   .filter((file) => /\.(ts|yaml|json|sh|service|conf)$/.test(file))
   .filter((file) => !/^docs\/|^test\/repo\/docs\/|lock\.json$/.test(file))
   .map(read)
   .join('\n');
-const ofOthers = ['getUpdates', 'ConcurrentExecutions'];
-const sourceWords = new Set([...(source.match(/\w+/g) ?? []), ...ofOthers]);
+const externalNames = ['getUpdates', 'ConcurrentExecutions'];
+const sourceWords = new Set([...(source.match(/\w+/g) ?? []), ...externalNames]);
 
 describe.each(documents)('%s', (file) => {
   const text = read(file);
@@ -62,12 +62,12 @@ describe.each(documents)('%s', (file) => {
     const links = [...text.matchAll(/\]\((?!https?:)([^)#]*)#([^)]+)\)/g)];
     const lost = links.filter(([, page = '', anchor = '']) => {
       const target = page === '' ? file : join(dirname(file), page);
-      return !anchorsOf(target).includes(anchor);
+      return !listAnchors(target).includes(anchor);
     });
     expect(lost.map(([link]) => link)).toEqual([]);
   });
   test('names only files of the project that exist', () => {
-    const paths = quotedIn(text).filter((one) => /^[a-z]+\/[\w./@-]+$/.test(one));
+    const paths = findQuoted(text).filter((one) => /^[a-z]+\/[\w./@-]+$/.test(one));
     const ours = paths.filter((path) =>
       tracked.some((one) => one.startsWith(`${path.split('/')[0]}/`)),
     );
@@ -75,8 +75,8 @@ describe.each(documents)('%s', (file) => {
     const meant = ours.filter((path) => !/tally|NAME/.test(path));
     expect(meant.filter((path) => !existsSync(join(root, path)))).toEqual([]);
   });
-  test('names only parameters, metrics, codes and fields that the source knows', () => {
-    const names = quotedIn(text)
+  test('names only parameters, metrics, codes and fields that are in the source', () => {
+    const names = findQuoted(text)
       .filter((one) => /^[\w.]+(=\w+)?$/.test(one))
       .flatMap((one) => one.split(/[.=]/))
       .filter((one) => /^[A-Za-z][a-z0-9]+([A-Z][a-z0-9]+)+$/.test(one));
@@ -86,7 +86,7 @@ describe.each(documents)('%s', (file) => {
 
 describe('the manual', () => {
   const blocks = [...manual.matchAll(/```[^]*?```/g)].map(([block]) => block);
-  const named = new Set([...quotedIn(manual), ...blocks].join(' ').match(/[\w-]+/g));
+  const named = new Set([...findQuoted(manual), ...blocks].join(' ').match(/[\w-]+/g));
   const { commands } = wholeProgram();
   test.each<[string, string[]]>([
     ['command', commands.map((one) => one.name())],
@@ -96,16 +96,16 @@ describe('the manual', () => {
         options.flatMap(({ long, hidden }) => (hidden ? [] : (long ?? []))),
       ),
     ],
-    ['parameter', namesIn('Parameters')],
-    ['output', namesIn('Outputs')],
+    ['parameter', listNames('Parameters')],
+    ['output', listNames('Outputs')],
     ['metric', Object.keys(metricTable)],
-    ['field of validators.yaml', fieldsIn(validatorsFile)],
-    ['field of the guard’s file', fieldsIn(guardConfig)],
+    ['field of validators.yaml', listSchemaFields(validatorsFile)],
+    ['field of the guard’s file', listSchemaFields(guardConfig)],
   ])('names every %s', (_, names) => {
     expect(names.length).toBeGreaterThan(10);
     expect([...new Set(names.filter((name) => !named.has(name)))]).toEqual([]);
   });
-  test('has no page that the README does not lead to', () => {
+  test('has no page that is unreachable from the README', () => {
     const reached = new Set(['README.md']);
     for (const file of reached) {
       for (const [, page = ''] of read(file).matchAll(/\]\((?!https?:)([^)#]+\.md)/g)) {

@@ -28,12 +28,12 @@ import { alex, configOf, recordOf, reportOf, robin, yaml, hubKey } from '../../s
 import { seedIncident, writeBundle } from '../../support/incident.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 import { wholeProgram } from './schema.ts';
-import { batonWords, commandsIn, documents, read } from './typed.ts';
+import { parseBatonArgs, extractCommands, documents, read } from './typed.ts';
 
 /**
- * Types every `baton` command of the documents and of `--help`, in a world with the validator, the
- * nodes and whatever waits that they speak of. A command may be refused by that world; it may not
- * be misunderstood, unexpected or unanswered.
+ * Runs every `baton` command in the docs and in `--help`, against a fixture with the validator,
+ * nodes and pending requests that they mention. A command may be refused, but must not end with bad
+ * input, an unexpected error or an unreachable service.
  */
 
 useCli();
@@ -41,8 +41,8 @@ useCli();
 const execution = 'hub-1-t1-one';
 const cedar = nodeId.parse('i-0c0ffee0000000003');
 
-/** What stands for something of the reader's own. */
-const stands: Readonly<Record<string, string>> = {
+/** Values for the placeholders in the docs. */
+const placeholders: Readonly<Record<string, string>> = {
   VALIDATOR: 'hub-1',
   EXECUTION: execution,
   NODE: 'birch',
@@ -98,24 +98,24 @@ const pool = (): unknown =>
     };
   });
 
-const word = (typed: string): string => {
+const substitute = (typed: string): string => {
   if (typed === 'incident.jsonl') return out();
   const content = files[typed];
-  return content ? file(typed, content()) : (stands[typed] ?? typed);
+  return content ? file(typed, content()) : (placeholders[typed] ?? typed);
 };
 
 const program = wholeProgram();
-const commandOf = ([name]: readonly string[]) =>
+const findCommand = ([name]: readonly string[]) =>
   program.commands.find((one) => one.name() === name);
-/** Named in a sentence without what it needs: typed elsewhere. */
-const isWhole = (words: readonly string[]): boolean => {
-  const command = commandOf(words);
+/** False for a command that is mentioned in prose without its required arguments. */
+const isComplete = (args: readonly string[]): boolean => {
+  const command = findCommand(args);
   if (!command) return false;
   const needed = command.registeredArguments.filter(({ required }) => required).length;
   const options = command.options.filter(({ mandatory }) => mandatory).map(({ long }) => long);
   try {
-    const { operands } = command.parseOptions([...words.slice(1)]);
-    return operands.length >= needed && options.every((one) => words.includes(String(one)));
+    const { operands } = command.parseOptions([...args.slice(1)]);
+    return operands.length >= needed && options.every((one) => args.includes(String(one)));
   } catch {
     return false;
   }
@@ -125,32 +125,35 @@ const commands = [
   ...Object.values(examples).flatMap((lines) => lines.map((line) => ({ line }))),
   ...documents
     .filter((document) => document !== 'docs/cli.md')
-    .flatMap((document) => commandsIn(read(document))),
+    .flatMap((document) => extractCommands(read(document))),
 ].flatMap(({ line }) => {
-  const words = batonWords(line.replace(/\s+#.*$/, ''));
-  return words === null ? [] : [words];
+  const args = parseBatonArgs(line.replace(/\s+#.*$/, ''));
+  return args === null ? [] : [args];
 });
 /**
- * Each needs a world of its own: test/infra/package, test/system/rig/lifecycle.rig.test.ts and
- * test/integration/cli/export-key.test.ts type them.
+ * These need their own fixtures. test/infra/package, test/system/rig/lifecycle.rig.test.ts and
+ * test/integration/cli/export-key.test.ts run them.
  */
-const apart = ['drill', 'local', 'eject', '--help', 'node', 'upgrade', 'import-key'];
-/** What asks at a terminal: test/integration/cli/init.test.ts and adopt-table.test.ts answer there. */
-const asks = (words: readonly string[]): boolean =>
-  (words[0] === 'init' && !words.includes('--answers')) || words.includes('--without');
-const whole = new Map(
+const testedElsewhere = ['drill', 'local', 'eject', '--help', 'node', 'upgrade', 'import-key'];
+/** Commands that prompt. test/integration/cli/init.test.ts and adopt-table.test.ts cover them. */
+const isInteractive = (args: readonly string[]): boolean =>
+  (args[0] === 'init' && !args.includes('--answers')) || args.includes('--without');
+const runnable = new Map(
   commands
-    .filter((words) => !apart.includes(words[0] ?? '') && !asks(words) && isWhole(words))
-    .map((words) => [words.join(' '), words]),
+    .filter(
+      (args) =>
+        !testedElsewhere.includes(args[0] ?? '') && !isInteractive(args) && isComplete(args),
+    )
+    .map((args) => [args.join(' '), args]),
 );
-/** Options that a reader leaves out, for files of this world's own. */
-const added: Readonly<Record<string, () => readonly string[]>> = {
+/** Extra options that keep output files in the test's folder. */
+const extraOptions: Readonly<Record<string, () => readonly string[]>> = {
   init: () => ['--out', join(dir, 'made.yaml')],
   bundle: () => ['--force'],
 };
 const out = (): string => join(dir, 'incident.jsonl');
 
-const answersTo: Readonly<Record<string, 'approval' | 'attestation'>> = {
+const purposeByCommand: Readonly<Record<string, 'approval' | 'attestation'>> = {
   approve: 'approval',
   deny: 'approval',
   attest: 'attestation',
@@ -172,7 +175,7 @@ beforeEach(async () => {
   await tests.begin({ id: '0a1b2c3d4e5f6071', code: '1a2b3c4d', sentAtMs: 1_000, by: robin });
 });
 
-const standsWaiting = async (purpose: 'approval' | 'attestation'): Promise<void> => {
+const seedPendingApproval = async (purpose: 'approval' | 'attestation'): Promise<void> => {
   const record = {
     validator: hub,
     purpose,
@@ -183,8 +186,8 @@ const standsWaiting = async (purpose: 'approval' | 'attestation'): Promise<void>
   set({ me: alex });
 };
 
-/** A move that somebody planned, for whoever cancels it. */
-const standsPlanned = async (name: string): Promise<void> => {
+/** Stores a planned move for `cancel`. */
+const seedPlannedMove = async (name: string): Promise<void> => {
   const move = {
     to: cedar,
     notBeforeMs: 1_900_000_000_000,
@@ -195,68 +198,70 @@ const standsPlanned = async (name: string): Promise<void> => {
   await records().writePlanned(hub, { ...move, execution: executionName.parse(name) }, undefined);
 };
 
-/** The same validator with an arbiter. */
-const standsActiveActive = async (): Promise<void> => {
+/** Gives the validator an arbiter. */
+const seedActiveActive = async (): Promise<void> => {
   const config = configOf((one) => {
     withCedar(one);
     one['custody'] = 'gate';
   });
   await records().writeConfig(config);
-  const floor = { kind: 'consensus', height: 90, round: 0, step: 3 } as const;
+  const startingWatermark = { kind: 'consensus', height: 90, round: 0, step: 3 } as const;
   await new ArbiterStore({ client, table: 'baton' }).open({
     validator: hub,
-    floor,
+    floor: startingWatermark,
     attempt: attemptId.parse('docs'),
   });
 };
 
-/** The fresh machine of a cold recovery: its guard lives. */
+/** Reports from the replacement machine of a cold recovery, whose guard is running. */
 let sequence = 0;
 const cedarReports = (): Promise<unknown> =>
   records().writeReport(reportOf({ node: cedar, signing: false, sequence: (sequence += 1) }));
 
 /**
- * Done; refused; ended otherwise, as every execution of this bench does; something to mend, as in a
- * world without guards; changed; not as wanted.
+ * Done; refused; the execution failed, as all do in this harness; doctor found a problem, because
+ * no guards run; the bundle was changed; the plan has changes.
  */
-const understood = [0, 4, 6, 7, 8, 9];
+const acceptedExitCodes = [0, 4, 6, 7, 8, 9];
 
-test.each([...whole.values()].map((words) => [words.join(' '), words] as const))(
+test.each([...runnable.values()].map((args) => [args.join(' '), args] as const))(
   'baton %s',
-  async (_, words) => {
-    const purpose = words.includes('--attestation') ? 'attestation' : answersTo[words[0] ?? ''];
-    if (purpose !== undefined) await standsWaiting(purpose);
-    if (words[0] === 'attest') typed.lines = ['I pulled both of its power cords.', 'amber'];
-    if (words[0] === 'breaker') typed.lines = ['birch ran from an old image; it is wiped.'];
-    if (words[0] === 'verify-bundle') {
+  async (_, args) => {
+    const purpose = args.includes('--attestation')
+      ? 'attestation'
+      : purposeByCommand[args[0] ?? ''];
+    if (purpose !== undefined) await seedPendingApproval(purpose);
+    if (args[0] === 'attest') typed.lines = ['I pulled both of its power cords.', 'amber'];
+    if (args[0] === 'breaker') typed.lines = ['birch ran from an old image; it is wiped.'];
+    if (args[0] === 'verify-bundle') {
       await seedIncident();
       await writeBundle(out());
     }
-    if (words[0] === 'gate') await standsActiveActive();
-    if (words[0] === 'cancel') await standsPlanned(words[1] ?? '');
-    if (words[0] === 'recover') set({ onSleep: async () => void (await cedarReports()) });
-    // Whoever watches interrupts at some time.
-    if (words.includes('--watch')) set({ onSleep: async () => interruptNow() });
-    const copy = words.includes('--recovery')
+    if (args[0] === 'gate') await seedActiveActive();
+    if (args[0] === 'cancel') await seedPlannedMove(args[1] ?? '');
+    if (args[0] === 'recover') set({ onSleep: async () => void (await cedarReports()) });
+    // `--watch` runs until it is interrupted.
+    if (args.includes('--watch')) set({ onSleep: async () => interruptNow() });
+    const copy = args.includes('--recovery')
       ? ['--recovery-out', join(dir, `${(sequence += 1)}.age`)]
       : [];
-    const given = words.map(word);
-    if (words.includes('pool-1') && words.includes('--file'))
+    const given = args.map(substitute);
+    if (args.includes('pool-1') && args.includes('--file'))
       file('validators.yaml', stringify(pool()));
-    const code = await inWords(...given, ...copy, ...(added[words[0] ?? '']?.() ?? []));
-    expect(understood, text).toContain(code);
+    const code = await inWords(...given, ...copy, ...(extraOptions[args[0] ?? '']?.() ?? []));
+    expect(acceptedExitCodes, text).toContain(code);
   },
 );
 
-test('each command is typed somewhere', () => {
-  const named = new Set([...whole.values()].map(([name]) => name));
+test('each command appears somewhere', () => {
+  const named = new Set([...runnable.values()].map(([name]) => name));
   const missing = program.commands
     .map((one) => one.name())
-    .filter((name) => !named.has(name) && !apart.includes(name));
+    .filter((name) => !named.has(name) && !testedElsewhere.includes(name));
   expect(missing).toEqual([]);
 });
 
-test('a command that is misunderstood is noticed', async () => {
-  expect(understood).not.toContain(await inWords('approve', 'nobody'));
-  expect(understood).not.toContain(await inWords('pause', 'hub-1', '--for', 'ever'));
+test('an invalid command is detected', async () => {
+  expect(acceptedExitCodes).not.toContain(await inWords('approve', 'nobody'));
+  expect(acceptedExitCodes).not.toContain(await inWords('pause', 'hub-1', '--for', 'ever'));
 });

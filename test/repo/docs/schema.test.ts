@@ -16,7 +16,7 @@ import {
   wholeProgram,
 } from './schema.ts';
 
-/** docs/validators.schema.json says of validators.yaml what the schema says that reads it. */
+/** Checks that docs/validators.schema.json agrees with the schema that parses validators.yaml. */
 
 const text = readFileSync(schemaFile, 'utf8');
 const schema = JSON.parse(text) as Record<string, unknown>;
@@ -34,28 +34,28 @@ test('is named in the example, by a path that exists', () => {
     '# yaml-language-server: $schema=docs/validators.schema.json',
   );
 });
-test('explains fields in the words of the code', () => {
+test("describes fields with the code's comments", () => {
   const found = JSON.stringify(schema);
-  for (const words of [
+  for (const description of [
     'Time between two probes',
     'this many of the last `window` probes',
     'The IAM principal that only this machine uses',
     'the node that signs first',
     'Path on each vantage',
   ]) {
-    expect(found).toContain(words);
+    expect(found).toContain(description);
   }
   expect(found).not.toContain('starts_with');
 });
 
-type One = Record<string, unknown>;
-const nodes = (one: One): One[] => one['nodes'] as One[];
+type ValidatorEntry = Record<string, unknown>;
+const nodes = (one: ValidatorEntry): ValidatorEntry[] => one['nodes'] as ValidatorEntry[];
 
-describe('judges as the file is judged', () => {
+describe('accepts and refuses what the parser does', () => {
   test('the example', () => {
     expect(published.safeParse(parse(example)).success).toBe(true);
   });
-  test.each<[string, (one: One) => void, boolean]>([
+  test.each<[string, (one: ValidatorEntry) => void, boolean]>([
     ['the least that is needed', () => undefined, true],
     ['a field that nobody knows', (one) => (one['colour'] = 'red'), false],
     ['a chain that nobody knows', (one) => (one['chain'] = { kind: 'doge' }), false],
@@ -106,7 +106,7 @@ describe('docs/cli.schema.json', () => {
   test('is what `npm run schema` writes', async () => {
     expect(readFileSync(cliFile, 'utf8')).toBe(await cliText());
   });
-  test('describes every command that there is', () => {
+  test('describes every command', () => {
     const names = wholeProgram().commands.map((command) => command.name());
     expect(Object.keys(cliJson).sort()).toEqual(['error', ...names].sort());
   });

@@ -13,27 +13,27 @@ import { systemClock } from '../../../adapters/os/clock.ts';
 import { Systemctl } from '../../../adapters/os/commands.ts';
 
 /**
- * Run in the copy of the tree that has the chain of docs/adding-a-chain.md: prints what became of
- * it.
+ * Runs in the copy of the tree that has the chain from docs/adding-a-chain.md, and prints the
+ * results.
  */
 
-const world = { head: 10, own: 10, counting: false, deaf: false };
+const chainState = { head: 10, own: 10, counting: false, deaf: false };
 
 const server = createServer((request, response) => {
-  if (request.url === '/start') world.counting = true;
-  if (request.url === '/stop' && !world.deaf) world.counting = false;
-  const said =
+  if (request.url === '/start') chainState.counting = true;
+  if (request.url === '/stop' && !chainState.deaf) chainState.counting = false;
+  const body =
     request.url === '/tally'
-      ? { head: world.head, accounts: { me: world.own } }
-      : { counting: world.counting, last: world.own, head: world.head };
-  response.end(JSON.stringify(said));
+      ? { head: chainState.head, accounts: { me: chainState.own } }
+      : { counting: chainState.counting, last: chainState.own, head: chainState.head };
+  response.end(JSON.stringify(body));
 });
 await new Promise<void>((resolve) => {
   server.listen(0, '127.0.0.1', resolve);
 });
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
-const fileOf = (of: object = {}, more: object = {}): unknown => ({
+const makeFile = (of: object = {}, more: object = {}): unknown => ({
   version: 1,
   validators: [
     {
@@ -51,7 +51,7 @@ const fileOf = (of: object = {}, more: object = {}): unknown => ({
     },
   ],
 });
-const refusal = (value: unknown): string => {
+const getRefusal = (value: unknown): string => {
   try {
     parseValidatorsFile(value, registry);
     return 'accepted';
@@ -60,12 +60,12 @@ const refusal = (value: unknown): string => {
   }
 };
 
-const [config] = parseValidatorsFile(fileOf(), registry).validators;
+const [config] = parseValidatorsFile(makeFile(), registry).validators;
 if (!config) throw new Error('no validator');
 const soon = (): AbortSignal => systemClock.timeout(durationMs(5_000));
 
 const first = await chains.probe(config, 'one', null, soon());
-Object.assign(world, { head: 14, own: 10 });
+Object.assign(chainState, { head: 14, own: 10 });
 const second = await chains.probe(config, 'one', { memory: first.memory, agoMs: 1_000 }, soon());
 const third = await chains.probe(
   { ...config, vantages: [{ name: 'one', url: 'http://127.0.0.1:1' }] },
@@ -92,9 +92,9 @@ const guard = parseGuardConfig(
   }),
   'f',
 );
-const make = await getChain({ id: 'hub-1', chain: guard.chain }).driver();
+const createDriver = await getChain({ id: 'hub-1', chain: guard.chain }).driver();
 const state = new StateFile(join(dir, 'watermark.json'));
-const driver = make({
+const driver = createDriver({
   config: guard,
   state,
   clock: systemClock,
@@ -102,11 +102,11 @@ const driver = make({
   maySign: () => true,
 });
 await driver.activate({ key: Buffer.from('k'), floor: { kind: 'slot', slot: 9 } }, soon());
-const opened = world.counting;
-world.own = 12;
+const opened = chainState.counting;
+chainState.own = 12;
 await driver.demote(soon());
 const closed = state.load()?.watermark;
-Object.assign(world, { counting: true, deaf: true });
+Object.assign(chainState, { counting: true, deaf: true });
 const refused = await driver.demote(soon()).then(
   () => 'closed',
   (error: unknown) => (error as Error).message,
@@ -117,10 +117,10 @@ console.log(
   JSON.stringify({
     policy: { mode: config.policy.mode, maxLag: config.policy.maxLag },
     coolDownMs: config.timing.coolDownMs,
-    lapsed: refusal(
-      fileOf({ evidence: ['lapsed'], assumptions: { lapsed: 'Twenty characters of it.' } }),
+    lapsed: getRefusal(
+      makeFile({ evidence: ['lapsed'], assumptions: { lapsed: 'Twenty characters of it.' } }),
     ),
-    unknownField: refusal(fileOf({}, { extra: 1 })),
+    unknownField: getRefusal(makeFile({}, { extra: 1 })),
     seen: [first, second, third].map(({ result }) => result.observation),
     landed: landed.map(({ signed }) => signed),
     guard: guard.chain.kind,

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** What the documents tell people to type. */
+/** Extracts the shell commands from the docs. */
 
 export const root = join(import.meta.dirname, '..', '..', '..');
 export const read = (file: string): string => readFileSync(join(root, file), 'utf8');
@@ -10,16 +10,16 @@ export const documents = globSync(
   { cwd: root },
 ).sort();
 
-/** Splits a line as a shell does, as far as the documents need it. */
-export const wordsOf = (line: string): string[] =>
+/** Splits a line like a shell, as far as the docs require. */
+export const splitShellWords = (line: string): string[] =>
   [...line.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(
     ([, double, single, plain]) => double ?? single ?? plain ?? '',
   );
 
-/** The words after `baton`; null when the line is another command. */
-export const batonWords = (line: string): string[] | null => {
-  const words = wordsOf(line);
-  // Every command takes a profile.
+/** The arguments after `baton`; null if the line is another command. */
+export const parseBatonArgs = (line: string): string[] | null => {
+  const words = splitShellWords(line);
+  // Drop `--profile`, which every command accepts.
   if (words[0] === 'baton') {
     return words.slice(1).filter((word, before) => ![word, words[before]].includes('--profile'));
   }
@@ -29,17 +29,17 @@ export const batonWords = (line: string): string[] | null => {
     : null;
 };
 
-export interface Typed {
+export interface DocumentedCommand {
   readonly line: string;
-  /** Within a sentence, where arguments may be left out. */
+  /** True if it appears in prose, where arguments may be omitted. */
   readonly mentioned: boolean;
 }
 
-/**
- * What is typed at a shell: each line of a block, and each command within a sentence that begins as
- * `named` says.
- */
-export const commandsIn = (text: string, named = /`(baton [a-z][^`]*)`/g): Typed[] => {
+/** Each line of a shell block, and each inline command that matches `named`. */
+export const extractCommands = (
+  text: string,
+  named = /`(baton [a-z][^`]*)`/g,
+): DocumentedCommand[] => {
   const joined = text.replaceAll(/\\\n\s*/g, ' ');
   const blocks = [...joined.matchAll(/```sh\n([\s\S]*?)```/g)].flatMap(([, body = '']) =>
     body.split('\n').flatMap((line) => line.split(' && ')),

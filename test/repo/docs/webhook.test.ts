@@ -9,10 +9,7 @@ import { hookSecret, oldHookSecret } from '../../support/relay.ts';
 import { makeSnsMessage } from '../../support/sns.ts';
 import { read } from './typed.ts';
 
-/**
- * The example of docs/alerts.md for receivers, run as it stands there against requests as the relay
- * makes them.
- */
+/** Runs the example receiver from docs/alerts.md, unchanged, against requests from the relay. */
 
 type IsFromBaton = (
   secret: string,
@@ -48,7 +45,7 @@ const alert = toAlert(
   ),
   'baton',
 );
-const sent = (secrets: string[]) => {
+const buildRequest = (secrets: string[]) => {
   const destination: Destination = {
     name: 'hook',
     kind: 'webhook',
@@ -63,8 +60,8 @@ describe('a receiver', () => {
     ['one secret', [hookSecret]],
     ['two, the new one first', [hookSecret, oldHookSecret]],
     ['two, the new one last', [oldHookSecret, hookSecret]],
-  ])('takes what is signed with %s', (_, secrets) => {
-    const { headers, body } = sent(secrets);
+  ])('accepts a request signed with %s', (_, secrets) => {
+    const { headers, body } = buildRequest(secrets);
     expect(isFromBaton(hookSecret, headers, body, nowSeconds)).toBe(true);
   });
   test.each([
@@ -72,11 +69,11 @@ describe('a receiver', () => {
     [-300, true],
     [300, true],
     [301, false],
-  ])('whose clock is %i seconds off takes it: %s', (off, taken) => {
-    const { headers, body } = sent([hookSecret]);
-    expect(isFromBaton(hookSecret, headers, body, nowSeconds + off)).toBe(taken);
+  ])('whose clock is off by %i seconds accepts it: %s', (off, accepted) => {
+    const { headers, body } = buildRequest([hookSecret]);
+    expect(isFromBaton(hookSecret, headers, body, nowSeconds + off)).toBe(accepted);
   });
-  const { headers, body } = sent([hookSecret]);
+  const { headers, body } = buildRequest([hookSecret]);
   test.each<[string, Record<string, string>, string, string]>([
     ['with another secret', headers, body, oldHookSecret],
     ['with another body', headers, `${body} `, hookSecret],
@@ -101,16 +98,16 @@ describe('a receiver', () => {
       hookSecret,
     ],
     ['without headers', {}, body, hookSecret],
-  ])('does not take it %s', (_, given, text_, secret) => {
+  ])('rejects it %s', (_, given, text_, secret) => {
     expect(isFromBaton(secret, given, text_, nowSeconds)).toBe(false);
   });
 });
 
-test('the body that the page shows has the fields of a real one', () => {
+test("the page's example body has the fields of a real body", () => {
   const [, shown = ''] = /```json\n(\{\n {2}"type": "baton\.waiting"[\s\S]*?)```/.exec(text) ?? [];
-  const real = JSON.parse(sent([hookSecret]).body) as { data: Record<string, unknown> };
-  const told = JSON.parse(shown) as { data: Record<string, unknown> };
-  expect([Object.keys(told), Object.keys(told.data), told.data['key']]).toEqual([
+  const real = JSON.parse(buildRequest([hookSecret]).body) as { data: Record<string, unknown> };
+  const example = JSON.parse(shown) as { data: Record<string, unknown> };
+  expect([Object.keys(example), Object.keys(example.data), example.data['key']]).toEqual([
     Object.keys(real),
     Object.keys(real.data),
     real.data['key'],

@@ -2,35 +2,35 @@ import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import type { Plain } from './mutate.ts';
 import type { Random } from './random.ts';
 
-/** Items as DynamoDB gives them, made and read without the SDK's own converter. */
+/** Converts to and from DynamoDB items, independently of the SDK's converter. */
 
 export type Item = Record<string, AttributeValue>;
 
-/** DynamoDB writes numbers out in decimal digits. */
-const digitsOf = (value: number): string =>
+/** DynamoDB writes numbers without an exponent. */
+const toDecimal = (value: number): string =>
   Number.isInteger(value)
     ? BigInt(value).toString()
     : Math.abs(value) < 1e-6
       ? '0.0000001'
       : String(value);
 
-export const attributeOf = (value: unknown): AttributeValue => {
+export const toAttribute = (value: unknown): AttributeValue => {
   if (value === null || value === undefined) return { NULL: true };
   if (typeof value === 'boolean') return { BOOL: value };
   if (typeof value === 'number') {
-    return Number.isFinite(value) ? { N: digitsOf(value) } : { S: String(value) };
+    return Number.isFinite(value) ? { N: toDecimal(value) } : { S: String(value) };
   }
-  if (Array.isArray(value)) return { L: value.map(attributeOf) };
-  if (typeof value === 'object') return { M: itemOf(value as Plain) };
+  if (Array.isArray(value)) return { L: value.map(toAttribute) };
+  if (typeof value === 'object') return { M: toItem(value as Plain) };
   return { S: value as string };
 };
 
-export const itemOf = (value: Plain): Item => {
+export const toItem = (value: Plain): Item => {
   const made: Item = {};
   for (const [key, item] of Object.entries(value)) {
     if (item === undefined) continue;
     Object.defineProperty(made, key, {
-      value: attributeOf(item),
+      value: toAttribute(item),
       enumerable: true,
       configurable: true,
       writable: true,
@@ -40,9 +40,10 @@ export const itemOf = (value: Plain): Item => {
 };
 
 /**
- * What an item means, or undefined when it means nothing that Baton stores. Numbers must be exact.
+ * The attribute's plain value, or undefined if Baton never stores such a value. Numbers must be
+ * exact.
  */
-export const plainOf = (value: AttributeValue): { plain: unknown } | undefined => {
+export const fromAttribute = (value: AttributeValue): { plain: unknown } | undefined => {
   const [kind, ...more] = Object.keys(value);
   if (more.length > 0) return undefined;
   if (kind === 'NULL') return { plain: null };
@@ -51,16 +52,16 @@ export const plainOf = (value: AttributeValue): { plain: unknown } | undefined =
   if (kind === 'N') {
     const text = value.N ?? '';
     const number = Number(text);
-    return Number.isInteger(number) && digitsOf(number) !== text ? undefined : { plain: number };
+    return Number.isInteger(number) && toDecimal(number) !== text ? undefined : { plain: number };
   }
   if (kind === 'L') {
-    const list = (value.L ?? []).map(plainOf);
+    const list = (value.L ?? []).map(fromAttribute);
     return list.includes(undefined) ? undefined : { plain: list.map((one) => one?.plain) };
   }
   if (kind !== 'M') return undefined;
   const made = {};
   for (const [key, item] of Object.entries(value.M ?? {})) {
-    const read = plainOf(item);
+    const read = fromAttribute(item);
     if (read === undefined) return undefined;
     Object.defineProperty(made, key, {
       value: read.plain,
@@ -72,7 +73,7 @@ export const plainOf = (value: AttributeValue): { plain: unknown } | undefined =
   return { plain: made };
 };
 
-const odd = (random: Random): AttributeValue =>
+const oddAttribute = (random: Random): AttributeValue =>
   random.pick<AttributeValue>([
     { N: '9007199254740992' },
     { N: '9007199254740993.5' },
@@ -90,10 +91,10 @@ const odd = (random: Random): AttributeValue =>
     { $unknown: ['X', 1] } as unknown as AttributeValue,
   ]);
 
-/** One change of the wire form itself. */
+/** Applies one mutation to the wire format. */
 export const mutateItem = (random: Random, item: Item): Item => {
   const keys = Object.keys(item);
-  if (keys.length === 0) return { x: odd(random) };
+  if (keys.length === 0) return { x: oddAttribute(random) };
   const key = random.pick(keys);
   const value = item[key] as AttributeValue;
   if (value.M !== undefined && !random.once(3)) {
@@ -101,7 +102,7 @@ export const mutateItem = (random: Random, item: Item): Item => {
   }
   switch (random.below(4)) {
     case 0: {
-      // A converter that assigns blindly makes these fields inherited ones.
+      // A converter that assigns keys blindly would turn these into inherited fields.
       const hidden = Object.defineProperty({}, '__proto__', {
         value: { M: item },
         enumerable: true,
@@ -109,12 +110,12 @@ export const mutateItem = (random: Random, item: Item): Item => {
         writable: true,
       }) as Item;
       return value.M === undefined
-        ? { ...item, [key]: odd(random) }
+        ? { ...item, [key]: oddAttribute(random) }
         : { ...item, [key]: { M: Object.assign(hidden, {}) } };
     }
     case 1:
       return value.M === undefined
-        ? { ...item, [key]: odd(random) }
+        ? { ...item, [key]: oddAttribute(random) }
         : {
             ...item,
             [key]: {
@@ -128,9 +129,9 @@ export const mutateItem = (random: Random, item: Item): Item => {
           };
     case 2:
       return value.N === undefined
-        ? { ...item, [key]: odd(random) }
+        ? { ...item, [key]: oddAttribute(random) }
         : { ...item, [key]: { S: value.N } };
     default:
-      return { ...item, [key]: odd(random) };
+      return { ...item, [key]: oddAttribute(random) };
   }
 };

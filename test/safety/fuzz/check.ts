@@ -1,9 +1,6 @@
-import { hold, shownAs } from './target.ts';
+import { ensure, formatValue } from './target.ts';
 
-/**
- * What valid values look like, written by hand and not with the schemas: the oracle of the fuzz
- * targets.
- */
+/** The fuzz targets' oracle: validity checks that are written independently of the schemas. */
 
 type Check = (value: unknown) => boolean;
 type Shape = Readonly<Record<string, Check>>;
@@ -16,22 +13,22 @@ const lower = 'abcdefghijklmnopqrstuvwxyz';
 const digits = '0123456789';
 const upper = lower.toUpperCase();
 
-// Lengths count characters, not halves of them.
-const lengthOf = (text: string): number => [...text].length;
+// Lengths count code points, not UTF-16 units.
+const countCodePoints = (text: string): number => [...text].length;
 export const isText =
-  (least: number, most: number): Check =>
+  (min: number, max: number): Check =>
   (value) =>
     typeof value === 'string' &&
-    value.length >= least &&
-    (value.length <= most || lengthOf(value) <= most);
+    value.length >= min &&
+    (value.length <= max || countCodePoints(value) <= max);
 export const isInt =
-  (least: number, most: number = Number.MAX_SAFE_INTEGER): Check =>
+  (min: number, max: number = Number.MAX_SAFE_INTEGER): Check =>
   (value) =>
-    typeof value === 'number' && Number.isSafeInteger(value) && value >= least && value <= most;
+    typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max;
 export const isFinite =
-  (least: number, most: number): Check =>
+  (min: number, max: number): Check =>
   (value) =>
-    typeof value === 'number' && Number.isFinite(value) && value >= least && value <= most;
+    typeof value === 'number' && Number.isFinite(value) && value >= min && value <= max;
 export const isOneOf =
   (...of: readonly unknown[]): Check =>
   (value) =>
@@ -49,12 +46,12 @@ export const orNull =
   (check: Check): Check =>
   (value) =>
     value === null || check(value);
-export const listOf =
-  (check: Check, least = 0, most = Infinity): Check =>
+export const isList =
+  (check: Check, min = 0, max = Infinity): Check =>
   (value) =>
-    Array.isArray(value) && value.length >= least && value.length <= most && value.every(check);
+    Array.isArray(value) && value.length >= min && value.length <= max && value.every(check);
 
-/** An ordinary object with these fields and no other. */
+/** A plain object with exactly these fields. */
 export const isShape =
   (shape: Shape): Check =>
   (value) => {
@@ -143,7 +140,7 @@ export const isLease = isShape({
 });
 
 export const isReport = isShape({
-  asks: maybe(listOf(isNodeId, 1, 19)),
+  asks: maybe(isList(isNodeId, 1, 19)),
   promised: maybe(isBool),
   validator: isValidatorId,
   node: isNodeId,
@@ -179,10 +176,10 @@ export const isApproval = isShape({
   term: maybe(isTerm),
   node: maybe(isNodeId),
   requester: isText(1, 2_048),
-  approvers: listOf(isText(0, Infinity), 0, 50),
+  approvers: isList(isText(0, Infinity), 0, 50),
   quorum: isInt(1, 10),
   state: isOneOf('pending', 'approved', 'denied', 'expired'),
-  decisions: listOf(isDecision, 0, 50),
+  decisions: isList(isDecision, 0, 50),
   createdAtMs: maybe(isInt(0)),
   expiresAtMs: isInt(0),
   sentence: isText(0, 2_000),
@@ -204,12 +201,12 @@ export const isPlan = isShape({
   phase: isPhase,
   holder: isNodeId,
   candidate: isNodeId,
-  accepts: listOf(isEvidenceKind, 1),
-  approval: isShape({ required: isBool, quorum: isInt(1), approvers: listOf(isText(0, Infinity)) }),
+  accepts: isList(isEvidenceKind, 1),
+  approval: isShape({ required: isBool, quorum: isInt(1), approvers: isList(isText(0, Infinity)) }),
   config: isText(64, 64),
 });
 
 /** @throws Wrong. */
-export const must = (check: Check, value: unknown, what: string): void => {
-  hold(check(value), `${what} was accepted, and is not valid: ${shownAs(value)}`);
+export const assertValid = (check: Check, value: unknown, label: string): void => {
+  ensure(check(value), `${label} was accepted, and is not valid: ${formatValue(value)}`);
 };

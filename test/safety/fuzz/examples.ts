@@ -4,23 +4,23 @@ import type { Random } from './random.ts';
 import { canary } from './target.ts';
 
 /**
- * Valid examples of everything that Baton reads, each one a little different. Plain values: no
- * schema has touched them.
+ * Generates varied, valid examples of everything that Baton reads. They are plain values that no
+ * schema has parsed.
  */
 
 export const validator = 'hub-1';
 export const amber = 'i-0a11ce0000000001';
 export const birch = 'i-0b0b000000000002';
-const words = 'It stopped — größer, 日本 😀.';
+const sampleText = 'It stopped — größer, 日本 😀.';
 
-export const nodeOf = (random: Random): string =>
+export const randomNode = (random: Random): string =>
   random.pick([amber, birch, `i-${random.hex(8)}`, `mi-${random.hex(17)}`]);
-export const termOf = (random: Random): number =>
+export const randomTerm = (random: Random): number =>
   random.pick([1, 2, random.between(1, 1_000_000), Number.MAX_SAFE_INTEGER]);
-export const executionOf = (random: Random): string =>
+export const randomExecution = (random: Random): string =>
   random.pick(['enrol', 'one', `hub-1.t${random.between(1, 99)}.by-hand_${random.hex(8)}`]);
 
-export const watermarkOf = (random: Random): Plain =>
+export const randomWatermark = (random: Random): Plain =>
   random.once(3)
     ? { kind: 'slot', slot: random.pick([0, random.below(1e9), Number.MAX_SAFE_INTEGER]) }
     : {
@@ -30,42 +30,42 @@ export const watermarkOf = (random: Random): Plain =>
         step: random.between(0, 3),
       };
 
-export const evidenceOf = (random: Random): Plain => ({
+export const randomEvidence = (random: Random): Plain => ({
   kind: random.pick(['relinquished', 'stopped', 'powered-off', 'lapsed', 'attested']),
-  node: nodeOf(random),
-  term: termOf(random),
+  node: randomNode(random),
+  term: randomTerm(random),
   by: 'guard',
   atMs: random.below(1e12),
-  how: random.once(20) ? 'h'.repeat(1_000) : words,
-  ...(random.once(2) ? { watermark: watermarkOf(random) } : {}),
+  how: random.once(20) ? 'h'.repeat(1_000) : sampleText,
+  ...(random.once(2) ? { watermark: randomWatermark(random) } : {}),
 });
 
-export const leasePlain = (random: Random): Plain => ({
+export const randomLease = (random: Random): Plain => ({
   validator,
-  term: termOf(random),
-  holder: nodeOf(random),
+  term: randomTerm(random),
+  holder: randomNode(random),
   phase: random.pick(['HELD', 'FENCING', 'FENCED', 'RELEASED']),
-  claim: executionOf(random),
-  candidate: nodeOf(random),
-  releasedTerm: termOf(random),
+  claim: randomExecution(random),
+  candidate: randomNode(random),
+  releasedTerm: randomTerm(random),
   version: random.between(1, 1e6),
-  attempt: `${executionOf(random)}/TakeTerm/1`,
-  ...(random.once(2) ? { evidence: evidenceOf(random) } : {}),
+  attempt: `${randomExecution(random)}/TakeTerm/1`,
+  ...(random.once(2) ? { evidence: randomEvidence(random) } : {}),
   ...(random.once(2)
     ? {
         sealed: {
-          node: nodeOf(random),
-          term: termOf(random),
+          node: randomNode(random),
+          term: randomTerm(random),
           box: canary,
           dataKey: canary,
           grantToken: canary,
         },
       }
     : {}),
-  ...(random.once(2) ? { watermark: watermarkOf(random) } : {}),
+  ...(random.once(2) ? { watermark: randomWatermark(random) } : {}),
 });
 
-export const reportPlain = (random: Random): Plain => ({
+export const randomReport = (random: Random): Plain => ({
   validator,
   node: amber,
   sequence: random.below(1e6),
@@ -76,26 +76,26 @@ export const reportPlain = (random: Random): Plain => ({
   synced: random.once(2),
   height: random.once(4) ? null : random.below(1e9),
   build: 'b1',
-  distress: random.once(2) ? null : words,
+  distress: random.once(2) ? null : sampleText,
   diskFreeBytes: random.once(4) ? null : random.pick([0, 5_000_000_000, 0.5]),
   ...(random.once(2) ? { writer: random.hex(32), after: random.below(1e6) } : {}),
   ...(random.once(4) ? { rival: random.hex(32) } : {}),
-  ...(random.once(2) ? { armedTerm: termOf(random) } : {}),
+  ...(random.once(2) ? { armedTerm: randomTerm(random) } : {}),
   ...(random.once(2)
     ? {
         relinquished: {
-          term: termOf(random),
-          watermark: random.once(3) ? null : watermarkOf(random),
+          term: randomTerm(random),
+          watermark: random.once(3) ? null : randomWatermark(random),
         },
       }
     : {}),
 });
 
-export const approvalPlain = (random: Random): Plain => ({
+export const randomApproval = (random: Random): Plain => ({
   id: random.hex(32),
   purpose: random.pick(['approval', 'attestation']),
   validator,
-  execution: executionOf(random),
+  execution: randomExecution(random),
   planHash: random.hex(64),
   requester: 'arn:aws:sts::123456789012:assumed-role/requester/robin',
   approvers: ['role/approver', 'user/x'].slice(random.below(3)),
@@ -105,20 +105,20 @@ export const approvalPlain = (random: Random): Plain => ({
     by: 'arn:aws:sts::123456789012:assumed-role/approver/alex',
     answer: random.pick(['approve', 'deny']),
     atMs: random.below(1e12),
-    ...(random.once(2) ? { statement: words } : {}),
+    ...(random.once(2) ? { statement: sampleText } : {}),
   })),
   expiresAtMs: random.below(1e13),
-  sentence: words,
+  sentence: sampleText,
   token: canary,
   version: random.between(1, 99),
-  ...(random.once(2) ? { term: termOf(random), node: nodeOf(random) } : {}),
+  ...(random.once(2) ? { term: randomTerm(random), node: randomNode(random) } : {}),
   ...(random.once(2) ? { createdAtMs: random.below(1e13) } : {}),
 });
 
 const arn = (id: string): string => `arn:aws:sts::123456789012:assumed-role/node/${id}`;
 
 /** One validator of validators.yaml. */
-export const configPlain = (random: Random): Plain => {
+export const randomConfig = (random: Random): Plain => {
   const [one] = (yaml() as { validators: Plain[] }).validators as [Plain];
   if (random.once(3)) {
     one['chain'] = {
@@ -158,39 +158,39 @@ export const configPlain = (random: Random): Plain => {
   return one;
 };
 
-/** One key is one validator. */
+/** Two validators may not share a key on one chain. */
 const onAnotherChain = (chain: Plain): Plain =>
   'chainId' in chain ? { ...chain, chainId: 'zone' } : chain;
 
-export const filePlain = (random: Random): Plain => ({
+export const randomFile = (random: Random): Plain => ({
   version: 1,
   validators: Array.from({ length: random.once(6) ? 2 : 1 }, (_, index) => {
-    const one = configPlain(random);
+    const one = randomConfig(random);
     return index === 0
       ? { ...one, id: validator }
       : { ...one, id: 'hub-2', chain: onAnotherChain(one['chain'] as Plain) };
   }),
 });
 
-export const planPlain = (random: Random): Plain => ({
+export const randomPlan = (random: Random): Plain => ({
   validator,
   kind: random.pick(['failover', 'switchover']),
-  execution: executionOf(random),
+  execution: randomExecution(random),
   cause: {
     kind: random.pick(['verdict', 'distress', 'operator', 'alarm', 'drill']),
     by: 'watch',
-    reason: words,
+    reason: sampleText,
   },
-  term: termOf(random),
+  term: randomTerm(random),
   phase: random.pick(['HELD', 'FENCING', 'FENCED', 'RELEASED']),
-  holder: nodeOf(random),
-  candidate: nodeOf(random),
+  holder: randomNode(random),
+  candidate: randomNode(random),
   accepts: ['relinquished', 'stopped'],
   approval: { required: random.once(2), quorum: 1, approvers: ['role/approver'] },
   config: random.hex(64),
 });
 
-// A URL is read without the white space in it that every URL parser skips.
+// URL parsers strip some white space, so a URL may differ by that.
 const trimmed = (key: string, found: unknown, given: unknown): boolean =>
   (key === 'url' || key === 'rpc') &&
   typeof given === 'string' &&
@@ -198,10 +198,9 @@ const trimmed = (key: string, found: unknown, given: unknown): boolean =>
   new URL(given).href === new URL(found).href;
 
 /**
- * Everything that `given` says stands in `found` too: defaults may be added, nothing may be
- * changed.
+ * True if `found` contains everything in `given`. Defaults may be added, but nothing may change.
  */
-export const keeps = (found: unknown, given: unknown): boolean => {
+export const preserves = (found: unknown, given: unknown): boolean => {
   if (given === null || typeof given !== 'object') {
     return Object.is(found, given) || found === given;
   }
@@ -209,7 +208,7 @@ export const keeps = (found: unknown, given: unknown): boolean => {
     return (
       Array.isArray(found) &&
       found.length === given.length &&
-      given.every((item, index) => keeps(found[index], item))
+      given.every((item, index) => preserves(found[index], item))
     );
   }
   if (found === null || typeof found !== 'object') return false;
@@ -218,7 +217,7 @@ export const keeps = (found: unknown, given: unknown): boolean => {
     return (
       value === undefined ||
       (Object.hasOwn(found, key) &&
-        (keeps((found as Plain)[key], value) || trimmed(key, (found as Plain)[key], value)))
+        (preserves((found as Plain)[key], value) || trimmed(key, (found as Plain)[key], value)))
     );
   });
 };

@@ -3,28 +3,28 @@ import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../../core/errors.ts';
 import { fuzz, type FailureKind } from './engine.ts';
 import { Random } from './random.ts';
-import { canary, Wrong, type Target } from './target.ts';
+import { canary, OracleError, type Target } from './target.ts';
 import { targets } from './targets/index.ts';
 
 /**
- * A little of every target in each test run; the whole is `npm run fuzz`. And the harness itself
- * must be able to fail.
+ * Runs a few inputs through every target; `npm run fuzz` does the full run. Also checks that the
+ * harness can detect failures.
  */
 
-describe('every parser stands', () => {
+describe('every parser withstands fuzzing', () => {
   test.each(targets.map((one) => [one.name, one] as const))('%s', async (name, one) => {
     const report = await fuzz(one, { inputs: 150, seed: 7 });
     expect(report.failures).toEqual([]);
     expect(report.accepted + report.refused).toBe(150);
     expect(report.accepted, `${name} must take its valid inputs`).toBeGreaterThanOrEqual(15);
   });
-  test('their names are all different', () => {
+  test('target names are unique', () => {
     expect(new Set(targets.map(({ name }) => name)).size).toBe(targets.length);
   });
 });
 
-/** A parser of whole numbers below a hundred, and what breaks it. */
-const parserOf = (parse: (text: string) => unknown): Target =>
+/** Wraps a parser of whole numbers below 100 as a target. */
+const toTarget = (parse: (text: string) => unknown): Target =>
   ({
     name: 'planted',
     about: 'a parser made to fail',
@@ -34,7 +34,7 @@ const parserOf = (parse: (text: string) => unknown): Target =>
     }),
     run: async ({ text }: { text: string }) => {
       const found = await parse(text);
-      if (!Number.isInteger(found)) throw new Wrong('not a whole number');
+      if (!Number.isInteger(found)) throw new OracleError('not a whole number');
       return 'accepted';
     },
   }) as unknown as Target;
@@ -43,7 +43,7 @@ const refuse = (message = 'not a number'): never => {
   throw new BatonError('InputInvalid', message, { fix: 'Give a number.' });
 };
 const good = (text: string): unknown => (/^\d{1,2}$/.test(text) ? Number(text) : refuse());
-/** Work of this process, however busy the machine is with others. */
+/** Burns CPU time in this process, however loaded the machine is. */
 const busy = (ms: number): void => {
   const before = process.cpuUsage();
   while (process.cpuUsage(before).user < ms * 1_000);
@@ -51,7 +51,7 @@ const busy = (ms: number): void => {
 
 describe('the harness', () => {
   test('finds nothing in a good parser', async () => {
-    const report = await fuzz(parserOf(good), { inputs: 300, seed: 1 });
+    const report = await fuzz(toTarget(good), { inputs: 300, seed: 1 });
     expect(report.failures).toEqual([]);
     expect(report.refused).toBeGreaterThan(100);
   });
@@ -103,11 +103,11 @@ describe('the harness', () => {
       },
     ],
   ])('finds %s', async (_, kind, detail, parse) => {
-    const report = await fuzz(parserOf(parse), { inputs: 150, seed: 3, stallMs: 40 });
+    const report = await fuzz(toTarget(parse), { inputs: 150, seed: 3, stallMs: 40 });
     const found = report.failures.find((one) => one.kind === kind);
     expect(found?.detail).toMatch(detail);
-    // The number of the input replays it, and nothing else.
-    const again = await fuzz(parserOf(parse), {
+    // The input's number replays exactly that input.
+    const again = await fuzz(toTarget(parse), {
       inputs: 0,
       seed: 3,
       stallMs: 40,
@@ -115,9 +115,9 @@ describe('the harness', () => {
     });
     expect(again).toMatchObject({ inputs: 1, failures: [{ kind, input: found?.input }] });
   });
-  test('finds a rejection that nobody handles', async () => {
+  test('finds an unhandled rejection', async () => {
     const report = await fuzz(
-      parserOf((text) => {
+      toTarget((text) => {
         if (text.startsWith('a')) void Promise.reject(new Error('lost'));
         return good(text);
       }),
@@ -127,13 +127,13 @@ describe('the harness', () => {
   });
   test('shows a smaller input that fails in the same way', async () => {
     const long: Target = {
-      ...parserOf((text) => (text.includes('b') ? NaN : refuse())),
+      ...toTarget((text) => (text.includes('b') ? NaN : refuse())),
       make: () => ({ text: `${'a'.repeat(500)}b${'a'.repeat(500)}` }),
     };
     const [first] = (await fuzz(long, { inputs: 2, seed: 1 })).failures.slice(1);
     expect(first?.shown.length).toBeLessThan(40);
   });
-  test('one seed gives one stream', () => {
+  test('a seed always gives the same stream', () => {
     const stream = (seed: number, name: string, input: number): number[] => {
       const random = new Random(seed, name, input);
       return Array.from({ length: 5 }, () => random.bits());

@@ -1,8 +1,6 @@
 import type { Random } from './random.ts';
 
-/**
- * Structure-aware changes of valid examples, and changes of text and bytes that know no structure.
- */
+/** Structure-aware mutations of valid examples, and blind mutations of text and bytes. */
 
 export type Plain = Record<string, unknown>;
 
@@ -87,12 +85,12 @@ const keys = [
   'toJSON',
 ];
 
-/** An object that really has this key, `__proto__` too. */
+/** An object with this own key, even if it is `__proto__`. */
 const withKey = (key: string, value: unknown): Plain =>
   Object.defineProperty({}, key, { value, enumerable: true, configurable: true, writable: true });
 
-/** These fields over those, without ever setting a prototype. */
-const over = (first: Plain, rest: Plain): Plain => {
+/** Merges two objects without ever setting a prototype. */
+const mergeFields = (first: Plain, rest: Plain): Plain => {
   for (const [key, value] of Object.entries(rest)) {
     Object.defineProperty(first, key, {
       value,
@@ -111,7 +109,7 @@ const nested = (random: Random, depth: number): unknown => {
   return value;
 };
 
-/** How long something long is: mostly hundreds, seldom tens of thousands. */
+/** A length for a long value: usually hundreds, rarely tens of thousands. */
 export const longLength = (random: Random): number =>
   random.once(40) ? random.between(10_000, 60_000) : random.between(40, 3_000);
 
@@ -125,7 +123,7 @@ export const weirdText = (random: Random): string => {
   return random.pick(texts);
 };
 
-/** A value that hardly ever belongs where it is put. */
+/** A value that is almost never valid where it is inserted. */
 export const weird = (random: Random): unknown => {
   switch (random.below(12)) {
     case 0:
@@ -227,13 +225,13 @@ const changeObject = (random: Random, value: Plain): Plain => {
     case 1:
       return rest;
     case 2:
-      return over(withKey(random.pick(keys), value[key]), rest);
+      return mergeFields(withKey(random.pick(keys), value[key]), rest);
     case 3:
       return random.once(4)
         ? { ...value, [`k${random.text(longLength(random), 'ab')}`]: 1 }
         : { ...value, [`${key}2`]: value[key] };
     default:
-      return over(withKey(random.pick(keys), weird(random)), value);
+      return mergeFields(withKey(random.pick(keys), weird(random)), value);
   }
 };
 
@@ -258,15 +256,15 @@ const changeSomewhere = (random: Random, value: unknown, depth: number): unknown
   if (Array.isArray(value)) {
     return value.map((item: unknown, index) => (String(index) === key ? changed : item));
   }
-  return over(
+  return mergeFields(
     withKey(key, changed),
     Object.fromEntries(Object.entries(value as Plain).filter(([name]) => name !== key)),
   );
 };
 
 /**
- * One to three changes of a plain value. A value is never moved under another known name, so a
- * secret stays where it is known as one.
+ * Applies one to three mutations. A value never moves to another known key, so a secret stays in a
+ * field that is known to be secret.
  */
 export const mutate = (random: Random, value: unknown): unknown => {
   let changed = value;
@@ -366,7 +364,7 @@ export const mutateBytes = (random: Random, bytes: Buffer): Buffer => {
   return changed;
 };
 
-/** Text with no thought of structure. */
+/** Unstructured random text. */
 export const noise = (random: Random): string => {
   const length = random.once(30) ? longLength(random) : random.below(60);
   if (random.once(3)) {

@@ -1,10 +1,7 @@
 import type { Proposal, Vote } from '../../../chains/cometbft/privval/read.ts';
 import type { Random } from './random.ts';
 
-/**
- * Requests of a CometBFT node, written and read without the code under test: varints, tags and
- * lengths by hand.
- */
+/** Encodes and decodes a CometBFT node's requests independently of the code under test. */
 
 export const varint = (value: bigint): Buffer => {
   const bytes: number[] = [];
@@ -18,7 +15,7 @@ const field = (number: number, wire: number, content: Buffer): Buffer =>
 export const bytesField = (number: number, content: Uint8Array): Buffer =>
   field(number, 2, Buffer.concat([varint(BigInt(content.length)), content]));
 export const intField = (number: number, value: bigint): Buffer => field(number, 0, varint(value));
-export const frameOf = (content: Buffer): Buffer =>
+export const toFrame = (content: Buffer): Buffer =>
   Buffer.concat([varint(BigInt(content.length)), content]);
 
 const blockId = (random: Random): Buffer => {
@@ -61,14 +58,14 @@ const unknown = (random: Random): Buffer =>
     varint(7n),
   ]);
 
-/** One request; when `sane`, one that must be read. */
-export const requestBytes = (random: Random, sane: boolean): Buffer => {
+/** Generates one request. If `valid`, the decoder must accept it. */
+export const requestBytes = (random: Random, valid: boolean): Buffer => {
   const kind = random.below(8);
   const chain = random.once(12) ? random.pick(['', 'other', 'é', 'c\0']) : 'c';
   if (kind === 0) return bytesField(7, Buffer.alloc(0));
   if (kind === 1) return bytesField(1, bytesField(1, Buffer.from(chain)));
   const number = (usual: bigint): bigint =>
-    !sane && random.once(10) ? random.pick(oddNumbers) : usual;
+    !valid && random.once(10) ? random.pick(oddNumbers) : usual;
   const height = intField(2, number(random.pick(heights)));
   const round = intField(3, number(BigInt(random.below(3))));
   const parts =
@@ -91,9 +88,9 @@ export const requestBytes = (random: Random, sane: boolean): Buffer => {
           intField(7, number(3n)),
           ...(random.once(3) ? [bytesField(9, Buffer.from('extension'))] : []),
         ];
-  if (!sane && random.once(5)) parts.splice(random.below(parts.length + 1), 0, unknown(random));
-  if (!sane && random.once(8)) parts.push(random.pick(parts));
-  if (!sane && random.once(8)) parts.splice(random.below(parts.length), 1);
+  if (!valid && random.once(5)) parts.splice(random.below(parts.length + 1), 0, unknown(random));
+  if (!valid && random.once(8)) parts.push(random.pick(parts));
+  if (!valid && random.once(8)) parts.splice(random.below(parts.length), 1);
   const message = Buffer.concat([
     bytesField(1, Buffer.concat(parts)),
     bytesField(2, Buffer.from(chain)),
@@ -110,10 +107,10 @@ interface Field {
   readonly bytes: Buffer;
 }
 
-/** A varint as the specification has it: at most ten bytes. */
-const varintAt = (bytes: Buffer, at: number, longest = 10): { value: bigint; to: number } => {
+/** The specification limits a varint to ten bytes. */
+const readVarint = (bytes: Buffer, at: number, maxBytes = 10): { value: bigint; to: number } => {
   let value = 0n;
-  for (let index = 0; index < longest; index += 1) {
+  for (let index = 0; index < maxBytes; index += 1) {
     const byte = bytes[at + index];
     if (byte === undefined) throw new Refused();
     value |= BigInt(byte & 0x7f) << BigInt(7 * index);
@@ -122,22 +119,22 @@ const varintAt = (bytes: Buffer, at: number, longest = 10): { value: bigint; to:
   throw new Refused();
 };
 
-const fieldsIn = (bytes: Buffer): Field[] => {
+const readFields = (bytes: Buffer): Field[] => {
   const found: Field[] = [];
   const open: number[] = [];
   let at = 0;
   while (at < bytes.length) {
-    const tag = varintAt(bytes, at);
+    const tag = readVarint(bytes, at);
     at = tag.to;
     const [number, wire] = [Number(tag.value >> 3n), Number(tag.value & 7n)];
     if (number === 0 || number > 0x1fffffff) throw new Refused();
     let [value, content] = [0n, Buffer.alloc(0)] as [bigint, Buffer];
-    // What lies within a group is passed over, however long a number in it is.
-    if (wire === 0) ({ value, to: at } = varintAt(bytes, at, open.length > 0 ? Infinity : 10));
+    // A group's content is skipped, however long its varints are.
+    if (wire === 0) ({ value, to: at } = readVarint(bytes, at, open.length > 0 ? Infinity : 10));
     else if (wire === 1) at += 8;
     else if (wire === 5) at += 4;
     else if (wire === 2) {
-      const length = varintAt(bytes, at);
+      const length = readVarint(bytes, at);
       if (length.value > 2n ** 31n) throw new Refused();
       content = bytes.subarray(length.to, length.to + Number(length.value));
       at = length.to + Number(length.value);
@@ -152,7 +149,7 @@ const fieldsIn = (bytes: Buffer): Field[] => {
   return found;
 };
 
-/** The last field of this number, which must have this wire type wherever it stands. */
+/** The last field with this number. Every occurrence must have this wire type. */
 const last = (fields: readonly Field[], number: number, wire: number): Field | undefined => {
   const all = fields.filter((one) => one.number === number && one.wire !== 4);
   if (all.some((one) => one.wire !== wire)) throw new Refused();
@@ -164,13 +161,13 @@ const long = (fields: readonly Field[], number: number): bigint =>
   BigInt.asIntN(64, last(fields, number, 0)?.value ?? 0n);
 const part = (fields: readonly Field[], number: number): Buffer =>
   last(fields, number, 2)?.bytes ?? Buffer.alloc(0);
-/** Each of a repeated sub-message is read, and the last one counts. */
+/** Every occurrence of a sub-message is parsed, and the last counts. */
 const message = (fields: readonly Field[], number: number): Field[] => {
   last(fields, number, 2);
   return (
     fields
       .filter((one) => one.number === number)
-      .map((one) => fieldsIn(one.bytes))
+      .map((one) => readFields(one.bytes))
       .at(-1) ?? []
   );
 };
@@ -210,18 +207,18 @@ const readDuty = (fields: Field[], kind: 'vote' | 'proposal'): unknown => {
   };
 };
 
-/** The request in a frame as a second decoder finds it, or null when there is none. */
-export const readAgain = (frame: Buffer): unknown => {
+/** Decodes a frame with this second decoder. Null if it contains no request. */
+export const decodeIndependently = (frame: Buffer): unknown => {
   try {
     let found: unknown = null;
-    for (const { number, wire, bytes } of fieldsIn(frame)) {
+    for (const { number, wire, bytes } of readFields(frame)) {
       if (![1, 3, 5, 7].includes(number)) continue;
       if (wire !== 2) throw new Refused();
       if (number === 7) {
         found = { kind: 'ping' };
         continue;
       }
-      const inner = fieldsIn(bytes);
+      const inner = readFields(bytes);
       if (number === 1) {
         found = { kind: 'pubKey', chainId: part(inner, 1).toString('utf8') };
         continue;

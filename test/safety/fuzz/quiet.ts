@@ -1,8 +1,8 @@
-/** Imported before everything that logs: millions of inputs would be millions of lines. */
+/** Import this before anything that logs, or millions of inputs would print millions of lines. */
 
 process.env['POWERTOOLS_LOG_LEVEL'] = 'SILENT';
 process.env['POWERTOOLS_METRICS_DISABLED'] = 'true';
-// A YAML tag that is not known is told as a warning of the process.
+// An unknown YAML tag causes a process warning.
 process.emitWarning = () => undefined;
-// Most inputs end in an error: its first frames are enough.
+// Most inputs end in an error, and a short stack trace is enough.
 Error.stackTraceLimit = 4;

@@ -1,6 +1,6 @@
 import { Sfc32 } from '../../support/sfc32.ts';
 
-/** A seeded generator of pseudo-random numbers (sfc32): one seed, one stream, on every machine. */
+/** A seeded pseudo-random generator (sfc32). A seed gives the same stream on every machine. */
 
 const scramble = (state: number): number => {
   let z = (state + 0x9e3779b9) | 0;
@@ -21,8 +21,7 @@ export class Random {
   readonly #source: Sfc32;
 
   /**
-   * The stream of one input: of nothing but the seed, the name of the target and the number of the
-   * input.
+   * The stream for one input depends only on the seed, the target's name and the input's number.
    */
   constructor(seed: number, name: string, input: number) {
     const a = scramble(seed);
@@ -40,11 +39,11 @@ export class Random {
     return below <= 0 ? 0 : Math.floor((this.bits() / 2 ** 32) * below);
   }
 
-  between(least: number, most: number): number {
-    return least + this.below(most - least + 1);
+  between(min: number, max: number): number {
+    return min + this.below(max - min + 1);
   }
 
-  /** True once in `times`. */
+  /** True with probability 1 / `times`. */
   once(times: number): boolean {
     return this.below(times) === 0;
   }

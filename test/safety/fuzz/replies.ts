@@ -1,4 +1,4 @@
-/** A chain's endpoint that answers with given text, in the place of the platform's `fetch`. */
+/** Replaces the global `fetch` with a fake chain endpoint. */
 
 export interface Reply {
   readonly status: number;
@@ -7,7 +7,7 @@ export interface Reply {
 
 const chunkBytes = 65_536;
 
-const responseOf = ({ status, body }: Reply): unknown => {
+const toResponse = ({ status, body }: Reply): unknown => {
   const bytes = Buffer.from(body);
   let at = 0;
   return {
@@ -31,13 +31,13 @@ const responseOf = ({ status, body }: Reply): unknown => {
   };
 };
 
-const real = globalThis.fetch;
+const realFetch = globalThis.fetch;
 
-/** From here on every request is answered by `answer`, until `restore`. */
-export const answerWith = (answer: (url: URL, body: string) => Reply): void => {
+/** Routes every request to `respond` until `restoreFetch` is called. */
+export const stubFetch = (respond: (url: URL, body: string) => Reply): void => {
   globalThis.fetch = (async (url: URL, init?: { body?: string }) =>
-    responseOf(answer(url, init?.body ?? ''))) as unknown as typeof fetch;
+    toResponse(respond(url, init?.body ?? ''))) as unknown as typeof fetch;
 };
-export const restore = (): void => {
-  globalThis.fetch = real;
+export const restoreFetch = (): void => {
+  globalThis.fetch = realFetch;
 };

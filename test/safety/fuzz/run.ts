@@ -5,11 +5,11 @@ import { fuzz, type Failure, type Report } from './engine.ts';
 import { targets } from './targets/index.ts';
 
 /**
- * `npm run fuzz -- [--inputs N] [--target NAME] [--seed N] [--only K] [--json]`. The last line is
- * one JSON object with the figures.
+ * `npm run fuzz -- [--inputs N] [--target NAME] [--seed N] [--only K] [--json]`. The last line is a
+ * JSON summary.
  */
 
-const whole = (text: string | undefined, fallback: number | undefined): number | undefined => {
+const parseCount = (text: string | undefined, fallback: number | undefined): number | undefined => {
   if (text === undefined) return fallback;
   if (!/^\d{1,9}$/.test(text)) throw new Error(`${text} is not a whole number`);
   return Number(text);
@@ -24,9 +24,9 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false },
   },
 });
-const inputs = whole(values.inputs, 100_000) ?? 0;
-const seed = whole(values.seed, 1) ?? 0;
-const only = whole(values.only, undefined);
+const inputs = parseCount(values.inputs, 100_000) ?? 0;
+const seed = parseCount(values.seed, 1) ?? 0;
+const only = parseCount(values.only, undefined);
 const chosen = targets.filter(({ name }) => values.target === undefined || name === values.target);
 if (chosen.length === 0) {
   throw new Error(
@@ -34,7 +34,7 @@ if (chosen.length === 0) {
   );
 }
 
-const say = (line: string): void => {
+const print = (line: string): void => {
   if (!values.json) console.log(line);
 };
 const cells = new Int32Array(new SharedArrayBuffer(12));
@@ -63,14 +63,14 @@ for (const [index, target] of chosen.entries()) {
   reports.push(report);
   failures.push(...report.failures);
   const { accepted, refused } = report;
-  say(
+  print(
     `${target.name.padEnd(20)} ${report.inputs} inputs: ${accepted} accepted, ${refused} refused, ${report.failures.length} failed, ${secondsSince(fromMs)} s`,
   );
   const firsts = new Map(
     report.failures.map((one) => [one.detail.slice(0, 30), one] as const).reverse(),
   );
   for (const { kind, input, detail, shown } of firsts.values()) {
-    say(
+    print(
       [
         `  ${kind.toUpperCase()} ${detail.split('\n').slice(0, 6).join('\n').slice(0, 900)}`,
         `    input: ${shown}`,
@@ -80,7 +80,7 @@ for (const [index, target] of chosen.entries()) {
   }
 }
 await watchdog.terminate();
-say(`${cpuSeconds()} s of one core.`);
+print(`${cpuSeconds()} s of one core.`);
 
 const total = (of: (report: Report) => number): number =>
   reports.reduce((sum, report) => sum + of(report), 0);

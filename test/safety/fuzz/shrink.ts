@@ -1,5 +1,6 @@
 /**
- * Smaller forms of an input that failed, largest step first. Works on plain values, text and bytes.
+ * Yields smaller variants of a failing input, largest reduction first. Works on plain values, text
+ * and bytes.
  */
 
 function* pieces(length: number): Iterable<[number, number]> {

@@ -3,68 +3,70 @@ import type { Random } from './random.ts';
 import { oneLine } from '../../../core/safety/text.ts';
 
 /**
- * What a parser did with an input. What it throws is judged by the engine: a BatonError is a
- * refusal, anything else a crash.
+ * What a parser did with an input. The engine classifies what it throws: a BatonError is a refusal,
+ * and anything else is a crash.
  */
 export type Outcome = 'accepted' | 'refused';
 
 /**
- * One parser that meets outside input. To add one: one file in targets/, one line in
+ * A parser of untrusted input. To add a target, add a file in targets/ and a line in
  * targets/index.ts.
  */
 export interface Target<I = unknown> {
   readonly name: string;
-  /** Which code of the tree it runs. */
+  /** The code that it exercises. */
   readonly about: string;
-  /** An input; when `valid`, an untouched valid one, which must be accepted. */
+  /** Generates an input. If `valid`, it is unmodified and must be accepted. */
   readonly make: (random: Random, valid: boolean) => I;
   /**
-   * Runs the parser and holds what it accepted to conditions written by hand.
-   * @throws Wrong when they do not hold.
+   * Runs the parser, and checks what it accepted against the oracle.
+   * @throws OracleError if the check fails.
    */
   readonly run: (input: I) => Outcome | Promise<Outcome>;
-  /** An error other than a BatonError that is the documented refusal of this parser. */
+  /** True for an error, other than a BatonError, that is this parser's documented refusal. */
   readonly refuses?: (error: unknown) => boolean;
-  /** Time that one input may take; 250 ms when absent. */
+  /** The time limit for one input; 250 ms by default. */
   readonly budgetMs?: (input: I) => number;
-  /** A smaller input to try in the place of one that failed. */
+  /** Smaller variants of a failing input. */
   readonly smaller?: (input: I) => Iterable<I>;
   readonly open?: () => void | Promise<void>;
   readonly close?: () => void | Promise<void>;
 }
 
-/** The oracle's word: accepted though not valid, or told something that is not so. */
-export class Wrong extends Error {
+/** The parser accepted invalid input, or returned a wrong result. */
+export class OracleError extends Error {
   override readonly name = 'Wrong';
 }
 
-export const hold = (condition: boolean, what: string): void => {
-  if (!condition) throw new Wrong(what);
+export const ensure = (condition: boolean, message: string): void => {
+  if (!condition) throw new OracleError(message);
 };
 
-export const shownAs = (value: unknown): string => {
+export const formatValue = (value: unknown): string => {
   const text =
     JSON.stringify(value, (_, item: unknown) => (typeof item === 'bigint' ? `${item}n` : item)) ??
     'undefined';
   return text.length > 300 ? `${text.slice(0, 300)}…` : text;
 };
 
-export const same = (found: unknown, expected: unknown, what: string): void => {
+export const ensureEqual = (found: unknown, expected: unknown, message: string): void => {
   if (!isDeepStrictEqual(found, expected)) {
-    throw new Wrong(`${what}: ${shownAs(found)}, expected ${shownAs(expected)}`);
+    throw new OracleError(`${message}: ${formatValue(found)}, expected ${formatValue(expected)}`);
   }
 };
 
-/** Stands where secrets stand; no message may hold it. */
+/** Used in place of every secret. No message may contain it. */
 export const canary = 'Q0FOQVJZc2VjcmV0';
 
-/** Keeps the type of its inputs to itself, so that targets of all kinds fit in one list. */
-export const target = <I>(of: Target<I>): Target => of as unknown as Target;
+/** Erases the input type, so that all targets fit in one list. */
+export const target = <I>(definition: Target<I>): Target => definition as unknown as Target;
 
-/** Readers hold free text to one line. */
-export const cleaned = (value: unknown): unknown => {
+/** Baton's readers reduce free text to one line. */
+export const normalizeText = (value: unknown): unknown => {
   if (typeof value === 'string') return oneLine(value);
-  if (Array.isArray(value)) return value.map(cleaned);
+  if (Array.isArray(value)) return value.map(normalizeText);
   if (value === null || typeof value !== 'object') return value;
-  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, cleaned(inner)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, inner]) => [name, normalizeText(inner)]),
+  );
 };

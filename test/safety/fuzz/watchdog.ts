@@ -4,24 +4,24 @@ import { durationMs } from '../../../core/safety/time.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 
 /**
- * Beside the runner, in a thread of its own: ends the process when one input holds it for ever, and
- * says which one it was.
+ * Runs in its own thread. If one input blocks the runner indefinitely, it reports that input and
+ * ends the process.
  */
 
 const everyMs = durationMs(1_000);
-const looksUntilStuck = 30;
+const maxStalledPolls = 30;
 const { cells, names, seed } = workerData as {
   cells: Int32Array;
   names: readonly string[];
   seed: number;
 };
 
-for (let last = -1, looks = 0; ;) {
+for (let last = -1, stalledPolls = 0; ;) {
   await systemClock.sleep(everyMs);
   const beat = Atomics.load(cells, 0);
-  looks = beat === last ? looks + 1 : 0;
+  stalledPolls = beat === last ? stalledPolls + 1 : 0;
   last = beat;
-  if (looks < looksUntilStuck) continue;
+  if (stalledPolls < maxStalledPolls) continue;
   const name = names[Atomics.load(cells, 1)] ?? '?';
   writeSync(
     1,

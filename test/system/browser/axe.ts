@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Page } from 'playwright-core';
 
-/** What axe-core finds wrong in a page, as far as it keeps somebody out. */
+/** Accessibility checks with axe-core. */
 
 const source = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 
@@ -16,11 +16,12 @@ interface Violation {
 }
 
 /**
- * Each serious or critical violation with where it is; empty when there is none.
- * @throws Error when axe has looked at nothing.
+ * Each serious or critical violation, with its location.
+ * @throws Error if axe checked nothing.
  */
-export const barriersIn = async (page: Page): Promise<string[]> => {
-  // By the debugger and not as a script of the page: its policy lets no other script in.
+export const findViolations = async (page: Page): Promise<string[]> => {
+  // Inject it through the debugger, because the page's Content Security Policy blocks other
+  // scripts.
   await page.evaluate(source);
   const found = await page.evaluate<{
     readonly passes: readonly unknown[];

@@ -3,19 +3,19 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { chromium, type Browser, type Page } from 'playwright-core';
 
-/** The browser that pages are tried in, as it is installed on this machine. */
+/** Launches the Chromium that is installed on this machine. */
 
-const places = [
+const executablePaths = [
   '/usr/bin/chromium',
   '/usr/bin/chromium-browser',
   '/usr/bin/google-chrome',
   '/usr/bin/google-chrome-stable',
 ];
-const shots = join(import.meta.dirname, '..', '..', '..', '.cache', 'ci', 'screens');
+const screenshotDir = join(import.meta.dirname, '..', '..', '..', '.cache', 'ci', 'screens');
 
-/** @throws Error when there is none: a page that was not tried is not passed over. */
+/** @throws Error if there is no browser, so that the tests fail instead of being skipped. */
 export const launch = (): Promise<Browser> => {
-  const executablePath = process.env['CHROMIUM'] ?? places.find(existsSync);
+  const executablePath = process.env['CHROMIUM'] ?? executablePaths.find(existsSync);
   if (executablePath === undefined) {
     throw new Error(
       'no Chromium here: install it (apt-get install chromium), or name it in CHROMIUM',
@@ -23,7 +23,7 @@ export const launch = (): Promise<Browser> => {
   }
   return chromium.launch({
     executablePath,
-    // It opens nothing but loopback: no updates, no services of its maker.
+    // Keep it on loopback: no updates and no vendor services.
     args: [
       '--no-sandbox',
       '--disable-gpu',
@@ -36,14 +36,14 @@ export const launch = (): Promise<Browser> => {
   });
 };
 
-/** Keeps a picture of the page for whoever reads the run. */
-export const shoot = async (page: Page, name: string): Promise<void> => {
-  await mkdir(shots, { recursive: true });
-  await page.screenshot({ path: join(shots, `${name}.png`), fullPage: true });
+/** Saves a screenshot as a CI artifact. */
+export const saveScreenshot = async (page: Page, name: string): Promise<void> => {
+  await mkdir(screenshotDir, { recursive: true });
+  await page.screenshot({ path: join(screenshotDir, `${name}.png`), fullPage: true });
 };
 
-/** What the page complained of; empty at the end of a good test. */
-export const troubleOf = (page: Page): string[] => {
+/** Collects the page's errors. The list should be empty at the end of a test. */
+export const collectPageErrors = (page: Page): string[] => {
   const found: string[] = [];
   page.on('console', (message) => {
     if (message.type() === 'error' || message.type() === 'warning') {

@@ -9,21 +9,18 @@ import { buildValidatorView } from '../../../functions/console/validator-view.ts
 import type { ValidatorSnapshot } from '../../../core/view/snapshot.ts';
 import { headers, wantedAt } from '../../../cli/local/web/server.ts';
 import { makeFailoverEvents, nowMs } from '../../support/console.ts';
-import { troubleOf } from './chromium.ts';
+import { collectPageErrors } from './chromium.ts';
 
-/**
- * The console over fleets that are made up, under the rules of the real server, with nothing behind
- * it.
- */
+/** Serves console pages for made-up fleets, with the real server's headers but no backend. */
 
 const client = readFileSync(
   join(import.meta.dirname, '..', '..', '..', 'functions', 'console', 'client.mjs'),
   'utf8',
 );
 export const origin = 'http://127.0.0.1:9';
-const of = { watchAlive: true, atMs: nowMs, dryRun: false };
+const fleetFacts = { watchAlive: true, atMs: nowMs, dryRun: false };
 
-export const failoverOf = (running: boolean): PageView => ({
+export const makeFailoverPage = (running: boolean): PageView => ({
   page: 'failover',
   view: buildFailoverView(
     'hub-1.t1.9c2e',
@@ -35,14 +32,14 @@ export const failoverOf = (running: boolean): PageView => ({
   ),
 });
 
-/** The page at an address, of this fleet. */
-export const viewAt = (seen: readonly ValidatorSnapshot[], address: URL): PageView => {
+/** The page at this address for this fleet. */
+export const buildPage = (snapshots: readonly ValidatorSnapshot[], address: URL): PageView => {
   const wanted = wantedAt(address);
   if (wanted.page === 'fleet') {
-    return { page: 'fleet', view: buildFleetView(seen, of), asked: wanted.asked };
+    return { page: 'fleet', view: buildFleetView(snapshots, fleetFacts), asked: wanted.asked };
   }
-  if (wanted.page === 'failover') return failoverOf(wanted.execution.endsWith('9c2e'));
-  const [found] = seen.filter(({ validator }) => validator === wanted.validator);
+  if (wanted.page === 'failover') return makeFailoverPage(wanted.execution.endsWith('9c2e'));
+  const [found] = snapshots.filter(({ validator }) => validator === wanted.validator);
   if (!found) {
     return {
       page: 'trouble',
@@ -54,29 +51,29 @@ export const viewAt = (seen: readonly ValidatorSnapshot[], address: URL): PageVi
       },
     };
   }
-  return { page: 'validator', view: buildValidatorView(found, of) };
+  return { page: 'validator', view: buildValidatorView(found, fleetFacts) };
 };
 
-export interface Look {
+export interface Appearance {
   readonly theme?: 'light' | 'dark';
   readonly width?: number;
   readonly script?: boolean;
 }
 
-/** A tab that shows this fleet. `trouble` grows with what it complains of. */
-export const tabOf = async (
+/** Opens a tab that shows this fleet, and collects its errors. */
+export const openTab = async (
   browser: Browser,
-  seen: readonly ValidatorSnapshot[],
-  look: Look = {},
-): Promise<{ page: Page; trouble: string[]; context: BrowserContext }> => {
-  const { theme = 'light', width = 1280, script = true } = look;
+  snapshots: readonly ValidatorSnapshot[],
+  appearance: Appearance = {},
+): Promise<{ page: Page; pageErrors: string[]; context: BrowserContext }> => {
+  const { theme = 'light', width = 1280, script = true } = appearance;
   const context = await browser.newContext({
     viewport: { width, height: 800 },
     colorScheme: theme,
     javaScriptEnabled: script,
   });
   const page = await context.newPage();
-  const trouble = troubleOf(page);
+  const pageErrors = collectPageErrors(page);
   await page.route('**/*', (route) => {
     const address = new URL(route.request().url());
     const give = (contentType: string, body: string) =>
@@ -87,13 +84,13 @@ export const tabOf = async (
     if (address.origin !== origin) return route.abort();
     if (address.pathname === '/console.css') return give('text/css', styleSheet());
     if (address.pathname === '/console.js') return give('text/javascript', client);
-    return give('text/html', renderDocument(viewAt(seen, address), null));
+    return give('text/html', renderDocument(buildPage(snapshots, address), null));
   });
-  return { page, trouble, context };
+  return { page, pageErrors, context };
 };
 
-/** What axe finds, of every severity, by rule and place. */
-export const barriers = async (
+/** axe's violations of every severity, by rule and location. */
+export const findAllViolations = async (
   page: Page,
   rules: Record<string, { enabled: boolean }> = {},
 ): Promise<string[]> => {
@@ -114,6 +111,6 @@ export const barriers = async (
   );
 };
 
-/** How many pixels the page is wider than its window. */
-export const overflow = (page: Page): Promise<number> =>
+/** How many pixels wider the page is than its window. */
+export const measureOverflow = (page: Page): Promise<number> =>
   page.evaluate('document.documentElement.scrollWidth - window.innerWidth');

@@ -3,8 +3,15 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { renderWidget } from '../../../functions/console/page.ts';
 import { makeFleet, nowMs, makeSnapshot, states } from '../../support/console.ts';
 import { configOf } from '../../support/core.ts';
-import { launch, shoot } from './chromium.ts';
-import { barriers, origin, overflow, tabOf, viewAt, type Look } from './console-pages.ts';
+import { launch, saveScreenshot } from './chromium.ts';
+import {
+  findAllViolations,
+  origin,
+  measureOverflow,
+  openTab,
+  buildPage,
+  type Appearance,
+} from './console-pages.ts';
 
 let browser: Browser;
 beforeAll(async () => {
@@ -12,15 +19,16 @@ beforeAll(async () => {
 });
 afterAll(() => browser.close());
 
-/** Each scheme and each width once: neither depends on the other. */
-const looks = [
+/** Each colour scheme and each width once, because they are independent. */
+const appearances = [
   { theme: 'light', width: 360 },
   { theme: 'dark', width: 1280 },
 ] as const;
 const everyState = Object.entries(states).map(([state, make]) => make(state));
 
-describe.each(looks)('in $theme at $width px', (look: Look) => {
-  const name = (what: string): string => `console-${what}-${look.theme}-${look.width}`;
+describe.each(appearances)('in $theme at $width px', (appearance: Appearance) => {
+  const name = (pageName: string): string =>
+    `console-${pageName}-${appearance.theme}-${appearance.width}`;
   test.each([
     ['fleet-1', makeFleet(1), '/'],
     ['fleet-12', makeFleet(12), '/'],
@@ -31,37 +39,37 @@ describe.each(looks)('in $theme at $width px', (look: Look) => {
     ...['healthy', 'attestation', 'paused', 'unknown', 'broken'].map(
       (state) => [`validator-${state}`, everyState, `/validator/${state}`] as const,
     ),
-  ] as const)('%s is whole', async (what, seen, path) => {
-    const { page, trouble, context } = await tabOf(browser, seen, look);
+  ] as const)('%s renders correctly', async (pageName, snapshots, path) => {
+    const { page, pageErrors, context } = await openTab(browser, snapshots, appearance);
     await page.goto(origin + path);
-    await shoot(page, name(what));
-    expect(await overflow(page)).toBeLessThanOrEqual(0);
-    expect(await barriers(page)).toEqual([]);
-    expect(trouble).toEqual([]);
+    await saveScreenshot(page, name(pageName));
+    expect(await measureOverflow(page)).toBeLessThanOrEqual(0);
+    expect(await findAllViolations(page)).toEqual([]);
+    expect(pageErrors).toEqual([]);
     await context.close();
   });
-  test('a thousand are whole', async () => {
-    const { page, trouble, context } = await tabOf(browser, makeFleet(1_000), look);
+  test('a thousand validators render correctly', async () => {
+    const { page, pageErrors, context } = await openTab(browser, makeFleet(1_000), appearance);
     await page.goto(origin);
     await page.screenshot({ path: `.cache/ci/screens/${name('fleet-1000')}.png` });
     expect(await page.locator('table.fleet tbody tr').count()).toBe(1_000);
-    expect(await overflow(page)).toBeLessThanOrEqual(0);
-    expect(trouble).toEqual([]);
+    expect(await measureOverflow(page)).toBeLessThanOrEqual(0);
+    expect(pageErrors).toEqual([]);
     await context.close();
   });
 });
 
-test('a thousand have no barrier', async () => {
-  const { page, context } = await tabOf(browser, makeFleet(1_000));
+test('a thousand validators have no accessibility violation', async () => {
+  const { page, context } = await openTab(browser, makeFleet(1_000));
   await page.goto(origin);
-  // The colours are those of twelve, which were looked at above.
-  expect(await barriers(page, { 'color-contrast': { enabled: false } })).toEqual([]);
+  // The colours are the same as for the twelve validators checked above.
+  expect(await findAllViolations(page, { 'color-contrast': { enabled: false } })).toEqual([]);
   await context.close();
 });
 
-describe('what waits, fails and is not known', () => {
-  test('stands in words on the fleet', async () => {
-    const { page, context } = await tabOf(browser, everyState);
+describe('waiting, failing and unknown states', () => {
+  test('are shown as text on the fleet page', async () => {
+    const { page, context } = await openTab(browser, everyState);
     await page.goto(origin);
     const health = (validator: string) =>
       page
@@ -79,8 +87,8 @@ describe('what waits, fails and is not known', () => {
 });
 
 describe('by keyboard', () => {
-  test('one comes past the head to what is to be done, and on to a validator', async () => {
-    const { page, context } = await tabOf(browser, makeFleet(12));
+  test('Tab moves past the header to the next action, and on to a validator', async () => {
+    const { page, context } = await openTab(browser, makeFleet(12));
     await page.goto(origin);
     const focused = () =>
       page.evaluate(
@@ -109,8 +117,8 @@ describe('by keyboard', () => {
     );
     await context.close();
   });
-  test('the first stop leads past the head', async () => {
-    const { page, context } = await tabOf(browser, makeFleet(12));
+  test('the first tab stop skips the header', async () => {
+    const { page, context } = await openTab(browser, makeFleet(12));
     await page.goto(origin);
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
@@ -121,8 +129,8 @@ describe('by keyboard', () => {
 
 describe('the filter', () => {
   const rows = 'table.fleet tbody tr:not([hidden])';
-  test('follows what is typed, counts aloud, and stays in the address', async () => {
-    const { page, trouble, context } = await tabOf(browser, makeFleet(1_000));
+  test('updates while typing, announces the count, and is kept in the URL', async () => {
+    const { page, pageErrors, context } = await openTab(browser, makeFleet(1_000));
     await page.goto(origin);
     await page.getByLabel('Find').pressSequentially('hub-77');
     await page.getByText('Showing 11 of 1000.').waitFor();
@@ -138,11 +146,11 @@ describe('the filter', () => {
     await expect
       .poll(() => page.locator(rows).first().locator('th').innerText())
       .toContain('hub-1\n');
-    expect(trouble).toEqual([]);
+    expect(pageErrors).toEqual([]);
     await context.close();
   });
-  test('works by its form where there is no script', async () => {
-    const { page, context } = await tabOf(browser, makeFleet(12), { script: false });
+  test('works as a form without JavaScript', async () => {
+    const { page, context } = await openTab(browser, makeFleet(12), { script: false });
     await page.goto(origin);
     await page.getByLabel('Find').fill('hub-1');
     await page.getByRole('button', { name: 'Show' }).click();
@@ -152,31 +160,31 @@ describe('the filter', () => {
   });
 });
 
-test('hostile words are inert', async () => {
-  const words =
+test('hostile text is inert', async () => {
+  const hostileText =
     '<img src=x onerror="window.hit=1"><script>window.hit=1</script>\'"><svg onload=window.hit=1>\u202e';
-  const seen = makeSnapshot({
-    config: { ...configOf(), chain: { kind: 'cometbft', chainId: words, publicKey: '' } },
-    pause: { by: words, reason: words, atMs: nowMs },
-    trouble: { broken: words, unseen: false },
+  const snapshots = makeSnapshot({
+    config: { ...configOf(), chain: { kind: 'cometbft', chainId: hostileText, publicKey: '' } },
+    pause: { by: hostileText, reason: hostileText, atMs: nowMs },
+    trouble: { broken: hostileText, unseen: false },
   });
-  const { page, trouble, context } = await tabOf(browser, [seen]);
+  const { page, pageErrors, context } = await openTab(browser, [snapshots]);
   for (const path of [
     '/',
     '/validator/hub-1',
-    `/?find=${encodeURIComponent(words.slice(0, 60))}`,
+    `/?find=${encodeURIComponent(hostileText.slice(0, 60))}`,
   ]) {
     await page.goto(origin + path);
     expect(await page.evaluate('window.hit')).toBeUndefined();
     expect(await page.locator('main img, main script').count()).toBe(0);
     if (path !== '/?find=') expect(await page.locator('main').innerText()).toContain('onerror');
   }
-  expect(trouble).toEqual([]);
+  expect(pageErrors).toEqual([]);
   await context.close();
 });
 
 test.each(['light', 'dark'] as const)(
-  'as a widget in %s it has no barrier and does not leave its place',
+  'as a widget in %s, it has no violation and does not overflow',
   async (theme) => {
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 } });
     const page = await context.newPage();
@@ -191,7 +199,7 @@ test.each(['light', 'dark'] as const)(
       [900, '/validator/hub-10'],
       [588, '/failover/hub-1.t1.9c2e'],
     ] as const) {
-      const inside = renderWidget(viewAt(makeFleet(12), new URL(origin + path)), mode);
+      const inside = renderWidget(buildPage(makeFleet(12), new URL(origin + path)), mode);
       await page.setContent(
         `<!doctype html><html lang="en"><title>Dashboard</title><body><div id="w" style="width:${width}px;overflow:auto">${inside}</div></body></html>`,
       );
@@ -200,28 +208,28 @@ test.each(['light', 'dark'] as const)(
           'document.getElementById("w").scrollWidth - document.getElementById("w").clientWidth',
         ),
       ).toBe(0);
-      expect(await barriers(page)).toEqual([]);
+      expect(await findAllViolations(page)).toEqual([]);
     }
-    await shoot(page, `console-widget-${theme}`);
+    await saveScreenshot(page, `console-widget-${theme}`);
     await context.close();
   },
 );
 
-test('what looks for barriers and for width finds them', async () => {
+test('the accessibility and overflow checks detect real defects', async () => {
   const page = await browser.newPage({ viewport: { width: 360, height: 700 } });
   await page.setContent(
     '<!doctype html><title>x</title><main style="width:500px;color:#999;background:#fff"><img src="data:,">grey</main>',
   );
-  expect(await overflow(page)).toBeGreaterThan(100);
-  const found = (await barriers(page)).map((one) => one.split(' ')[1]);
+  expect(await measureOverflow(page)).toBeGreaterThan(100);
+  const found = (await findAllViolations(page)).map((one) => one.split(' ')[1]);
   for (const rule of ['image-alt', 'html-has-lang', 'color-contrast']) {
     expect(found).toContain(rule);
   }
   await page.close();
 });
 
-test('nothing moves for whoever asked for less motion', async () => {
-  const { page, context } = await tabOf(browser, []);
+test('nothing is animated if the user prefers reduced motion', async () => {
+  const { page, context } = await openTab(browser, []);
   await page.emulateMedia({ reducedMotion: 'reduce' });
   await page.goto(`${origin}/failover/hub-1.t1.9c2e`);
   expect(await page.evaluate('document.getAnimations().length')).toBe(0);

@@ -2,10 +2,11 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, type TestContext, vi } from 'vitest';
 import { type ScenarioName, scenarios } from '../../../cli/drill/scenarios.ts';
 import { launch } from './chromium.ts';
-import { OnCall, soon } from './on-call.ts';
+import { OnCall, eventually } from './on-call.ts';
 
 /**
- * Drills answered late, twice, by the wrong person and by nobody. Whatever Baton advises is typed.
+ * Drills in which the response is late, repeated, from the wrong person, or missing. Every command
+ * that Baton suggests is run.
  */
 
 vi.setConfig({ testTimeout: 480_000 });
@@ -16,7 +17,10 @@ beforeAll(async () => {
 });
 afterAll(() => browser.close());
 
-const broken = async (name: ScenarioName, { onTestFinished }: TestContext): Promise<OnCall> => {
+const startIncident = async (
+  name: ScenarioName,
+  { onTestFinished }: TestContext,
+): Promise<OnCall> => {
   const at = await OnCall.start(browser, scenarios[name], onTestFinished);
   const { chain, amber } = at.world;
   if (scenarios[name].fault === 'freeze') amber.sandbox.freeze();
@@ -28,8 +32,8 @@ const held = 'amber, in term 1';
 const fencing = 'nobody yet; Baton is making sure that amber has stopped';
 const attesting = (): string[] => ['I pulled its plug and saw it dark.', 'amber'];
 
-test('crash: a person asks while the watch does; a stranger answers, then an approver twice', async (context) => {
-  const at = await broken('crash', context);
+test('crash: an operator and Watch both request a failover; a stranger responds, then an approver twice', async (context) => {
+  const at = await startIncident('crash', context);
   const approve = await at.agree('crash', 'Approve?', held);
   expect(await at.type('requester', 'baton failover drill --no-wait')).toContain(
     'your request joins it',
@@ -50,9 +54,9 @@ test('crash: a person asks while the watch does; a stranger answers, then an app
   ).toHaveLength(1);
 });
 
-test('attested: the watch finds the failure while a person’s question waits', async (context) => {
-  const at = await broken('attested', context);
-  const asking = at.type('requester', 'baton failover drill');
+test("attested: Watch detects the failure while an operator's request is pending", async (context) => {
+  const at = await startIncident('attested', context);
+  const request = at.type('requester', 'baton failover drill');
   await at.until(/drill is down.*amber \S+ no report for/s);
   await at.agree('attested-approval', 'Approve?', held);
   await at.press('alex');
@@ -63,14 +67,14 @@ test('attested: the watch finds the failure while a person’s question waits', 
   expect(await at.type('requester', attest, attesting())).toContain('ApproverNotAllowed');
   expect(await at.type('second', attest, attesting())).toContain('Attested');
   expect(await at.agreeOnBirch(2)).toContain('Answered by alex, sam.');
-  expect(await asking).toContain('Who may sign now: birch, in term 2.');
+  expect(await request).toContain('Who may sign now: birch, in term 2.');
   await at.until('next: baton readmit drill amber');
 });
 
-// Both mostly wait.
-describe.concurrent('nobody answers', () => {
-  test('expired: Baton asks again, and the late answer counts for nothing', async (context) => {
-    const at = await broken('expired', context);
+// Both tests mostly wait, so run them concurrently.
+describe.concurrent('no response', () => {
+  test('expired: Baton requests approval again, and the late decision does not count', async (context) => {
+    const at = await startIncident('expired', context);
     const late = await at.agree('expired-asked', 'Approve?', held);
     expect(await at.agree('expired', 'Baton asks again', held)).toBe('baton failover drill');
     expect(await at.type('approver', late)).toContain('ApprovalExpired');
@@ -83,8 +87,8 @@ describe.concurrent('nobody answers', () => {
     );
   });
 
-  test('unfenceable: nobody attests, and the advised failover takes the term over', async (context) => {
-    const at = await broken('unfenceable', context);
+  test('unfenceable: there is no attestation, and the suggested failover takes over the term', async (context) => {
+    const at = await startIncident('unfenceable', context);
     await at.type('approver', await at.agree('unfenceable-approval', 'Approve?', held));
     const attest = await at.agree('unfenceable-asked', 'Nothing proves', fencing);
     const failover = await at.agree(
@@ -95,16 +99,16 @@ describe.concurrent('nobody answers', () => {
     expect(await at.type('second', attest, attesting())).toContain('ApprovalExpired');
 
     await at.world.amber.sandbox.powerOff();
-    const asking = at.type('requester', failover);
+    const request = at.type('requester', failover);
     await at.type(
       'approver',
       await at.agree('unfenceable-again', 'Approve?', 'nobody; fencing amber ended without proof'),
     );
     await at.until('Nothing proves');
-    await soon(async () =>
+    await eventually(async () =>
       expect(await at.type('second', attest, attesting())).toContain('Attested'),
     );
     expect(await at.agreeOnBirch(3)).toContain(': AttestationExpired');
-    expect(await asking).toContain('Done: birch signs');
+    expect(await request).toContain('Done: birch signs');
   });
 });

@@ -11,11 +11,11 @@ import { consoleDeps } from '../../../cli/local/web/deps.ts';
 import { startWeb } from '../../../cli/local/web/server.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
 import { root } from '../../../adapters/os/installation.ts';
-import { shoot } from './chromium.ts';
+import { saveScreenshot } from './chromium.ts';
 
-/** A drill as the person on call meets it: terminal, page, Slack, pager and runbook. */
+/** A drill as the on-call operator sees it: terminal, console, Slack, pager and runbook. */
 
-export const soon = <T>(check: () => Promise<T>): Promise<T> =>
+export const eventually = <T>(check: () => Promise<T>): Promise<T> =>
   vi.waitFor(check, { timeout: 150_000, interval: 1_000 });
 
 export class OnCall {
@@ -47,7 +47,7 @@ export class OnCall {
       progress: () => undefined,
       onClose: atEnd,
     });
-    await soon(async () => expect(await world.chain.firstSignedAbove(0)).not.toBeNull());
+    await eventually(async () => expect(await world.chain.firstSignedAbove(0)).not.toBeNull());
     await world.cloud.startSchedules();
     const web = await startWeb(consoleDeps(world.contextOf('requester'), world.cloud.deployment));
     const phone = await browser.newContext({
@@ -62,26 +62,26 @@ export class OnCall {
     return made;
   }
 
-  /** Types a line as it was advised, and these answers to its questions. */
-  async type(who: keyof typeof people, line: string, answers: string[] = []): Promise<string> {
-    let said = '';
-    const note = (text: string): void => void (said += text);
+  /** Runs a command line, and responds to its prompts with `answers`. */
+  async type(role: keyof typeof people, line: string, answers: string[] = []): Promise<string> {
+    let output = '';
+    const note = (text: string): void => void (output += text);
     const streams = { out: note, err: note, setExitCode: () => undefined, terminal: false };
     const ask = async (): Promise<string | null> => answers.shift() ?? null;
     const program = buildProgram(
-      (output) => ({ ...this.world.contextOf(who), output, ask }),
+      (output) => ({ ...this.world.contextOf(role), output, ask }),
       (options) => createOutput(options, streams),
     );
     await program.parseAsync(['node', ...line.split(' ')]);
-    return said;
+    return output;
   }
 
-  /** What `baton status` says, once it says this. */
-  until(words: string | RegExp): Promise<string> {
-    return soon(async () => {
-      const said = await this.type('approver', 'baton status drill');
-      expect(said).toMatch(words);
-      return said;
+  /** Waits until the output of `baton status` matches, and returns it. */
+  until(expected: string | RegExp): Promise<string> {
+    return eventually(async () => {
+      const output = await this.type('approver', 'baton status drill');
+      expect(output).toMatch(expected);
+      return output;
     });
   }
 
@@ -103,29 +103,29 @@ export class OnCall {
 
   async #shown(path: string, picture: string): Promise<string> {
     await this.page.goto(`${this.#url}${path}`);
-    await shoot(this.page, `on-call-${picture}`);
+    await saveScreenshot(this.page, `on-call-${picture}`);
     return this.page.evaluate<string>('document.querySelector("main").innerText');
   }
 
   /**
-   * Waits until the terminal says `words`. The other four places must then name the same signer,
-   * the same moment to come and the same command.
+   * Waits until the terminal shows `expected`. The other four channels must then name the same
+   * signer, deadline and command.
    * @returns that command.
    */
-  async agree(moment: string, words: string, signer: string): Promise<string> {
-    const said = await this.until(words);
-    expect(said).toContain(`Who may sign now: ${signer}.`);
-    const next = /next: (baton \S+ drill(?: --plan \w+)?)/.exec(said)?.[1] ?? '';
-    const execution = /execution: (\S+)/.exec(said)?.[1] ?? '';
-    const due = /(?:Answer by|asks again from) (.*? UTC)/.exec(said)?.[1] ?? '';
-    const runbook = /runbooks\/(\w+)\.md/.exec(said)?.[1] ?? '';
+  async agree(moment: string, expected: string, signer: string): Promise<string> {
+    const output = await this.until(expected);
+    expect(output).toContain(`Who may sign now: ${signer}.`);
+    const next = /next: (baton \S+ drill(?: --plan \w+)?)/.exec(output)?.[1] ?? '';
+    const execution = /execution: (\S+)/.exec(output)?.[1] ?? '';
+    const due = /(?:Answer by|asks again from) (.*? UTC)/.exec(output)?.[1] ?? '';
+    const runbook = /runbooks\/(\w+)\.md/.exec(output)?.[1] ?? '';
     expect([next, execution, due, runbook]).not.toContain('');
 
     const page = await this.#shown('validator/drill', moment);
     for (const part of [signer, next, execution, `${due} (`, `Runbook ${runbook}`]) {
       expect(page).toContain(part);
     }
-    // In one step: the live page may replace its elements between two.
+    // Read in one step, because the live page may replace its elements between steps.
     expect(
       await this.page.evaluate<number>('document.querySelector("button.copy").offsetHeight'),
     ).toBeGreaterThanOrEqual(44);
@@ -135,7 +135,7 @@ export class OnCall {
       next.replace('drill', 'VALIDATOR').replace(/--plan \w+/, '--plan HASH'),
     );
 
-    await soon(async () => {
+    await eventually(async () => {
       const paged = this.world.cloud.published.findLast(({ subject }) =>
         /needed|Expired/.test(subject),
       )?.message;
@@ -150,17 +150,20 @@ export class OnCall {
         expect(text).toContain(signer);
         expect(text).toContain(next);
       }
-      expect(await this.buttons()).toHaveLength(said.includes('Answer by') ? 2 : 0);
+      expect(await this.buttons()).toHaveLength(output.includes('Answer by') ? 2 : 0);
     });
     await this.page.goto('about:blank');
     return next;
   }
 
-  /** birch signs, every place says so, and the chain holds no second signature. */
+  /**
+   * Checks that birch signs, that every channel shows it, and that the chain has no double
+   * signature.
+   */
   async agreeOnBirch(term: number): Promise<string> {
     const signer = `birch, in term ${term}`;
-    const said = await this.until(`drill signs. Who may sign now: ${signer}.`);
-    expect(said).not.toMatch(/amber \S+ gate open/);
+    const output = await this.until(`drill signs. Who may sign now: ${signer}.`);
+    expect(output).not.toMatch(/amber \S+ gate open/);
     expect(await this.#shown('', 'birch')).toContain(signer);
     await this.slack.getByText(`Who may sign now ${signer}`).first().waitFor({ timeout: 120_000 });
     expect(await this.buttons()).toEqual([]);

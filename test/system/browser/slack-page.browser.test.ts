@@ -1,40 +1,40 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { actions, WorkspaceHarness, modal, plain, section } from '../../support/slack-workspace.ts';
-import { barriersIn } from './axe.ts';
-import { launch, shoot, troubleOf } from './chromium.ts';
+import { findViolations } from './axe.ts';
+import { launch, saveScreenshot, collectPageErrors } from './chromium.ts';
 
 /**
- * The page of the local Slack as a browser shows it: hostile text, the keyboard, dialogs, threads,
- * edits, both schemes, a phone.
+ * The local Slack's page in a browser: hostile text, keyboard use, dialogs, threads, edits, both
+ * colour schemes, and a phone's width.
  */
 
 let browser: Browser;
-let bench: WorkspaceHarness;
+let harness: WorkspaceHarness;
 let page: Page;
-let trouble: string[];
+let pageErrors: string[];
 beforeAll(async () => {
   browser = await launch();
 });
 afterAll(() => browser.close());
 beforeEach(async () => {
-  bench = new WorkspaceHarness();
-  await bench.start();
+  harness = new WorkspaceHarness();
+  await harness.start();
   page = await browser.newPage({ viewport: { width: 390, height: 844 } });
-  trouble = troubleOf(page);
-  await page.goto(bench.slack.url);
+  pageErrors = collectPageErrors(page);
+  await page.goto(harness.slack.url);
   await page.getByText('Nothing was said here yet.').waitFor();
 });
 afterEach(async () => {
-  expect(trouble).toEqual([]);
+  expect(pageErrors).toEqual([]);
   await page.close();
-  await bench.close();
+  await harness.close();
 });
 
 const post = (of: Readonly<Record<string, unknown>>): Promise<Record<string, unknown>> =>
-  bench.call('chat.postMessage', { channel: 'C0BATON', text: 'x', ...of });
+  harness.call('chat.postMessage', { channel: 'C0BATON', text: 'x', ...of });
 const open = (view: unknown): Promise<Record<string, unknown>> =>
-  bench.call('views.open', { trigger_id: bench.slack.workspace.trigger('U0ALEX'), view });
+  harness.call('views.open', { trigger_id: harness.slack.workspace.trigger('U0ALEX'), view });
 const messages = () => page.getByRole('list', { name: 'Messages' });
 const escaped = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
@@ -50,7 +50,7 @@ describe('hostile text', () => {
     '\u202egnp.exe',
     '<style>*{display:none}</style>',
   ];
-  test.each(hostile)('%j is shown as it is, wherever it stands', async (text) => {
+  test.each(hostile)('%j is shown literally everywhere', async (text) => {
     const shown = escaped(text);
     await post({
       blocks: [
@@ -66,7 +66,7 @@ describe('hostile text', () => {
       ],
     });
     await post({ text: shown, thread_ts: '1700000000.000001' });
-    bench.slack.workspace.whisper({ user: 'U0ALEX', threadTs: undefined, text: shown });
+    harness.slack.workspace.whisper({ user: 'U0ALEX', threadTs: undefined, text: shown });
     await page.getByRole('heading', { name: text }).waitFor();
     await messages().getByRole('button').click();
     await page.getByRole('dialog').getByText(text).waitFor();
@@ -90,23 +90,23 @@ describe('hostile text', () => {
     ]);
   });
 
-  test('cannot become HTML even by a mistake of the page: the browser refuses', async () => {
-    const told = await page.evaluate(
+  test('cannot become HTML even if the page has a bug, because the browser refuses', async () => {
+    const result = await page.evaluate(
       'try { document.body.innerHTML = "<b>x</b>"; "made" } catch (error) { error.name }',
     );
-    expect(told).toBe('TypeError');
-    expect(trouble.splice(0).some((one) => one.includes("'TrustedHTML' assignment"))).toBe(true);
+    expect(result).toBe('TypeError');
+    expect(pageErrors.splice(0).some((one) => one.includes("'TrustedHTML' assignment"))).toBe(true);
   });
 });
 
-test('what is written, answered and edited is there without a reload', async () => {
+test('posts, replies and edits appear without a reload', async () => {
   await post({
     blocks: [{ type: 'header', text: plain('First') }, section('one <https://example.com/a|link>')],
   });
   await page.getByRole('heading', { name: 'First' }).waitFor();
   await post({ text: 'below', thread_ts: '1700000000.000001' });
   await page.getByRole('list', { name: 'Thread' }).getByText('below').waitFor();
-  await bench.call('chat.update', {
+  await harness.call('chat.update', {
     channel: 'C0BATON',
     ts: '1700000000.000001',
     text: 'x',
@@ -119,7 +119,7 @@ test('what is written, answered and edited is there without a reload', async () 
   ]).toEqual([0, 1]);
 });
 
-test('a date is in the reader’s own time, and its text where its format is unknown', async () => {
+test("a date is shown in the reader's time zone, or as its fallback text if the format is unknown", async () => {
   await post({
     blocks: [
       section(
@@ -134,8 +134,8 @@ test('a date is in the reader’s own time, and its text where its format is unk
   );
 });
 
-test('what one person is told nobody else sees', async () => {
-  bench.slack.workspace.whisper({ user: 'U0ROBIN', threadTs: undefined, text: 'for robin' });
+test('an ephemeral message is visible only to its recipient', async () => {
+  harness.slack.workspace.whisper({ user: 'U0ROBIN', threadTs: undefined, text: 'for robin' });
   expect(await page.getByText('for robin').count()).toBe(0);
   await page
     .getByLabel('You are')
@@ -144,7 +144,7 @@ test('what one person is told nobody else sees', async () => {
   expect(await page.getByText('Only visible to you').count()).toBe(1);
 });
 
-test('a button is pressed by the keyboard alone: Escape and Cancel press nothing, and the focus comes back', async () => {
+test('a button works by keyboard; Escape and Cancel do not click it, and the focus returns', async () => {
   await post({
     blocks: [
       actions({
@@ -167,16 +167,16 @@ test('a button is pressed by the keyboard alone: Escape and Cancel press nothing
     await page.getByRole('dialog').waitFor({ state: 'hidden' });
     expect(await page.evaluate('document.activeElement.textContent')).toBe('Go');
   }
-  expect(bench.got).toEqual([]);
+  expect(harness.got).toEqual([]);
   await page.keyboard.press('Enter');
   await page.getByRole('dialog', { name: 'Sure?' }).waitFor();
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  await expect.poll(() => bench.got.length).toBe(1);
+  await expect.poll(() => harness.got.length).toBe(1);
 });
 
-test('a press that fails is a warning at the message', async () => {
-  bench.appResponse = { status: 500 };
+test('a failed click shows a warning on the message', async () => {
+  harness.appResponse = { status: 500 };
   await post({ blocks: [actions()] });
   await messages().getByRole('button', { name: 'Go' }).click();
   await messages()
@@ -185,7 +185,7 @@ test('a press that fails is a warning at the message', async () => {
     .waitFor();
 });
 
-test('a dialog keeps what was typed, names what is wrong at its field, and keeps the focus inside', async () => {
+test('a dialog keeps the typed text, shows errors at their fields, and traps the focus', async () => {
   await post({ blocks: [actions()] });
   await open(modal());
   const dialog = page.getByRole('dialog', { name: 'Say it' });
@@ -200,16 +200,16 @@ test('a dialog keeps what was typed, names what is wrong at its field, and keeps
       .locator(`#${(await what.getAttribute('aria-describedby')) ?? 'none'}`)
       .textContent(),
   ).toBe('Please complete this required field.');
-  expect([await more.inputValue(), bench.got]).toEqual(['kept', []]);
-  bench.appResponse = {
+  expect([await more.inputValue(), harness.got]).toEqual(['kept', []]);
+  harness.appResponse = {
     status: 200,
     body: JSON.stringify({ response_action: 'errors', errors: { what: 'Not <b>so</b>.' } }),
   };
   await page.keyboard.type('words');
   await page.keyboard.press('Enter');
   await dialog.getByText('Not <b>so</b>.').waitFor();
-  await shoot(page, 'slack-dialog-error');
-  expect(await barriersIn(page)).toEqual([]);
+  await saveScreenshot(page, 'slack-dialog-error');
+  expect(await findViolations(page)).toEqual([]);
   for (let count = 0; count < 10; count += 1) {
     await page.keyboard.press('Tab');
     expect(
@@ -218,10 +218,10 @@ test('a dialog keeps what was typed, names what is wrong at its field, and keeps
       ),
     ).toBe(true);
   }
-  bench.appResponse = { status: 200 };
+  harness.appResponse = { status: 200 };
   await dialog.getByRole('button', { name: 'Send' }).click();
   await dialog.waitFor({ state: 'hidden' });
-  expect(bench.got.map(({ payload }) => payload['type'])).toEqual([
+  expect(harness.got.map(({ payload }) => payload['type'])).toEqual([
     'view_submission',
     'view_submission',
   ]);
@@ -229,11 +229,11 @@ test('a dialog keeps what was typed, names what is wrong at its field, and keeps
   await dialog.waitFor();
   await page.keyboard.press('Escape');
   await dialog.waitFor({ state: 'hidden' });
-  expect(bench.slack.workspace.viewOf('U0ALEX')).toBeUndefined();
+  expect(harness.slack.workspace.viewOf('U0ALEX')).toBeUndefined();
 });
 
 test.each(['light', 'dark'] as const)(
-  '%s, narrow and wide: nobody is kept out, and nothing is wider than the page',
+  '%s, narrow and wide: no accessibility violation, and no overflow',
   async (colorScheme) => {
     await page.emulateMedia({ colorScheme });
     const long = 'x'.repeat(200);
@@ -253,7 +253,7 @@ test.each(['light', 'dark'] as const)(
       ],
     });
     await post({ text: 'below', thread_ts: '1700000000.000001' });
-    bench.slack.workspace.whisper({ user: 'U0ALEX', threadTs: undefined, text: 'alone' });
+    harness.slack.workspace.whisper({ user: 'U0ALEX', threadTs: undefined, text: 'alone' });
     await page.getByText('alone').waitFor();
     for (const [name, width] of [
       ['narrow', 320],
@@ -265,8 +265,8 @@ test.each(['light', 'dark'] as const)(
           'document.documentElement.scrollWidth <= document.documentElement.clientWidth',
         ),
       ).toBe(true);
-      expect(await barriersIn(page)).toEqual([]);
-      await shoot(page, `slack-${colorScheme}-${name}`);
+      expect(await findViolations(page)).toEqual([]);
+      await saveScreenshot(page, `slack-${colorScheme}-${name}`);
     }
   },
 );

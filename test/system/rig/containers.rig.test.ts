@@ -15,8 +15,12 @@ import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { factsOf } from '../../../local/node/facts.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import type { Launches } from '../../../adapters/os/workload.ts';
-import { documentOf, environmentOf, ranOf } from '../../integration/documents/document.ts';
-import { clientOf } from '../../integration/dynamodb/bench.ts';
+import {
+  loadSsmDocument,
+  makeEnvironment,
+  toScriptResult,
+} from '../../integration/documents/document.ts';
+import { createTestClient } from '../../integration/dynamodb/bench.ts';
 import { amber, fencing } from '../../support/core.ts';
 import { chainRoot, publicKeys } from '../../support/ethereum.ts';
 import { RigMachine } from './machine.ts';
@@ -64,7 +68,7 @@ const boot = async () => {
 /** The machine has no network, so its guards reach the table through a unix socket. */
 const serveTable = async () => {
   dynamo = await startDynamo('baton');
-  table = { client: clientOf(dynamo.endpoint), table: 'baton' };
+  table = { client: createTestClient(dynamo.endpoint), table: 'baton' };
   relay = createServer((inner) => {
     const outer = connect(Number(new URL(dynamo.endpoint).port), '127.0.0.1');
     inner.on('error', () => outer.destroy()).pipe(outer);
@@ -282,8 +286,12 @@ describe.each(Object.entries(scenarios))('%s', (title, scenario) => {
       systemctl daemon-reload`);
     await start(name, scenario);
     const run = async (document: string) => {
-      const ran = await machine.run(scriptOf(documentOf(document)), environmentOf(name), 60_000);
-      return ranOf(ran.exitCode, ran.stdout).last;
+      const ran = await machine.run(
+        scriptOf(loadSsmDocument(document)),
+        makeEnvironment(name),
+        60_000,
+      );
+      return toScriptResult(ran.exitCode, ran.stdout).last;
     };
     if (refusal) {
       expect((await run('inspect'))['obstacle']).toMatch(refusal);
@@ -323,7 +331,11 @@ test('the uninstaller leaves no container, and a later fence still knows its nam
   await installer(name, '--uninstall');
   await expectSilent(name, scenario);
   await sh(`docker start ${name}`);
-  const { stdout } = await machine.run(scriptOf(documentOf('fence')), environmentOf(name), 60_000);
+  const { stdout } = await machine.run(
+    scriptOf(loadSsmDocument('fence')),
+    makeEnvironment(name),
+    60_000,
+  );
   expect(stdout).toContain('"ok":true');
   await expectSilent(name, scenario);
 });

@@ -5,10 +5,10 @@ import { factsOf } from '../../../local/node/facts.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { parseCommandLines } from '../../../adapters/os/commands.ts';
 import {
-  documentOf,
-  environmentOf,
-  ranOf,
-  type Ran,
+  loadSsmDocument,
+  makeEnvironment,
+  toScriptResult,
+  type ScriptResult,
 } from '../../integration/documents/document.ts';
 import { RigMachine } from './machine.ts';
 import { missingFor, rootfs } from './rootfs.ts';
@@ -30,13 +30,13 @@ afterAll(() => machine.powerOff());
 
 const sh = async (script: string): Promise<string> =>
   (await machine.run(script, {}, limitMs)).stdout.trim();
-const run = async (document: string, validator: string): Promise<Ran> => {
+const run = async (document: string, validator: string): Promise<ScriptResult> => {
   const { exitCode, stdout } = await machine.run(
-    scriptOf(documentOf(document)),
-    environmentOf(validator),
+    scriptOf(loadSsmDocument(document)),
+    makeEnvironment(validator),
     limitMs,
   );
-  return ranOf(exitCode, stdout);
+  return toScriptResult(exitCode, stdout);
 };
 
 /**

@@ -16,7 +16,11 @@ import { scriptOf } from '../../../local/aws/ssm.ts';
 import { bundleGuard } from '../../../infra/build/bundle-guard.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { Systemctl, parseProperties } from '../../../adapters/os/commands.ts';
-import { documentOf, environmentOf, ranOf } from '../../integration/documents/document.ts';
+import {
+  loadSsmDocument,
+  makeEnvironment,
+  toScriptResult,
+} from '../../integration/documents/document.ts';
 import { RigMachine } from './machine.ts';
 import { missingFor, rootfs } from './rootfs.ts';
 
@@ -381,11 +385,11 @@ test('uninstall of a node that may hold stops and masks the validator, and a fen
   ).toBe('');
   expect(await neighbour()).toBe(beside);
   const { exitCode, stdout } = await machine.run(
-    scriptOf(documentOf('fence')),
-    environmentOf('hub-1'),
+    scriptOf(loadSsmDocument('fence')),
+    makeEnvironment('hub-1'),
     limitMs,
   );
-  expect(ranOf(exitCode, stdout)).toMatchObject({
+  expect(toScriptResult(exitCode, stdout)).toMatchObject({
     code: 0,
     last: { ok: true, unitMasked: true, keyFiles: 0 },
   });

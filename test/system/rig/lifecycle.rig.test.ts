@@ -30,9 +30,9 @@ import {
   otherAccount,
   startEmptyAccount,
 } from '../../integration/accounts/empty-account.ts';
-import { typeIn, type Typing } from '../../integration/accounts/terminal.ts';
+import { runInShell, type Typing } from '../../integration/accounts/terminal.ts';
 import { ensureVenv } from '../../infra/deploy/tools.ts';
-import { commandsIn, read, root } from '../../repo/docs/typed.ts';
+import { extractCommands, read, root } from '../../repo/docs/typed.ts';
 import { releasedTree } from '../../released/tree.ts';
 import { RigMachine } from './machine.ts';
 import { removeGroup } from './node.ts';
@@ -50,7 +50,7 @@ const ids = { amber: 'i-0a11ce0000000001', birch: 'mi-0b0b0000000000002' };
 type Name = keyof typeof ids;
 const dir = mkdtempSync(join(tmpdir(), 'baton-life-'));
 const cwd = join(dir, 'stack');
-const page = commandsIn(read('docs/deploy.md').split('## Next steps')[0] ?? '')
+const page = extractCommands(read('docs/deploy.md').split('## Next steps')[0] ?? '')
   .filter(({ mentioned }) => !mentioned)
   .map(({ line }) => line)
   .filter(Boolean);
@@ -62,7 +62,7 @@ let chain: TickerView;
 let env: NodeJS.ProcessEnv;
 let broken = false;
 
-const type = (line: string, how?: Typing) => typeIn({ cwd, env }, line, how);
+const type = (line: string, how?: Typing) => runInShell({ cwd, env }, line, how);
 const must = async (line: string, how?: Typing, wanted: number | null = 0): Promise<string> => {
   const { code, said } = await type(line, how);
   expect(code, said.slice(-3_000)).toBe(wanted);

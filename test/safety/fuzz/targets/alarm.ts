@@ -5,11 +5,11 @@ import { startOnAlarm } from '../../../../functions/watch/start-on-alarm.ts';
 import { toFactories, FakeWorld } from '../../../support/deps.ts';
 import * as check from '../check.ts';
 import { mutate, weirdText, type Plain } from '../mutate.ts';
-import { hold, same, target, type Outcome, type Target } from '../target.ts';
+import { ensure, ensureEqual, target, type Outcome, type Target } from '../target.ts';
 
 /**
- * What EventBridge and DynamoDB tell: the event of an alarm, up to what is started, and what kind
- * of table it is.
+ * Fuzzes an alarm's EventBridge event, through to the execution that it starts, and DynamoDB's
+ * description of the table.
  */
 
 const prefix = 'baton-failover-';
@@ -60,33 +60,33 @@ const event = target<{ event: unknown }>({
       source: string;
       detail: { alarmName: string; state: { value: string; reason?: string } };
     };
-    same(source, 'aws.cloudwatch', 'the source');
+    ensureEqual(source, 'aws.cloudwatch', 'the source');
     if (execution === null) {
-      hold(
+      ensure(
         detail.state.value !== 'ALARM' && world.inputs.length === 0,
         'an alarm that rings was ignored',
       );
       return 'refused';
     }
-    same(
+    ensureEqual(
       [detail.state.value, detail.alarmName.slice(0, prefix.length)],
       ['ALARM', prefix],
       'what may start',
     );
     const { validator, kind, cause, ...more } = world.inputs[0] as Plain;
-    same(
+    ensureEqual(
       [validator, kind, more],
       [detail.alarmName.slice(prefix.length), 'failover', {}],
       'what was started',
     );
-    hold(
+    ensure(
       check.isExecution(execution) && execution.startsWith(`${String(validator)}.t1.alarm-`),
       'the name of the execution',
     );
-    check.must(isCause, cause, 'a cause');
+    check.assertValid(isCause, cause, 'a cause');
     const { by, reason } = cause as { by: string; reason: string };
-    same(by, detail.alarmName, 'who asked');
-    hold(reason.isWellFormed(), 'half a character');
+    ensureEqual(by, detail.alarmName, 'who asked');
+    ensure(reason.isWellFormed(), 'half a character');
     return 'accepted';
   },
 });
@@ -95,7 +95,7 @@ const table = target<{ answer: unknown }>({
   name: 'table-description',
   about: 'adapters/aws/table.ts safety',
   make: (random, valid) => {
-    const answer: Plain = {
+    const response: Plain = {
       Table: {
         TableName: 'baton',
         ...(random.once(2)
@@ -114,14 +114,14 @@ const table = target<{ answer: unknown }>({
       },
     };
     if (valid) return { answer: { Table: { TableName: 'baton' } } };
-    return { answer: random.once(2) ? answer : mutate(random, answer) };
+    return { answer: random.once(2) ? response : mutate(random, response) };
   },
-  run: async ({ answer }): Promise<Outcome> => {
+  run: async ({ answer: response }): Promise<Outcome> => {
     const { state } = await new TableCheck({
-      client: { send: async () => answer } as never,
+      client: { send: async () => response } as never,
       table: 'baton',
     }).safety();
-    const found = (answer as { Table?: Plain } | null)?.Table;
+    const found = (response as { Table?: Plain } | null)?.Table;
     const {
       Replicas: replicas = [],
       MultiRegionConsistency: consistency,
@@ -129,7 +129,7 @@ const table = target<{ answer: unknown }>({
     } = found ?? {};
     if (state === 'safe') {
       const alone = Array.isArray(replicas) && replicas.length === 0 && version !== '2017.11.29';
-      hold(
+      ensure(
         typeof found?.['TableName'] === 'string' && (consistency === 'STRONG' || alone),
         'a table that is no lock was called safe',
       );

@@ -9,15 +9,15 @@ import { alex, recordOf, v } from '../../../support/core.ts';
 import { toFactories, FakeWorld } from '../../../support/deps.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import * as check from '../check.ts';
-import { executionOf, validator } from '../examples.ts';
+import { randomExecution, validator } from '../examples.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
-import { answerWith, restore } from '../replies.ts';
-import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
+import { stubFetch, restoreFetch } from '../replies.ts';
+import { canary, ensure, ensureEqual, target, type Outcome, type Target } from '../target.ts';
 import { restoreUnknownFields } from '../../../../core/other-builds.ts';
 
 /**
- * The HTTP event of the approvals endpoint through the real handler, and what its client makes of
- * any reply.
+ * Fuzzes the approvals endpoint's HTTP event through the real handler, and the client's handling of
+ * responses.
  */
 
 const statuses = [200, 400, 401, 403, 404, 409, 410, 500, 503];
@@ -59,7 +59,7 @@ const event = target<Event>({
   name: 'answer-event',
   about: 'functions/operators/answer.ts: the HTTP event, from identity and body to the response',
   make: (random, valid) => {
-    const asked: Plain = {
+    const requestBody: Plain = {
       validator,
       purpose: 'approval',
       answer: random.pick(['approve', 'deny']),
@@ -68,10 +68,10 @@ const event = target<Event>({
     };
     const changed =
       valid || random.once(4)
-        ? asked
+        ? requestBody
         : random.once(3)
-          ? { ...asked, by: alex, userArn: alex }
-          : mutate(random, asked);
+          ? { ...requestBody, by: alex, userArn: alex }
+          : mutate(random, requestBody);
     const text = JSON.stringify(changed) ?? '';
     const body =
       valid || !random.once(5) ? text : random.once(3) ? approved(text) : mutateText(random, text);
@@ -108,33 +108,33 @@ const event = target<Event>({
       toFactories(world.deps()),
     );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
-    hold(statuses.includes(response.statusCode), `status ${response.statusCode}`);
-    hold(
+    ensure(statuses.includes(response.statusCode), `status ${response.statusCode}`);
+    ensure(
       !response.body.includes(canary) && !/\bat .*\.ts:/.test(response.body),
       'the response tells what is nobody’s business',
     );
-    hold(response.body.length < 8_000, `a response of ${response.body.length} letters`);
-    const told: unknown = JSON.parse(response.body);
+    ensure(response.body.length < 8_000, `a response of ${response.body.length} letters`);
+    const responseBody: unknown = JSON.parse(response.body);
     const decisions = world.approvals.get(id)?.decisions ?? [];
     if (response.statusCode !== 200) {
-      check.must(isFailure, told, 'a refusal');
-      same([decisions, world.handed], [[], []], 'what a refused request left behind');
+      check.assertValid(isFailure, responseBody, 'a refusal');
+      ensureEqual([decisions, world.handed], [[], []], 'what a refused request left behind');
       return 'refused';
     }
-    check.must(isReply, told, 'a reply');
+    check.assertValid(isReply, responseBody, 'a reply');
     const iam = (given as { requestContext: { authorizer: { iam: { userArn: unknown } } } })
       .requestContext.authorizer.iam;
-    same(
+    ensureEqual(
       decisions.map(({ by }) => by),
       [iam.userArn],
       'who answered',
     );
     const { body, isBase64Encoded } = given as { body: string; isBase64Encoded?: boolean };
-    const asked = JSON.parse(
+    const requestBody = JSON.parse(
       isBase64Encoded === true ? Buffer.from(body, 'base64').toString('utf8') : body,
     ) as Plain;
-    check.must(isRequest, asked, 'a body');
-    same([world.handed.length, world.handed[0]?.token], [1, canary], 'what was handed over');
+    check.assertValid(isRequest, requestBody, 'a body');
+    ensureEqual([world.handed.length, world.handed[0]?.token], [1, canary], 'what was handed over');
     return 'accepted';
   },
 });
@@ -162,7 +162,7 @@ const reply = target<{ status: number; body: string }>({
       state: random.pick(['pending', 'approved', 'denied']),
       counted: random.below(3),
       quorum: random.between(1, 3),
-      execution: executionOf(random),
+      execution: randomExecution(random),
       validator,
     };
     const bad: Plain = {
@@ -181,16 +181,16 @@ const reply = target<{ status: number; body: string }>({
     };
   },
   run: async ({ status, body }): Promise<Outcome> => {
-    answerWith(() => ({ status, body }));
+    stubFetch(() => ({ status, body }));
     const found = await client.submit(request);
-    hold(status === 200, `status ${status} was taken for a reply`);
-    // A newer stack may say more, which is kept out of sight.
-    check.must(isReply, structuredClone(found), 'a reply');
-    same(restoreUnknownFields(found), JSON.parse(body), 'the reply');
-    same(found.validator, validator, 'the validator');
+    ensure(status === 200, `status ${status} was taken for a reply`);
+    // A newer stack may add fields, which the client hides.
+    check.assertValid(isReply, structuredClone(found), 'a reply');
+    ensureEqual(restoreUnknownFields(found), JSON.parse(body), 'the reply');
+    ensureEqual(found.validator, validator, 'the validator');
     return 'accepted';
   },
-  close: restore,
+  close: restoreFetch,
 });
 
-export const answerTargets: readonly Target[] = [event, reply];
+export const decisionTargets: readonly Target[] = [event, reply];

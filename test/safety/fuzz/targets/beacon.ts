@@ -2,13 +2,13 @@ import recorded from '../../../../chains/ethereum/fixtures/prysm.json' with { ty
 import { chains, type PreviousProbe } from '../../../../chains/index.ts';
 import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { configOf } from '../../../support/core.ts';
-import { answerWith, restore } from '../replies.ts';
-import { hold, same, target } from '../target.ts';
+import { stubFetch, restoreFetch } from '../replies.ts';
+import { ensure, ensureEqual, target } from '../target.ts';
 import { jsonText } from './ethereum.ts';
 
 /**
- * What a beacon node may answer: a hostile one must never look like a vote that it does not show,
- * nor make the probe throw.
+ * Fuzzes a beacon node's responses. The probe must never throw, or report a vote that the responses
+ * do not show.
  */
 
 interface Reply {
@@ -16,7 +16,7 @@ interface Reply {
   readonly body: unknown;
 }
 const replies: Readonly<Record<string, Reply>> = recorded.replies;
-const askedFor =
+const validatorsPath =
   Object.keys(replies).find((path) => path.includes('/states/head/validators?id=')) ?? '';
 const genesis = (
   replies['GET /eth/v1/beacon/genesis']?.body as { data: { genesis_validators_root: string } }
@@ -26,7 +26,7 @@ const beaconConfig: ValidatorConfig = {
   chain: {
     kind: 'ethereum',
     mode: 'signer',
-    publicKeys: [...askedFor.matchAll(/id=(0x[0-9a-f]{96})/g)].map(([, key]) => key),
+    publicKeys: [...validatorsPath.matchAll(/id=(0x[0-9a-f]{96})/g)].map(([, key]) => key),
     genesisValidatorsRoot: genesis,
     slotsPerEpoch: 8,
   },
@@ -64,7 +64,7 @@ export const beacon = target<{
           },
   }),
   run: async (input) => {
-    answerWith(
+    stubFetch(
       (url, body) =>
         input.replies[`${body === '' ? 'GET' : 'POST'} ${url.pathname}${url.search}`] ?? {
           status: 404,
@@ -72,20 +72,20 @@ export const beacon = target<{
         },
     );
     const { result, memory } = await chains.probe(beaconConfig, 'east', input.before, never);
-    hold(result.sentence.length <= 300, 'the sentence is too long');
-    same(memory.observation, result.observation, 'what is remembered');
-    hold(result.head === null || Number.isSafeInteger(result.head), 'a head that is none');
+    ensure(result.sentence.length <= 300, 'the sentence is too long');
+    ensureEqual(memory.observation, result.observation, 'what is remembered');
+    ensure(result.head === null || Number.isSafeInteger(result.head), 'a head that is none');
     const blocks = Object.entries(input.replies).filter(
       ([path, { status }]) => path.includes('/blocks/') && status === 200,
     );
     const nothing = blocks.every(([, { body }]) => !body.includes('proposer_index'));
-    hold(
+    ensure(
       result.observation !== 'signing' || !nothing || input.before !== null,
       'signing that no block shows',
     );
     const landed = await chains.findSignature(beaconConfig, 'east', head - 5, never);
-    hold(!landed.signed || (landed.head !== null && !nothing), 'a vote that no block shows');
+    ensure(!landed.signed || (landed.head !== null && !nothing), 'a vote that no block shows');
     return result.observation === 'unobservable' ? 'refused' : 'accepted';
   },
-  close: restore,
+  close: restoreFetch,
 });

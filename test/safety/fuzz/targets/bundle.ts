@@ -5,14 +5,14 @@ import {
   withoutSecrets,
   type BundleRecord,
 } from '../../../../cli/bundle/format.ts';
-import { leasePlain, reportPlain } from '../examples.ts';
+import { randomLease, randomReport } from '../examples.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { canary, hold, same, target } from '../target.ts';
+import { canary, ensure, ensureEqual, target } from '../target.ts';
 
 /**
- * The text of a bundle: what is accepted is, letter by letter, the one text of its records, and
- * every claim about it can be told.
+ * Fuzzes a bundle's text. Accepted text must be exactly the canonical form of its records, and
+ * every claim must get a result.
  */
 
 const kinds = [
@@ -31,8 +31,8 @@ const kinds = [
   'event',
 ];
 
-const recordOf = (random: Random): BundleRecord => {
-  const given = random.once(2) ? leasePlain(random) : reportPlain(random);
+const randomRecord = (random: Random): BundleRecord => {
+  const given = random.once(2) ? randomLease(random) : randomReport(random);
   const content = withoutSecrets(
     random.once(2)
       ? given
@@ -48,13 +48,12 @@ export const bundle = target<{ text: string }>({
   name: 'bundle',
   about: 'cli/bundle/format.ts checkBundle, cli/verify-bundle/claims.ts',
   make: (random, valid) => {
-    const records = Array.from({ length: random.between(1, 6) }, () => recordOf(random));
+    const records = Array.from({ length: random.between(1, 6) }, () => randomRecord(random));
     const { text } = formatBundle(records);
     if (valid) return { text };
     if (random.once(40)) return { text: `${text}${brackets(random)}\n` };
     if (random.once(20)) return { text: noise(random) };
-    // A file whose hashes are right and whose records are anything: what is claimed of it must be
-    // told, whatever it is.
+    // A file with valid hashes and arbitrary records: every claim must still get a result.
     if (random.once(3)) {
       const strange = records.map(({ kind, content }) => ({
         kind,
@@ -70,13 +69,13 @@ export const bundle = target<{ text: string }>({
   run: ({ text }) => {
     const found = checkBundle(text);
     if (!found.ok) {
-      hold(found.why.length > 0 && found.why.length < 200, 'it does not say why');
+      ensure(found.why.length > 0 && found.why.length < 200, 'it does not say why');
       return 'refused';
     }
-    same(formatBundle(found.records).text, text, 'the text of what was accepted');
-    hold(!text.includes(canary), 'a secret is in it');
+    ensureEqual(formatBundle(found.records).text, text, 'the text of what was accepted');
+    ensure(!text.includes(canary), 'a secret is in it');
     const claims = checkClaims(found.records);
-    hold(
+    ensure(
       claims.length === 7 && claims.every(({ sentence }) => sentence.length > 0),
       'a claim is not told',
     );

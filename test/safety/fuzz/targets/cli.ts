@@ -31,15 +31,15 @@ import { createDecisionClient } from '../../../support/decision-client.ts';
 import { alex, configOf, leaseOf, recordOf, robin, yaml } from '../../../support/core.ts';
 import { unmeasured } from '../../../support/measure.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
-import { itemOf, plainOf, type Item } from '../attributes.ts';
+import { toItem, fromAttribute, type Item } from '../attributes.ts';
 import * as check from '../check.ts';
 import { weirdText, type Plain } from '../mutate.ts';
-import { hold, target, type Outcome } from '../target.ts';
+import { ensure, target, type Outcome } from '../target.ts';
 import { createRequestClient } from '../../../support/request-client.ts';
 
 /**
- * What a person types, through the commands and the real adapters: whatever is written must be
- * readable again.
+ * Fuzzes operator input through the commands and the real adapters. Everything that is written must
+ * be readable again.
  */
 
 interface Input {
@@ -55,18 +55,20 @@ const stateMachine = 'arn:aws:states:x:1:stateMachine:baton';
 const planHash = 'ab'.repeat(32);
 const pk = (key: string): { pk: AttributeValue } => ({ pk: { S: key } });
 
-/** Only the fields that were asked for. */
-const projected = (
+/** Keeps only the requested attributes. */
+const project = (
   item: Item | undefined,
-  { ProjectionExpression: asked, ExpressionAttributeNames: names = {} }: GetItemCommandInput,
+  { ProjectionExpression: projection, ExpressionAttributeNames: names = {} }: GetItemCommandInput,
 ): Item | undefined =>
-  item && asked !== undefined
+  item && projection !== undefined
     ? Object.fromEntries(
         Object.values(names).flatMap((name) => (item[name] ? [[name, item[name]] as const] : [])),
       )
     : item;
 
-/** A table of one client: no conditions, but the updates of the lease as DynamoDB makes them. */
+/**
+ * A table for a single client. It ignores conditions, but applies lease updates as DynamoDB does.
+ */
 class FakeTable {
   readonly items = new Map<string, Item>();
   readonly written: string[] = [];
@@ -83,7 +85,7 @@ class FakeTable {
     }
     const key = ((input['Key'] ?? input['Item']) as { pk: { S: string } }).pk.S;
     if (command.constructor.name === 'GetItemCommand') {
-      return { Item: projected(this.items.get(key), input as unknown as GetItemCommandInput) };
+      return { Item: project(this.items.get(key), input as unknown as GetItemCommandInput) };
     }
     this.written.push(key);
     if (command.constructor.name === 'PutItemCommand') this.items.set(key, input['Item'] as Item);
@@ -119,7 +121,7 @@ const stored = Object.entries({
   'lease#hub-1': leaseOf(),
   'approvals#hub-1': { open: id },
   [`approval#${id}`]: recordOf({ planHash, expiresAtMs: 1e15 }),
-}).map(([key, value]): [string, Item] => [key, { ...itemOf(value as Plain), ...pk(key) }]);
+}).map(([key, value]): [string, Item] => [key, { ...toItem(value as Plain), ...pk(key) }]);
 
 let file = '';
 let folder = '';
@@ -148,7 +150,7 @@ const isStart = check.isShape({
   cause: check.isCause,
 });
 
-const worldFor = ({
+const createContext = ({
   command,
 }: Input): { context: Context; table: FakeTable; started: { name: unknown; input: Plain }[] } => {
   const table = new FakeTable();
@@ -173,7 +175,7 @@ const worldFor = ({
       return { status: 'RUNNING', events: [] };
     },
   };
-  // Nobody waits, and nobody sees the chain.
+  // Sleeps return immediately, and the chain is unobservable.
   const clock = Object.assign(new VirtualClock(), { sleep: async () => undefined });
   const seen: Context['chains'] = {
     ...chains,
@@ -311,7 +313,7 @@ export const cli = target<Input>({
     };
   },
   run: async (input): Promise<Outcome> => {
-    const { context, table, started } = worldFor(input);
+    const { context, table, started } = createContext(input);
     let failed: Error | null = null;
     try {
       await call(context, input);
@@ -322,15 +324,19 @@ export const cli = target<Input>({
       const { pk: _pk, ...item } = table.items.get(key) ?? {};
       const valid = checks[key.split('#')[0] ?? ''];
       if (valid) {
-        check.must(valid, plainOf({ M: item })?.plain, `what ${input.command} wrote under ${key}`);
+        check.assertValid(
+          valid,
+          fromAttribute({ M: item })?.plain,
+          `what ${input.command} wrote under ${key}`,
+        );
       }
     }
     for (const one of started) {
-      check.must(check.isExecution, one.name, 'the name of an execution');
-      check.must(isStart, one.input, 'the input of an execution');
+      check.assertValid(check.isExecution, one.name, 'the name of an execution');
+      check.assertValid(isStart, one.input, 'the input of an execution');
     }
     if (failed !== null) throw failed;
-    hold(input.command === 'apply' || input.name.length <= 80, 'a name of any length was taken');
+    ensure(input.command === 'apply' || input.name.length <= 80, 'a name of any length was taken');
     return 'accepted';
   },
 });

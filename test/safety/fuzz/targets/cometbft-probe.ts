@@ -4,17 +4,17 @@ import type { Observation } from '../../../../core/watch/verdict.ts';
 import { configOf } from '../../../support/core.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { answerWith, restore } from '../replies.ts';
-import { hold, same, target } from '../target.ts';
+import { stubFetch, restoreFetch } from '../replies.ts';
+import { ensure, ensureEqual, target } from '../target.ts';
 
 /**
- * What a CometBFT endpoint may answer: a hostile one must never look like a signature, nor make a
- * probe throw.
+ * Fuzzes a CometBFT endpoint's responses. The probe must never throw, or report a signature that
+ * they do not show.
  */
 
 interface Input {
   readonly status: string;
-  /** `@` stands for the height that was asked for. */
+  /** `@` is replaced by the requested height. */
   readonly commit: string;
   readonly validators: string;
   readonly http: number;
@@ -23,9 +23,9 @@ interface Input {
   readonly ask: 'look' | 'landed' | 'head';
 }
 
-export const me = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
+export const ownAddress = toAddress('YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=');
 const config = configOf();
-const largestBody = 2_000_000;
+const maxBodyBytes = 2_000_000;
 
 const text = (random: Random, valid: boolean, value: Plain): string => {
   if (valid || random.once(3)) return JSON.stringify(value);
@@ -49,7 +49,7 @@ const at = (value: unknown, ...path: readonly (string | number)[]): unknown => {
   return found;
 };
 const parsed = (body: string, http: number): unknown => {
-  if (http !== 200 || Buffer.byteLength(body) > largestBody) return undefined;
+  if (http !== 200 || Buffer.byteLength(body) > maxBodyBytes) return undefined;
   try {
     return JSON.parse(body);
   } catch {
@@ -61,19 +61,23 @@ const height = (value: unknown): number | null => {
   for (const letter of value) if (letter < '0' || letter > '9') return null;
   return Number(value);
 };
-export const headIn = (body: string, http: number, chain: string): number | null => {
+export const findHead = (body: string, http: number, chain: string): number | null => {
   const sync = at(parsed(body, http), 'result', 'sync_info');
   const network = at(parsed(body, http), 'result', 'node_info', 'network');
   return network === chain && at(sync, 'catching_up') === false
     ? height(at(sync, 'latest_block_height'))
     : null;
 };
-/** Null when the answer is no commit of that height. */
-const signedIn = ({ commit, http }: Input, asked: number): boolean | null => {
-  const signed = at(parsed(commit.replace('@', String(asked)), http), 'result', 'signed_header');
+/** Null if the response is not a commit at that height. */
+const isSigned = ({ commit, http }: Input, requestedHeight: number): boolean | null => {
+  const signed = at(
+    parsed(commit.replace('@', String(requestedHeight)), http),
+    'result',
+    'signed_header',
+  );
   const list = at(signed, 'commit', 'signatures');
   if (
-    height(at(signed, 'header', 'height')) !== asked ||
+    height(at(signed, 'header', 'height')) !== requestedHeight ||
     !Array.isArray(list) ||
     list.length > 10_000
   ) {
@@ -88,9 +92,11 @@ const signedIn = ({ commit, http }: Input, asked: number): boolean | null => {
   ) {
     return null;
   }
-  return list.some((one) => at(one, 'validator_address') === me && at(one, 'block_id_flag') !== 1);
+  return list.some(
+    (one) => at(one, 'validator_address') === ownAddress && at(one, 'block_id_flag') !== 1,
+  );
 };
-const inSet = ({ validators, http }: Input): boolean | null => {
+const isInSet = ({ validators, http }: Input): boolean | null => {
   const list = at(parsed(validators, http), 'result', 'validators');
   if (
     !Array.isArray(list) ||
@@ -100,17 +106,17 @@ const inSet = ({ validators, http }: Input): boolean | null => {
     return null;
   }
   return list.every((one) => typeof at(one, 'address') === 'string')
-    ? list.some((one) => at(one, 'address') === me)
+    ? list.some((one) => at(one, 'address') === ownAddress)
     : null;
 };
 
-const beforeOf = ({ head }: Input): PreviousProbe | null =>
+const toPreviousProbe = ({ head }: Input): PreviousProbe | null =>
   head === null
     ? null
     : { agoMs: 5_000, memory: { head, lastSigned: 3, stillMs: 0, observation: 'failing' } };
 
 const expected = (input: Input): { observation: Observation; head: number | null } => {
-  const head = headIn(input.status, input.http, 'hub');
+  const head = findHead(input.status, input.http, 'hub');
   const blind = { observation: 'unobservable', head: null } as const;
   if (head === null) return blind;
   if (input.head !== null && head <= input.head) {
@@ -120,12 +126,12 @@ const expected = (input: Input): { observation: Observation; head: number | null
   const from = Math.max(1, final - 4, input.head ?? final - 1);
   const seen: boolean[] = [];
   for (let one = from; one <= final; one += 1) {
-    const signed = signedIn(input, one);
+    const signed = isSigned(input, one);
     if (signed === null) return blind;
     seen.push(signed);
   }
   if (seen.includes(true)) return { observation: 'signing', head };
-  return seen.length > 0 && inSet(input) === true ? { observation: 'failing', head } : blind;
+  return seen.length > 0 && isInSet(input) === true ? { observation: 'failing', head } : blind;
 };
 
 const never = new AbortController().signal;
@@ -133,7 +139,7 @@ const never = new AbortController().signal;
 export const cometbftProbe = target<Input>({
   name: 'cometbft-probe',
   about: 'chains/cometbft/probe.ts look, landed and head, chains/index.ts headOf',
-  // Up to eight answers of up to two million bytes each.
+  // Up to eight responses of up to two million bytes each.
   budgetMs: ({ status, commit, validators }) =>
     Math.max(250, (status.length + commit.length + validators.length) / 2_000),
   make: (random, valid) => {
@@ -141,7 +147,7 @@ export const cometbftProbe = target<Input>({
     const mine = random.once(2);
     const signatures = [
       { block_id_flag: 2, validator_address: 'OTHER' },
-      ...(mine ? [{ block_id_flag: random.between(2, 3), validator_address: me }] : []),
+      ...(mine ? [{ block_id_flag: random.between(2, 3), validator_address: ownAddress }] : []),
     ];
     return {
       status: text(random, valid, {
@@ -154,7 +160,10 @@ export const cometbftProbe = target<Input>({
         result: { signed_header: { header: { height: '@', time: 'x' }, commit: { signatures } } },
       }),
       validators: text(random, valid, {
-        result: { validators: [{ address: 'OTHER' }, { address: me, power: '1' }], total: '2' },
+        result: {
+          validators: [{ address: 'OTHER' }, { address: ownAddress, power: '1' }],
+          total: '2',
+        },
       }),
       http: valid || !random.once(40) ? 200 : random.pick([302, 400, 404, 500]),
       head: random.once(3) ? null : head - random.between(valid ? 1 : 0, 9),
@@ -163,7 +172,7 @@ export const cometbftProbe = target<Input>({
     };
   },
   run: async (input) => {
-    answerWith(({ pathname, searchParams }) => ({
+    stubFetch(({ pathname, searchParams }) => ({
       status: input.http,
       body:
         pathname === '/status'
@@ -172,33 +181,37 @@ export const cometbftProbe = target<Input>({
             ? input.commit.replace('@', searchParams.get('height') ?? '')
             : input.validators,
     }));
-    const head = headIn(input.status, input.http, 'hub');
+    const head = findHead(input.status, input.http, 'hub');
     if (input.ask === 'head') {
-      same(await chains.getHead(config, never), head, 'the head');
+      ensureEqual(await chains.getHead(config, never), head, 'the head');
       return head === null ? 'refused' : 'accepted';
     }
     if (input.ask === 'landed') {
       const landed = await chains.findSignature(config, 'west', input.above, never);
-      const asked =
+      const requested =
         head === null
           ? []
           : Array.from({ length: 5 }, (_, index) => head - index).filter(
               (one) => one > input.above,
             );
-      hold(
-        !landed.signed || asked.some((one) => signedIn(input, one) === true),
+      ensure(
+        !landed.signed || requested.some((one) => isSigned(input, one) === true),
         'a signature landed that is in no commit',
       );
       return landed.head === null ? 'refused' : 'accepted';
     }
-    const { result, memory } = await chains.probe(config, 'east', beforeOf(input), never);
-    same({ observation: result.observation, head: result.head }, expected(input), 'what was seen');
-    hold(result.sentence.length <= 300, 'the sentence is too long');
-    hold(
+    const { result, memory } = await chains.probe(config, 'east', toPreviousProbe(input), never);
+    ensureEqual(
+      { observation: result.observation, head: result.head },
+      expected(input),
+      'what was seen',
+    );
+    ensure(result.sentence.length <= 300, 'the sentence is too long');
+    ensure(
       memory.observation === result.observation && memory.stillMs >= 0,
       'the memory says something else',
     );
     return result.observation === 'unobservable' ? 'refused' : 'accepted';
   },
-  close: restore,
+  close: restoreFetch,
 });

@@ -1,12 +1,9 @@
 import { lacksVoteFrom, parseAwaitedRound } from '../../../../chains/cometbft/round.ts';
 import { consensusState, voterAddresses } from '../../../support/cometbft-round.ts';
 import { mutate, mutateText, type Plain } from '../mutate.ts';
-import { hold, target } from '../target.ts';
+import { ensure, target } from '../target.ts';
 
-/**
- * What a node may say of the round in progress: a hostile one never names a vote that nobody could
- * owe.
- */
+/** Fuzzes a node's report of the current round. The parser must never return an impossible vote. */
 
 const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
 
@@ -26,18 +23,18 @@ export const cometbftRound = target<{ readonly text: string }>({
     const text = JSON.stringify(valid ? value : mutate(random, value)) ?? 'undefined';
     return { text: valid || random.once(2) ? text : mutateText(random, text) };
   },
-  // Whoever asks takes every error for a node that does not tell.
+  // The caller treats any error as "the node does not know".
   refuses: (error) => error instanceof Error,
   run: ({ text }) => {
     const waiting = parseAwaitedRound(JSON.parse(text));
     if (waiting === null) return 'accepted';
     const { height, round, step } = waiting.duty;
-    hold(
+    ensure(
       [height, round].every((one) => Number.isSafeInteger(one) && one >= 0),
       'a height and a round',
     );
-    hold(step === 2 || step === 3, 'a prevote or a precommit');
-    hold(
+    ensure(step === 2 || step === 3, 'a prevote or a precommit');
+    ensure(
       lacksVoteFrom(waiting, own) || text.includes(`:${own.slice(0, 12)} `),
       'a vote that stands in the answer',
     );

@@ -6,32 +6,43 @@ import { restoreUnknownFields } from '../../../../core/other-builds.ts';
 import { parseWith } from '../../../../core/parse.ts';
 import { toFactories, FakeWorld } from '../../../support/deps.ts';
 import * as check from '../check.ts';
-import { executionOf, nodeOf, planPlain, termOf, validator } from '../examples.ts';
+import { randomExecution, randomNode, randomPlan, randomTerm, validator } from '../examples.ts';
 import { mutate, weirdText, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { canary, hold, same, target, type Outcome, type Target, cleaned } from '../target.ts';
+import {
+  canary,
+  ensure,
+  ensureEqual,
+  target,
+  type Outcome,
+  type Target,
+  normalizeText,
+} from '../target.ts';
 
 /**
- * The inputs of every task through the frame that all handlers have, the answer of a person, and
- * the environment.
+ * Fuzzes each task's input through the shared middleware, an approver's decision, and the
+ * environment variables.
  */
 
-interface Verb {
+interface TaskSpec {
   readonly name: string;
   readonly make: (random: Random) => Plain;
   readonly check: (value: unknown) => boolean;
   readonly call: (input: unknown) => Promise<unknown>;
 }
 interface Input {
-  readonly verb: number;
+  readonly task: number;
   readonly value: unknown;
 }
 
 const deps: Deps = new FakeWorld().deps();
 const context = { getRemainingTimeInMillis: () => 10_000 } as never;
 
-/** The real frame around an act that tells what it was given. */
-const framed = (name: string, input: Parameters<typeof parseWith>[0]): Verb['call'] => {
+/** Wraps the real middleware around a handler that returns its input. */
+const wrapInMiddleware = (
+  name: string,
+  input: Parameters<typeof parseWith>[0],
+): TaskSpec['call'] => {
   let given: unknown;
   const handler = createHandler(
     { name, input, output: contract.settle.output },
@@ -48,22 +59,22 @@ const framed = (name: string, input: Parameters<typeof parseWith>[0]): Verb['cal
   };
 };
 
-const driven = (random: Random): Plain => ({
+const randomClaim = (random: Random): Plain => ({
   validator,
-  term: termOf(random),
-  claim: executionOf(random),
+  term: randomTerm(random),
+  claim: randomExecution(random),
 });
-const isDriven = { validator: check.isValidatorId, term: check.isTerm, claim: check.isExecution };
+const claimShape = { validator: check.isValidatorId, term: check.isTerm, claim: check.isExecution };
 const pass = check.isInt(1, 10_000);
 const waited = check.isFinite(0, 86_400_000);
 const kind = check.isOneOf('failover', 'switchover');
-const asked = (random: Random): Plain => ({
+const randomRequest = (random: Random): Plain => ({
   validator,
   kind: random.pick(['failover', 'switchover']),
   cause: { kind: 'operator', by: 'x', reason: 'y' },
-  ...(random.once(2) ? { to: nodeOf(random) } : {}),
+  ...(random.once(2) ? { to: randomNode(random) } : {}),
 });
-const isAsked = {
+const requestShape = {
   validator: check.isValidatorId,
   kind,
   to: check.maybe(check.isNodeId),
@@ -71,29 +82,29 @@ const isAsked = {
 };
 const text = check.isText(0, Infinity);
 
-const verbs: readonly Verb[] = [
+const tasks: readonly TaskSpec[] = [
   {
     name: 'executionInput',
-    make: asked,
-    check: check.isShape(isAsked),
-    call: framed('Execution', contract.executionInput),
+    make: randomRequest,
+    check: check.isShape(requestShape),
+    call: wrapInMiddleware('Execution', contract.executionInput),
   },
   {
     name: 'Assess',
-    make: (random) => ({ ...asked(random), execution: executionOf(random) }),
-    check: check.isShape({ ...isAsked, execution: check.isExecution }),
-    call: framed('Assess', contract.assess.input),
+    make: (random) => ({ ...randomRequest(random), execution: randomExecution(random) }),
+    check: check.isShape({ ...requestShape, execution: check.isExecution }),
+    call: wrapInMiddleware('Assess', contract.assess.input),
   },
   {
     name: 'RequestApproval',
     make: (random) => ({
-      plan: planPlain(random),
+      plan: randomPlan(random),
       planHash: random.hex(64),
       seconds: random.between(1, 900),
       token: canary,
       ...(random.once(2)
         ? { purpose: 'approval' }
-        : { purpose: 'attestation', term: termOf(random), node: nodeOf(random) }),
+        : { purpose: 'attestation', term: randomTerm(random), node: randomNode(random) }),
     }),
     check: (value) => {
       const shared = {
@@ -112,12 +123,12 @@ const verbs: readonly Verb[] = [
         })(value)
       );
     },
-    call: framed('RequestApproval', contract.requestApproval.input),
+    call: wrapInMiddleware('RequestApproval', contract.requestApproval.input),
   },
   {
     name: 'TakeTerm',
     make: (random) => ({
-      plan: planPlain(random),
+      plan: randomPlan(random),
       planHash: random.hex(64),
       approvalId: random.once(2) ? null : random.hex(32),
     }),
@@ -126,69 +137,69 @@ const verbs: readonly Verb[] = [
       planHash: check.isHex(64),
       approvalId: check.orNull(text),
     }),
-    call: framed('TakeTerm', contract.takeTerm.input),
+    call: wrapInMiddleware('TakeTerm', contract.takeTerm.input),
   },
   {
     name: 'Fence',
     make: (random) => ({
-      ...driven(random),
-      holder: nodeOf(random),
+      ...randomClaim(random),
+      holder: randomNode(random),
       planHash: random.hex(64),
       pass: random.between(1, 10_000),
       waitedMs: 1.5,
       approvalId: null,
     }),
     check: check.isShape({
-      ...isDriven,
+      ...claimShape,
       holder: check.isNodeId,
       planHash: check.isHex(64),
       pass,
       waitedMs: waited,
       approvalId: check.orNull(text),
     }),
-    call: framed('Fence', contract.fence.input),
+    call: wrapInMiddleware('Fence', contract.fence.input),
   },
   {
     name: 'ReleaseKey',
-    make: (random) => ({ ...driven(random), candidate: nodeOf(random) }),
-    check: check.isShape({ ...isDriven, candidate: check.isNodeId }),
-    call: framed('ReleaseKey', contract.releaseKey.input),
+    make: (random) => ({ ...randomClaim(random), candidate: randomNode(random) }),
+    check: check.isShape({ ...claimShape, candidate: check.isNodeId }),
+    call: wrapInMiddleware('ReleaseKey', contract.releaseKey.input),
   },
   {
     name: 'Verify',
     make: (random) => ({
-      ...driven(random),
-      holder: nodeOf(random),
+      ...randomClaim(random),
+      holder: randomNode(random),
       pass: 1,
       waitedMs: 0,
       baseline: random.once(2) ? null : random.below(1e9),
     }),
     check: check.isShape({
-      ...isDriven,
+      ...claimShape,
       holder: check.isNodeId,
       pass,
       waitedMs: waited,
       baseline: check.orNull(check.isInt(0)),
     }),
-    call: framed('Verify', contract.verify.input),
+    call: wrapInMiddleware('Verify', contract.verify.input),
   },
   {
     name: 'Settle',
-    make: driven,
-    check: check.isShape(isDriven),
-    call: framed('Settle', contract.settle.input),
+    make: randomClaim,
+    check: check.isShape(claimShape),
+    call: wrapInMiddleware('Settle', contract.settle.input),
   },
   {
     name: 'Rejoin',
-    make: (random) => ({ ...driven(random), node: nodeOf(random) }),
-    check: check.isShape({ ...isDriven, node: check.isNodeId }),
-    call: framed('Rejoin', contract.rejoin.input),
+    make: (random) => ({ ...randomClaim(random), node: randomNode(random) }),
+    check: check.isShape({ ...claimShape, node: check.isNodeId }),
+    call: wrapInMiddleware('Rejoin', contract.rejoin.input),
   },
   {
     name: 'Reinstate',
-    make: (random) => ({ ...driven(random), holder: nodeOf(random) }),
-    check: check.isShape({ ...isDriven, holder: check.isNodeId }),
-    call: framed('Reinstate', contract.reinstate.input),
+    make: (random) => ({ ...randomClaim(random), holder: randomNode(random) }),
+    check: check.isShape({ ...claimShape, holder: check.isNodeId }),
+    call: wrapInMiddleware('Reinstate', contract.reinstate.input),
   },
   {
     name: 'answer',
@@ -201,7 +212,7 @@ const verbs: readonly Verb[] = [
     check: check.isShape({
       answer: check.isOneOf('approved', 'denied'),
       approvalId: check.isHex(32),
-      by: check.listOf(text),
+      by: check.isList(text),
       sentence: check.isText(1, 2_000),
     }),
     call: async (value) =>
@@ -214,19 +225,19 @@ const taskInput = target<Input>({
   about:
     'functions/contract.ts through functions/middleware/handler.ts, and the answer of SendTaskSuccess',
   make: (random, valid) => {
-    const verb = random.below(verbs.length);
-    const value = (verbs[verb] as Verb).make(random);
+    const task = random.below(tasks.length);
+    const value = (tasks[task] as TaskSpec).make(random);
     return {
-      verb,
+      task,
       value: valid ? value : random.once(8) ? weirdText(random) : mutate(random, value),
     };
   },
-  run: async ({ verb, value }): Promise<Outcome> => {
-    const { name, call, check: isValid } = verbs[verb] as Verb;
+  run: async ({ task, value }): Promise<Outcome> => {
+    const { name, call, check: isValid } = tasks[task] as TaskSpec;
     const found = await call(value);
-    // Without what a workflow of another build has said beside it.
-    check.must(isValid, structuredClone(found), `an input of ${name}`);
-    same(cleaned(restoreUnknownFields(found)), cleaned(value), 'the input');
+    // The clone drops the hidden fields that a workflow of another build added.
+    check.assertValid(isValid, structuredClone(found), `an input of ${name}`);
+    ensureEqual(normalizeText(restoreUnknownFields(found)), normalizeText(value), 'the input');
     return 'accepted';
   },
 });
@@ -271,17 +282,17 @@ const env = target<{ values: Record<string, string> }>({
       names.map((name) => [name, readEnv(name)]),
     );
     for (const name of flags) {
-      hold(readEnv(name) === (process.env[name] === 'true'), `${name} is another`);
+      ensure(readEnv(name) === (process.env[name] === 'true'), `${name} is another`);
     }
     for (const name of names) {
-      const least = name === 'BATON_KMS_KEY' ? 1 : 3;
-      hold(
-        found[name] === process.env[name] && check.isText(least, Infinity)(found[name]),
+      const minLength = name === 'BATON_KMS_KEY' ? 1 : 3;
+      ensure(
+        found[name] === process.env[name] && check.isText(minLength, Infinity)(found[name]),
         `${name} is another`,
       );
     }
     for (const name of ['BATON_STATE_MACHINE', 'BATON_TOPIC']) {
-      hold(String(found[name]).startsWith('arn:'), `${name} is no ARN`);
+      ensure(String(found[name]).startsWith('arn:'), `${name} is no ARN`);
     }
     return 'accepted';
   },

@@ -12,19 +12,19 @@ import { HistoryStore, type StoreDisk } from '../../../../chains/ethereum/signer
 import { systemClock } from '../../../../adapters/os/clock.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { hold, same, target, type Outcome, type Target } from '../target.ts';
+import { ensure, ensureEqual, target, type Outcome, type Target } from '../target.ts';
 
 /**
- * What clients and keymanagers say. Nothing of it may make a mark lower, a key of nobody, or a
- * message that conflicts.
+ * Fuzzes input from validator clients and keymanagers. It must never lower a watermark, yield an
+ * unknown key, or get conflicting messages signed.
  */
 
-const keyOf = (fill: string): string => `0x${fill.repeat(48)}`;
-const keys = [keyOf('a1'), keyOf('b2')];
+const makeKey = (fill: string): string => `0x${fill.repeat(48)}`;
+const keys = [makeKey('a1'), makeKey('b2')];
 const chain = `0x${'0a'.repeat(32)}`;
-const floor: EthereumWatermark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
+const startingWatermark: EthereumWatermark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
 
-/** A value as JSON, hostile unless `valid`. */
+/** Serialises a value as JSON, mutated unless `valid`. */
 export const jsonText = (random: Random, value: unknown, valid: boolean): string => {
   if (valid) return JSON.stringify(value);
   if (random.once(12)) return noise(random);
@@ -52,8 +52,8 @@ const exported = (random: Random): unknown => ({
   })),
 });
 
-/** By hand: the highest of each part over all that was read. */
-const highestIn = (text: string): EthereumWatermark => {
+/** The oracle: the maximum of each part over everything that was read. */
+const findHighest = (text: string): EthereumWatermark => {
   const { data } = JSON.parse(text) as {
     data: {
       signed_blocks: { slot: string }[];
@@ -61,16 +61,16 @@ const highestIn = (text: string): EthereumWatermark => {
     }[];
   };
   const votes = data.flatMap((one) => one.signed_attestations);
-  const most = (list: readonly string[]): number => Math.max(0, ...list.map(Number));
+  const max = (list: readonly string[]): number => Math.max(0, ...list.map(Number));
   return {
     kind: 'eip3076',
-    slot: most(
+    slot: max(
       data.flatMap((one) =>
         one.signed_attestations.length === 0 ? [] : one.signed_blocks.map(({ slot }) => slot),
       ),
     ),
-    source: most(votes.map((one) => one.source_epoch)),
-    target: most(votes.map((one) => one.target_epoch)),
+    source: max(votes.map((one) => one.source_epoch)),
+    target: max(votes.map((one) => one.target_epoch)),
   };
 };
 
@@ -79,13 +79,15 @@ const interchange = target<string>({
   about: 'chains/ethereum/interchange.ts readInterchange, markOfInterchange, markOfExport',
   make: (random, valid) => jsonText(random, exported(random), valid),
   run: (text) => {
-    const mark = getInterchangeWatermark(text);
-    hold(isInterchange(JSON.parse(text)), 'a mark of what is no export');
-    // One key may stand there twice, with votes in only one of them: then the mark may be higher.
-    const least = highestIn(text);
-    hold(
-      mark.slot >= least.slot && mark.source >= least.source && mark.target >= least.target,
-      `the mark ${JSON.stringify(mark)} is too low`,
+    const watermark = getInterchangeWatermark(text);
+    ensure(isInterchange(JSON.parse(text)), 'a mark of what is no export');
+    // A key may be listed twice, with votes in only one entry. The watermark may then be higher.
+    const lowerBound = findHighest(text);
+    ensure(
+      watermark.slot >= lowerBound.slot &&
+        watermark.source >= lowerBound.source &&
+        watermark.target >= lowerBound.target,
+      `the mark ${JSON.stringify(watermark)} is too low`,
     );
     for (const history of readInterchange(
       text,
@@ -94,8 +96,9 @@ const interchange = target<string>({
           .genesis_validators_root,
       ),
     ).values()) {
-      hold(
-        (history.vote?.source ?? 0) <= mark.source && (history.vote?.target ?? 0) <= mark.target,
+      ensure(
+        (history.vote?.source ?? 0) <= watermark.source &&
+          (history.vote?.target ?? 0) <= watermark.target,
         'a key is above the mark of all',
       );
     }
@@ -103,23 +106,25 @@ const interchange = target<string>({
   },
 });
 
-const exportOf = target<string>({
+const keyExport = target<string>({
   name: 'eip3076-export',
   about: 'chains/ethereum/interchange.ts markOfExport',
   make: (random, valid) => jsonText(random, exported(random), valid),
   run: (text) => {
-    const mark = getExportWatermark({
+    const watermark = getExportWatermark({
       text,
       publicKeys: keys,
       genesisValidatorsRoot: chain,
-      floor,
+      floor: startingWatermark,
     });
-    hold(
-      mark.slot >= floor.slot && mark.source >= floor.source && mark.target >= floor.target,
+    ensure(
+      watermark.slot >= startingWatermark.slot &&
+        watermark.source >= startingWatermark.source &&
+        watermark.target >= startingWatermark.target,
       'a mark below the floor that was given',
     );
     for (const key of keys) {
-      hold(text.toLowerCase().includes(key.slice(2)), `nothing is said of ${key}`);
+      ensure(text.toLowerCase().includes(key.slice(2)), `nothing is said of ${key}`);
     }
     return 'accepted';
   },
@@ -160,12 +165,12 @@ const keymanager = target<Replies>({
     });
     const given = await manager.deleteKeys({
       publicKeys: keys,
-      floor,
+      floor: startingWatermark,
       genesisValidatorsRoot: chain,
       restart: null,
     });
-    hold(status === 200, 'given up by a refusal');
-    hold(
+    ensure(status === 200, 'given up by a refusal');
+    ensure(
       !keys.some(
         (key) =>
           list.includes(key) &&
@@ -177,14 +182,15 @@ const keymanager = target<Replies>({
       'given up while it is listed',
     );
     if (given.watermark !== null) {
-      hold(
-        given.watermark.slot >= floor.slot && given.watermark.target >= floor.target,
+      ensure(
+        given.watermark.slot >= startingWatermark.slot &&
+          given.watermark.target >= startingWatermark.target,
         'a mark below the floor',
       );
     }
     return 'accepted' as const;
   },
-  // Whatever it says that is not clear counts as not done.
+  // Any unclear response counts as a failure.
   refuses: () => true,
 });
 
@@ -208,15 +214,15 @@ const fork = {
   genesis_validators_root: chain,
 };
 
-const voteRequest = (source: number, aim: number, fill: string): unknown => ({
+const voteRequest = (source: number, targetEpoch: number, fill: string): unknown => ({
   type: 'ATTESTATION',
   fork_info: fork,
   attestation: {
-    slot: String(aim * 8 + 3),
+    slot: String(targetEpoch * 8 + 3),
     index: '0',
     beacon_block_root: root(fill),
     source: { epoch: String(source), root: root('02') },
-    target: { epoch: String(aim), root: root('03') },
+    target: { epoch: String(targetEpoch), root: root('03') },
   },
 });
 const blockRequest = (slot: number, fill: string): unknown => ({
@@ -254,11 +260,11 @@ const web3signer = target<string[]>({
   name: 'web3signer',
   about: 'chains/ethereum/signer/signer.ts sign, duties.ts',
   make: (random, valid) => {
-    const aim = random.between(3, 9);
+    const targetEpoch = random.between(3, 9);
     return Array.from({ length: random.between(1, 6) }, (_, at) => {
       const fill = random.pick(['01', '04']);
       const one = random.once(2)
-        ? voteRequest(random.between(1, aim), aim + random.below(3), fill)
+        ? voteRequest(random.between(1, targetEpoch), targetEpoch + random.below(3), fill)
         : blockRequest(random.between(11, 14), fill);
       return jsonText(
         random,
@@ -268,7 +274,7 @@ const web3signer = target<string[]>({
     });
   },
   run: (texts) => {
-    let mark: EthereumWatermark | null = null;
+    let watermark: EthereumWatermark | null = null;
     const signer = new EthereumSigner({
       publicKeys: keys.slice(0, 1),
       genesisValidatorsRoot: chain,
@@ -276,15 +282,15 @@ const web3signer = target<string[]>({
       slotsPerEpoch: 8,
       store: new HistoryStore({ file: '/signed.jsonl', chain, disk: memoryDisk }),
       watermarkFile: {
-        load: () => mark,
-        loadPossiblyStale: () => mark,
+        load: () => watermark,
+        loadPossiblyStale: () => watermark,
         save: (saved) => {
-          mark = saved;
+          watermark = saved;
         },
       },
       isOpen: () => true,
     });
-    signer.load(Buffer.from(secret), floor, () => ({
+    signer.load(Buffer.from(secret), startingWatermark, () => ({
       publicKey: keys[0] ?? '',
       sign: (of) => `0x${of.toString('hex').repeat(3)}`,
     }));
@@ -299,7 +305,7 @@ const web3signer = target<string[]>({
       }
       const found = signer.sign(keys[0] ?? '', body);
       if (!found.ok) {
-        hold(
+        ensure(
           [400, 404, 412].includes(found.status) && !found.reason.includes(secret),
           `refused as ${found.status}: ${found.reason}`,
         );
@@ -308,19 +314,19 @@ const web3signer = target<string[]>({
       outcome = 'accepted';
       if (found.slashable === null) continue;
       const { watermark: own, kind, signingRoot } = found.slashable;
-      hold(
+      ensure(
         kind === 'block'
-          ? own.slot > floor.slot
-          : own.target > floor.target && own.source >= floor.source,
+          ? own.slot > startingWatermark.slot
+          : own.target > startingWatermark.target && own.source >= startingWatermark.source,
         'a signature at or below the floor',
       );
-      hold(
+      ensure(
         !signed.some((one) => conflict(one, { kind, mark: own, signingRoot })),
         'two signatures that conflict',
       );
       signed.push({ kind, mark: own, signingRoot });
-      const held = mark as EthereumWatermark | null;
-      hold(
+      const held = watermark as EthereumWatermark | null;
+      ensure(
         held !== null &&
           held.slot >= own.slot &&
           held.source >= own.source &&
@@ -347,20 +353,20 @@ const keystore = target<{ text: string; password: string }>({
     const { crypto } = JSON.parse(text) as {
       crypto: { kdf: { params: { c?: unknown; n?: unknown } } };
     };
-    // Stretching is meant to be slow; what is not allowed at all is refused before it.
+    // Key stretching is slow by design, so skip expensive parameters.
     if (Number(crypto.kdf.params.c) > 50_000 || crypto.kdf.params.n !== undefined) return 'refused';
     const opened = await openKeystore(text, password);
-    same(password, good.password, 'the password that opens it');
-    hold(/^0x[0-9a-f]{96}$/.test(opened.publicKey), 'a public key that is none');
+    ensureEqual(password, good.password, 'the password that opens it');
+    ensure(/^0x[0-9a-f]{96}$/.test(opened.publicKey), 'a public key that is none');
     return 'accepted';
   },
-  // An error of no BatonError is what it documents; that it does not hold the secret is seen here.
+  // It is documented to throw plain errors. Check that they do not contain the secret.
   refuses: (error) => !String(error).includes(secret),
 });
 
 export const ethereumTargets: readonly Target[] = [
   interchange,
-  exportOf,
+  keyExport,
   keymanager,
   web3signer,
   keystore,

@@ -1,22 +1,25 @@
 import { FrameReader, maxFrameBytes } from '../../../../chains/cometbft/privval/frames.ts';
 import { readRequest } from '../../../../chains/cometbft/privval/read.ts';
-import { frameOf, readAgain, requestBytes } from '../privval.ts';
+import { toFrame, decodeIndependently, requestBytes } from '../privval.ts';
 import { mutateBytes } from '../mutate.ts';
-import { hold, same, target } from '../target.ts';
+import { ensure, ensureEqual, target } from '../target.ts';
 
-/** Bytes from the node's privval socket: frames out of any pieces, and the request inside each. */
+/**
+ * Fuzzes bytes from the node's privval socket: framing across arbitrary chunks, and the request in
+ * each frame.
+ */
 
 interface Input {
   readonly stream: Buffer;
-  /** Where the stream is cut into pieces. */
+  /** The offsets at which the stream is split into chunks. */
   readonly cuts: readonly number[];
 }
 
 /**
- * The frames in a stream, or null when a length is over the limit: written from the protobuf
+ * The frames in a stream, or null if a length exceeds the limit. Written from the protobuf
  * specification.
  */
-const framesIn = (stream: Buffer): Buffer[] | null => {
+const splitFrames = (stream: Buffer): Buffer[] | null => {
   const frames: Buffer[] = [];
   for (let at = 0; ;) {
     let [length, shift] = [0n, 0n];
@@ -38,7 +41,7 @@ const framesIn = (stream: Buffer): Buffer[] | null => {
   }
 };
 
-/** The errors that read.ts and the wire library document: the connection ends on each. */
+/** The errors that read.ts and the wire library document. Each closes the connection. */
 export const isFrameRefusal = (error: unknown): boolean =>
   error instanceof Error &&
   error.message.length < 300 &&
@@ -51,15 +54,15 @@ export const frames = target<Input>({
     'chains/cometbft/privval/frames.ts FrameReader, chains/cometbft/privval/read.ts readRequest',
   refuses: isFrameRefusal,
   make: (random, valid) => {
-    const whole = Buffer.concat(
-      Array.from({ length: random.between(1, 4) }, () => frameOf(requestBytes(random, valid))),
+    const bytes = Buffer.concat(
+      Array.from({ length: random.between(1, 4) }, () => toFrame(requestBytes(random, valid))),
     );
     const stream =
       valid || random.once(3)
-        ? whole
+        ? bytes
         : random.once(6)
           ? random.bytes(random.below(300))
-          : mutateBytes(random, whole);
+          : mutateBytes(random, bytes);
     const pieces = random.once(20) ? stream.length : random.below(6);
     return {
       stream,
@@ -69,7 +72,7 @@ export const frames = target<Input>({
     };
   },
   run: ({ stream, cuts }) => {
-    const expected = framesIn(stream);
+    const expected = splitFrames(stream);
     const reader = new FrameReader();
     const found: Buffer[] = [];
     let refused: unknown = null;
@@ -82,18 +85,18 @@ export const frames = target<Input>({
     } catch (error) {
       refused = error;
     }
-    hold(
+    ensure(
       (refused === null) === (expected !== null),
       `the reader ${refused === null ? 'took' : 'refused'} a stream that it should not`,
     );
     if (refused !== null || expected === null) throw refused;
-    same(
+    ensureEqual(
       found.map((frame) => frame.toString('hex')),
       expected.map((frame) => frame.toString('hex')),
       'the frames',
     );
     for (const frame of found) {
-      const again = readAgain(frame);
+      const again = decodeIndependently(frame);
       const request = ((): ReturnType<typeof readRequest> | Error => {
         try {
           return readRequest(frame);
@@ -103,8 +106,8 @@ export const frames = target<Input>({
         }
       })();
       if (request instanceof Error) throw request;
-      hold(again !== null, 'a request was read where a second decoder finds none');
-      same(JSON.stringify(request, plain), JSON.stringify(again, plain), 'the request');
+      ensure(again !== null, 'a request was read where a second decoder finds none');
+      ensureEqual(JSON.stringify(request, plain), JSON.stringify(again, plain), 'the request');
     }
     return 'accepted';
   },

@@ -5,28 +5,28 @@ import { signedFrame } from '../../../../chains/cometbft/privval/write.ts';
 import { parseSignState } from '../../../../chains/watermark-file.ts';
 import { vote } from '../../../support/privval.ts';
 import * as check from '../check.ts';
-import { amber, birch, keeps, validator, watermarkOf } from '../examples.ts';
+import { amber, birch, preserves, validator, randomWatermark } from '../examples.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { hold, target, type Target } from '../target.ts';
-import { canAsk, isTiming, safeTiming } from './validators-file.ts';
+import { ensure, target, type Target } from '../target.ts';
+import { supportsPeerPromises, isTiming, isSafeTiming } from './validators-file.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../../../adapters/os/ed25519.ts';
 import { cometbftKey } from '../../../../chains/cometbft/key-format.ts';
 
-/** Files and program output on a node, and the files that `baton seal` is given. */
+/** Fuzzes files and program output on a node, and the files given to `baton seal`. */
 
 interface Input {
   readonly text: string;
 }
 
-const textOf = (random: Random, valid: boolean, value: unknown, tail = ''): string => {
+const serialize = (random: Random, valid: boolean, value: unknown, tail = ''): string => {
   if (valid) return `${JSON.stringify(value)}${tail}`;
   if (random.once(10)) return noise(random);
   const changed = `${JSON.stringify(random.once(4) ? value : mutate(random, value)) ?? ''}${tail}`;
   return random.once(3) ? mutateText(random, changed) : changed;
 };
 
-const argv = check.listOf(check.isText(1, 500), 1, 30);
+const argv = check.isList(check.isText(1, 500), 1, 30);
 const absolute = (value: unknown): boolean =>
   check.isText(1, 300)(value) && (value as string).startsWith('/');
 const isUnit = (value: unknown): boolean =>
@@ -38,13 +38,13 @@ const isAddress = (value: unknown): boolean =>
 const isPeers = check.isShape({
   listen: isAddress,
   keyFile: absolute,
-  nodes: check.listOf(
+  nodes: check.isList(
     check.isShape({ node: check.isNodeId, address: isAddress, publicKey: check.isText(44, 44) }),
     1,
     19,
   ),
 });
-interface Asking {
+interface PeerSettings {
   readonly node: string;
   readonly onControlPlaneLoss: string;
   readonly chain: { readonly kind: string };
@@ -59,8 +59,14 @@ interface Asking {
       }
     | undefined;
 }
-/** Peers are there exactly where they are asked, each once, and none of them is the node itself. */
-const mayAsk = ({ node, onControlPlaneLoss, chain, timing, peers }: Asking): boolean => {
+/** Peers are listed exactly under policy `ask`, each once, and never include the node itself. */
+const hasValidPeers = ({
+  node,
+  onControlPlaneLoss,
+  chain,
+  timing,
+  peers,
+}: PeerSettings): boolean => {
   if (onControlPlaneLoss !== 'ask' || peers === undefined) {
     return onControlPlaneLoss !== 'ask' && peers === undefined;
   }
@@ -74,17 +80,17 @@ const mayAsk = ({ node, onControlPlaneLoss, chain, timing, peers }: Asking): boo
   ) {
     return false;
   }
-  return chain.kind === 'cometbft' && canAsk(timing);
+  return chain.kind === 'cometbft' && supportsPeerPromises(timing);
 };
 /**
- * With custody gate the arbiter is the only way to a signature, and one chain alone has signers
- * that ask it.
+ * Under custody gate every signature goes through the arbiter, which not every chain's signer
+ * supports.
  */
 const mayBeActiveActive = ({
   custody,
   chain,
   onControlPlaneLoss,
-}: Asking & { readonly custody: string }): boolean =>
+}: PeerSettings & { readonly custody: string }): boolean =>
   custody === 'release' || (chain.kind === 'cometbft' && onControlPlaneLoss === 'stop');
 const isGuardConfig = check.isShape({
   validator: check.isValidatorId,
@@ -113,7 +119,7 @@ const isGuardConfig = check.isShape({
   custody: check.isOneOf('release', 'gate'),
   unit: isUnit,
   paths: check.isShape({ keyDir: absolute, stateDir: absolute }),
-  timing: (value) => isTiming(value) && safeTiming(value as Record<string, number>),
+  timing: (value) => isTiming(value) && isSafeTiming(value as Record<string, number>),
   onControlPlaneLoss: check.isOneOf('stop', 'hold', 'ask'),
   peers: check.maybe(isPeers),
   build: check.isText(1, 80),
@@ -123,16 +129,16 @@ const guardConfig = target<Input>({
   name: 'guard-config',
   about: 'guard/config.ts guardConfigOf',
   make: (random, valid) => {
-    const asks = random.once(4);
-    const gates = !asks && random.once(4);
+    const usesPeers = random.once(4);
+    const isActiveActive = !usesPeers && random.once(4);
     return {
-      text: textOf(random, valid, {
+      text: serialize(random, valid, {
         validator,
         node: amber,
         table: 'baton',
         keyId: 'alias/baton',
         chain:
-          asks || gates || random.once(2)
+          usesPeers || isActiveActive || random.once(2)
             ? {
                 kind: 'cometbft',
                 chainId: 'hub',
@@ -147,10 +153,10 @@ const guardConfig = target<Input>({
                 watermarkCommand: random.once(2) ? null : ['w'],
                 stateCheckCommand: null,
               },
-        ...(gates ? { custody: 'gate' } : {}),
+        ...(isActiveActive ? { custody: 'gate' } : {}),
         unit: 'x@1.service',
         paths: { keyDir: '/run/baton/k', stateDir: '/var/lib/baton' },
-        ...(asks
+        ...(usesPeers
           ? {
               onControlPlaneLoss: 'ask',
               peers: {
@@ -160,20 +166,25 @@ const guardConfig = target<Input>({
               },
             }
           : {}),
-        ...(!asks && random.once(2) ? { timing: { leaseMs: random.between(10_001, 60_000) } } : {}),
+        ...(!usesPeers && random.once(2)
+          ? { timing: { leaseMs: random.between(10_001, 60_000) } }
+          : {}),
         build: 'b1',
       }),
     };
   },
   run: ({ text }) => {
     const found = parseGuardConfig(text, 'guard.json');
-    check.must(isGuardConfig, found, 'a configuration');
-    hold(mayAsk(found), 'a guard that asks where it must not or cannot');
-    hold(
+    check.assertValid(isGuardConfig, found, 'a configuration');
+    ensure(hasValidPeers(found), 'a guard that asks where it must not or cannot');
+    ensure(
       mayBeActiveActive(found),
       'a guard of custody gate that could sign without the arbiter, or not at all',
     );
-    hold(keeps(found, JSON.parse(text)), 'the configuration says something else than its file');
+    ensure(
+      preserves(found, JSON.parse(text)),
+      'the configuration says something else than its file',
+    );
     return 'accepted';
   },
 });
@@ -204,25 +215,25 @@ const stateFile = target<Input>({
       seconds: random.pick(['0', '-62135596800', '1700000000']),
       nanos: random.below(1e9),
     };
-    const first = textOf(random, valid || random.once(2), watermarkOf(random), '\n');
+    const first = serialize(random, valid || random.once(2), randomWatermark(random), '\n');
     return {
-      text: `${first}${textOf(random, valid || random.once(2), random.once(3) ? null : detail, '\n')}`,
+      text: `${first}${serialize(random, valid || random.once(2), random.once(3) ? null : detail, '\n')}`,
     };
   },
   run: ({ text }) => {
     const found = parseSignState(text, 'watermark.json');
-    check.must(isState, found, 'a state');
+    check.assertValid(isState, found, 'a state');
     const [first, second] = text
       .split('\n')
       .slice(0, 2)
       .map((line) => JSON.parse(line) as unknown);
-    hold(
-      keeps(found, { watermark: first, detail: second }),
+    ensure(
+      preserves(found, { watermark: first, detail: second }),
       'the state says something else than its file',
     );
     if (found.detail) {
       const { seconds, nanos, signature } = found.detail;
-      // What is remembered must be an answer that can be given again.
+      // The stored signature must be usable in a response.
       signedFrame(vote(), {
         signature: Buffer.from(signature, 'base64'),
         timestamp: { seconds: BigInt(seconds), nanos },
@@ -243,17 +254,17 @@ const signState = target<Input>({
   name: 'sign-state',
   about: 'chains/cometbft/sign-state.ts fromSignState',
   make: (random, valid) => {
-    const whole = (most: number): unknown =>
-      random.once(2) ? random.below(most) : String(random.below(most));
+    const randomInteger = (max: number): unknown =>
+      random.once(2) ? random.below(max) : String(random.below(max));
     const state = {
-      height: whole(1e9),
-      round: whole(5),
+      height: randomInteger(1e9),
+      round: randomInteger(5),
       step: random.below(4),
       signature: 'x',
       signbytes: 'y',
     };
     return {
-      text: textOf(
+      text: serialize(
         random,
         valid,
         random.once(3) ? { ...state, step: random.below(3), block_id: null } : state,
@@ -262,7 +273,7 @@ const signState = target<Input>({
   },
   run: ({ text }) => {
     const found = fromSignState(text);
-    check.must(check.isWatermark, found, 'a watermark');
+    check.assertValid(check.isWatermark, found, 'a watermark');
     const given = JSON.parse(text) as Plain;
     const own = (key: string): unknown => (Object.hasOwn(given, key) ? given[key] : undefined);
     const [height, round, step] = [
@@ -270,13 +281,13 @@ const signState = target<Input>({
       number(own('round')),
       number(own('step')),
     ];
-    hold(found.kind === 'consensus' && found.height === height, 'another height');
-    // Never lower than any reading of what the other signer wrote.
-    hold(
+    ensure(found.kind === 'consensus' && found.height === height, 'another height');
+    // Never lower than any interpretation of what the other signer wrote.
+    ensure(
       found.kind === 'consensus' && found.round >= Math.min(round ?? 2_147_483_647, 2_147_483_647),
       'a lower round',
     );
-    hold(
+    ensure(
       found.kind === 'consensus' &&
         found.step >= Math.min((step ?? 3) + (Object.hasOwn(given, 'block_id') ? 1 : 0), 3),
       'a lower step',
@@ -291,7 +302,7 @@ const pairs = [1, 2, 3].map((fill) =>
     rawPublicKeyOf(toPrivateKey(Buffer.alloc(32, fill))),
   ]).toString('base64'),
 );
-const keyOf = (random: Random): { file: Plain } => {
+const randomKeyFile = (random: Random): { file: Plain } => {
   const both = random.pick(pairs);
   return {
     file: {
@@ -314,7 +325,7 @@ const keyFile = target<Input>({
   name: 'key-file',
   about: 'chains/cometbft/key-format.ts read',
   make: (random, valid) => {
-    const { file } = keyOf(random);
+    const { file } = randomKeyFile(random);
     if (valid) {
       return {
         text: random.once(2)
@@ -322,7 +333,7 @@ const keyFile = target<Input>({
           : random.pick(['a passphrase', '{"crypto":{}}', '[1]', 'null']),
       };
     }
-    return { text: textOf(random, false, file) };
+    return { text: serialize(random, false, file) };
   },
   run: ({ text }) => {
     const { plaintext = Buffer.alloc(0), publicKey = null } = cometbftKey.read(text) ?? {};
@@ -330,18 +341,18 @@ const keyFile = target<Input>({
       parsed(text) as { priv_key?: { type?: unknown; value?: unknown } } | null | undefined
     )?.priv_key;
     if (priv?.type !== 'tendermint/PrivKeyEd25519') {
-      hold(publicKey === null, 'a file of another kind was taken for a key');
+      ensure(publicKey === null, 'a file of another kind was taken for a key');
       return 'accepted';
     }
     const value =
       typeof priv.value === 'string' ? Buffer.from(priv.value, 'base64') : Buffer.alloc(0);
-    hold(value.length === 64, 'a CometBFT key file without a key was sealed as it is');
-    hold(
+    ensure(value.length === 64, 'a CometBFT key file without a key was sealed as it is');
+    ensure(
       plaintext.equals(value.subarray(0, 32)) &&
         publicKey === value.subarray(32).toString('base64'),
       'another key was sealed',
     );
-    hold(pairs.includes(value.toString('base64')), 'the halves do not belong together');
+    ensure(pairs.includes(value.toString('base64')), 'the halves do not belong together');
     return 'accepted';
   },
 });
@@ -352,7 +363,7 @@ const health = target<Input>({
   make: (random, valid) => {
     if (random.once(2)) {
       return {
-        text: textOf(
+        text: serialize(
           random,
           valid,
           { synced: random.once(2), height: random.once(3) ? null : random.below(1e9), x: 1 },
@@ -366,7 +377,7 @@ const health = target<Input>({
   run: ({ text }) => {
     const slot = parseSlot(text);
     const digits = text.trim();
-    hold(
+    ensure(
       (slot !== null) ===
         (digits.length >= 1 &&
           digits.length <= 15 &&
@@ -374,13 +385,13 @@ const health = target<Input>({
       'another slot',
     );
     if (slot !== null) {
-      hold(slot.kind === 'slot' && BigInt(slot.slot) === BigInt(digits), 'another slot');
+      ensure(slot.kind === 'slot' && BigInt(slot.slot) === BigInt(digits), 'another slot');
     }
     const found = parseHealth(text);
     if (found !== null) {
       const given = JSON.parse(text) as Plain;
-      hold(check.isBool(found.synced) && given['synced'] === found.synced, 'another synced');
-      hold(
+      ensure(check.isBool(found.synced) && given['synced'] === found.synced, 'another synced');
+      ensure(
         check.orNull(check.isInt(0))(found.height) && given['height'] === found.height,
         'another height',
       );

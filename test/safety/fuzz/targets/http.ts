@@ -6,12 +6,12 @@ import { getJson } from '../../../../chains/http.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { systemClock } from '../../../../adapters/os/clock.ts';
 import { longLength, mutateText, noise } from '../mutate.ts';
-import { restore } from '../replies.ts';
-import { hold, same, target, type Outcome } from '../target.ts';
+import { restoreFetch } from '../replies.ts';
+import { ensure, ensureEqual, target, type Outcome } from '../target.ts';
 
 /**
- * The bounded reader: bodies without end, too large, cut, zipped. Most come from an injected
- * response, some over loopback.
+ * Fuzzes the size-limited HTTP reader with endless, oversized, truncated and compressed bodies.
+ * Most are injected, and some are served over loopback.
  */
 
 interface Input {
@@ -19,7 +19,7 @@ interface Input {
   readonly bytes: Buffer;
   readonly chunk: number;
   readonly trick: 'none' | 'endless' | 'broken' | 'empty' | 'large';
-  /** Over a real socket, in this way. */
+  /** How to serve it over a real socket, if at all. */
   readonly wire: 'no' | 'plain' | 'gzip' | 'bomb' | 'redirect' | 'short' | 'drip' | 'garbage';
 }
 
@@ -31,7 +31,7 @@ let server: Server;
 let base = '';
 let serve: Input;
 
-const streamOf = ({ bytes, chunk, trick }: Input): ReadableStream<Uint8Array> | null => {
+const toStream = ({ bytes, chunk, trick }: Input): ReadableStream<Uint8Array> | null => {
   if (trick === 'empty') return null;
   let at = 0;
   return new ReadableStream({
@@ -52,8 +52,8 @@ export const http = target<Input>({
   name: 'http-reader',
   about: 'chains/http.ts getJson',
   refuses: (error) => error instanceof Error && error.message.length < 3_000,
-  // A body that drips is given up after 60 ms of its own; the machine may be slow to unpack the
-  // rest.
+  // A dripping body times out after 60 ms, but a slow machine may need longer to decompress the
+  // others.
   budgetMs: ({ wire }) => (wire === 'no' ? 250 : 1_000),
   open: async () => {
     server = createServer((request, response) => {
@@ -75,7 +75,7 @@ export const http = target<Input>({
     base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   },
   close: async () => {
-    restore();
+    restoreFetch();
     server.closeAllConnections();
     server.close();
     await once(server, 'close');
@@ -108,9 +108,9 @@ export const http = target<Input>({
   },
   run: async (input): Promise<Outcome> => {
     serve = input;
-    restore();
+    restoreFetch();
     if (input.wire === 'no') {
-      globalThis.fetch = async () => new Response(streamOf(input), { status: input.status });
+      globalThis.fetch = async () => new Response(toStream(input), { status: input.status });
     }
     const found = await getJson(
       base,
@@ -118,13 +118,13 @@ export const http = target<Input>({
       input.wire === 'drip' ? systemClock.timeout(durationMs(60)) : never,
     );
     const { wire, trick, status, bytes } = input;
-    hold(
+    ensure(
       ['no', 'plain', 'gzip'].includes(wire) &&
         (wire !== 'no' || (trick !== 'endless' && trick !== 'large')),
       `an answer was taken: ${wire} ${trick}`,
     );
-    hold(wire !== 'no' || (status >= 200 && status < 300), 'an answer with an error was taken');
-    same(found, JSON.parse(bytes.toString('utf8')), 'the answer');
+    ensure(wire !== 'no' || (status >= 200 && status < 300), 'an answer with an error was taken');
+    ensureEqual(found, JSON.parse(bytes.toString('utf8')), 'the answer');
     return 'accepted';
   },
 });

@@ -1,6 +1,6 @@
 import type { Target } from '../target.ts';
 import { alarmTargets } from './alarm.ts';
-import { answerTargets } from './answers.ts';
+import { decisionTargets } from './answers.ts';
 import { beacon } from './beacon.ts';
 import { bundle } from './bundle.ts';
 import { cli } from './cli.ts';
@@ -23,7 +23,7 @@ import { systemdProbe } from './systemd-probe.ts';
 import { validatorsFile } from './validators-file.ts';
 import { yamlText } from './yaml-text.ts';
 
-/** Every parser that meets outside input. A new one is a file beside this one and a line here. */
+/** Every parser of untrusted input. To add a target, add a file in this folder and a line here. */
 export const targets: readonly Target[] = [
   cometbftProbe,
   cometbftRound,
@@ -41,7 +41,7 @@ export const targets: readonly Target[] = [
   validatorsFile,
   ...fileTargets,
   ...contractTargets,
-  ...answerTargets,
+  ...decisionTargets,
   ...slackTargets,
   ...relayTargets,
   cli,

@@ -7,16 +7,24 @@ import { LeaseStore } from '../../../../adapters/aws/lease.ts';
 import { createRecords } from '../../../../adapters/aws/records.ts';
 import { restoreUnknownFields, listUnknownFields } from '../../../../core/other-builds.ts';
 import { nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
-import { attributeOf, itemOf, mutateItem, plainOf, type Item } from '../attributes.ts';
+import { toAttribute, toItem, mutateItem, fromAttribute, type Item } from '../attributes.ts';
 import * as check from '../check.ts';
 import * as example from '../examples.ts';
-import { keeps } from '../examples.ts';
+import { preserves } from '../examples.ts';
 import { mutate, type Plain } from '../mutate.ts';
 import type { Random } from '../random.ts';
-import { canary, hold, same, target, type Outcome, type Target, cleaned } from '../target.ts';
+import {
+  canary,
+  ensure,
+  ensureEqual,
+  target,
+  type Outcome,
+  type Target,
+  normalizeText,
+} from '../target.ts';
 import { isStoredConfig } from './validators-file.ts';
 
-/** Every kind of item in the table, read by the real adapters from what a fake client answers. */
+/** Fuzzes every kind of table item, read by the real adapters from a fake client. */
 
 interface Input {
   readonly which: number;
@@ -24,24 +32,24 @@ interface Input {
 }
 interface Kind {
   readonly make: (random: Random) => Plain;
-  /** What the adapter gives for this item. */
+  /** Reads the item through the adapter. */
   readonly read: (table: Table, item: Item) => Promise<unknown>;
   readonly check: (value: unknown) => boolean;
-  /** The stored form of what the adapter gave. */
+  /** Converts the adapter's result back to its stored form. */
   readonly stored?: (found: unknown) => unknown;
   readonly withDefaults?: boolean;
-  /**
-   * Makes what depends on the rest right again after a change, so that the change itself is judged.
-   */
-  readonly mend?: (changed: unknown) => unknown;
+  /** Recomputes derived fields after a mutation, so that the mutation itself is tested. */
+  readonly repair?: (changed: unknown) => unknown;
 }
 
 const id = validatorId.parse(example.validator);
 const node = nodeId.parse(example.amber);
-const tableOf = (answer: (input: Record<string, unknown>) => Record<string, unknown>): Table => ({
+const fakeTable = (
+  respond: (input: Record<string, unknown>) => Record<string, unknown>,
+): Table => ({
   table: 'baton',
   client: {
-    send: async (command: { input: Record<string, unknown> }) => answer(command.input),
+    send: async (command: { input: Record<string, unknown> }) => respond(command.input),
   } as unknown as Table['client'],
 });
 
@@ -50,35 +58,38 @@ const run =
   async ({ which, item }): Promise<Outcome> => {
     const kind = kinds[which] as Kind;
     const found = await kind.read(
-      tableOf(() => ({ Item: { ...item, pk: { S: 'key' } } })),
+      fakeTable(() => ({ Item: { ...item, pk: { S: 'key' } } })),
       item,
     );
-    const told = kind.stored ? kind.stored(found) : found;
-    const all = plainOf({ M: item })?.plain;
-    // A field that is ignored may hold what no reader takes, such as binary or a set.
-    const ignored = Object.keys(item).filter((name) => !Object.hasOwn(told as Plain, name));
-    if (all === undefined && ignored.length + listUnknownFields(told).length > 0) {
-      check.must(kind.check, structuredClone(told), 'an item');
+    const actual = kind.stored ? kind.stored(found) : found;
+    const all = fromAttribute({ M: item })?.plain;
+    // An ignored field may contain a type that no reader accepts, such as binary or a set.
+    const ignored = Object.keys(item).filter((name) => !Object.hasOwn(actual as Plain, name));
+    if (all === undefined && ignored.length + listUnknownFields(actual).length > 0) {
+      check.assertValid(kind.check, structuredClone(actual), 'an item');
       return 'accepted';
     }
-    hold(all !== undefined, 'an item was accepted that means nothing');
-    // What is given without its item is given without what else stands in the item.
-    const meant = kind.stored
+    ensure(all !== undefined, 'an item was accepted that means nothing');
+    // If the adapter returns only part of the item, compare only that part.
+    const expected = kind.stored
       ? Object.fromEntries(
-          Object.entries(all as Plain).filter(([name]) => Object.hasOwn(told as Plain, name)),
+          Object.entries(all as Plain).filter(([name]) => Object.hasOwn(actual as Plain, name)),
         )
       : all;
     if (kind.withDefaults) {
-      hold(keeps(restoreUnknownFields(told), meant), 'the value read is not the value stored');
+      ensure(
+        preserves(restoreUnknownFields(actual), expected),
+        'the value read is not the value stored',
+      );
     } else {
-      same(
-        cleaned(restoreUnknownFields(told)),
-        cleaned(meant),
+      ensureEqual(
+        normalizeText(restoreUnknownFields(actual)),
+        normalizeText(expected),
         'the value read is not the value stored',
       );
     }
-    // Without what is kept out of sight for another build.
-    check.must(kind.check, structuredClone(told), 'an item');
+    // The clone drops the hidden fields that are preserved for another build.
+    check.assertValid(kind.check, structuredClone(actual), 'an item');
     return 'accepted';
   };
 
@@ -88,21 +99,23 @@ const make =
     const which = random.below(kinds.length);
     const kind = kinds[which] as Kind;
     const plain = kind.make(random);
-    if (valid) return { which, item: itemOf(plain) };
+    if (valid) return { which, item: toItem(plain) };
     const mutated = random.once(3) ? plain : mutate(random, plain);
-    const changed = kind.mend && !random.once(3) ? kind.mend(mutated) : mutated;
-    const attribute = attributeOf(changed);
+    const changed = kind.repair && !random.once(3) ? kind.repair(mutated) : mutated;
+    const attribute = toAttribute(changed);
     const item = attribute.M ?? { value: attribute };
     return { which, item: changed === plain || random.once(4) ? mutateItem(random, item) : item };
   };
 
-// DynamoDB holds no item of more than 400 KB.
+// A DynamoDB item is at most 400 KB.
 const budgetMs = ({ item }: Input): number => Math.max(250, JSON.stringify(item).length / 1_600);
 
 const itemTarget = (name: string, about: string, kinds: readonly Kind[]): Target =>
   target({ name, about, budgetMs, make: make(kinds), run: run(kinds) });
 
-/** As core hashes a stored configuration, written again: JSON with sorted keys. */
+/**
+ * An independent copy of how core serialises a configuration for hashing: JSON with sorted keys.
+ */
 const sorted = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(sorted);
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value);
@@ -132,20 +145,20 @@ const lease = itemTarget(
   'adapters/aws/lease.ts read and write, adapters/aws/items.ts',
   [
     {
-      make: example.leasePlain,
+      make: example.randomLease,
       read: (table) => new LeaseStore(table).read(id),
       check: check.isLease,
     },
     {
-      make: example.leasePlain,
+      make: example.randomLease,
       check: check.isLease,
-      // A write never throws: an item that cannot be trusted is the outcome `unknown`.
+      // A write never throws. An invalid item gives the outcome `unknown`.
       read: async (_, item: Item) => {
         const written = await new LeaseStore(
-          tableOf(() => ({ Attributes: { ...item, pk: { S: 'key' } as AttributeValue } })),
+          fakeTable(() => ({ Attributes: { ...item, pk: { S: 'key' } as AttributeValue } })),
         ).write(transition);
         if (written.outcome === 'unknown') throw written.cause;
-        hold(written.outcome === 'done', 'an accepted write was told as refused');
+        ensure(written.outcome === 'done', 'an accepted write was told as refused');
         return written.outcome === 'done' ? written.lease : undefined;
       },
     },
@@ -177,7 +190,7 @@ const records: readonly Kind[] = [
     }),
     read: (table) => createRecords(table).readWatch(id, 'east'),
     check: check.isShape({
-      samples: check.listOf(check.isShape({ observations: isObservations }), 0, 40),
+      samples: check.isList(check.isShape({ observations: isObservations }), 0, 40),
       state: check.isOneOf('healthy', 'suspect', 'failing', 'halted', 'unobservable'),
       episode: check.isText(0, 40),
       paged: check.isBool,
@@ -216,7 +229,7 @@ const records: readonly Kind[] = [
       box: canary,
       dataKey: canary,
       ...(random.once(2) ? { publicKey: 'x' } : {}),
-      ...(random.once(2) ? { watermark: example.watermarkOf(random) } : {}),
+      ...(random.once(2) ? { watermark: example.randomWatermark(random) } : {}),
     }),
     read: (table) => createRecords(table).readVault(id),
     check: check.isShape({
@@ -249,7 +262,7 @@ const records: readonly Kind[] = [
     read: (table) => createRecords(table).readHistory(id),
     stored: (failovers) => ({ failovers }),
     check: check.isShape({
-      failovers: check.listOf(check.isShape({ execution: text, atMs: number }), 0, 20),
+      failovers: check.isList(check.isShape({ execution: text, atMs: number }), 0, 20),
     }),
   },
   {
@@ -258,7 +271,7 @@ const records: readonly Kind[] = [
     }),
     read: (table) => createRecords(table).readFleet(),
     stored: (validators) => ({ validators }),
-    check: check.isShape({ validators: check.listOf(check.isValidatorId, 0, 1_000) }),
+    check: check.isShape({ validators: check.isList(check.isValidatorId, 0, 1_000) }),
   },
   {
     make: (random) => ({
@@ -284,12 +297,12 @@ const records: readonly Kind[] = [
 const config: readonly Kind[] = [
   {
     make: (random) => {
-      const made = example.configPlain(random);
+      const made = example.randomConfig(random);
       return { config: made, hash: hashed(made) };
     },
     read: (table) => createRecords(table).readConfig(id),
     withDefaults: true,
-    mend: (changed) => {
+    repair: (changed) => {
       const made = (changed as Plain | null)?.['config'];
       return made !== null && typeof made === 'object'
         ? { ...(changed as Plain), hash: hashed(made) }
@@ -306,14 +319,14 @@ export const itemTargets: readonly Target[] = [
   lease,
   itemTarget('item-report', 'records.readReport', [
     {
-      make: example.reportPlain,
+      make: example.randomReport,
       read: (table) => createRecords(table).readReport(id, node),
       check: check.isReport,
     },
   ]),
   itemTarget('item-approval', 'Approvals.read', [
     {
-      make: example.approvalPlain,
+      make: example.randomApproval,
       read: (table, item) =>
         new Approvals(table).read(String(item['id']?.S).slice(0, 100), undefined),
       check: check.isApproval,

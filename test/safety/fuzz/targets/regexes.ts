@@ -5,8 +5,8 @@ import type { Random } from '../random.ts';
 import { target } from '../target.ts';
 
 /**
- * Every regular expression of the shipped code, against long strings that make a careless one go
- * back and forth without end.
+ * Runs every regular expression in the shipped code against long strings that provoke catastrophic
+ * backtracking.
  */
 
 interface Input {

@@ -20,10 +20,11 @@ import {
 import { makeAlarmMessage, makeSnsEvent, makeSnsMessage } from '../../../support/sns.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
-import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
+import { canary, ensure, ensureEqual, target, type Outcome, type Target } from '../target.ts';
 
 /**
- * What SNS tells, up to the request that each service gets, and the parameter of the destinations.
+ * Fuzzes an SNS event, through to the request that each service receives, and the parameter that
+ * lists the destinations.
  */
 
 const destinations = relaySettings('public').parse({
@@ -86,7 +87,7 @@ const event = target<{ event: unknown }>({
     });
     for (const { Sns: sns } of records) {
       const alert = toAlert(sns, 'baton');
-      hold(
+      ensure(
         alert.key.length <= 255 &&
           alert.key.startsWith('baton:') &&
           alert.subject.length <= 200 &&
@@ -98,15 +99,15 @@ const event = target<{ event: unknown }>({
           hosts: publicHosts,
           nowSeconds: 1_764_302_400,
         });
-        hold(
+        ensure(
           url.startsWith('https://') && body.isWellFormed() && Buffer.byteLength(body) < 40_000,
           'a request that nobody takes',
         );
         const value = JSON.parse(body) as unknown;
         if (destination.kind === 'webhook') {
-          same((value as { data: { key: string } }).data.key, alert.key, 'the key');
+          ensureEqual((value as { data: { key: string } }).data.key, alert.key, 'the key');
         } else {
-          hold(
+          ensure(
             requestSchemas[destination.kind].safeParse(value).success,
             `${destination.kind} would not take it`,
           );
@@ -115,7 +116,8 @@ const event = target<{ event: unknown }>({
       const attribute = (sns.MessageAttributes as Record<string, { Value: string }> | undefined)?.[
         'kind'
       ]?.Value;
-      if (alert.kind !== 'alarm' && alert.kind !== 'other') same(attribute, alert.kind, 'the kind');
+      if (alert.kind !== 'alarm' && alert.kind !== 'other')
+        ensureEqual(attribute, alert.kind, 'the kind');
     }
     return 'accepted';
   },
@@ -159,22 +161,22 @@ const parameter = target<{ text: string }>({
       found = await read.read();
     } catch (error) {
       const { message, stack = '' } = error as Error;
-      hold(
+      ensure(
         ![...everySecret, canary].some((secret) => (message + stack).includes(secret)),
         'it tells what is nobody’s business',
       );
       throw error;
     }
-    hold(found.destinations.length >= 1 && found.destinations.length <= 10, 'too many');
+    ensure(found.destinations.length >= 1 && found.destinations.length <= 10, 'too many');
     for (const one of found.destinations) {
-      hold(/^[a-z0-9-]{1,40}$/.test(one.name), 'a name');
+      ensure(/^[a-z0-9-]{1,40}$/.test(one.name), 'a name');
       if (one.kind !== 'webhook') continue;
       const { protocol, hostname, username } = new URL(one.url);
-      hold(
+      ensure(
         protocol === 'https:' && username === '' && hostname.includes('.'),
         'an address that may not be called',
       );
-      hold(
+      ensure(
         !/^[\d.]+$|^\[/.test(hostname) || isPublic(hostname.replace(/^\[|\]$/g, '')),
         'an address that is not public',
       );

@@ -3,12 +3,12 @@ import type { ValidatorConfig } from '../../../../core/config/config.ts';
 import { durationMs } from '../../../../core/safety/time.ts';
 import { configOf } from '../../../support/core.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
-import { answerWith, restore } from '../replies.ts';
-import { hold, target } from '../target.ts';
+import { stubFetch, restoreFetch } from '../replies.ts';
+import { ensure, target } from '../target.ts';
 
 /**
- * What an endpoint of Solana, NEAR or Polkadot may answer: a hostile one must never look like a
- * signature that it does not show, nor make a probe throw.
+ * Fuzzes the responses of Solana, NEAR and Polkadot endpoints. A probe must never throw, or report
+ * a signature that they do not show.
  */
 
 interface Input {
@@ -77,7 +77,7 @@ const near = (head: number, produced: number): Record<string, unknown> => ({
   block: { author: account, header: { height: head }, chunks: [] },
 });
 
-/** One block, which is every block; the second of two validators is this one. */
+/** Every block is the same. Ours is the second of two validators. */
 const polkadot = (head: number): Record<string, unknown> => ({
   chain_getBlockHash: hash,
   system_health: { peers: 5, isSyncing: false, shouldHavePeers: true },
@@ -90,13 +90,13 @@ const polkadot = (head: number): Record<string, unknown> => ({
   state_getStorage: `0x08${'22'.repeat(32)}${'11'.repeat(32)}`,
 });
 
-/** Every whole number that the text shows under this name. */
-const numbersOf = (text: string | undefined, name: string): number[] =>
+/** Every whole number in the text under this key. */
+const findNumbers = (text: string | undefined, name: string): number[] =>
   [...(text ?? '').matchAll(new RegExp(`"${name}"\\s*:\\s*(\\d+)`, 'g'))].map(([, digits]) =>
     Number(digits),
   );
 
-/** Nothing shows work by the validator but these. */
+/** The only evidence that the validator is signing. */
 const mayBeSigning = ({ kind, replies }: Input): boolean => {
   if (kind === 'near') return (replies['validators'] ?? '').includes(account);
   if (kind === 'polkadot') {
@@ -107,7 +107,7 @@ const mayBeSigning = ({ kind, replies }: Input): boolean => {
   }
   return (
     (replies['getVoteAccounts'] ?? '').includes(vote) &&
-    numbersOf(replies['getVoteAccounts'], 'lastVote').length > 0
+    findNumbers(replies['getVoteAccounts'], 'lastVote').length > 0
   );
 };
 
@@ -122,7 +122,7 @@ export const rpcProbes = target<Input>({
       near: () => near(head, random.below(10)),
       polkadot: () => polkadot(head),
     };
-    const whole = made[kind]();
+    const validReplies = made[kind]();
     const text = (value: unknown): string => {
       if (valid || random.once(2)) return JSON.stringify(value);
       if (random.once(10)) return noise(random);
@@ -130,7 +130,7 @@ export const rpcProbes = target<Input>({
       return random.once(3) ? mutateText(random, changed) : changed;
     };
     const replies = Object.fromEntries(
-      Object.entries(whole).map(([method, value]) => [method, text(value)]),
+      Object.entries(validReplies).map(([method, value]) => [method, text(value)]),
     );
     const memory = {
       head: head - random.between(1, 20),
@@ -141,7 +141,7 @@ export const rpcProbes = target<Input>({
     return { kind, replies, before: valid || random.once(2) ? null : { agoMs: 5_000, memory } };
   },
   run: async (input) => {
-    answerWith((_, body) => {
+    stubFetch((_, body) => {
       const { id, method } = JSON.parse(body) as { id: string; method: string };
       return {
         status: 200,
@@ -150,28 +150,31 @@ export const rpcProbes = target<Input>({
     });
     const config = configs[input.kind];
     const { result, memory } = await chains.probe(config, 'east', input.before, never);
-    hold(result.sentence.length <= 300, 'the sentence is too long');
-    hold(
+    ensure(result.sentence.length <= 300, 'the sentence is too long');
+    ensure(
       memory.observation === result.observation && memory.stillMs >= 0,
       'the memory says something else',
     );
-    // Between two blocks it is as it was.
+    // Between two blocks, the previous observation is kept.
     const still =
       input.before !== null &&
       result.head !== null &&
       result.head <= (input.before.memory.head ?? 0);
-    hold(
+    ensure(
       result.observation !== 'signing' || still || mayBeSigning(input),
       'signing that nothing shows',
     );
-    hold(result.head === null || Number.isSafeInteger(result.head), 'a head that is none');
+    ensure(result.head === null || Number.isSafeInteger(result.head), 'a head that is none');
     const landed = await chains.findSignature(config, 'east', 3, never);
-    hold(!landed.signed || landed.head !== null, 'a signature without a head');
+    ensure(!landed.signed || landed.head !== null, 'a signature without a head');
     const head = await chains.getHead(config, never);
-    hold(head === null || Number.isSafeInteger(head), 'a head that is none');
+    ensure(head === null || Number.isSafeInteger(head), 'a head that is none');
     const quietMs = await chains.getQuietDelay(config, durationMs(600_000), never);
-    hold(quietMs === null || (quietMs >= 0 && quietMs <= 600_000), `a quiet time in ${quietMs} ms`);
+    ensure(
+      quietMs === null || (quietMs >= 0 && quietMs <= 600_000),
+      `a quiet time in ${quietMs} ms`,
+    );
     return result.observation === 'unobservable' ? 'refused' : 'accepted';
   },
-  close: restore,
+  close: restoreFetch,
 });

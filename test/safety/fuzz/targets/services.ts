@@ -14,17 +14,17 @@ import { VirtualClock } from '../../../support/virtual-clock.ts';
 import * as check from '../check.ts';
 import { amber, validator } from '../examples.ts';
 import { mutate, mutateBytes, mutateText, weirdText, type Plain } from '../mutate.ts';
-import { answerWith, restore } from '../replies.ts';
-import { hold, same, target, type Outcome, type Target } from '../target.ts';
-import { headIn } from './cometbft-probe.ts';
+import { stubFetch, restoreFetch } from '../replies.ts';
+import { ensure, ensureEqual, target, type Outcome, type Target } from '../target.ts';
+import { findHead } from './cometbft-probe.ts';
 
-/** What AWS services and the node's own RPC answer, and who AWS says a person is. */
+/** Fuzzes responses from AWS services and the node's own RPC, and caller identities. */
 
 const node = nodeId.parse(amber);
 const lease = fencing();
 
 const clock = new VirtualClock();
-interface Ec2Answers {
+interface Ec2Responses {
   shown: unknown;
   told: unknown;
 }
@@ -34,7 +34,7 @@ interface Ec2Instance {
   CurrentState?: { Name?: unknown };
   HibernationOptions?: { Configured?: unknown };
 }
-const power = target<Ec2Answers>({
+const power = target<Ec2Responses>({
   name: 'ec2-state',
   about:
     'adapters/aws/power.ts off and look, adapters/power/ec2.ts, core/safety/power-proof.ts proofOfPower',
@@ -53,20 +53,21 @@ const power = target<Ec2Answers>({
       HibernationOptions: { Configured: hibernates },
     };
     const shown = { Reservations: [{ Instances: [machine] }] };
-    const told = {
+    const stopResponse = {
       StoppingInstances: [{ InstanceId: amber, CurrentState: { Name: current, Code: 80 } }],
     };
     return {
       shown: valid || random.once(3) ? shown : mutate(random, shown),
-      told: valid || random.once(3) ? told : mutate(random, told),
+      told: valid || random.once(3) ? stopResponse : mutate(random, stopResponse),
     };
   },
-  run: async ({ shown, told }) => {
+  run: async ({ shown, told: stopResponse }) => {
     const client = {
-      send: async (command: object) => (command.constructor.name.startsWith('Stop') ? told : shown),
+      send: async (command: object) =>
+        command.constructor.name.startsWith('Stop') ? stopResponse : shown,
     };
-    const by = ec2Switch(new Power({ client: client as never }), clock);
-    const ask = {
+    const powerSwitch = ec2Switch(new Power({ client: client as never }), clock);
+    const request = {
       validator: lease.validator,
       node,
       term: lease.term,
@@ -74,9 +75,9 @@ const power = target<Ec2Answers>({
     } as const;
     const { signal } = new AbortController();
     const proof = provePoweredOff(lease, {
-      ask,
-      ordered: await by.off(ask, signal),
-      said: await by.state(ask, signal),
+      ask: request,
+      ordered: await powerSwitch.off(request, signal),
+      said: await powerSwitch.state(request, signal),
       atMs: 1,
     });
     if (proof.outcome === 'none') return 'refused';
@@ -87,22 +88,24 @@ const power = target<Ec2Answers>({
         ({ Instances = [] }) => Instances,
       ),
     );
-    hold(
+    ensure(
       more.length === 0 && ['stopped', 'terminated'].includes(machine?.State?.Name as string),
       'proof of a power-off that EC2 does not show',
     );
     if (machine?.State?.Name === 'stopped') {
-      const answers = own((told as { StoppingInstances: Ec2Instance[] }).StoppingInstances);
-      hold(
-        answers.length === 1 && answers[0]?.CurrentState?.Name === 'stopped',
+      const stopping = own(
+        (stopResponse as { StoppingInstances: Ec2Instance[] }).StoppingInstances,
+      );
+      ensure(
+        stopping.length === 1 && stopping[0]?.CurrentState?.Name === 'stopped',
         'proof of a power-off that the answer to the order contradicts',
       );
-      hold(
+      ensure(
         machine.HibernationOptions?.Configured !== true,
         'proof of a power-off that kept the memory',
       );
     }
-    check.must(check.isEvidence, proof.evidence, 'evidence');
+    check.assertValid(check.isEvidence, proof.evidence, 'evidence');
     return 'accepted';
   },
 });
@@ -147,9 +150,9 @@ const workflow = target<{ events: Plain[]; output: string }>({
     const found = new Workflow({ client, stateMachine: 'arn:aws:states:x:1:stateMachine:baton' });
     const name = executionName.parse('one');
     const { sentence } = await found.describe(name);
-    hold(sentence === undefined || output.includes('sentence'), 'a sentence that nobody said');
+    ensure(sentence === undefined || output.includes('sentence'), 'a sentence that nobody said');
     const steps = buildSteps(await found.history(name));
-    hold(
+    ensure(
       steps.length <= events.length &&
         steps.every((step) => typeof step.sentence === 'string' && Number.isFinite(step.tookMs)),
       'a broken step',
@@ -159,7 +162,7 @@ const workflow = target<{ events: Plain[]; output: string }>({
 });
 
 const dataKey = Buffer.alloc(32, 5);
-const boxOf = (plaintext: Buffer): Buffer => {
+const encrypt = (plaintext: Buffer): Buffer => {
   const nonce = Buffer.alloc(12, 1);
   const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(Buffer.from(validator));
   return Buffer.concat([nonce, cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
@@ -170,7 +173,7 @@ const sealedKey = target<{ box: string }>({
   name: 'sealed-key',
   about: 'adapters/aws/keys.ts open',
   make: (random, valid) => {
-    const box = boxOf(secret);
+    const box = encrypt(secret);
     if (valid || random.once(8)) return { box: box.toString('base64') };
     return {
       box: random.once(8)
@@ -187,7 +190,7 @@ const sealedKey = target<{ box: string }>({
     });
     const sealed = { node, term: term.parse(2), box, dataKey: 'a2V5', grantToken: 'g' };
     const opened = await keys.open({ sealed, validator: validatorId.parse(validator) });
-    hold(opened.equals(secret), 'something else was opened');
+    ensure(opened.equals(secret), 'something else was opened');
     return 'accepted';
   },
 });
@@ -198,8 +201,8 @@ const approvers = [
   'arn:aws:iam::123456789012:role/other',
   'boss/kim',
 ];
-/** Whether an ARN is among the approvers, by cutting it up. */
-const allowed = (arn: string, account = /^[0-9]{12}$/): boolean => {
+/** The oracle: matches an ARN against the approvers by splitting it. */
+const isApprover = (arn: string, account = /^[0-9]{12}$/): boolean => {
   if (approvers.includes(arn)) return true;
   const [start, partition = '', service, region, number = '', ...rest] = arn.split(':');
   const [kind, ...path] = rest.join(':').split('/');
@@ -218,7 +221,7 @@ const allowed = (arn: string, account = /^[0-9]{12}$/): boolean => {
   );
 };
 
-const person = target<{ by: string; requester: string; statement: string }>({
+const approver = target<{ by: string; requester: string; statement: string }>({
   name: 'approver-arn',
   about: 'core/safety/approval.ts decide: who a caller is, by the ARN that STS tells',
   make: (random, valid) => {
@@ -243,9 +246,9 @@ const person = target<{ by: string; requester: string; statement: string }>({
     const record: ApprovalRecord = recordOf({ purpose: 'attestation', approvers, requester });
     const outcome = countDecision(record, { by, answer: 'approve', statement, atMs: 1 });
     if (outcome.outcome === 'refused') return 'refused';
-    hold(allowed(by), `${by} was taken for an approver`);
-    hold(by.split('/').at(-1) !== 'robin', 'who asks for it has approved it');
-    same(outcome.record.decisions.length, 1, 'the decisions');
+    ensure(isApprover(by), `${by} was taken for an approver`);
+    ensure(by.split('/').at(-1) !== 'robin', 'who asks for it has approved it');
+    ensureEqual(outcome.record.decisions.length, 1, 'the decisions');
     return 'accepted';
   },
 });
@@ -271,7 +274,7 @@ const rpc = target<{ status: string; http: number }>({
     };
   },
   run: async ({ status, http }) => {
-    answerWith(() => ({ status: http, body: status }));
+    stubFetch(() => ({ status: http, body: status }));
     const chain = {
       kind: 'cometbft',
       chainId: 'hub',
@@ -286,15 +289,15 @@ const rpc = target<{ status: string; http: number }>({
       maySign: () => false,
     });
     const found = await driver.health(false, new AbortController().signal);
-    check.must(check.orNull(check.isInt(0)), found.height, 'a height');
+    check.assertValid(check.orNull(check.isInt(0)), found.height, 'a height');
     if (found.synced) {
       const body = JSON.parse(status) as { result: Plain };
       const named = JSON.stringify({ result: { ...body.result, node_info: { network: 'hub' } } });
-      same(found.height, headIn(named, http, 'hub'), 'the height');
+      ensureEqual(found.height, findHead(named, http, 'hub'), 'the height');
     }
     return found.synced ? 'accepted' : 'refused';
   },
-  close: restore,
+  close: restoreFetch,
 });
 
-export const serviceTargets: readonly Target[] = [power, workflow, sealedKey, person, rpc];
+export const serviceTargets: readonly Target[] = [power, workflow, sealedKey, approver, rpc];

@@ -7,18 +7,18 @@ import type { SignState, StateFile } from '../../../../chains/watermark-file.ts'
 import { toPrivateKey } from '../../../../adapters/os/ed25519.ts';
 import { requestBytes } from '../privval.ts';
 import { mutateBytes } from '../mutate.ts';
-import { hold, target } from '../target.ts';
+import { ensure, target } from '../target.ts';
 import { isFrameRefusal } from './frames.ts';
 
 /**
- * What a signer does with requests read from bytes: nothing below its floor, and never two contents
- * for one duty.
+ * Fuzzes a signer with decoded requests. It must sign nothing below its starting watermark, and
+ * never two messages for one duty.
  */
 
 interface Input {
   readonly requests: readonly Buffer[];
   readonly floorHeight: number;
-  /** The signer is made anew from its state before this request. */
+  /** The signer restarts from its saved state before this request. */
   readonly restartAt: number;
 }
 
@@ -38,25 +38,25 @@ class Memory {
   }
 }
 
-const signerOn = (memory: Memory, floor: Watermark): Signer => {
+const createSigner = (memory: Memory, startingWatermark: Watermark): Signer => {
   const signer = new Signer({
     chainId: 'c',
     state: memory as unknown as StateFile,
     isOpen: () => true,
   });
-  signer.load(Buffer.from(seed), floor);
+  signer.load(Buffer.from(seed), startingWatermark);
   return signer;
 };
 
-const stepOf = (duty: Vote | Proposal): number => (duty.kind === 'proposal' ? 1 : duty.type + 1);
-const blockOf = ({ blockId }: Vote | Proposal): string =>
+const getStep = (duty: Vote | Proposal): number => (duty.kind === 'proposal' ? 1 : duty.type + 1);
+const formatBlock = ({ blockId }: Vote | Proposal): string =>
   [
     Buffer.from(blockId.hash).toString('hex'),
     blockId.parts.total,
     Buffer.from(blockId.parts.hash).toString('hex'),
   ].join('/');
-const contentOf = (duty: Vote | Proposal): string =>
-  duty.kind === 'proposal' ? `${duty.polRound} ${blockOf(duty)}` : blockOf(duty);
+const formatContent = (duty: Vote | Proposal): string =>
+  duty.kind === 'proposal' ? `${duty.polRound} ${formatBlock(duty)}` : formatBlock(duty);
 
 export const signer = target<Input>({
   name: 'privval-signer',
@@ -72,39 +72,47 @@ export const signer = target<Input>({
     }),
   }),
   run: ({ requests, floorHeight, restartAt }) => {
-    const floor: Watermark = { kind: 'consensus', height: floorHeight, round: 1, step: 2 };
+    const startingWatermark: Watermark = {
+      kind: 'consensus',
+      height: floorHeight,
+      round: 1,
+      step: 2,
+    };
     const memory = new Memory();
-    let one = signerOn(memory, floor);
+    let one = createSigner(memory, startingWatermark);
     const signed = new Map<string, string>();
     let highest: readonly [number, number, number] = [floorHeight, 1, 2];
     for (const [index, bytes] of requests.entries()) {
-      if (index === restartAt) one = signerOn(memory, floor);
+      if (index === restartAt) one = createSigner(memory, startingWatermark);
       const request = readRequest(bytes);
       if (request.kind !== 'sign') continue;
       const { duty } = request;
       const outcome = one.sign(duty, request.chainId);
       if (!outcome.ok) continue;
-      const mark = [Number(duty.height), duty.round, stepOf(duty)] as const;
-      const [height, round, step] = mark;
-      const name = mark.join('/');
-      hold(request.chainId === 'c', 'signed for another chain');
-      hold(
+      const position = [Number(duty.height), duty.round, getStep(duty)] as const;
+      const [height, round, step] = position;
+      const name = position.join('/');
+      ensure(request.chainId === 'c', 'signed for another chain');
+      ensure(
         duty.kind === 'proposal' ? duty.type === 32 : duty.type === 1 || duty.type === 2,
         'signed a duty of no known type',
       );
-      hold(Number.isSafeInteger(height) && height > 0 && round >= 0, 'signed at no height');
+      ensure(Number.isSafeInteger(height) && height > 0 && round >= 0, 'signed at no height');
       const above =
         height > highest[0] ||
         (height === highest[0] &&
           (round > highest[1] || (round === highest[1] && step > highest[2])));
       const before = signed.get(name);
-      hold(above || before !== undefined, `signed ${name} at or below ${highest.join('/')}`);
-      hold(before === undefined || before === contentOf(duty), `signed two contents for ${name}`);
-      if (above) highest = mark;
-      signed.set(name, contentOf(duty));
-      // Checking a signature takes longer than all the rest: some of them are checked.
+      ensure(above || before !== undefined, `signed ${name} at or below ${highest.join('/')}`);
+      ensure(
+        before === undefined || before === formatContent(duty),
+        `signed two contents for ${name}`,
+      );
+      if (above) highest = position;
+      signed.set(name, formatContent(duty));
+      // Verifying a signature takes longer than everything else, so verify only a sample.
       if (bytes.length % 16 === 0) {
-        hold(
+        ensure(
           verify(
             null,
             signBytes(duty, 'c', outcome.signed.timestamp),
@@ -114,12 +122,12 @@ export const signer = target<Input>({
           'the signature is not of the duty that was asked',
         );
       }
-      hold(
+      ensure(
         memory.state !== null &&
           JSON.stringify(memory.state.watermark).includes(`"height":${highest[0]},`),
         'the advance is not in the state',
       );
-      hold(signedFrame(duty, outcome.signed).length > 64, 'the answer holds no signature');
+      ensure(signedFrame(duty, outcome.signed).length > 64, 'the answer holds no signature');
     }
     return 'accepted';
   },

@@ -23,10 +23,10 @@ import {
 import { stopSigning } from '../../../support/stop-signing.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { mutate, mutateText, weirdText, type Plain } from '../mutate.ts';
-import { answerWith, restore } from '../replies.ts';
-import { canary, hold, same, target, type Outcome, type Target } from '../target.ts';
+import { stubFetch, restoreFetch } from '../replies.ts';
+import { canary, ensure, ensureEqual, target, type Outcome, type Target } from '../target.ts';
 
-/** The request of Slack through the real handler, and what its client makes of any answer. */
+/** Fuzzes Slack's request through the real handler, and the client's handling of responses. */
 
 const id = 'a'.repeat(32);
 const plan = 'f'.repeat(64);
@@ -41,11 +41,11 @@ const settings: SlackSettings = {
 const lambda = { getRemainingTimeInMillis: () => 10_000 } as never;
 const approvers = ['role/approver', 'slack/T0BATON/U0ALEX/alex'];
 
-interface Press {
+interface SlackInput {
   readonly event: unknown;
 }
 
-/** Judged by hand from the event: the bytes that were signed, and by which secret. */
+/** The oracle: verifies the event's signature independently. */
 const isSigned = (event: unknown): boolean => {
   const { headers, body, isBase64Encoded } = event as {
     headers: Record<string, string>;
@@ -65,7 +65,7 @@ const isSigned = (event: unknown): boolean => {
   );
 };
 
-const event = target<Press>({
+const event = target<SlackInput>({
   name: 'slack-event',
   about:
     'functions/operators/slack.ts: the HTTP event, from the signature over its bytes to the answer',
@@ -108,35 +108,35 @@ const event = target<Press>({
       getReply,
     );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
-    hold(statuses.includes(response.statusCode), `status ${response.statusCode}`);
-    const said = JSON.stringify([response, world.slack.updated, world.slack.replies]);
-    hold(
-      !said.includes(canary) &&
-        !said.includes(signingSecret) &&
+    ensure(statuses.includes(response.statusCode), `status ${response.statusCode}`);
+    const output = JSON.stringify([response, world.slack.updated, world.slack.replies]);
+    ensure(
+      !output.includes(canary) &&
+        !output.includes(signingSecret) &&
         !/\bat .*\.ts:/.test(response.body),
       'it tells what is nobody’s business',
     );
-    hold(response.body.length < 8_000, `a response of ${response.body.length} letters`);
+    ensure(response.body.length < 8_000, `a response of ${response.body.length} letters`);
     const decisions = world.approvals.get(id)?.decisions ?? [];
-    // What has no body that could be signed is refused by its form alone.
-    const { message: why = '' } = (response.body === '' ? {} : JSON.parse(response.body)) as {
+    // An event without a signable body is refused as malformed.
+    const { message: reason = '' } = (response.body === '' ? {} : JSON.parse(response.body)) as {
       message?: string;
     };
-    const withoutBytes = why === 'the request has no body' || why === 'the body is too long';
+    const withoutBytes = reason === 'the request has no body' || reason === 'the body is too long';
     if (response.statusCode !== 401 && !withoutBytes) {
-      hold(isSigned(given), 'what Slack did not sign was read');
+      ensure(isSigned(given), 'what Slack did not sign was read');
     }
     for (const { message } of world.slack.updated) {
-      hold(
+      ensure(
         asSlackTakesThem.safeParse(message.blocks).success,
         'a message that Slack would not take',
       );
     }
     if (decisions.length === 0) {
-      same(world.handed, [], 'what was handed over');
+      ensureEqual(world.handed, [], 'what was handed over');
       return 'refused';
     }
-    same(
+    ensureEqual(
       [response.statusCode, world.handed.length, decisions.map(({ by }) => by)],
       [200, 1, ['slack/T0BATON/U0ALEX/alex']],
       'an answer',
@@ -147,7 +147,7 @@ const event = target<Press>({
     ) as {
       actions: { value: string }[];
     };
-    same(
+    ensureEqual(
       actions.map(({ value }) => value),
       [`${id}.${plan}`],
       'what was pressed',
@@ -183,42 +183,42 @@ const reply = target<{ status: number; body: string }>({
     };
   },
   run: async ({ status, body }): Promise<Outcome> => {
-    answerWith(() => ({ status, body }));
+    stubFetch(() => ({ status, body }));
     const at = await client.post(message, never);
     const updated = await client.update({ channel, ts: '1.1' }, message, never);
     if (at === null) {
-      if (updated) same((JSON.parse(body) as { ok: unknown }).ok, true, 'an edit');
+      if (updated) ensureEqual((JSON.parse(body) as { ok: unknown }).ok, true, 'an edit');
       return 'refused';
     }
-    const told = JSON.parse(body) as { ok: unknown; channel: unknown; ts: unknown };
-    same([status, told.ok, updated], [200, true, true], 'an answer that was taken');
-    same(at, { channel: told.channel, ts: told.ts }, 'where it is');
-    hold(/^[CDG][A-Z0-9]+$/.test(at.channel) && /^\d+\.\d+$/.test(at.ts), 'a place that is none');
+    const parsed = JSON.parse(body) as { ok: unknown; channel: unknown; ts: unknown };
+    ensureEqual([status, parsed.ok, updated], [200, true, true], 'an answer that was taken');
+    ensureEqual(at, { channel: parsed.channel, ts: parsed.ts }, 'where it is');
+    ensure(/^[CDG][A-Z0-9]+$/.test(at.channel) && /^\d+\.\d+$/.test(at.ts), 'a place that is none');
     return 'accepted';
   },
-  close: restore,
+  close: restoreFetch,
 });
 
-/** A dialog: the attestation of a node, sent by whoever Slack says, with whatever was typed. */
-const dialog = target<Press>({
+/** Fuzzes an attestation dialog, with any user and any typed text. */
+const dialog = target<SlackInput>({
   name: 'slack-dialog',
   about:
     'functions/operators/slack.ts: a dialog that was sent, from its fields to the attestation and to what the dialog becomes',
   make: (random, valid) => {
-    const person =
+    const user =
       valid || !random.once(3)
         ? 'U0ALEX'
         : random.pick(['U0SAM', 'U0ROBIN', 'U0EVE', weirdText(random)]);
-    const words = random.pick([
+    const statementText = random.pick([
       'I pulled the plug of rack 7.',
       ...(valid ? [] : [weirdText(random), '', 'Off.', 'x'.repeat(1_001)]),
     ]);
     const name =
       valid || !random.once(4) ? 'amber' : random.pick([weirdText(random), 'birch', 'hub-1', '']);
     const payload = makeSubmission({
-      statement: words,
+      statement: statementText,
       node: name,
-      more: { user: { id: person, team_id: team } },
+      more: { user: { id: user, team_id: team } },
     }) as Plain;
     const form = toFormBody(valid || random.once(3) ? payload : mutate(random, payload));
     return {
@@ -229,17 +229,20 @@ const dialog = target<Press>({
     const world = stopSigning(new FakeWorld(), id);
     world.slack.up = true;
     world.slack.settings = settings;
-    const people = ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0ROBIN/robin'];
+    const identities = ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0ROBIN/robin'];
     const sentence = `Nothing proves that amber (${amber}) cannot sign for hub-1.`;
-    const asked = {
+    const attestation = {
       purpose: 'attestation' as const,
       term: t(2),
       node: amber,
-      approvers: people,
+      approvers: identities,
       requester: robin,
       sentence,
     };
-    world.approvals.set(id, recordOf({ ...asked, expiresAtMs: nowMs + 60_000, token: canary }));
+    world.approvals.set(
+      id,
+      recordOf({ ...attestation, expiresAtMs: nowMs + 60_000, token: canary }),
+    );
     const handler = createHttpHandler(
       { name: 'Slack', ...contract },
       parseEvent,
@@ -248,40 +251,40 @@ const dialog = target<Press>({
       getReply,
     );
     const response = (await handler(given, lambda, undefined as never)) as HttpResponse;
-    hold([200, 400].includes(response.statusCode), `status ${response.statusCode}`);
-    hold(
+    ensure([200, 400].includes(response.statusCode), `status ${response.statusCode}`);
+    ensure(
       !JSON.stringify([response, world.slack]).includes(canary),
       'it tells what is nobody’s business',
     );
-    const told = JSON.parse(response.body) as {
+    const parsed = JSON.parse(response.body) as {
       response_action?: string;
       view?: unknown;
       errors?: Record<string, string>;
     };
-    if (told.view !== undefined) {
-      hold(asSlackTakesView.safeParse(told.view).success, 'a dialog that Slack would not take');
+    if (parsed.view !== undefined) {
+      ensure(asSlackTakesView.safeParse(parsed.view).success, 'a dialog that Slack would not take');
     }
-    for (const text of Object.values(told.errors ?? {})) {
-      hold(text.length > 0 && text.length <= 2_000, 'an error that nobody can read');
+    for (const text of Object.values(parsed.errors ?? {})) {
+      ensure(text.length > 0 && text.length <= 2_000, 'an error that nobody can read');
     }
     const decisions = world.approvals.get(id)?.decisions ?? [];
     if (decisions.length === 0) {
-      same(world.handed, [], 'what was handed over');
-      hold(told.response_action !== 'clear', 'a dialog that closes and counts nothing');
+      ensureEqual(world.handed, [], 'what was handed over');
+      ensure(parsed.response_action !== 'clear', 'a dialog that closes and counts nothing');
       return 'refused';
     }
-    same(
-      [response.statusCode, told.response_action, world.handed.length],
+    ensureEqual(
+      [response.statusCode, parsed.response_action, world.handed.length],
       [200, 'clear', 1],
       'an attestation',
     );
-    same(
+    ensureEqual(
       decisions.map(({ by, answer }) => [by, answer]),
       [['slack/T0BATON/U0ALEX/alex', 'approve']],
       'who attested',
     );
     const { statement = '' } = decisions[0] ?? {};
-    hold(
+    ensure(
       statement.length >= 10 && statement.length <= 1_000 && statement === statement.trim(),
       'words that are none',
     );

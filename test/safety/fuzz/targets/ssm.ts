@@ -4,11 +4,11 @@ import { fenceOutput, proveStopped } from '../../../../core/safety/proofs.ts';
 import { deriveFenceNonce } from '../../../../core/failover/fence-nonce.ts';
 import { fencing } from '../../../support/core.ts';
 import * as check from '../check.ts';
-import { amber, birch, watermarkOf } from '../examples.ts';
+import { amber, birch, randomWatermark } from '../examples.ts';
 import { mutate, mutateText, noise, type Plain } from '../mutate.ts';
-import { hold, same, target } from '../target.ts';
+import { ensure, ensureEqual, target } from '../target.ts';
 
-/** What SSM says of a fence command, up to the proof that is taken from it. */
+/** Fuzzes SSM's result for a fence command, through to the proof that is derived from it. */
 
 interface Input {
   readonly answer: Plain;
@@ -18,8 +18,8 @@ const lease = fencing();
 const nonce = deriveFenceNonce(lease);
 const commandId = 'c-1';
 
-/** A text whose last line, and only that, counts. */
-const lastLineOf = (text: string): string => {
+/** Only the last line of the output counts. */
+const getLastLine = (text: string): string => {
   let end = text.length;
   while (end > 0 && text.slice(0, end).trimEnd().length < end) {
     end = text.slice(0, end).trimEnd().length;
@@ -59,7 +59,7 @@ export const ssm = target<Input>({
       guardActive: random.pick(['inactive', 'failed']),
       tasks: 0,
       keyFiles: 0,
-      watermark: random.once(2) ? null : watermarkOf(random),
+      watermark: random.once(2) ? null : randomWatermark(random),
       writer: random.once(2) ? null : 'ab'.repeat(16),
       ok: true,
     };
@@ -68,14 +68,14 @@ export const ssm = target<Input>({
     const before = random.once(3) ? 'Stopping…\nDone\n' : '';
     const output =
       valid || random.once(2) ? text : random.once(5) ? noise(random) : mutateText(random, text);
-    const answer: Plain = {
+    const response: Plain = {
       Status: 'Success',
       InstanceId: amber,
       CommandId: commandId,
       StandardOutputContent: `${before}${output}${random.pick(['', '\n', '\r\n\n'])}`,
       StandardErrorContent: '',
     };
-    if (valid || !random.once(4)) return { answer };
+    if (valid || !random.once(4)) return { answer: response };
     const status = random.pick([
       'Failed',
       'TimedOut',
@@ -88,35 +88,35 @@ export const ssm = target<Input>({
     ]);
     return {
       answer: random.pick([
-        { ...answer, Status: status },
-        { ...answer, InstanceId: birch },
-        { ...answer, CommandId: 'c-2' },
-        { ...answer, StandardOutputContent: undefined },
-        { ...answer, Status: undefined },
+        { ...response, Status: status },
+        { ...response, InstanceId: birch },
+        { ...response, CommandId: 'c-2' },
+        { ...response, StandardOutputContent: undefined },
+        { ...response, Status: undefined },
       ]),
     };
   },
-  run: async ({ answer }) => {
-    const client = { send: async () => answer } as unknown as ConstructorParameters<
+  run: async ({ answer: response }) => {
+    const client = { send: async () => response } as unknown as ConstructorParameters<
       typeof Command
     >[0]['client'];
     const command = new Command({ client, document: 'fence', deliverySeconds: 30 });
     const result = await command.result({ commandId, node: nodeId.parse(amber) });
     if (result.outcome === 'failed' || result.outcome === 'unknown') {
-      hold(result.reason.length <= 3_000, `the reason has ${result.reason.length} characters`);
+      ensure(result.reason.length <= 3_000, `the reason has ${result.reason.length} characters`);
     }
     if (result.outcome === 'failed') {
-      hold(answer['Status'] === 'Failed', 'failed without that status');
+      ensure(response['Status'] === 'Failed', 'failed without that status');
     }
     if (result.outcome !== 'done') return 'refused';
-    const line = lastLineOf(String(answer['StandardOutputContent']));
-    hold(
-      answer['Status'] === 'Success' &&
-        answer['InstanceId'] === amber &&
-        answer['CommandId'] === commandId,
+    const line = getLastLine(String(response['StandardOutputContent']));
+    ensure(
+      response['Status'] === 'Success' &&
+        response['InstanceId'] === amber &&
+        response['CommandId'] === commandId,
       'done, though SSM does not say so',
     );
-    same(result.output, JSON.parse(line), 'the output');
+    ensureEqual(result.output, JSON.parse(line), 'the output');
     const proof = proveStopped(
       lease,
       {
@@ -129,23 +129,23 @@ export const ssm = target<Input>({
       },
       deriveFenceNonce,
     );
-    hold(
+    ensure(
       isStop(result.output) || proof.outcome === 'none',
       'proof from an output that does not show a verified stop',
     );
     if (proof.outcome === 'none') {
-      hold(proof.reason.length <= 1_000, `the reason has ${proof.reason.length} characters`);
+      ensure(proof.reason.length <= 1_000, `the reason has ${proof.reason.length} characters`);
       return 'refused';
     }
-    check.must(check.isEvidence, proof.evidence, 'evidence');
-    hold(fenceOutput.safeParse(result.output).success, 'proof without the schema');
-    hold(
+    check.assertValid(check.isEvidence, proof.evidence, 'evidence');
+    ensure(fenceOutput.safeParse(result.output).success, 'proof without the schema');
+    ensure(
       proof.evidence.kind === 'stopped' &&
         proof.evidence.term === lease.term &&
         proof.evidence.node === lease.holder,
       'evidence of something else',
     );
-    same(
+    ensureEqual(
       proof.evidence.watermark ?? null,
       (result.output as Plain)['watermark'],
       'the watermark of the evidence',

@@ -3,12 +3,12 @@ import { findLastPossibleDuty } from '../../../../core/safety/watermark.ts';
 import { configOf } from '../../../support/core.ts';
 import * as check from '../check.ts';
 import { mutate, mutateText, noise } from '../mutate.ts';
-import { answerWith, restore } from '../replies.ts';
-import { hold, same, target } from '../target.ts';
+import { stubFetch, restoreFetch } from '../replies.ts';
+import { ensure, ensureEqual, target } from '../target.ts';
 
 /**
- * Numbers found by JSON pointer in whatever a daemon answers, and the floor that is made of the
- * head.
+ * Fuzzes JSON-pointer lookups in a daemon's response, and the starting watermark that is derived
+ * from the head.
  */
 
 interface Input {
@@ -31,7 +31,7 @@ const configs = pointers.map((pointer) =>
 );
 const never = new AbortController().signal;
 
-/** RFC 6901, section 4, written again. */
+/** An independent implementation of RFC 6901, section 4. */
 const find = (text: string, pointer: string): number | null => {
   let found: unknown;
   try {
@@ -53,7 +53,7 @@ const find = (text: string, pointer: string): number | null => {
   return check.isInt(0)(found) ? (found as number) : null;
 };
 
-const documentFor = (pointer: number, value: number): unknown =>
+const buildDocument = (pointer: number, value: number): unknown =>
   [
     { 'a/b': [value, 2] },
     { deep: { x: value, y: {} } },
@@ -77,20 +77,20 @@ export const systemdProbe = target<Input>({
     };
     return {
       pointer,
-      progress: text(documentFor(pointer, Math.max(0, head - random.below(5)))),
+      progress: text(buildDocument(pointer, Math.max(0, head - random.below(5)))),
       head: text({ height: head, other: null }),
     };
   },
   run: async ({ progress, head, pointer }) => {
-    answerWith(({ pathname }) => ({ status: 200, body: pathname === '/h' ? head : progress }));
+    stubFetch(({ pathname }) => ({ status: 200, body: pathname === '/h' ? head : progress }));
     const config = configs[pointer] as (typeof configs)[number];
     const [duty, top] = [find(progress, pointers[pointer] ?? ''), find(head, '/height')];
     const { result } = await chains.probe(config, 'east', null, never);
     const seen =
       duty === null || top === null ? 'unobservable' : top - duty <= 2 ? 'signing' : 'failing';
-    same(result.observation, seen, 'what was seen');
-    hold(result.sentence.length <= 300, 'the sentence is too long');
-    same(
+    ensureEqual(result.observation, seen, 'what was seen');
+    ensure(result.sentence.length <= 300, 'the sentence is too long');
+    ensureEqual(
       await chains.findSignature(config, 'east', 3, never),
       duty === null || top === null
         ? { signed: false, head: null, whole: false }
@@ -98,15 +98,16 @@ export const systemdProbe = target<Input>({
       'landed',
     );
     const known = await chains.getHead(config, never);
-    same(known, top, 'the head');
-    const floor = findLastPossibleDuty({
+    ensureEqual(known, top, 'the head');
+    const lastPossibleDuty = findLastPossibleDuty({
       duty: { kind: 'slot' },
       evidence: {},
       head: known,
       margin: 2,
     });
-    if (floor !== null) check.must(check.isWatermark, floor, 'a floor');
+    if (lastPossibleDuty !== null)
+      check.assertValid(check.isWatermark, lastPossibleDuty, 'a floor');
     return seen === 'unobservable' ? 'refused' : 'accepted';
   },
-  close: restore,
+  close: restoreFetch,
 });

@@ -1,11 +1,11 @@
 import { registry } from '../../../../chains/registry.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
 import * as check from '../check.ts';
-import { filePlain, keeps } from '../examples.ts';
+import { randomFile, preserves } from '../examples.ts';
 import { mutate, noise, type Plain } from '../mutate.ts';
-import { hold, target } from '../target.ts';
+import { ensure, target } from '../target.ts';
 
-/** The values of validators.yaml, after its text was read. */
+/** Fuzzes the values of validators.yaml, after its text has been parsed. */
 
 const isName = check.isValidatorId;
 const isUrl: (value: unknown) => boolean = (value) =>
@@ -79,10 +79,10 @@ const isTime = (value: unknown): boolean => {
 };
 const isPolicy = check.isShape({
   mode: check.isOneOf('watch', 'approve', 'auto'),
-  approvers: check.listOf(check.isText(1, 200), 0, 50),
+  approvers: check.isList(check.isText(1, 200), 0, 50),
   quorum: check.isInt(1, 10),
   approvalMs: check.isInt(1_000, 86_400_000),
-  evidence: check.listOf(check.isEvidenceKind, 1),
+  evidence: check.isList(check.isEvidenceKind, 1),
   assumptions: check.isShape({
     lapsed: check.maybe(check.isText(20, 500)),
     attested: check.maybe(check.isText(20, 500)),
@@ -137,13 +137,13 @@ const configWith = (chain: (value: unknown) => boolean) =>
     chain,
     custody: check.isOneOf('release', 'gate'),
     holder: isName,
-    nodes: check.listOf(isNode, 1, 20),
-    vantages: check.listOf(check.isShape({ name: isName, url: isUrl }), 1, 10),
+    nodes: check.isList(isNode, 1, 20),
+    vantages: check.isList(check.isShape({ name: isName, url: isUrl }), 1, 10),
     policy: isPolicy,
     timing: isTiming,
   });
 const isConfig = configWith(isChain);
-/** The table's reader knows no chain: each probe and driver judges its own fields. */
+/** The table's reader is chain-agnostic. Each probe and driver validates its own fields. */
 export const isStoredConfig = configWith((chain) => isName((chain as { kind?: unknown }).kind));
 
 interface Config {
@@ -176,17 +176,17 @@ interface Config {
   readonly timing: Readonly<Record<string, number>>;
 }
 
-/** A read fails and a round is answered while the lease, and while a promise, is still good. */
-export const canAsk = (timing: Readonly<Record<string, number>>): boolean => {
-  const of = (name: string): number => timing[name] ?? NaN;
-  const goodMs = Math.floor((of('promiseMs') * (1 - of('drift'))) / (1 + of('drift')));
+/** A failed read and a round of peer requests must fit within both the lease and a promise. */
+export const supportsPeerPromises = (timing: Readonly<Record<string, number>>): boolean => {
+  const get = (name: string): number => timing[name] ?? NaN;
+  const goodMs = Math.floor((get('promiseMs') * (1 - get('drift'))) / (1 + get('drift')));
   return (
-    of('pollMs') + 2 * of('readTimeoutMs') + of('stopMs') + of('marginMs') <
-    Math.min(goodMs, of('leaseMs'))
+    get('pollMs') + 2 * get('readTimeoutMs') + get('stopMs') + get('marginMs') <
+    Math.min(goodMs, get('leaseMs'))
   );
 };
 
-export const safeTiming = (timing: Readonly<Record<string, number>>): boolean => {
+export const isSafeTiming = (timing: Readonly<Record<string, number>>): boolean => {
   const at = (name: string): number => timing[name] ?? NaN;
   return (
     at('pollMs') + at('readTimeoutMs') + at('stopMs') + at('marginMs') < at('leaseMs') &&
@@ -203,8 +203,8 @@ const openMinutes = ({ from, to }: { readonly from: string; readonly to: string 
     : 1_440 - minutes(from) + minutes(to);
 };
 
-/** What must hold between the fields of one validator, in words of the design. */
-const sound = ({
+/** The design's rules across one validator's fields. */
+const isConsistent = ({
   holder,
   custody,
   chain,
@@ -245,7 +245,7 @@ const sound = ({
   }
   if (
     policy.onControlPlaneLoss === 'ask' &&
-    (chain.kind === 'systemd' || nodes.length < 2 || !canAsk(timing))
+    (chain.kind === 'systemd' || nodes.length < 2 || !supportsPeerPromises(timing))
   ) {
     return 'nobody that can be asked in time';
   }
@@ -272,33 +272,30 @@ const sound = ({
   ) {
     return 'custody gate without what it needs';
   }
-  return safeTiming(timing) ? null : 'the timing is not safe';
+  return isSafeTiming(timing) ? null : 'the timing is not safe';
 };
 
-/** @throws Wrong unless `found` is a sound fleet that says what `given` says. */
+/** @throws OracleError unless `found` is a valid fleet that preserves `given`. */
 export const checkFleet = (found: unknown, given: unknown): void => {
-  check.must(
-    check.isShape({ version: check.isOneOf(1), validators: check.listOf(isConfig, 1, 1_000) }),
+  check.assertValid(
+    check.isShape({ version: check.isOneOf(1), validators: check.isList(isConfig, 1, 1_000) }),
     found,
     'a file',
   );
-  hold(keeps(found, given), 'the file says something else than what was read');
+  ensure(preserves(found, given), 'the file says something else than what was read');
   const { validators } = found as { validators: readonly Config[] };
-  hold(distinct(validators.map(({ id }) => id)), 'one validator stands twice');
+  ensure(distinct(validators.map(({ id }) => id)), 'one validator stands twice');
   const keys = validators.flatMap(({ chain }) =>
     chain.kind === 'cometbft' ? [`${chain.chainId}/${chain.publicKey}`] : [],
   );
-  hold(distinct(keys), 'two validators have one key');
+  ensure(distinct(keys), 'two validators have one key');
   for (const config of validators) {
-    hold(sound(config) === null, `accepted, although: ${sound(config)}`);
+    ensure(isConsistent(config) === null, `accepted, although: ${isConsistent(config)}`);
   }
 };
 
-/**
- * A change that keeps every field valid by itself, so that the checks between the fields are
- * reached.
- */
-const unsound = (value: Plain): Plain[] => {
+/** Mutations that keep each field valid, so that the checks across fields are reached. */
+const listInconsistencies = (value: Plain): Plain[] => {
   const [one] = value['validators'] as Plain[];
   const set = (fields: Plain): Plain => ({ ...value, validators: [{ ...one, ...fields }] });
   const nodes = (one?.['nodes'] ?? []) as Plain[];
@@ -327,10 +324,12 @@ export const validatorsFile = target<{ value: unknown }>({
   name: 'validators-file',
   about: 'core/parse.ts parseValidatorsFile, core/config/check.ts',
   make: (random, valid) => {
-    const value = filePlain(random);
+    const value = randomFile(random);
     if (valid) return { value };
     if (random.once(60)) return { value: noise(random) };
-    return { value: mutate(random, random.once(5) ? random.pick(unsound(value)) : value) };
+    return {
+      value: mutate(random, random.once(5) ? random.pick(listInconsistencies(value)) : value),
+    };
   },
   run: ({ value }) => {
     checkFleet(parseValidatorsFile(value, registry), value);

@@ -2,13 +2,13 @@ import { registry } from '../../../../chains/registry.ts';
 import { stringify } from 'yaml';
 import { parseYaml } from '../../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../../core/config/validators-file.ts';
-import { filePlain } from '../examples.ts';
+import { randomFile } from '../examples.ts';
 import { mutate, mutateText, noise, weirdText } from '../mutate.ts';
 import type { Random } from '../random.ts';
 import { target } from '../target.ts';
 import { checkFleet } from './validators-file.ts';
 
-/** The text of validators.yaml: everything that YAML allows, and what it does not. */
+/** Fuzzes the text of validators.yaml with valid and invalid YAML. */
 
 interface Input {
   readonly text: string;
@@ -58,7 +58,7 @@ const lines = [
 ];
 
 /**
- * A few lines: most of what the library can be made to do needs no more, and a whole file takes it
+ * A few lines reach most of the library's behaviour, and are faster than a whole file, which takes
  * a millisecond.
  */
 const piece = (random: Random): string => {
@@ -100,7 +100,7 @@ export const yamlText = target<Input>({
         given: undefined,
       };
     }
-    const value = filePlain(random);
+    const value = randomFile(random);
     if (!valid && !random.once(4)) {
       const text = random.once(2)
         ? `version: 1\nvalidators: ${JSON.stringify(value['validators'])}`
@@ -110,7 +110,7 @@ export const yamlText = target<Input>({
         given: undefined,
       };
     }
-    // JSON is YAML too, and quicker to make.
+    // JSON is valid YAML, and faster to generate.
     if (valid) {
       return {
         text: random.once(3) ? stringify(value, random.pick(styles)) : JSON.stringify(value),
