@@ -1,6 +1,11 @@
 import { join } from 'node:path';
 import { z } from 'zod';
-import { extractCommands, documents, read, splitShellWords } from '../../repo/docs/typed.ts';
+import {
+  extractCommands,
+  documents,
+  read,
+  splitShellWords,
+} from '../../repo/docs/extract-commands.ts';
 import { finding, type Finding } from './finding.ts';
 import type { Tools } from './tools.ts';
 

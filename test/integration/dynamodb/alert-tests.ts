@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { alex, robin, sam } from '../../support/core.ts';
-import { lossyClient, tableName, type TableHarness } from './bench.ts';
+import { lossyClient, tableName, type TableHarness } from './harness.ts';
 
 const [first, second] = ['0123abcd', '89abcdef'] as const;
 const [id, other] = ['0a1b2c3d4e5f6071', '1716f5e4d3c2b1a0'] as const;

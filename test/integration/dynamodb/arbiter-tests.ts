@@ -22,7 +22,7 @@ import {
   putRaw,
   tableName,
   type TableHarness,
-} from './bench.ts';
+} from './harness.ts';
 
 const consensus = (height: number, round: number, step: number): Watermark => ({
   kind: 'consensus',

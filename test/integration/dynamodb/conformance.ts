@@ -9,7 +9,7 @@ import {
   tableName,
   type TableHarness,
   type Server,
-} from './bench.ts';
+} from './harness.ts';
 import { leaseTests } from './lease-tests.ts';
 import { recordTests } from './record-tests.ts';
 

@@ -25,7 +25,7 @@ import {
   putRaw,
   tableName,
   type TableHarness,
-} from './bench.ts';
+} from './harness.ts';
 
 const slot = { kind: 'slot', slot: 4 } as const;
 const makeSealedKey = (validator: ValidatorId) => ({

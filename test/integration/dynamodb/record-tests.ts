@@ -10,7 +10,7 @@ import type { NodeReport } from '../../../core/safety/report.ts';
 import { meetsReportCondition, type ReportCondition } from '../../../core/safety/sole-writer.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
 import { alex, amber, birch, configOf, recordOf, reportOf, sam, t } from '../../support/core.ts';
-import { newValidatorId, lossyClient, putRaw, tableName, type TableHarness } from './bench.ts';
+import { newValidatorId, lossyClient, putRaw, tableName, type TableHarness } from './harness.ts';
 
 const nonce = 'a'.repeat(32);
 let ids = 0;

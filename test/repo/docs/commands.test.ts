@@ -14,7 +14,7 @@ import {
   read,
   root,
   splitShellWords,
-} from './typed.ts';
+} from './extract-commands.ts';
 
 /** Checks that the commands, options, scripts, parameters and files in the docs exist. */
 

@@ -9,7 +9,7 @@ import { guardConfig } from '../../../guard/config.ts';
 import { loadTemplate } from '../../../local/template/index.ts';
 import { treeOf } from '../../../local/template/read.ts';
 import { wholeProgram } from './schema.ts';
-import { documents, read, root } from './typed.ts';
+import { documents, read, root } from './extract-commands.ts';
 
 /** Checks the manual's links and names. commands.test.ts checks the commands in it. */
 

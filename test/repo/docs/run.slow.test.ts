@@ -28,7 +28,7 @@ import { alex, configOf, recordOf, reportOf, robin, yaml, hubKey } from '../../s
 import { seedIncident, writeBundle } from '../../support/incident.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 import { wholeProgram } from './schema.ts';
-import { parseBatonArgs, extractCommands, documents, read } from './typed.ts';
+import { parseBatonArgs, extractCommands, documents, read } from './extract-commands.ts';
 
 /**
  * Runs every `baton` command in the docs and in `--help`, against a fixture with the validator,

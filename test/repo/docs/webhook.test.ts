@@ -7,7 +7,7 @@ import { toAlert } from '../../../adapters/alerts/alert.ts';
 import { bindDestination, publicHosts, type Destination } from '../../../adapters/alerts/index.ts';
 import { hookSecret, oldHookSecret } from '../../support/relay.ts';
 import { makeSnsMessage } from '../../support/sns.ts';
-import { read } from './typed.ts';
+import { read } from './extract-commands.ts';
 
 /** Runs the example receiver from docs/alerts.md, unchanged, against requests from the relay. */
 

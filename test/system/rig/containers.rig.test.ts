@@ -20,7 +20,7 @@ import {
   makeEnvironment,
   toScriptResult,
 } from '../../integration/documents/document.ts';
-import { createTestClient } from '../../integration/dynamodb/bench.ts';
+import { createTestClient } from '../../integration/dynamodb/harness.ts';
 import { amber, fencing } from '../../support/core.ts';
 import { chainRoot, publicKeys } from '../../support/ethereum.ts';
 import { RigMachine } from './machine.ts';

@@ -32,7 +32,7 @@ import {
 } from '../../integration/accounts/empty-account.ts';
 import { runInShell, type Typing } from '../../integration/accounts/terminal.ts';
 import { ensureVenv } from '../../infra/deploy/tools.ts';
-import { extractCommands, read, root } from '../../repo/docs/typed.ts';
+import { extractCommands, read, root } from '../../repo/docs/extract-commands.ts';
 import { releasedTree } from '../../released/tree.ts';
 import { RigMachine } from './machine.ts';
 import { removeGroup } from './node.ts';

@@ -1,6 +1,6 @@
 import type { Target } from '../target.ts';
 import { alarmTargets } from './alarm.ts';
-import { decisionTargets } from './answers.ts';
+import { decisionTargets } from './decisions.ts';
 import { beacon } from './beacon.ts';
 import { bundle } from './bundle.ts';
 import { cli } from './cli.ts';
