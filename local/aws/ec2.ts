@@ -1,5 +1,5 @@
 import { durationMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
-import { type LocalMachine, type Machines, recordOf } from '../machines.ts';
+import { type MachineRecord, type Machines, recordOf } from '../machines.ts';
 import { ServiceError, textOf, type Service } from './server.ts';
 
 /**
@@ -8,7 +8,7 @@ import { ServiceError, textOf, type Service } from './server.ts';
  * keep their memory when they are.
  */
 
-type InstanceState = 'running' | 'stopping' | 'stopped' | 'terminated';
+export type InstanceState = 'pending' | 'running' | 'stopping' | 'stopped' | 'terminated';
 
 /** How an instance was launched, where it is no plain one on demand with an EBS root. */
 export interface Launched {
@@ -36,15 +36,14 @@ export interface Ec2Options {
   readonly launched?: Readonly<Record<string, Launched>>;
 }
 
-const instanceIds = (input: Record<string, unknown>): string[] =>
-  Object.entries(input)
-    .filter(([key]) => key.startsWith('InstanceId.'))
-    .map(([, value]) => String(value));
-
-const item = (...parts: string[]): string => `<item>${parts.join('')}</item>`;
-const tag = (name: string, value: string | boolean): string =>
-  `<${name}>${String(value)}</${name}>`;
-const named = (name: string, state: string): string => tag(name, tag('name', state));
+/** The instances behind the API: machines of the local cloud, or those of the simulator. */
+export interface Instances {
+  has(id: string): boolean;
+  /** Starts to stop the instance. The states in the result are never stale. */
+  stop(id: string): { previous: InstanceState; current: InstanceState };
+  /** What DescribeInstances shows, which may be stale. */
+  view(id: string): Launched & Partial<MachineRecord> & { state: InstanceState };
+}
 
 const requestOf = (id: string): string => id.replace(/^i-/, 'sir-');
 
@@ -77,7 +76,80 @@ const refusalOf = (id: string, state: InstanceState, of: Launched): ServiceError
   return null;
 };
 
-class LocalEc2 {
+const requireInstance = (instances: Instances, id: string): void => {
+  if (!id.startsWith('i-') || !instances.has(id)) {
+    throw new ServiceError('InvalidInstanceID.NotFound', `The instance ID '${id}' does not exist`);
+  }
+};
+
+const describeInstance = (id: string, view: ReturnType<Instances['view']>): object => {
+  const { state, reason, role } = view;
+  const tags = Object.entries({ baton: view.tag, 'aws:autoscaling:groupName': view.group });
+  return {
+    InstanceId: id,
+    State: { Name: state },
+    IamInstanceProfile: role && { Arn: `arn:aws:iam::${view.account}:instance-profile/${role}` },
+    RootDeviceType: view.instanceStore ? 'instance-store' : 'ebs',
+    HibernationOptions: { Configured: view.hibernates === true },
+    ...(reason && state !== 'running' && { StateReason: { Code: reason, Message: reason } }),
+    ...(view.spot && { InstanceLifecycle: 'spot', SpotInstanceRequestId: requestOf(id) }),
+    Tags: tags.flatMap(([Key, Value]) => (Value === undefined ? [] : { Key, Value })),
+  };
+};
+
+/** StopInstances and DescribeInstances, in the shapes of the SDK. */
+export const serveInstances = (
+  instances: Instances,
+  action: string,
+  { InstanceIds: ids = [], DryRun }: { InstanceIds?: readonly string[]; DryRun?: boolean },
+): object => {
+  if (ids.length === 0) throw new ServiceError('MissingParameter', 'InstanceId is missing');
+  for (const id of ids) requireInstance(instances, id);
+  if (action === 'DescribeInstances') {
+    return {
+      Reservations: ids.map((id) => ({ Instances: [describeInstance(id, instances.view(id))] })),
+    };
+  }
+  if (action !== 'StopInstances') {
+    throw new ServiceError('InvalidAction', `ec2:${action} is not served here`);
+  }
+  if (DryRun) {
+    throw new ServiceError(
+      'DryRunOperation',
+      'Request would have succeeded, but DryRun flag is set.',
+    );
+  }
+  return {
+    StoppingInstances: ids.map((id) => {
+      const { previous, current } = instances.stop(id);
+      return { InstanceId: id, PreviousState: { Name: previous }, CurrentState: { Name: current } };
+    }),
+  };
+};
+
+/** Other elements have the SDK's name with a lower-case first letter. */
+const xmlNames: Readonly<Record<string, string>> = {
+  Reservations: 'reservationSet',
+  Instances: 'instancesSet',
+  StoppingInstances: 'instancesSet',
+  SpotInstanceRequests: 'spotInstanceRequestSet',
+  State: 'instanceState',
+  Tags: 'tagSet',
+};
+
+const toXml = (value: unknown): string => {
+  if (Array.isArray(value)) return value.map((item) => `<item>${toXml(item)}</item>`).join('');
+  if (typeof value !== 'object' || value === null) return String(value);
+  return Object.entries(value)
+    .filter(([, field]) => field !== undefined)
+    .map(([key, field]) => {
+      const name = xmlNames[key] ?? key.charAt(0).toLowerCase() + key.slice(1);
+      return `<${name}>${toXml(field)}</${name}>`;
+    })
+    .join('');
+};
+
+class LocalEc2 implements Instances {
   readonly #options: Ec2Options;
   readonly #stopping = new Set<string>();
   readonly #ordered = new Set<string>();
@@ -88,15 +160,8 @@ class LocalEc2 {
     this.#options = options;
   }
 
-  #machineOf(id: string): LocalMachine {
-    const machine = id.startsWith('i-') ? this.#options.machines.get(id) : undefined;
-    if (!machine) {
-      throw new ServiceError(
-        'InvalidInstanceID.NotFound',
-        `The instance ID '${id}' does not exist`,
-      );
-    }
-    return machine;
+  has(id: string): boolean {
+    return this.#options.machines.get(id) !== undefined;
   }
 
   #launchedOf(id: string): Launched {
@@ -104,8 +169,8 @@ class LocalEc2 {
   }
 
   #stateOf(id: string): InstanceState {
-    const machine = this.#machineOf(id);
-    const state = this.#stopping.has(id) ? 'stopping' : machine.state();
+    const machine = this.#options.machines.get(id);
+    const state = this.#stopping.has(id) ? 'stopping' : (machine?.state() ?? 'terminated');
     const seen = this.#seen.get(id) ?? [];
     this.#seen.set(id, seen);
     if (seen.at(-1)?.state !== state) seen.push({ atMs: this.#options.clock.steadyMs(), state });
@@ -120,7 +185,7 @@ class LocalEc2 {
     return (seen.findLast(({ atMs }) => atMs <= untilMs) ?? seen[0])?.state ?? now;
   }
 
-  #stop(id: string): string {
+  stop(id: string): ReturnType<Instances['stop']> {
     const before = this.#stateOf(id);
     const refusal = refusalOf(id, before, this.#launchedOf(id));
     if (refusal) throw refusal;
@@ -131,55 +196,25 @@ class LocalEc2 {
         this.#stopping.delete(id);
         this.#stateOf(id);
       };
-      void this.#machineOf(id)
-        .powerOff()
+      void this.#options.machines
+        .get(id)
+        ?.powerOff()
         .then(() => this.#options.clock.sleep(durationMs(this.#options.settleMs)))
         .then(settled, settled);
     }
-    return item(
-      tag('instanceId', id),
-      named('previousState', before),
-      named('currentState', this.#stateOf(id)),
-    );
+    return { previous: before, current: this.#stateOf(id) };
   }
 
-  #describe(id: string): string {
-    const state = this.#viewOf(id);
-    const of = this.#launchedOf(id);
-    const reason = of.reason ?? (this.#ordered.has(id) ? 'Client.UserInitiatedShutdown' : '');
-    const { account, role, tag: baton } = recordOf(this.#options.machines, id);
-    const tags = Object.entries({
-      ...(baton === undefined ? {} : { baton }),
-      ...(of.group === undefined ? {} : { 'aws:autoscaling:groupName': of.group }),
-    });
-    const instance = [
-      tag('instanceId', id),
-      named('instanceState', state),
-      ...(role === undefined
-        ? []
-        : [
-            tag(
-              'iamInstanceProfile',
-              tag('arn', `arn:aws:iam::${account}:instance-profile/${role}`),
-            ),
-          ]),
-      tag('rootDeviceType', of.instanceStore ? 'instance-store' : 'ebs'),
-      tag('hibernationOptions', tag('configured', of.hibernates === true)),
-      ...(reason === '' || state === 'running'
-        ? []
-        : [tag('stateReason', tag('code', reason) + tag('message', reason))]),
-      ...(of.spot
-        ? [tag('instanceLifecycle', 'spot'), tag('spotInstanceRequestId', requestOf(id))]
-        : []),
-      tag(
-        'tagSet',
-        tags.map(([key, value]) => item(tag('key', key), tag('value', value))).join(''),
-      ),
-    ];
-    return item(tag('instancesSet', item(...instance)));
+  view(id: string): ReturnType<Instances['view']> {
+    return {
+      ...(this.#ordered.has(id) && { reason: 'Client.UserInitiatedShutdown' }),
+      ...this.#launchedOf(id),
+      ...recordOf(this.#options.machines, id),
+      state: this.#viewOf(id),
+    };
   }
 
-  #requests(input: Record<string, unknown>): string {
+  #requests(input: Record<string, unknown>): object {
     const id = textOf(input, 'SpotInstanceRequestId.1').replace(/^sir-/, 'i-');
     const { spot } = this.#launchedOf(id);
     if (!spot) {
@@ -188,47 +223,36 @@ class LocalEc2 {
         'The spot instance request ID does not exist',
       );
     }
-    const request = item(
-      tag('spotInstanceRequestId', requestOf(id)),
-      tag('type', spot.type),
-      tag('instanceInterruptionBehavior', spot.interruption),
-    );
-    return tag('spotInstanceRequestSet', request);
+    const request = {
+      SpotInstanceRequestId: requestOf(id),
+      Type: spot.type,
+      InstanceInterruptionBehavior: spot.interruption,
+    };
+    return { SpotInstanceRequests: [request] };
   }
 
-  handle(action: string, input: Record<string, unknown>): string {
+  handle(action: string, input: Record<string, unknown>): object {
     if (action === 'DescribeSpotInstanceRequests') return this.#requests(input);
     if (action === 'DescribeInstanceAttribute') {
       const id = textOf(input, 'InstanceId');
-      this.#machineOf(id);
+      requireInstance(this, id);
       if (input['Attribute'] !== 'disableApiStop') {
         throw new ServiceError('InvalidParameterValue', 'this attribute is not served here');
       }
-      return (
-        tag('instanceId', id) +
-        tag('disableApiStop', tag('value', this.#launchedOf(id).protected === true))
-      );
+      return { InstanceId: id, DisableApiStop: { Value: this.#launchedOf(id).protected === true } };
     }
-    const ids = instanceIds(input);
-    if (ids.length === 0) throw new ServiceError('MissingParameter', 'InstanceId is missing');
-    if (action === 'StopInstances' && input['DryRun'] === 'true') {
-      for (const id of ids) this.#machineOf(id);
-      throw new ServiceError(
-        'DryRunOperation',
-        'Request would have succeeded, but DryRun flag is set.',
-      );
-    }
-    if (action === 'StopInstances') {
-      return tag('instancesSet', ids.map((id) => this.#stop(id)).join(''));
-    }
-    if (action === 'DescribeInstances') {
-      return tag('reservationSet', ids.map((id) => this.#describe(id)).join(''));
-    }
-    throw new ServiceError('InvalidAction', `ec2:${action} is not served here`);
+    const ids = Object.keys(input).filter((key) => key.startsWith('InstanceId.'));
+    return serveInstances(this, action, {
+      InstanceIds: ids.map((key) => textOf(input, key)),
+      DryRun: input['DryRun'] === 'true',
+    });
   }
 }
 
 export const localEc2 = (options: Ec2Options): Service => {
   const ec2 = new LocalEc2(options);
-  return { target: '2016-11-15', handle: async (action, input) => ec2.handle(action, input) };
+  return {
+    target: '2016-11-15',
+    handle: async (action, input) => toXml(ec2.handle(action, input)),
+  };
 };

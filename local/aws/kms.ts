@@ -21,7 +21,7 @@ interface Grant {
 }
 
 export interface LocalKmsOptions {
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, 'steadyMs'>;
   readonly keyId: string;
   /** Who may call what by the key policy; everybody else needs a grant. */
   readonly policy: Readonly<Record<string, readonly string[]>>;
@@ -33,12 +33,12 @@ export interface LocalKmsOptions {
   readonly signing?: LocalSigning;
   /** Of an earlier life, so that what was sealed then opens; drawn when absent. */
   readonly master?: Buffer;
+  /** The simulator passes a seeded source. */
+  readonly randomHex?: (bytes: number) => string;
 }
 
 type KmsInput = Record<string, unknown>;
 type EncryptionContext = Record<string, string>;
-
-const randomBuffer = (bytes: number): Buffer => Buffer.from(randomHex(bytes), 'hex');
 
 const text = (input: KmsInput, name: string): string => {
   const value = input[name];
@@ -66,11 +66,15 @@ export class LocalKms implements Service {
 
   constructor(options: LocalKmsOptions) {
     this.#options = options;
-    this.#master = options.master ?? randomBuffer(32);
+    this.#master = options.master ?? this.#random(32);
   }
 
   get grants(): readonly Grant[] {
     return this.#grants;
+  }
+
+  #random(bytes: number): Buffer {
+    return Buffer.from((this.#options.randomHex ?? randomHex)(bytes), 'hex');
   }
 
   #checkKey(input: KmsInput, field = 'KeyId'): void {
@@ -82,8 +86,9 @@ export class LocalKms implements Service {
     }
   }
 
-  #encrypt(plain: Buffer, context: EncryptionContext): string {
-    const nonce = randomBuffer(12);
+  /** Returns the blob that `Decrypt` opens under this context. Checks no permission. */
+  encrypt(plain: Buffer, context: EncryptionContext): string {
+    const nonce = this.#random(12);
     const cipher = createCipheriv('aes-256-gcm', this.#master, nonce).setAAD(
       Buffer.from(canonicalJson(context)),
     );
@@ -145,11 +150,11 @@ export class LocalKms implements Service {
     this.#checkKey(input);
     const context = contextOf(input['EncryptionContext']);
     this.#authorize(caller, 'GenerateDataKey', context);
-    const plain = randomBuffer(32);
+    const plain = this.#random(32);
     return {
       KeyId: this.#options.keyId,
       Plaintext: plain.toString('base64'),
-      CiphertextBlob: this.#encrypt(plain, context),
+      CiphertextBlob: this.encrypt(plain, context),
     };
   }
 
@@ -161,7 +166,7 @@ export class LocalKms implements Service {
     const to = contextOf(input['DestinationEncryptionContext']);
     this.#authorize(caller, 'ReEncryptFrom', from);
     target.#authorize(caller, 'ReEncryptTo', to);
-    const blob = target.#encrypt(this.#decrypt(text(input, 'CiphertextBlob'), from), to);
+    const blob = target.encrypt(this.#decrypt(text(input, 'CiphertextBlob'), from), to);
     return { KeyId: target.#options.keyId, SourceKeyId: this.#options.keyId, CiphertextBlob: blob };
   }
 
@@ -197,8 +202,8 @@ export class LocalKms implements Service {
     );
     const made = same ?? {
       ...wanted,
-      id: randomHex(32),
-      token: randomBuffer(48).toString('base64'),
+      id: this.#random(32).toString('hex'),
+      token: `grant-token-${this.#random(48).toString('base64')}`,
       createdMs: this.#options.clock.steadyMs(),
     };
     if (!same) this.#grants.push(made);
@@ -207,7 +212,11 @@ export class LocalKms implements Service {
 
   async handle(action: string, input: KmsInput, caller: Caller): Promise<unknown> {
     const signed = this.#options.signing?.handle(action, input, caller);
-    if (signed !== undefined) return signed;
+    return signed ?? this.serve(action, input, caller);
+  }
+
+  /** The actions of the custody key. Synchronous, so that the simulator can call them too. */
+  serve(action: string, input: KmsInput, caller: Caller): unknown {
     switch (action) {
       case 'DescribeKey':
         if (input['KeyId'] !== this.#options.keyId) {

@@ -3,8 +3,9 @@ import { parse } from 'yaml';
 import { z } from 'zod';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { type Machines, type ScriptResult, recordOf } from '../machines.ts';
+import { type Machines, recordOf } from '../machines.ts';
 import { ServiceError, textOf, type Caller, type Service } from './server.ts';
+import { CommandLog, type SentCommand } from './ssm-commands.ts';
 
 /**
  * SSM Run Command: holds parameters to the document, runs the document's script on the machine, and
@@ -76,30 +77,6 @@ export const checkParameters = (
   );
 };
 
-/** What the service calls an end; what it was stands in its details alone. */
-const statusOf = {
-  Pending: 'Pending',
-  InProgress: 'InProgress',
-  Success: 'Success',
-  Failed: 'Failed',
-  Undeliverable: 'Failed',
-  DeliveryTimedOut: 'TimedOut',
-  ExecutionTimedOut: 'TimedOut',
-} as const;
-type Details = keyof typeof statusOf;
-
-interface SentCommand {
-  readonly id: string;
-  readonly document: string;
-  readonly node: string;
-  readonly comment: string;
-  readonly sentMs: number;
-  status: Details;
-  stdout: string;
-  stderr: string;
-  exitCode: number;
-}
-
 /** An encrypted parameter, and who may read it. */
 export interface SecureParameter {
   readonly name: string;
@@ -132,64 +109,54 @@ export interface LocalSsmOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Characters of each output that the service shows; the rest is cut off. */
-const maxOutput = 24_000;
 const waitReachableMs = durationMs(100);
 
 export class LocalSsm implements Service {
   readonly target = 'AmazonSSM';
   readonly #options: LocalSsmOptions;
-  readonly #sent: SentCommand[] = [];
+  readonly #commands: CommandLog;
 
   constructor(options: LocalSsmOptions) {
     this.#options = options;
+    this.#commands = new CommandLog(() => options.clock.steadyMs(), options.visibleAfterMs);
   }
 
   async #run(
-    one: SentCommand,
+    command: SentCommand,
     script: string,
     env: Record<string, string>,
     limits: { deliveryMs: number; runMs: number },
   ): Promise<void> {
     const { machines, clock, whim, signal, beginsAfterMs = 0 } = this.#options;
-    const machine = machines.get(one.node);
-    const { lateMs = 0, times = 1 } = whim?.({ node: one.node, document: one.document }) ?? {};
+    const machine = machines.get(command.node);
+    const { lateMs = 0, times = 1 } =
+      whim?.({ node: command.node, document: command.document }) ?? {};
     if (machine === undefined || machine.state() === 'terminated') {
-      one.status = 'Undeliverable';
+      this.#commands.end(command, 'Undeliverable');
       return;
     }
     if (beginsAfterMs > 0) await clock.sleep(durationMs(beginsAfterMs));
     // The service waits for the time to deliver and the time to run.
     while (!machine.reachable()) {
       if (signal?.aborted) return;
-      if (clock.steadyMs() - one.sentMs > limits.deliveryMs + limits.runMs) {
-        one.status = 'DeliveryTimedOut';
+      if (clock.steadyMs() - command.sentMs > limits.deliveryMs + limits.runMs) {
+        this.#commands.end(command, 'DeliveryTimedOut');
         return;
       }
       await clock.sleep(waitReachableMs);
     }
-    one.status = lateMs > 0 ? 'ExecutionTimedOut' : 'InProgress';
-    if (lateMs > 0) await clock.sleep(durationMs(lateMs));
+    command.isStarted = true;
+    if (lateMs > 0) {
+      this.#commands.end(command, 'ExecutionTimedOut');
+      await clock.sleep(durationMs(lateMs));
+    }
     const result = await machine.run(script, env, limits.runMs).catch(() => undefined);
-    if (lateMs === 0) this.#tell(one, machine.reachable() ? result : undefined);
+    // A machine that went away while the script ran never responds, so the command times out.
+    if (result && machine.reachable()) this.#commands.finish(command, result);
+    else this.#commands.end(command, 'ExecutionTimedOut');
     for (let time = 1; time < times; time += 1) {
       await machine.run(script, env, limits.runMs).catch(() => undefined);
     }
-  }
-
-  /**
-   * A machine that went away while it ran never answers: the service only knows that time has
-   * passed.
-   */
-  #tell(one: SentCommand, result: ScriptResult | undefined): void {
-    if (!result) {
-      one.status = 'ExecutionTimedOut';
-      return;
-    }
-    one.stdout = result.stdout.slice(0, maxOutput);
-    one.stderr = result.stderr.slice(0, maxOutput);
-    one.exitCode = result.exitCode;
-    one.status = result.exitCode === 0 ? 'Success' : 'Failed';
   }
 
   #sendCommand(input: Record<string, unknown>): unknown {
@@ -205,18 +172,6 @@ export class LocalSsm implements Service {
       document,
       (input['Parameters'] ?? {}) as Record<string, string[]>,
     );
-    const one: SentCommand = {
-      id: [4, 2, 2, 2, 6].map((bytes) => randomHex(bytes)).join('-'),
-      document: name,
-      node,
-      comment: textOf(input, 'Comment'),
-      sentMs: this.#options.clock.steadyMs(),
-      status: 'Pending',
-      stdout: '',
-      stderr: '',
-      exitCode: -1,
-    };
-    this.#sent.push(one);
     const env = Object.fromEntries(
       Object.entries(parameters).map(([key, value]) => [`SSM_${key}`, value]),
     );
@@ -225,62 +180,12 @@ export class LocalSsm implements Service {
       deliveryMs: Number(input['TimeoutSeconds'] ?? 3_600) * 1_000,
       runMs: step.inputs.timeoutSeconds * 1_000,
     };
-    void this.#run(one, scriptOf(document), env, limits);
-    return {
-      Command: {
-        CommandId: one.id,
-        DocumentName: name,
-        InstanceIds: [node],
-        Comment: one.comment,
-        Status: statusOf[one.status],
-      },
-    };
-  }
-
-  #listCommands(input: Record<string, unknown>): unknown {
-    const filters = (input['Filters'] ?? []) as { key: string; value: string }[];
-    const wanted = filters.find(({ key }) => key === 'DocumentName')?.value;
-    const found = this.#sent.filter(
-      (one) =>
-        (wanted === undefined || one.document === wanted) &&
-        (input['InstanceId'] === undefined || one.node === input['InstanceId']),
+    const id = [4, 2, 2, 2, 6].map((bytes) => randomHex(bytes)).join('-');
+    return this.#commands.send(
+      id,
+      input,
+      (command) => void this.#run(command, scriptOf(document), env, limits),
     );
-    const from = Number(input['NextToken'] ?? 0);
-    const max = Number(input['MaxResults'] ?? 50);
-    const page = found.toReversed().slice(from, from + max);
-    return {
-      Commands: page.map(({ id, document, node, comment, status }) => ({
-        CommandId: id,
-        DocumentName: document,
-        InstanceIds: [node],
-        Comment: comment,
-        Status: statusOf[status],
-      })),
-      ...(from + max < found.length ? { NextToken: String(from + max) } : {}),
-    };
-  }
-
-  #getInvocation(input: Record<string, unknown>): unknown {
-    const one = this.#sent.find(
-      ({ id, node }) => id === input['CommandId'] && node === input['InstanceId'],
-    );
-    if (!one || this.#options.clock.steadyMs() - one.sentMs < this.#options.visibleAfterMs) {
-      throw new ServiceError(
-        'InvocationDoesNotExist',
-        'the command ID and managed node ID you specified did not match any invocations',
-      );
-    }
-    return {
-      CommandId: one.id,
-      InstanceId: one.node,
-      Comment: one.comment,
-      DocumentName: one.document,
-      Status: statusOf[one.status],
-      StatusDetails: one.status,
-      ResponseCode: one.exitCode,
-      StandardOutputContent: one.stdout,
-      StandardErrorContent: one.stderr,
-    };
   }
 
   /**
@@ -356,8 +261,8 @@ export class LocalSsm implements Service {
       };
     }
     if (action === 'SendCommand') return this.#sendCommand(input);
-    if (action === 'ListCommands') return this.#listCommands(input);
-    if (action === 'GetCommandInvocation') return this.#getInvocation(input);
+    if (action === 'ListCommands') return this.#commands.list(input);
+    if (action === 'GetCommandInvocation') return this.#commands.getInvocation(input);
     if (action === 'GetDocument') return this.#getDocument(input);
     if (action === 'DescribeInstanceInformation') return this.#describeAgents(input);
     throw new ServiceError('UnknownOperationException', `ssm:${action} is not served here`);

@@ -1,4 +1,4 @@
-import { ServiceError } from '../../../local/aws/server.ts';
+import { serveInstances, type Instances, type InstanceState } from '../../../local/aws/ec2.ts';
 import type { Input } from './clients.ts';
 import type { Faults } from './faults.ts';
 import type { Machine, Power } from './machine.ts';
@@ -13,6 +13,9 @@ const mostLagMs = 6_000;
  * there.
  */
 const ownStream = 0xec2;
+
+/** EC2 shows a hibernated instance as stopped. */
+const toState = (power: Power): InstanceState => (power === 'hibernated' ? 'stopped' : power);
 
 export interface SimEc2Options {
   readonly machines: ReadonlyMap<string, Machine>;
@@ -59,14 +62,15 @@ export class SimEc2 {
     );
   }
 
-  #stop(machine: Machine): Power {
+  #stop(machine: Machine): ReturnType<Instances['stop']> {
+    const previous = toState(machine.power);
     if (machine.power === 'running' && this.#befalls(chances.startedAgain)) {
       this.#later(machine, () => {
         if (machine.power === 'stopped') machine.boot();
       });
     }
     machine.stopInstance();
-    return machine.power;
+    return { previous, current: toState(machine.power) };
   }
 
   /** By a person, or by EC2 itself, just before it is looked at. */
@@ -84,31 +88,24 @@ export class SimEc2 {
     });
   }
 
-  serve(action: string, input: Input, staleMs: number): unknown {
-    const [id = ''] = (input['InstanceIds'] ?? []) as string[];
-    const machine = id.startsWith('i-') ? this.#options.machines.get(id) : undefined;
-    if (!machine) throw new ServiceError('InvalidInstanceID.NotFound', `${id} does not exist`);
-    // One that was hibernated is stopped, in EC2's words.
-    const named = (power: Power): { Name: string } => ({
-      Name: power === 'hibernated' ? 'stopped' : power,
-    });
-    if (action === 'StopInstances') {
-      return { StoppingInstances: [{ InstanceId: id, CurrentState: named(this.#stop(machine)) }] };
-    }
-    if (action !== 'DescribeInstances') {
-      throw new ServiceError('InvalidAction', `ec2:${action} is not served here`);
-    }
+  #view(machine: Machine, staleMs: number): ReturnType<Instances['view']> {
     this.#perhapsHibernate(machine);
     const lagMs = this.#befalls(chances.lag) ? this.#random.between(0, mostLagMs) : 0;
     const power = machine.powerAt(Math.max(staleMs, lagMs));
-    const reason =
-      power === 'hibernated' ? { StateReason: { Code: 'Client.UserInitiatedHibernate' } } : {};
-    const instance = {
-      InstanceId: id,
-      State: named(power),
-      HibernationOptions: { Configured: this.#canHibernate(id) },
-      ...reason,
+    return {
+      state: toState(power),
+      hibernates: this.#canHibernate(machine.id),
+      ...(power === 'hibernated' && { reason: 'Client.UserInitiatedHibernate' }),
     };
-    return { Reservations: [{ Instances: [instance] }] };
+  }
+
+  serve(action: string, input: Input, staleMs: number): unknown {
+    const machines = this.#options.machines;
+    const instances: Instances = {
+      has: (id) => machines.has(id),
+      stop: (id) => this.#stop(machines.get(id) as Machine),
+      view: (id) => this.#view(machines.get(id) as Machine, staleMs),
+    };
+    return serveInstances(instances, action, input);
   }
 }

@@ -5,13 +5,10 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { attemptId, validatorId } from '../../../core/safety/ids.ts';
 import { applyWrite, enrol } from '../../../core/safety/lease.ts';
 import { hashOf } from '../../../core/canonical.ts';
+import type { LocalKms } from '../../../local/aws/kms.ts';
+import { rootArn } from '../../../local/aws/server.ts';
 import { amber, proof, t } from '../../support/core.ts';
-import type { Services } from './clients.ts';
-import { blobOf } from './kms.ts';
-import { Proc } from './proc.ts';
-import type { Scheduler } from './scheduler.ts';
 import type { Table } from './table.ts';
-import { whole } from './wire.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../../adapters/os/ed25519.ts';
 
 /** A validator as `baton seal` and `baton apply` leave it, with a key that everybody may know. */
@@ -21,16 +18,12 @@ export const seed = Buffer.alloc(32, 3);
 export const publicKey = rawPublicKeyOf(toPrivateKey(seed)).toString('base64');
 const dataKey = Buffer.alloc(32, 7);
 
-const vault = ((): { box: string; dataKey: string } => {
+const box = ((): string => {
   const nonce = Buffer.alloc(12, 1);
   const cipher = createCipheriv('aes-256-gcm', dataKey, nonce).setAAD(Buffer.from(validator));
-  const box = Buffer.concat([
-    nonce,
-    cipher.update(seed),
-    cipher.final(),
-    cipher.getAuthTag(),
-  ]).toString('base64');
-  return { box, dataKey: blobOf(dataKey.toString('base64'), { validator }) };
+  return Buffer.concat([nonce, cipher.update(seed), cipher.final(), cipher.getAuthTag()]).toString(
+    'base64',
+  );
 })();
 
 /** What may never be logged or sent to people. */
@@ -40,31 +33,27 @@ export const secrets = [
   seed.toString('base64'),
   seed.toString('hex'),
   dataKey.toString('base64'),
-  vault.box,
+  box,
 ];
 
-export const enrolIn = (
-  table: Table,
-  of: { config: ValidatorConfig; services: Services; scheduler: Scheduler },
-): void => {
-  const { config, services, scheduler } = of;
+export const enrolIn = (table: Table, config: ValidatorConfig, kms: LocalKms): void => {
   const put = (pk: string, value: Record<string, unknown>): void => {
     table.set(marshall({ ...value, pk }, { removeUndefinedValues: true }), 'setup');
   };
-  put(keyOf.vault(validator), { ...vault, publicKey });
+  put(keyOf.vault(validator), { box, dataKey: kms.encrypt(dataKey, { validator }), publicKey });
   put(keyOf.config(validator), { config, hash: hashOf(config) });
   put(keyOf.fleet(), { validators: [validator] });
   const context = { validator, node: amber, term: '1' };
   const principal = config.nodes.find(({ id }) => id === amber)?.principal;
-  const setup = {
-    proc: new Proc(scheduler, 'setup', { rate: 1, aheadMs: 0 }),
-    actor: 'ReleaseKey',
-    arn: 'setup',
-    timeoutMs: 1,
-    line: () => whole,
+  const grant = {
+    Name: 'enrolment',
+    GranteePrincipal: principal,
+    Operations: ['Decrypt'],
+    Constraints: { EncryptionContextEquals: context },
   };
-  const grant = { GranteePrincipal: principal, Constraints: { EncryptionContextEquals: context } };
-  const { GrantToken } = services.kms('CreateGrant', grant, setup, 0) as { GrantToken: string };
+  const { GrantToken } = kms.serve('CreateGrant', grant, { arn: rootArn }) as {
+    GrantToken: string;
+  };
   const written = applyWrite(
     undefined,
     enrol({
@@ -76,8 +65,8 @@ export const enrolIn = (
       sealed: {
         node: amber,
         term: t(1),
-        box: vault.box,
-        dataKey: blobOf(dataKey.toString('base64'), context),
+        box,
+        dataKey: kms.encrypt(dataKey, context),
         grantToken: GrantToken,
       },
     }),

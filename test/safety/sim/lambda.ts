@@ -41,6 +41,7 @@ import { publicHosts } from '../../../adapters/alerts/index.ts';
 import { clientsFor, type Services } from './clients.ts';
 import type { Chain } from './chain.ts';
 import { tableName } from './guard-run.ts';
+import { functionArn } from './permissions.ts';
 import { Proc } from './proc.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
@@ -129,7 +130,7 @@ export class Lambda {
     const caller: Caller = {
       proc,
       actor: name,
-      arn: `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`,
+      arn: functionArn(name),
       timeoutMs: sdkTimeoutMs,
       line: () => whole,
     };

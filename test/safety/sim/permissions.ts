@@ -3,6 +3,9 @@ import type { Input } from './clients.ts';
 
 /** What IAM allows people, as far as the simulator holds them to it. */
 
+export const functionArn = (name: string): string =>
+  `arn:aws:sts::123456789012:assumed-role/baton-${name}/lambda`;
+
 export const denied = ({ actor }: { actor: string }, action: string): ServiceError =>
   new ServiceError('AccessDeniedException', `${actor} may not ${action}`);
 

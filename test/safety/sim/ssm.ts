@@ -1,49 +1,21 @@
-import { ServiceError, textOf } from '../../../local/aws/server.ts';
+import { ServiceError } from '../../../local/aws/server.ts';
+import { CommandLog, type SentCommand } from '../../../local/aws/ssm-commands.ts';
 import type { Input } from './clients.ts';
 import { runDocument } from './documents.ts';
 import type { Machine } from './machine.ts';
 import type { Prng } from './prng.ts';
 import type { Scheduler } from './scheduler.ts';
 
-/**
- * SSM Run Command: delivers to a machine that can be reached within the time to deliver and to run,
- * and tells no more than the service would. Its agents have faults of their own, each of which was
- * seen in the field.
- */
-
-/** What the service calls an end; what it was stands in its details. */
-const statusOf = {
-  Pending: 'Pending',
-  InProgress: 'InProgress',
-  Success: 'Success',
-  Failed: 'Failed',
-  Undeliverable: 'Failed',
-  DeliveryTimedOut: 'TimedOut',
-  ExecutionTimedOut: 'TimedOut',
-  Canceled: 'Cancelled',
-} as const;
-type Details = keyof typeof statusOf;
+/** The SSM agents of the simulated machines, with faults that have been seen in production. */
 
 /**
- * `late`: the service gives the command up, and the agent runs it all the same. `twice`: the agent
- * runs it again after a while, and tells nobody. `cut`: of what it printed the end is missing.
- * `undeliverable`, `cancelled`: it never gets there.
+ * - `late`: SSM gives up on the command, but the agent still runs it.
+ * - `twice`: the agent later runs it again, without reporting that.
+ * - `cut`: the end of its output is lost.
+ * - `undeliverable`, `cancelled`: it never arrives.
  */
 const agentFaults = ['late', 'twice', 'cut', 'undeliverable', 'cancelled'] as const;
 export type AgentFault = (typeof agentFaults)[number];
-
-interface Sent {
-  readonly id: string;
-  readonly document: string;
-  readonly node: string;
-  readonly comment: string;
-  readonly sentMs: number;
-  readonly parameters: Readonly<Record<string, string>>;
-  status: Details;
-  /** When the status became final. */
-  endedMs: number;
-  stdout: string;
-}
 
 const visibleAfterMs = 100;
 const retryMs = 500;
@@ -62,7 +34,8 @@ export const drawnFaults =
     random.chance(faultChance * agentFaults.length) && enabled() ? random.pick(agentFaults) : null;
 
 export class SimSsm {
-  readonly #sent: Sent[] = [];
+  readonly #commands: CommandLog;
+  #sentCount = 0;
   readonly #scheduler: Scheduler;
   readonly #machines: ReadonlyMap<string, Machine>;
   readonly #strike: () => AgentFault | null;
@@ -73,6 +46,7 @@ export class SimSsm {
     machines: ReadonlyMap<string, Machine>;
     strike?: () => AgentFault | null;
   }) {
+    this.#commands = new CommandLog(() => of.scheduler.nowMs, visibleAfterMs);
     this.#scheduler = of.scheduler;
     this.#machines = of.machines;
     this.#strike = of.strike ?? (() => null);
@@ -80,114 +54,54 @@ export class SimSsm {
 
   serve(action: string, input: Input, staleMs: number): unknown {
     if (action === 'SendCommand') return this.#send(input);
-    if (action === 'ListCommands') return this.#list(input, staleMs);
-    if (action === 'GetCommandInvocation') return this.#invocation(input, staleMs);
+    if (action === 'ListCommands') return this.#commands.list(input, staleMs);
+    if (action === 'GetCommandInvocation') return this.#commands.getInvocation(input, staleMs);
     throw new ServiceError('UnknownOperationException', `ssm:${action} is not served here`);
   }
 
   #send(input: Input): unknown {
     const [node = ''] = (input['InstanceIds'] ?? []) as string[];
-    if (!this.#machines.has(node)) {
-      throw new ServiceError('InvalidInstanceId', `${node} is not registered`);
-    }
-    const given = input['Parameters'] as Record<string, string[]>;
-    const one: Sent = {
-      id: `command-${this.#sent.length + 1}`,
-      document: textOf(input, 'DocumentName'),
-      node,
-      comment: textOf(input, 'Comment'),
-      sentMs: this.#scheduler.nowMs,
-      parameters: Object.fromEntries(
-        Object.entries(given).map(([name, [value = '']]) => [name, value]),
-      ),
-      status: 'Pending',
-      endedMs: Infinity,
-      stdout: '',
-    };
-    this.#sent.push(one);
-    this.#begin(one, Number(input['TimeoutSeconds']) * 1_000 + runLimitMs);
-    return { Command: { CommandId: one.id, Comment: one.comment } };
+    const machine = this.#machines.get(node);
+    if (!machine) throw new ServiceError('InvalidInstanceId', `${node} is not registered`);
+    this.#sentCount += 1;
+    return this.#commands.send(`command-${this.#sentCount}`, input, (command) => {
+      this.#dispatch(machine, command, input);
+    });
   }
 
-  #begin(one: Sent, deliveryMs: number): void {
+  #dispatch(machine: Machine, command: SentCommand, input: Input): void {
+    const scheduler = this.#scheduler;
+    const commands = this.#commands;
     const fault = this.#strike();
-    if (fault === 'undeliverable') this.#end(one, 'Undeliverable');
-    if (fault === 'cancelled') this.#end(one, 'Canceled');
-    if (fault === 'undeliverable' || fault === 'cancelled') return;
-    if (fault === 'late') this.#end(one, 'ExecutionTimedOut');
-    const again = (): void => {
-      const machine = this.#machines.get(one.node);
-      if (machine?.reachable === true) {
-        runDocument(machine, one.document, one.parameters, () => undefined);
-      }
+    const deliveryMs = Number(input['TimeoutSeconds']) * 1_000 + runLimitMs;
+    const parameters = Object.fromEntries(
+      Object.entries(input['Parameters'] as Record<string, string[]>).map(
+        ([name, [value = '']]) => [name, value],
+      ),
+    );
+    const runUnreported = (): void => {
+      if (machine.reachable) runDocument(machine, command.document, parameters, () => undefined);
     };
-    if (fault === 'twice') this.#scheduler.after(againMs, 'ssm agent, once more', again);
-    if (fault === 'late') this.#scheduler.after(lateMs, 'ssm agent, late', again);
-    else this.#deliver(one, deliveryMs, fault === 'cut');
-  }
-
-  #end(one: Sent, status: Details, stdout = ''): void {
-    if (one.endedMs !== Infinity) return;
-    Object.assign(one, { status, stdout, endedMs: this.#scheduler.nowMs });
-  }
-
-  #deliver(one: Sent, deliveryMs: number, isCut: boolean): void {
-    const machine = this.#machines.get(one.node);
-    if (!machine || this.#scheduler.nowMs - one.sentMs > deliveryMs) {
-      this.#end(one, 'DeliveryTimedOut');
-      return;
-    }
-    if (!machine.reachable) {
-      this.#scheduler.after(retryMs, 'ssm delivery', () => {
-        this.#deliver(one, deliveryMs, isCut);
+    const run = (): void => {
+      command.isStarted = true;
+      scheduler.after(runLimitMs, 'ssm limit', () => commands.end(command, 'ExecutionTimedOut'));
+      runDocument(machine, command.document, parameters, (exitCode, output) => {
+        const stdout = fault === 'cut' ? output.slice(0, output.length / 2) : output;
+        // A machine that went away while the document ran never responds.
+        if (machine.reachable) commands.finish(command, { exitCode, stdout, stderr: '' });
       });
-      return;
-    }
-    one.status = 'InProgress';
-    this.#scheduler.after(runLimitMs, 'ssm limit', () => {
-      this.#end(one, 'ExecutionTimedOut');
-    });
-    runDocument(machine, one.document, one.parameters, (exitCode, stdout) => {
-      // A machine that went away while it ran never answers.
-      if (machine.reachable) {
-        this.#end(
-          one,
-          exitCode === 0 ? 'Success' : 'Failed',
-          isCut ? stdout.slice(0, stdout.length / 2) : stdout,
-        );
-      }
-    });
-  }
-
-  #list(input: Input, staleMs: number): unknown {
-    const filters = (input['Filters'] ?? []) as { key: string; value: string }[];
-    const document = filters.find(({ key }) => key === 'DocumentName')?.value;
-    const shown = this.#sent.filter(
-      (one) =>
-        one.document === document &&
-        one.node === input['InstanceId'] &&
-        one.sentMs <= this.#scheduler.nowMs - staleMs,
-    );
-    return {
-      Commands: shown.map(({ id, comment }) => ({ CommandId: id, Comment: comment })).toReversed(),
     };
-  }
-
-  #invocation(input: Input, staleMs: number): unknown {
-    const one = this.#sent.find(
-      ({ id, node }) => id === input['CommandId'] && node === input['InstanceId'],
-    );
-    const seenMs = this.#scheduler.nowMs - staleMs;
-    if (!one || seenMs - one.sentMs < visibleAfterMs) {
-      throw new ServiceError('InvocationDoesNotExist', 'no such invocation');
-    }
-    const ended = one.endedMs <= seenMs;
-    return {
-      CommandId: one.id,
-      InstanceId: one.node,
-      Status: ended ? statusOf[one.status] : 'InProgress',
-      StatusDetails: ended ? one.status : 'InProgress',
-      StandardOutputContent: ended ? one.stdout : '',
+    const deliver = (): void => {
+      if (scheduler.nowMs - command.sentMs > deliveryMs) commands.end(command, 'DeliveryTimedOut');
+      else if (machine.reachable) run();
+      else scheduler.after(retryMs, 'ssm delivery', deliver);
     };
+    if (fault === 'twice') scheduler.after(againMs, 'ssm agent, once more', runUnreported);
+    if (fault === 'undeliverable') commands.end(command, 'Undeliverable');
+    else if (fault === 'cancelled') commands.end(command, 'Canceled');
+    else if (fault === 'late') {
+      commands.end(command, 'ExecutionTimedOut');
+      scheduler.after(lateMs, 'ssm agent, late', runUnreported);
+    } else deliver();
   }
 }

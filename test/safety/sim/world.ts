@@ -14,7 +14,7 @@ import { SimEc2 } from './ec2.ts';
 import { Faults, type HostFault, type Planned } from './faults.ts';
 import { keyId } from './guard-run.ts';
 import { Judge } from './judge.ts';
-import { SimKms } from './kms.ts';
+import { callKms, createKms } from './kms.ts';
 import { Lambda, type LambdaOptions } from './lambda.ts';
 import { Machine } from './machine.ts';
 import { denied, mayPerson } from './permissions.ts';
@@ -124,12 +124,7 @@ export class World {
         this.people.onAsked(unmarshall(write.after) as ApprovalRecord);
       }
     });
-    const kms = new SimKms({
-      random,
-      onDecrypt: (arn, context) => {
-        this.judge.onDecrypt(arn, context);
-      },
-    });
+    const kms = createKms({ seed: options.seed, keyId });
     const draws = Object.keys(options.chances ?? {}).length > 0;
     const ssm = new SimSsm({
       scheduler,
@@ -155,7 +150,12 @@ export class World {
         if (caller.actor === 'person' && !mayPerson(action, input)) throw denied(caller, action);
         return this.table.handle(action, input, caller.actor, this.ownKeysOf(caller.arn));
       },
-      kms: (action, input, caller) => kms.serve(action, input, caller),
+      kms: (action, input, caller) => {
+        const response = callKms(kms, action, input, caller.arn);
+        if (action === 'Decrypt')
+          this.judge.onDecrypt(caller.arn, input['EncryptionContext'] as Record<string, string>);
+        return response;
+      },
       ssm: (action, input, _caller, staleMs) => ssm.serve(action, input, staleMs),
       ec2: (action, input, _caller, staleMs) => ec2.serve(action, input, staleMs),
       sfn: (action, input, caller, staleMs) => {
@@ -205,7 +205,7 @@ export class World {
     });
     this.people = new People(this);
     for (const node of this.config.nodes) this.machines.set(node.id, machineOf(this, node));
-    enrolIn(this.table, { config: this.config, services: this.services, scheduler });
+    enrolIn(this.table, this.config, kms);
     this.judge.publish(amber, 1);
   }
 

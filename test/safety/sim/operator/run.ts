@@ -70,7 +70,19 @@ const createShared = (seed: number, random: Prng, folder: string, lines: string[
     watchedKey,
   });
   const checker = new Checker(log);
-  return { seed, folder, scheduler, random, faults, wire, chain, checker, machines, log };
+  return {
+    seed,
+    folder,
+    scheduler,
+    random,
+    faults,
+    wire,
+    chain,
+    checker,
+    machines,
+    custodyKeys: [],
+    log,
+  };
 };
 
 const enrolFirst = async (shared: Shared, target: Target): Promise<void> => {

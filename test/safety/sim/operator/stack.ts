@@ -5,11 +5,12 @@ import { keyOf } from '../../../../adapters/aws/items.ts';
 import type { NodeConfig, ValidatorConfig } from '../../../../core/config/config.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import type { Lease } from '../../../../core/safety/lease.ts';
+import type { LocalKms } from '../../../../local/aws/kms.ts';
 import type { Chain } from '../chain.ts';
 import type { Services } from '../clients.ts';
 import { SimEc2 } from '../ec2.ts';
 import type { Faults } from '../faults.ts';
-import { SimKms } from '../kms.ts';
+import { callKms, createKms } from '../kms.ts';
 import { Lambda } from '../lambda.ts';
 import { Machine } from '../machine.ts';
 import { jo, People } from '../people.ts';
@@ -39,6 +40,7 @@ export interface Shared {
   readonly checker: Checker;
   /** Of all stacks. */
   readonly machines: Machine[];
+  readonly custodyKeys: LocalKms[];
   readonly log: (message: string) => void;
 }
 
@@ -73,12 +75,13 @@ export class Stack {
     this.name = name;
     this.keyId = keyId;
     this.#shared = shared;
-    const kms = new SimKms({ random, custodian: jo });
+    const kms = createKms({ seed, keyId, custodian: jo, others: shared.custodyKeys });
+    shared.custodyKeys.push(kms);
     const ssm = new SimSsm({ scheduler, machines });
     const ec2 = new SimEc2({ scheduler, machines, faults, seed, draws: true });
     const services: Services = {
       dynamo: (action, input, caller) => this.table.handle(action, input, caller.actor, null),
-      kms: (action, input, caller) => kms.serve(action, input, caller),
+      kms: (action, input, caller) => callKms(kms, action, input, caller.arn),
       ssm: (action, input, _caller, staleMs) => ssm.serve(action, input, staleMs),
       ec2: (action, input, _caller, staleMs) => ec2.serve(action, input, staleMs),
       sfn: (action, input, _caller, staleMs) => this.states.serve(action, input, staleMs),
