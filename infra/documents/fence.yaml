@@ -1,9 +1,10 @@
 # Baton · fence
-# Brings this node to where it provably cannot sign: stops and masks the validator, stops its guard, kills what is left and its container, wipes the key,
-# verifies each of these, and prints one JSON line. It is evidence only when every verification held.
-# Refuses when anything else on this machine may still sign with the key, and says what it is.
-# Runs as root on: Linux with systemd 239 or later. Least agent version: 3.3.2746.0 (interpolationType ENV_VAR).
-# Safe to run twice; a command of an older term is refused. Needs flock (util-linux). Reads its facts from /etc/baton/<validator>.env, which the guard's installer wrote.
+# Makes this node provably unable to sign. It stops and masks the validator, stops its guard, kills remaining processes and containers,
+# wipes the key, verifies each step, and prints one JSON line. The result is evidence only if every verification passed.
+# It refuses, and names the cause, if anything else on this machine could still sign with the key.
+# It is idempotent, and refuses a command from an older term. Its settings are in /etc/baton/<validator>.env, written by the guard's installer.
+# Runs as root on: Linux with systemd 239 or later, and flock (util-linux).
+# Minimum agent version: 3.3.2746.0 (interpolationType ENV_VAR).
 schemaVersion: '2.2'
 description: 'Baton: stop this node from signing for one validator, verify it, and print the proof.'
 parameters:

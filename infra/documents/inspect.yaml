@@ -1,7 +1,8 @@
 # Baton · inspect
-# Looks at a node without changing anything and prints one JSON line: is the validator running, is it masked, is the guard alive, is a key there,
-# and what would keep the document `fence` from proving a stop, as far as that can be told before.
-# Runs as root on: Linux with systemd 239 or later. Least agent version: 3.3.2746.0 (interpolationType ENV_VAR).
+# Inspects a node without changing anything. It prints one JSON line: whether the validator is running or masked, whether the guard is alive,
+# whether a key is present, and any foreseeable reason why the document `fence` could not prove a stop.
+# Runs as root on: Linux with systemd 239 or later.
+# Minimum agent version: 3.3.2746.0 (interpolationType ENV_VAR).
 schemaVersion: '2.2'
 description: 'Baton: tell the state of one validator on this node. Changes nothing.'
 parameters:

@@ -1,7 +1,8 @@
 # Baton · install
-# Does one job of `baton node` or `baton upgrade`: look, guard, client or uninstall. Then prints one JSON line about what is installed.
-# Every file comes with its SHA-256, and none is used before that matches. Jobs of one machine wait for each other.
-# Runs as root on: Linux with systemd 239 or later, tar, and curl or wget. Least agent version: 3.3.2746.0 (interpolationType ENV_VAR).
+# Runs one job of `baton node` or `baton upgrade` (`look`, `guard`, `client` or `uninstall`), then prints one JSON line about what is installed.
+# Every file is verified against its SHA-256 before it is used. Jobs on the same machine run one at a time.
+# Runs as root on: Linux with systemd 239 or later, tar, and curl or wget.
+# Minimum agent version: 3.3.2746.0 (interpolationType ENV_VAR).
 schemaVersion: '2.2'
 description: "Baton: install, upgrade or remove the guard of one validator, or upgrade the chain's client."
 parameters:

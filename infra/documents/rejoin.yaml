@@ -1,8 +1,9 @@
 # Baton · rejoin
-# Makes a fenced node a standby again: takes the masks away, starts the guard, which holds nothing until the lease names this node,
-# and verifies that it runs. The key does not come back with it. Runs as root on: Linux with systemd 239 or later.
-# Least agent version: 3.3.2746.0 (interpolationType ENV_VAR). Safe to run twice; a command of an older term is refused, and so is a
-# node whose watermark is lost, behind or ahead. Needs flock (util-linux).
+# Makes a fenced node a standby again. It unmasks the units, starts the guard, and verifies that the guard runs.
+# The node gets no key until the lease names it.
+# It is idempotent. It refuses a command from an older term, and a node whose watermark is lost, behind or ahead.
+# Runs as root on: Linux with systemd 239 or later, and flock (util-linux).
+# Minimum agent version: 3.3.2746.0 (interpolationType ENV_VAR).
 schemaVersion: '2.2'
 description: 'Baton: make a fenced node a standby again, without a key, and verify it.'
 parameters:

@@ -27,7 +27,7 @@ Conditions:
   HasBoundary: !Not [!Equals [!Ref PermissionsBoundaryArn, '']]
 
 Resources:
-  # It runs what it is given as root. No role of Baton may send it; an administrator of this account does.
+  # Runs the files that it is given as root. Only an administrator of this account may send it, and none of Baton's roles.
   InstallDocument:
     Type: AWS::SSM::Document
     Properties:
@@ -38,7 +38,7 @@ Resources:
       UpdateMethod: NewVersion
       Content:
         Fn::Transform: { Name: AWS::Include, Parameters: { Location: ../documents/install.yaml } }
-  # A machine that has a role of its own gets this policy beside it. Each node role lets in one machine only (node.yaml).
+  # Attach this policy to a machine that already has a role. Each node role trusts only one machine (node.yaml).
   MachinePolicy:
     Type: AWS::IAM::ManagedPolicy
     Properties:
@@ -53,7 +53,7 @@ Resources:
             Resource:
               - !Sub arn:${AWS::Partition}:iam::${HomeAccount}:role/${NodeRolePrefix}i-*
               - !Sub arn:${AWS::Partition}:iam::${HomeAccount}:role/${NodeRolePrefix}mi-*
-          # AmazonSSMManagedInstanceCore lets a machine read every parameter of the account.
+          # AmazonSSMManagedInstanceCore lets a machine read every parameter in the account.
           - Sid: NeverSecrets
             Effect: Deny
             Action: ssm:*Parameter*
@@ -61,18 +61,18 @@ Resources:
               - !Sub arn:${AWS::Partition}:ssm:*:${HomeAccount}:parameter/${HomeStack}/slack*
               - !Sub arn:${AWS::Partition}:ssm:*:${HomeAccount}:parameter/${HomeStack}/relay*
               - !Sub arn:${AWS::Partition}:ssm:*:${HomeAccount}:parameter/${HomeStack}/power*
-              # A recursive read of a parent path returns them too.
+              # A recursive read of a parent path would return the secrets too.
               - !Sub arn:${AWS::Partition}:ssm:*:${HomeAccount}:parameter/
               - !Sub arn:${AWS::Partition}:ssm:*:${HomeAccount}:parameter/${HomeStack}
               - !Sub arn:${AWS::Partition}:ssm:*:${HomeAccount}:parameter/${HomeStack}/
-          # CloudWatchAgentServerPolicy lets a machine write any metric, and so quiet an alarm.
+          # CloudWatchAgentServerPolicy lets a machine write any metric, which could silence an alarm.
           - Sid: NeverMeasure
             Effect: Deny
             Action: cloudwatch:PutMetricData
             Resource: '*'
             Condition:
               StringEquals: { cloudwatch:namespace: Baton }
-  # For machines without a role: by the instance profile on EC2, by a hybrid activation elsewhere.
+  # For machines without a role. EC2 instances get it through the instance profile, and other machines through a hybrid activation.
   MachineRole:
     Type: AWS::IAM::Role
     Properties:

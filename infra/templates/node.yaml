@@ -50,7 +50,7 @@ Resources:
       AssumeRolePolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # AWS writes the machine's ARN into the credentials that it hands to that machine. Session tags are not allowed: they would replace the role's.
+          # AWS puts the machine's ARN into that machine's credentials. Session tags are not allowed, because they would override the role's tags.
           - Effect: Allow
             Principal: { AWS: !Sub 'arn:${AWS::Partition}:iam::${NodeAccount}:root' }
             Action: sts:AssumeRole
@@ -62,7 +62,7 @@ Resources:
                 - ec2:SourceInstanceARN: !Sub arn:${AWS::Partition}:ec2:${NodeRegion}:${NodeAccount}:instance/${NodeId}
       PermissionsBoundary: !If [HasBoundary, !Ref PermissionsBoundaryArn, !Ref AWS::NoValue]
       ManagedPolicyArns: !Ref PolicyArns
-      # They say which items of the table the node may read and write. The machine's own account cannot change them.
+      # The tags determine which table items the node may read and write. The machine's own account cannot change them.
       Tags:
         - { Key: baton-node, Value: !Ref NodeId }
         - { Key: baton-validator, Value: !Select [0, !Split [',', !Sub '${Validators},,,']] }

@@ -76,7 +76,7 @@ Resources:
       UpdateMethod: NewVersion
       Content:
         Fn::Transform: { Name: AWS::Include, Parameters: { Location: ../documents/inspect.yaml } }
-  # Stops a validator, or its machine. Only machines with the tag baton are in reach.
+  # Stops a validator or its machine. It can act only on machines with the tag baton.
   FenceRole:
     Type: AWS::IAM::Role
     Properties:
@@ -172,7 +172,7 @@ Resources:
                 Resource: '*'
                 Condition:
                   StringNotEquals: { aws:RequestedRegion: !Ref AWS::Region }
-  # Tests the fences. A dry run of StopInstances needs the right itself.
+  # Tests the fences. A dry run of StopInstances needs the same permission as a real call.
   FenceTestRole:
     Type: AWS::IAM::Role
     Properties:
@@ -229,7 +229,7 @@ Resources:
                 Resource: '*'
                 Condition:
                   StringNotEquals: { aws:RequestedRegion: !Ref AWS::Region }
-  # Reads only. DoctorPolicy of the home stack says who may assume it.
+  # Read-only. The home stack's DoctorPolicy determines who may assume it.
   DoctorRole:
     Type: AWS::IAM::Role
     Properties:

@@ -171,7 +171,7 @@ describe('the reader rejects', () => {
 test('a header that does not name the agent version is detected', () => {
   expect(
     listCodes(
-      headerFindings('fence', readDocumentText('fence').replace('Least agent version', 'Agent')),
+      headerFindings('fence', readDocumentText('fence').replace('Minimum agent version', 'Agent')),
     ),
   ).toEqual(['HeadIncomplete fence']);
   expect(listCodes(headerFindings('rejoin', readDocumentText('fence')))).toEqual([

@@ -145,7 +145,7 @@ const proofFindings = (name: string, commands: readonly string[]): Finding[] => 
  */
 export const headerFindings = (name: string, text: string): Finding[] => {
   const head = /^(#[^\n]*\n)+/.exec(text)?.[0] ?? '';
-  return [`# Baton · ${name}\n`, 'Runs as root on: Linux', 'Least agent version: 3.3.2746.0']
+  return [`# Baton · ${name}\n`, 'Runs as root on: Linux', 'Minimum agent version: 3.3.2746.0']
     .filter((phrase) => !head.includes(phrase))
     .map((phrase) => finding('HeadIncomplete', name, `its first comment says: ${phrase.trim()}`));
 };

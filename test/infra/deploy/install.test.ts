@@ -47,10 +47,10 @@ const systemctl = (loaded: string, version = 'systemd 239 (239-82.el8)'): void =
  * like the real build's.
  */
 const writeGuard = (facts: Record<string, string>): void => {
-  const told = Object.entries(facts).map(([name, value]) => `${name}=${value}`);
+  const factLines = Object.entries(facts).map(([name, value]) => `${name}=${value}`);
   writeFileSync(
     join(dir, 'dist', 'guard.mjs'),
-    `process.stdout.write(${JSON.stringify(told.join('\n'))});\n`,
+    `process.stdout.write(${JSON.stringify(factLines.join('\n'))});\n`,
   );
   writeFileSync(join(dir, 'dist', 'VERSION'), 'version=1\n');
   const names = [
@@ -70,7 +70,7 @@ const writeGuard = (facts: Record<string, string>): void => {
 };
 const install = (
   ...more: readonly string[]
-): { code: number | null; said: string; writes: boolean } => {
+): { code: number | null; output: string; writes: boolean } => {
   const argv = [
     join(dir, 'dist', 'install.sh'),
     '--validator',
@@ -83,7 +83,7 @@ const install = (
   ];
   const env = { PATH: [dir, process.env['PATH'] ?? ''].join(delimiter), NODE: process.execPath };
   const { status, stderr } = spawnSync('/bin/sh', argv, { env, encoding: 'utf8', timeout: 20_000 });
-  return { code: status, said: stderr, writes: existsSync(join(dir, 'writes')) };
+  return { code: status, output: stderr, writes: existsSync(join(dir, 'writes')) };
 };
 
 beforeEach(() => {
@@ -106,7 +106,7 @@ afterEach(() => {
 test('a configuration for this validator is accepted', () => {
   expect(install('--socket', '/run/gaiad/privval.sock')).toEqual({
     code: 7,
-    said: '',
+    output: '',
     writes: true,
   });
 });
@@ -127,9 +127,9 @@ test.each<[string, Record<string, string>, string]>([
   ['socket', { socket: '/run/x.sock' }, 'socket is /run/x.sock: expected /run/gaiad/privval.sock'],
 ])('another %s is rejected', (_, change, reason) => {
   writeGuard({ ...good, ...change });
-  const { code, said, writes } = install('--socket', '/run/gaiad/privval.sock');
+  const { code, output, writes } = install('--socket', '/run/gaiad/privval.sock');
   expect([code, writes]).toEqual([2, false]);
-  expect(said.split('\n').slice(0, 2)).toEqual([
+  expect(output.split('\n').slice(0, 2)).toEqual([
     reason,
     `install.sh: --config '${join(dir, 'hub-1.json')}' does not belong to this validator and unit`,
   ]);
@@ -210,7 +210,7 @@ test.each<[string, () => void, readonly string[], string, number]>([
   ],
 ])('%s is rejected', (_, change, more, reason, expected) => {
   change();
-  const { code, said, writes } = install(...more);
-  expect(said).toContain(reason);
+  const { code, output, writes } = install(...more);
+  expect(output).toContain(reason);
   expect([code, writes]).toEqual([expected, false]);
 });

@@ -70,7 +70,7 @@ export const lintFindings = async (
     );
   }
   add('planted', 'planted.json', planted);
-  const { stdout, output: said } = await tools.run(
+  const { stdout, output } = await tools.run(
     'cfn-lint',
     '--format',
     'json',
@@ -83,7 +83,7 @@ export const lintFindings = async (
   try {
     found = lintSchema.parse(JSON.parse(stdout));
   } catch {
-    return [finding('CfnLint', 'template.yaml', firstLines(said))];
+    return [finding('CfnLint', 'template.yaml', firstLines(output))];
   }
   const wrong = found.map(({ Filename: file, Rule: { Id: id }, Message: message }) => ({
     at: named.get(file) ?? file,
@@ -102,14 +102,14 @@ export const lintFindings = async (
 };
 
 export const validateFindings = async (tools: Tools): Promise<Finding[]> => {
-  const { code, output: said } = await tools.run('sam', 'validate', '--lint');
-  return code === 0 && said.includes('is a valid SAM Template')
+  const { code, output } = await tools.run('sam', 'validate', '--lint');
+  return code === 0 && output.includes('is a valid SAM Template')
     ? []
-    : [finding('SamValidate', 'template.yaml', firstLines(said))];
+    : [finding('SamValidate', 'template.yaml', firstLines(output))];
 };
 
 export const buildFindings = async (tools: Tools, folder: string): Promise<Finding[]> => {
-  const { code, output: said } = await tools.run(
+  const { code, output } = await tools.run(
     'sam',
     'build',
     '--no-cached',
@@ -118,9 +118,9 @@ export const buildFindings = async (tools: Tools, folder: string): Promise<Findi
     folder,
   );
   if (code !== 0) {
-    return [finding('SamBuild', 'template.yaml', said.split('\n').slice(-8).join('\n'))];
+    return [finding('SamBuild', 'template.yaml', output.split('\n').slice(-8).join('\n'))];
   }
-  return /npm (install|ci)|NpmInstall/.test(said)
+  return /npm (install|ci)|NpmInstall/.test(output)
     ? [finding('SamBuildInstalls', 'template.yaml', 'sam build runs npm install')]
     : [];
 };
@@ -135,7 +135,7 @@ const checkov = (
   tools: Tools,
   framework: string,
   files: readonly string[],
-): Promise<{ stdout: string; said: string }> =>
+): Promise<{ stdout: string; output: string }> =>
   tools.run(
     'checkov',
     ...files.flatMap((file) => ['-f', file]),
