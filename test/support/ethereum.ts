@@ -77,7 +77,7 @@ export class TestMark {
   load(): EthereumWatermark | null {
     return this.mark;
   }
-  known(): EthereumWatermark | null {
+  loadPossiblyStale(): EthereumWatermark | null {
     return this.mark;
   }
   save(mark: EthereumWatermark): void {
