@@ -63,7 +63,7 @@ export const buildProgram = (
     async (...args) => {
       const output = makeOutput(program.opts());
       try {
-        output.answer(await action(output, ...args));
+        output.result(await action(output, ...args));
       } catch (error) {
         output.failure(error);
       }

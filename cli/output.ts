@@ -16,7 +16,7 @@ export interface CommandResult<Name extends OutputName = OutputName> {
 
 /** Where a command writes. `progress` goes to stderr, so it never mixes with the result. */
 export interface Output {
-  answer(result: CommandResult): void;
+  result(result: CommandResult): void;
   failure(error: unknown): void;
   progress(line: string): void;
   /** Written to stderr, and only with `--verbose`. */
@@ -92,7 +92,7 @@ export const createOutput = (
   options: { json: boolean; verbose: boolean },
   streams: Streams = processStreams,
 ): Output => ({
-  answer: ({ lines, json, exitCode }) => {
+  result: ({ lines, json, exitCode }) => {
     streams.out(options.json ? `${toPrintableJson(json)}\n` : formatLines(lines, streams));
     streams.setExitCode(exitCode ?? exitCodes.done);
   },

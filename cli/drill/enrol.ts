@@ -41,7 +41,7 @@ export const drillTiming = {
 };
 
 export const silent = (progress: (line: string) => void): Output => ({
-  answer: () => undefined,
+  result: () => undefined,
   failure: (error) => {
     progress(String(error));
   },

@@ -37,7 +37,7 @@ let dir = '';
 let close: () => Promise<void> = async () => undefined;
 const progressLines: string[] = [];
 const output: Output = {
-  answer: () => undefined,
+  result: () => undefined,
   failure: () => undefined,
   show: () => undefined,
   progress: (line) => void progressLines.push(line),

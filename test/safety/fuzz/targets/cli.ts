@@ -239,7 +239,7 @@ const createContext = ({
     kmsKeys: {} as Context['kmsKeys'],
     clock,
     output: {
-      answer: () => undefined,
+      result: () => undefined,
       failure: () => undefined,
       progress: () => undefined,
       show: () => undefined,
