@@ -34,10 +34,10 @@ const claim = async (one: DutyClaim): Promise<ClaimOutcome> => {
 };
 /** @returns a function that restores the table to its current state. */
 const backup = (): (() => void) => {
-  const kept = [...items];
+  const snapshot = [...items];
   return () => {
     items.clear();
-    for (const [lane, item] of kept) items.set(lane, item);
+    for (const [lane, item] of snapshot) items.set(lane, item);
   };
 };
 

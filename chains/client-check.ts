@@ -17,12 +17,12 @@ export interface ClientCheck {
 }
 
 /** The last value of `--flag VALUE` or `--flag=VALUE`. Empty for a flag without a value. */
-export const findFlag = ({ args: words }: Launch, flag: string): string | undefined => {
-  const index = words.findLastIndex((arg) => arg === flag || arg.startsWith(`${flag}=`));
-  const arg = words[index];
+export const findFlag = ({ args }: Launch, flag: string): string | undefined => {
+  const index = args.findLastIndex((arg) => arg === flag || arg.startsWith(`${flag}=`));
+  const arg = args[index];
   if (arg === undefined) return undefined;
   if (arg !== flag) return arg.slice(flag.length + 1);
-  const next = words[index + 1] ?? '';
+  const next = args[index + 1] ?? '';
   return next.startsWith('-') ? '' : next;
 };
 

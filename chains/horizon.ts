@@ -58,8 +58,8 @@ export class Horizon {
   }
 
   #limit(): number {
-    const { clock, slack, minBlockMs: fastestMs } = this.#options;
-    return (this.#head ?? 0) + slack + elapsedMs(this.#sinceMs, clock.steadyMs()) / fastestMs;
+    const { clock, slack, minBlockMs } = this.#options;
+    return (this.#head ?? 0) + slack + elapsedMs(this.#sinceMs, clock.steadyMs()) / minBlockMs;
   }
 
   async #refreshHead(): Promise<void> {

@@ -107,7 +107,7 @@ const stopOverrunFactor = 4;
  * Stops the unit, and kills what remains after half of `stopMs`.
  * @throws if systemd does not report it down.
  */
-export const bringDown = async ({
+export const ensureStopped = async ({
   unit,
   units,
   stopMs,

@@ -24,7 +24,7 @@ const stateFormats = Object.values(registry).flatMap(({ states }) => states ?? [
  */
 export const importState = (text: string): Watermark => {
   const value = tryParseJson(text);
-  const format = stateFormats.find(({ matches: reads }) => reads(value));
+  const format = stateFormats.find(({ matches }) => matches(value));
   if (format) return format.from(text);
   throw new BatonError(
     'InputInvalid',

@@ -5,7 +5,7 @@ import { UnitMonitor } from './unit-monitor.ts';
 
 const loops = 'keeps restarting';
 
-// A unit is looked at every 5 s. A number is the count of restarts of a unit that is active.
+// A unit is polled every 5 s. A number is the restart count of an active unit.
 test.each<[string, (number | string)[], (string | null)[]]>([
   ['it runs, after old restarts', [7, 7], [null, null]],
   ['it was restarted once', [0, 1, 1], [null, null, null]],
@@ -15,19 +15,19 @@ test.each<[string, (number | string)[], (string | null)[]]>([
   ['a start by hand has reset the count', [9, 0, 2], [null, null, loops]],
   ['it is down', ['ActiveState=failed\nNRestarts=5'], ['is failed']],
   ['systemd gives no answer', ['', 4], ['is unknown', null]],
-])('findDistress: %s', async (_, looks, expected) => {
-  let told = '';
+])('findDistress: %s', async (_, polls, expected) => {
+  let properties = '';
   let nowMs = 0;
-  const systemctl = { properties: async () => parseProperties(told) };
+  const systemctl = { properties: async () => parseProperties(properties) };
   const monitor = new UnitMonitor(systemctl, 'a.service', { steadyMs: () => steadyMs(nowMs) });
   const found = [];
-  for (const look of looks) {
-    told = typeof look === 'string' ? look : `ActiveState=active\nNRestarts=${look}`;
+  for (const poll of polls) {
+    properties = typeof poll === 'string' ? poll : `ActiveState=active\nNRestarts=${poll}`;
     nowMs += 5_000;
     found.push(await monitor.findDistress());
   }
   expect(found).toEqual(
-    expected.map((why) => why && { code: 'ValidatorDown', message: `a.service ${why}.` }),
+    expected.map((reason) => reason && { code: 'ValidatorDown', message: `a.service ${reason}.` }),
   );
 });
 
@@ -44,14 +44,14 @@ test.each<[string, (string | null)[], boolean[]]>([
   ['it came back in between', [waits(0), null, waits(1)], [false, false, false]],
   ['a person stopped it', [unit('inactive', 'dead', 0)], [false]],
   ['systemd gives no answer', ['', waits(4), ''], [false, false, false]],
-])('isDead: %s', async (_, looks, expected) => {
-  let told = '';
-  const systemctl = { properties: async () => parseProperties(told) };
+])('isDead: %s', async (_, polls, expected) => {
+  let properties = '';
+  const systemctl = { properties: async () => parseProperties(properties) };
   const monitor = new UnitMonitor(systemctl, 'a.service', { steadyMs: () => steadyMs(0) });
   const found = [];
-  for (const look of looks) {
-    told = look ?? '';
-    found.push(await monitor.isDead(look !== null));
+  for (const poll of polls) {
+    properties = poll ?? '';
+    found.push(await monitor.isDead(poll !== null));
   }
   expect(found).toEqual(expected);
 });

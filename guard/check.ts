@@ -2,7 +2,7 @@ import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { guardDynamo } from '../adapters/aws/clients.ts';
 import { LeaseStore } from '../adapters/aws/lease.ts';
-import { bringDown } from '../chains/node.ts';
+import { ensureStopped } from '../chains/node.ts';
 import { registry } from '../chains/registry.ts';
 import { parseSignState } from '../chains/watermark-file.ts';
 import type { ChainConfig } from '../core/config/config.ts';
@@ -141,7 +141,12 @@ const checkUnit = async (file: string): Promise<string> => {
 const stopUnit = async (file: string): Promise<string> => {
   const config = loadGuardConfig(file);
   const units = createValidatorUnit(config, { isSandboxed: true });
-  await bringDown({ unit: config.unit, units, stopMs: config.timing.stopMs, clock: systemClock });
+  await ensureStopped({
+    unit: config.unit,
+    units,
+    stopMs: config.timing.stopMs,
+    clock: systemClock,
+  });
   await units.confirmStop();
   return '';
 };

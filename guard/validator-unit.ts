@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { bringDown } from '../chains/node.ts';
+import { ensureStopped } from '../chains/node.ts';
 import { noProofPrefix } from '../core/guard/client.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
 import { Systemctl } from '../adapters/os/commands.ts';
@@ -226,7 +226,7 @@ export class ValidatorUnit extends Systemctl {
       this.#unconfirmed !== null ||
       (workload.kind === 'container' && (await super.isDown(unit)))
     ) {
-      await bringDown({ unit, units: this, stopMs, clock });
+      await ensureStopped({ unit, units: this, stopMs, clock });
     }
     const obstacle = this.#launchObstacle(workload) ?? this.#unconfirmed;
     if (obstacle !== null) throw new StopUnproven(`${noProofPrefix}${obstacle}.`);

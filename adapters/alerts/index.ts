@@ -73,12 +73,12 @@ export interface BoundDestination {
 }
 
 const bind = <S>(
-  { buildRequest: requestOf, isAccepted: took, getRetryAfter: waitSeconds }: DestinationKind<S>,
+  { buildRequest, isAccepted, getRetryAfter }: DestinationKind<S>,
   settings: S,
 ): BoundDestination => ({
-  buildRequest: (alert, context) => requestOf(alert, settings, context),
-  isAccepted: took,
-  getRetryAfter: waitSeconds ?? (() => undefined),
+  buildRequest: (alert, context) => buildRequest(alert, settings, context),
+  isAccepted,
+  getRetryAfter: getRetryAfter ?? (() => undefined),
 });
 
 export const bindDestination = (destination: Destination): BoundDestination => {

@@ -200,13 +200,13 @@ export class Redfish implements PowerSwitch<RedfishPower> {
     return this.#sessions.run({ power, signal, keep }, (request) => action({ power, request }));
   }
 
-  async off(ask: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<boolean> {
-    if (this.#orders.isRecent(ask)) return true;
+  async off(request: PowerRequest<RedfishPower>, signal: AbortSignal): Promise<boolean> {
+    if (this.#orders.isRecent(request)) return true;
     try {
-      await this.#withConnection(ask.power, signal, async (connection) => {
+      await this.#withConnection(request.power, signal, async (connection) => {
         const system = await fetchSystem(connection);
-        if (system.PowerState !== 'Off') await this.#orders.recordOn(ask, signal);
-        if (system.PowerState === 'Off' && this.#orders.wasAccepted(ask)) return;
+        if (system.PowerState !== 'Off') await this.#orders.recordOn(request, signal);
+        if (system.PowerState === 'Off' && this.#orders.wasAccepted(request)) return;
         const { target } = await findResetTarget(connection, system);
         const reply = await connection.request('POST', target, { ResetType: 'ForceOff' });
         // 202 means that the controller started a task. The power state shows its result.
@@ -214,16 +214,16 @@ export class Redfish implements PowerSwitch<RedfishPower> {
         if (![200, 202, 204].includes(reply.status) && !isAlreadyOff) {
           throw toStatusError(reply.status, 'the order');
         }
-        this.#orders.recordOrder(ask);
+        this.#orders.recordOrder(request);
       });
       return true;
     } catch (cause) {
       throw new BatonError(
         'PowerFailed',
-        `Redfish did not take the order to cut the power of ${ask.node}: ${(cause as Error).message}`,
+        `Redfish did not take the order to cut the power of ${request.node}: ${(cause as Error).message}`,
         {
           cause,
-          fix: `baton fence-test ${ask.validator}`,
+          fix: `baton fence-test ${request.validator}`,
         },
       );
     }

@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { join as pathOf } from 'node:path';
+import { join as joinPath } from 'node:path';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { findLastPossibleDuty, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
@@ -11,7 +11,7 @@ import {
   type DriverOptions,
   type Health,
 } from '../driver.ts';
-import { bringDown, pollUntil } from '../node.ts';
+import { ensureStopped, pollUntil } from '../node.ts';
 import { UnitMonitor } from '../unit-monitor.ts';
 import type { EthereumNode } from './config.ts';
 import { joinWatermarks } from './eip3076.ts';
@@ -73,7 +73,7 @@ export class KeymanagerDriver implements Driver {
     if (chain.keymanager === undefined) throw new Error('keymanager is not set');
     this.#settings = chain.keymanager;
     this.#monitor = new UnitMonitor(options.systemctl, options.config.unit, options.clock);
-    this.#floorFile = pathOf(paths.stateDir, 'given-floor.json');
+    this.#floorFile = joinPath(paths.stateDir, 'given-floor.json');
     this.#keymanager = new Keymanager({
       ...chain.keymanager,
       clock: options.clock,
@@ -268,7 +268,7 @@ export class KeymanagerDriver implements Driver {
   /** @throws if the unit does not stop. */
   #stopUnit(): Promise<void> {
     const { systemctl: units, config, clock } = this.#options;
-    return bringDown({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
+    return ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
   }
 
   /**

@@ -54,7 +54,7 @@ describe("the guard's file", () => {
     },
     ...more,
   });
-  const wrongIn = (keymanager: object, more: object = {}): string[] | undefined =>
+  const findIssue = (keymanager: object, more: object = {}): string[] | undefined =>
     node.safeParse(guardConfig(keymanager, more)).error?.issues.map(({ path }) => path.join('.'));
 
   test('gets a warning without proposers', () => {
@@ -62,13 +62,15 @@ describe("the guard's file", () => {
     expect(ethereum.getWarning?.(guardConfig({ proposers: {} }))).toBe('');
   });
   test('accepts https with a caFile, on loopback only', () => {
-    expect(wrongIn({ caFile: '/ca.pem' })).toBeUndefined();
-    expect(wrongIn({ url: 'https://example.com' })).toEqual(['keymanager.url']);
-    expect(wrongIn({ url: 'http://localhost', caFile: '/ca.pem' })).toEqual(['keymanager.caFile']);
+    expect(findIssue({ caFile: '/ca.pem' })).toBeUndefined();
+    expect(findIssue({ url: 'https://example.com' })).toEqual(['keymanager.url']);
+    expect(findIssue({ url: 'http://localhost', caFile: '/ca.pem' })).toEqual([
+      'keymanager.caFile',
+    ]);
   });
   test('may not name another validator’s key', () => {
-    expect(wrongIn({ proposers: { default: {}, [publicKeys[0]]: {} } })).toBeUndefined();
-    expect(wrongIn({ proposers: { [publicKeys[1]]: {} } })).toEqual(['keymanager.proposers']);
-    expect(wrongIn({}, { exitKeys: [publicKeys[1]] })).toEqual(['exitKeys']);
+    expect(findIssue({ proposers: { default: {}, [publicKeys[0]]: {} } })).toBeUndefined();
+    expect(findIssue({ proposers: { [publicKeys[1]]: {} } })).toEqual(['keymanager.proposers']);
+    expect(findIssue({}, { exitKeys: [publicKeys[1]] })).toEqual(['exitKeys']);
   });
 });

@@ -10,8 +10,8 @@ import { loadBls } from './signer/bls.ts';
 
 /** Folders as staking-deposit-cli and clients write them. */
 
-const standard = (over: Record<string, unknown> = {}): string =>
-  JSON.stringify({ ...pbkdf2Keystore, ...over });
+const standard = (overrides: Record<string, unknown> = {}): string =>
+  JSON.stringify({ ...pbkdf2Keystore, ...overrides });
 
 let root = '';
 beforeEach(() => {

@@ -126,10 +126,10 @@ describe('two signers with the same keys', () => {
     ['a vote that is surrounded', voteOf(1, 6), voteOf(2, 5)],
     ['a second block of a slot', blockOf(20), blockOf(20, '09')],
     ['a lower block', blockOf(20), blockOf(19)],
-  ])('%s from the other signer is refused', async (_, mine, then) => {
+  ])('%s from the other signer is refused', async (_, mine, theirs) => {
     const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
     expect(await requestSignature(one, mine)).toBe(200);
-    expect(await requestSignature(other, then)).toBe(412);
+    expect(await requestSignature(other, theirs)).toBe(412);
     const third = await activatedDriver(cedar);
     expect(await requestSignature(third, mine)).toBe(200);
     expect(await third.sign(first, mine)).toEqual(await one.sign(first, mine));

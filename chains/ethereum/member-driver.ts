@@ -62,7 +62,7 @@ export class EthereumMemberDriver implements MemberDriver {
   }
 
   async #publish(
-    { key, kind, watermark: mark, signingRoot }: Slashable,
+    { key, kind, watermark, signingRoot }: Slashable,
     signed: BlsOutcome & { ok: true },
   ): Promise<BlsOutcome> {
     const { config, maySign } = this.#options;
@@ -70,7 +70,7 @@ export class EthereumMemberDriver implements MemberDriver {
       validator: config.validator,
       node: config.node,
       lane: kind === 'block' ? blockLane(key) : voteLane(key),
-      duty: laneParts[kind](mark),
+      duty: laneParts[kind](watermark),
       claimed: {
         content: signingRoot.slice(2),
         signature: hexToBase64(signed.signature),

@@ -8,7 +8,7 @@ import { replaceForUser } from '../../adapters/os/users-file.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import { getJson } from '../http.ts';
 import {
-  bringDown,
+  ensureStopped,
   RestartWatermark,
   chownToUser,
   buildNodeDeps,
@@ -105,7 +105,7 @@ export class NearDriver implements Driver {
       !(await this.#waitForRole(true, reloadTimeoutMs, signal))
     ) {
       if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
-      await bringDown(this.#options);
+      await ensureStopped(this.#options);
       if (!(await this.#start())) throw new Error(`${unit} does not start`);
       if (!(await this.#waitForRole(true, maxStepMs, signal))) {
         throw new Error('neard does not say that it is the validator');
@@ -221,7 +221,7 @@ export class NearDriver implements Driver {
     const deadline = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs)))]);
     if ((await this.#options.hangUp()) && (await this.#waitForRole(false, leftMs, deadline)))
       return;
-    await bringDown(this.#options);
+    await ensureStopped(this.#options);
     // A standby must keep up with the chain. But with a key file elsewhere, it would be a validator
     // again.
     if (this.#usesGuardKeyFile()) await this.#start();

@@ -288,7 +288,7 @@ describe('windows', () => {
 });
 
 describe('the delay until a quiet window', () => {
-  const quietIn = (within = 600_000): Promise<number | null> | undefined =>
+  const getQuietDelay = (within = 600_000): Promise<number | null> | undefined =>
     nearProbe.getQuietDelay?.(probeConfig, world.url, durationMs(within), signal);
   const setWindows = (...windows: [number, number][]): void => {
     replies.maintenance_windows = windows.map(([from, to]) => [top + from, top + to]);
@@ -315,15 +315,15 @@ describe('the delay until a quiet window', () => {
     ['nobody knows, without a window that is near', [[1_001, 5_000]], null],
   ])('%s', async (_, windows, expected) => {
     setWindows(...windows);
-    expect(await quietIn()).toBe(expected);
+    expect(await getQuietDelay()).toBe(expected);
   });
   test('is unknown from an endpoint that is broken or on another chain', async () => {
     setWindows([-5, 300]);
     replies.status.chain_id = 'mainnet';
-    expect(await quietIn()).toBe(null);
+    expect(await getQuietDelay()).toBe(null);
     for (const [, bad] of badResponses) {
       world.bad = bad;
-      expect(await quietIn()).toBe(null);
+      expect(await getQuietDelay()).toBe(null);
     }
   });
 });

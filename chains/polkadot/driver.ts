@@ -5,7 +5,7 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../adapters/os/key-files.ts';
 import type { Activation, Driver, DriverOptions, Health } from '../driver.ts';
 import {
-  bringDown,
+  ensureStopped,
   RestartWatermark,
   chownToUser,
   buildNodeDeps,
@@ -157,7 +157,7 @@ export class PolkadotDriver implements Driver {
     if (!isRunningStandby && (mayHaveLostVotes || this.#finalized < activation.floor.slot)) {
       // systemd may have started it at boot.
       this.#keepDown = true;
-      await bringDown(this.#options);
+      await ensureStopped(this.#options);
       if (chain.witness === undefined) await this.#delayAndStart(activation.floor.slot, signal);
       else
         await this.#waitForFinality(
@@ -180,7 +180,7 @@ export class PolkadotDriver implements Driver {
     const head = await readHead();
     if (head > floor) return;
     this.#delay = null;
-    await bringDown(this.#options);
+    await ensureStopped(this.#options);
     throw new Error(
       `the chain has not passed ${floor}: it is at ${head}. Set chain.witness in the guard's file, so that the node starts only when it has`,
     );
@@ -297,7 +297,7 @@ export class PolkadotDriver implements Driver {
       this.#unregistered.record(isUnregistered);
       if (isUnregistered) return;
       this.#keepDown = true;
-      await bringDown(this.#options);
+      await ensureStopped(this.#options);
       return;
     }
     // Deleting the file does not remove the key from a running node.
@@ -306,7 +306,7 @@ export class PolkadotDriver implements Driver {
     const hasKeys = reportsKeys !== false;
     this.#sawKeys ||= reportsKeys === true;
     if (!isDown && isEmpty && !hasKeys) return;
-    await bringDown(this.#options);
+    await ensureStopped(this.#options);
     wipe(paths.keyDir);
     // With a keystore elsewhere, a restart would make it a validator again.
     this.#keepDown ||=
@@ -360,7 +360,7 @@ export class PolkadotDriver implements Driver {
     const head = await this.#readHead(chain.rpc, signal).catch(() => null);
     if (head === null || (await this.#isUnregistered(chain.rpc, signal))) return false;
     if (this.#lifecycle.isActivationRequested) return false;
-    await bringDown(this.#options);
+    await ensureStopped(this.#options);
     return true;
   }
 

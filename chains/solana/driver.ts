@@ -4,7 +4,7 @@ import type { Watermark } from '../../core/safety/watermark.ts';
 import { decodeText } from '../../adapters/os/text-file.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
 import {
-  bringDown,
+  ensureStopped,
   RestartWatermark,
   buildNodeDeps,
   NodeLifecycle,
@@ -261,7 +261,8 @@ export class SolanaDriver implements Driver {
           await units.property(unit, 'ExecStart'),
           this.#options.chain.identity,
         );
-      } else if (!(await this.#toSpare(signal).catch(() => false))) await bringDown(this.#options);
+      } else if (!(await this.#toSpare(signal).catch(() => false)))
+        await ensureStopped(this.#options);
     });
   }
 

@@ -246,7 +246,7 @@ describe('the delay until a window without leader slots', () => {
       getLeaderSchedule: { [identity]: slots },
     });
   };
-  const quietIn = (within = 600_000): Promise<number | null> | undefined =>
+  const getQuietDelay = (within = 600_000): Promise<number | null> | undefined =>
     solanaProbe.getQuietDelay?.(validator, world.url, durationMs(within), signal);
   test.each<[string, number[], number | null]>([
     ['now, where two minutes lie before the next', [0, 1, 2, 3, 400, 401, 402, 403], 0],
@@ -262,7 +262,7 @@ describe('the delay until a window without leader slots', () => {
     ['now, when it is never the leader', [], 0],
   ])('%s', async (_, slots, expected) => {
     plan({ head: start + 100, slots });
-    expect(await quietIn()).toBe(expected);
+    expect(await getQuietDelay()).toBe(expected);
     expect(world.asked.at(-1)).toEqual({
       method: 'getLeaderSchedule',
       params: [start, { commitment: 'confirmed', identity }],
@@ -270,7 +270,7 @@ describe('the delay until a window without leader slots', () => {
   });
   test('includes the next epoch if it is near', async () => {
     plan({ head: start + 900, slots: [10, 950], slotsInEpoch: 1_000 });
-    expect(await quietIn()).toBe(44_400);
+    expect(await getQuietDelay()).toBe(44_400);
     expect(world.asked.at(-1)).toEqual({
       method: 'getLeaderSchedule',
       params: [start + 1_000, { commitment: 'confirmed', identity }],
@@ -279,13 +279,13 @@ describe('the delay until a window without leader slots', () => {
   test('is unknown for an unscheduled epoch, another cluster, or a broken endpoint', async () => {
     plan({ head: start + 100, slots: [] });
     Object.assign(replies, { getLeaderSchedule: null });
-    expect(await quietIn()).toBe(null);
+    expect(await getQuietDelay()).toBe(null);
     plan({ head: start + 100, slots: [] });
     Object.assign(replies, { getGenesisHash: 'B97CCUW3AEZFGy6uUg6zUdnNYvnVq5VG8PUtb2HayTDD' });
-    expect(await quietIn()).toBe(null);
+    expect(await getQuietDelay()).toBe(null);
     for (const [, bad] of badResponses) {
       world.bad = bad;
-      expect(await quietIn()).toBe(null);
+      expect(await getQuietDelay()).toBe(null);
     }
   });
 });

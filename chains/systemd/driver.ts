@@ -12,7 +12,7 @@ import {
   type DriverOptions,
   type Health,
 } from '../driver.ts';
-import { bringDown, StartupDelay } from '../node.ts';
+import { ensureStopped, StartupDelay } from '../node.ts';
 import { UnitMonitor } from '../unit-monitor.ts';
 import type { SystemdNode } from './config.ts';
 
@@ -138,7 +138,7 @@ export class SystemdDriver implements Driver {
 
   async demote(): Promise<void> {
     const { config, systemctl: units, clock } = this.#options;
-    await bringDown({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
+    await ensureStopped({ unit: config.unit, units, stopMs: config.timing.stopMs, clock });
     wipe(config.paths.keyDir);
     // A fence would report the stored number as the last duty.
     if (this.#options.isStopConfirmed?.() === false) return;

@@ -82,7 +82,7 @@ test.each<[string, () => void, 'exact' | 'raised']>([
   ],
 ])(
   '%s restored: nothing is signed twice, and the next epoch is signed',
-  async (_, restoreFiles, then) => {
+  async (_, restoreFiles, expected) => {
     await signVotes();
     restoreFiles();
     const { host, state } = createHost();
@@ -91,7 +91,7 @@ test.each<[string, () => void, 'exact' | 'raised']>([
     for (const key of publicKeys) expect(host.signer.sign(key, voteOf(1, 3, '07')).ok).toBe(false);
     expect(host.signer.sign(second, blockOf(30, '07')).ok).toBe(false);
     // An exact history costs no duty.
-    expect(host.signer.sign(first, blockOf(29)).ok).toBe(then === 'exact');
+    expect(host.signer.sign(first, blockOf(29)).ok).toBe(expected === 'exact');
     for (const key of publicKeys) expect(host.signer.sign(key, voteOf(1, 4)).ok).toBe(true);
     host.signer.unload();
   },

@@ -57,10 +57,10 @@ describe('the signer', () => {
     ['a second block of a slot', blockOf(20), blockOf(20, '09')],
     ['a lower block', blockOf(20), blockOf(19)],
     ['a vote at the floor', voteOf(1, 3), voteOf(1, 2)],
-  ])('refuses %s', async (_, before, then) => {
+  ])('refuses %s', async (_, earlier, later) => {
     const signer = await loadedSigner();
-    expect(trySign(signer, before)).toBe(200);
-    expect(trySign(signer, then)).toBe(412);
+    expect(trySign(signer, earlier)).toBe(200);
+    expect(trySign(signer, later)).toBe(412);
   });
   test('refuses at the starting watermark, and keeps a history for each key', async () => {
     const signer = await loadedSigner();

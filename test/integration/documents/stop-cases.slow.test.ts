@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { bringDown } from '../../../chains/node.ts';
+import { ensureStopped } from '../../../chains/node.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { createValidatorUnit } from '../../../guard/unit-host.ts';
 import type { ValidatorUnit } from '../../../guard/validator-unit.ts';
@@ -67,7 +67,7 @@ const openUnit = ({ launches }: StopCase) =>
   );
 const relinquish = async (units: ValidatorUnit) => {
   try {
-    await bringDown({ unit, units, stopMs: stopTiming.stopMs, clock: systemClock });
+    await ensureStopped({ unit, units, stopMs: stopTiming.stopMs, clock: systemClock });
     await units.confirmStop();
     return undefined;
   } catch (error) {
@@ -128,7 +128,7 @@ test.each(['a script that hides its container', 'a daemon that is down'])(
   async (title) => {
     arrange(findCase(title));
     const units = openUnit(findCase(title));
-    await bringDown({ unit, units, stopMs: stopTiming.stopMs, clock: systemClock });
+    await ensureStopped({ unit, units, stopMs: stopTiming.stopMs, clock: systemClock });
     expect(units.isStopConfirmed()).toBe(false);
     expect(await units.start(unit)).toBe(true);
   },
