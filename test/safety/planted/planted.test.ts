@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { codeRemoved, control } from '../../system/rig/control.ts';
 import { quickScopes, scopes } from '../model/scopes.ts';
 import { applyEdit, applyEdits } from './bug.ts';
 import { bugs } from './catalog.ts';
@@ -38,6 +39,16 @@ test('every test file that a bug names exists and declares tests', () => {
     expect(file).toMatch(/\.test\.ts$/);
     expect(readFileSync(join(root, file), 'utf8'), file).toMatch(/^\s*(test|it)(\.each)?[(<]/m);
   }
+});
+
+test("the patches of the rig's controls still apply", () => {
+  for (const edits of Object.values(codeRemoved)) {
+    for (const { file, after } of applyEdits(edits, root))
+      expect(findSyntaxError(file, after)).toBe(null);
+  }
+  const fence = readFileSync(join(root, 'infra/documents/fence.yaml'), 'utf8');
+  expect(control.stop(fence)).not.toBe(fence);
+  expect(control.search(fence)).not.toBe(fence);
 });
 
 describe('an edit', () => {

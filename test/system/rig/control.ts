@@ -18,19 +18,19 @@ export const codeRemoved: Readonly<Partial<Record<Removal, readonly Edit[]>>> = 
   gate: [
     {
       file: 'chains/cometbft/driver.ts',
-      find: 'isOpen: () => this.#gate && options.maySign()',
+      find: 'isOpen: () => this.#isGateOpen && options.maySign()',
       replace: 'isOpen: () => true',
     },
     {
       file: 'chains/cometbft/driver.ts',
-      find: '    this.#gate = false;\n    this.#signer.unload();',
-      replace: '    this.#gate = false;',
+      find: '    this.#isGateOpen = false;\n    this.#signer.unload();',
+      replace: '    this.#isGateOpen = false;',
     },
   ],
   clock: [
     {
       file: 'adapters/os/clock.ts',
-      find: 'steadyMs: steadyOf({ fineMs, bootMs }),',
+      find: 'steadyMs: createMonotonicClock({ fineMs, bootMs }),',
       replace: 'steadyMs: ((last) => () => steadyMs((last = Math.max(last, Date.now()))))(0),',
     },
   ],
