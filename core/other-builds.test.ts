@@ -54,7 +54,7 @@ describe('an item from another build', () => {
       'lease#v: term is "two": Invalid input: expected number, received string',
     ],
     [
-      'a word that is not known',
+      'an unknown enum value',
       { term: 2, phase: 'PARKED' },
       'lease#v: phase is "PARKED": Invalid option: expected one of "HELD"|"FENCED"',
     ],
@@ -76,10 +76,10 @@ describe('an item from another build', () => {
 
   test.each<[string, object]>([
     ['a field that is known', { term: 2, needs: ['term'] }],
-    ['a word that is known', { term: 2, phase: 'HELD', colour: 'red', needs: ['HELD'] }],
+    ['a known enum value', { term: 2, phase: 'HELD', colour: 'red', needs: ['HELD'] }],
     ['nothing', { term: 2, needs: [] }],
     ['a field that is known and not there', { term: 2, needs: ['phase', 'slot'] }],
-    ['words that are known and not there', { term: 2, needs: ['FENCED', 'release'] }],
+    ['known enum values that are absent', { term: 2, needs: ['FENCED', 'release'] }],
   ])('is read when it needs %s', (_, written) => {
     expect(read(written).term).toBe(2);
   });
@@ -91,10 +91,10 @@ describe('an item from another build', () => {
       { term: 2, entries: [{ by: 'a', colour: 'red' }], needs: ['colour'] },
       'colour',
     ],
-    ['a word that is not known', { term: 2, phase: 'PARKED', needs: ['PARKED'] }, 'PARKED'],
+    ['an unknown enum value', { term: 2, phase: 'PARKED', needs: ['PARKED'] }, 'PARKED'],
     ['a field whose name is known elsewhere', { term: 2, by: 'a', needs: ['by'] }, 'by'],
     [
-      'what is only a word of a person',
+      'a name that occurs only as a value',
       { term: 2, entries: [{ by: 'colour' }], needs: ['colour'] },
       'colour',
     ],
@@ -103,11 +103,11 @@ describe('an item from another build', () => {
       { term: 2, needs: ['colour', 'term', 'size'] },
       'colour, size',
     ],
-    ['more than fits into a sentence', { term: 2, needs: ['x'.repeat(400)] }, 'x'.repeat(300)],
-    ['what is only a place in a list', { term: 2, entries: [{ by: 'a' }], needs: ['0'] }, '0'],
-    ['what stands nowhere in it', { term: 2, needs: ['quorum of regions'] }, 'quorum of regions'],
-    ['something that is no list', { term: 2, needs: 'term' }, 'more than it can say'],
-    ['something that is no name', { term: 2, needs: [1] }, 'more than it can say'],
+    ['more than fits into a message', { term: 2, needs: ['x'.repeat(400)] }, 'x'.repeat(300)],
+    ['a list index', { term: 2, entries: [{ by: 'a' }], needs: ['0'] }, '0'],
+    ['a name that occurs nowhere', { term: 2, needs: ['quorum of regions'] }, 'quorum of regions'],
+    ['something that is not a list', { term: 2, needs: 'term' }, 'more than it can say'],
+    ['something that is not a name', { term: 2, needs: [1] }, 'more than it can say'],
   ])('is refused with a request to upgrade when it needs %s', (_, written, names) => {
     expect(() => read(written)).toThrow(
       expect.objectContaining({

@@ -140,7 +140,10 @@ describe('a key file on the node', () => {
   });
   test.each([
     ["the validator's own", keyFile(Buffer.concat([seed, ownPublicKey]))],
-    ['the own one under a public half that lies', keyFile(Buffer.concat([seed, Buffer.alloc(32)]))],
+    [
+      "the validator's own with a false public key",
+      keyFile(Buffer.concat([seed, Buffer.alloc(32)])),
+    ],
     ['what cannot be read', '{'],
     ['a key of another length', keyFile(seed)],
   ])('%s is refused', async (_, text) => {

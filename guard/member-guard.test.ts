@@ -187,7 +187,7 @@ describe('a member', () => {
     });
   });
   test.each<[string, (harness: Harness) => void]>([
-    ['taken out', (harness) => (harness.member = buildMember(2, false))],
+    ['removed', (harness) => (harness.member = buildMember(2, false))],
     ['deleted', (harness) => (harness.member = undefined)],
   ])('that is %s closes at the next read and drops its key', async (_, change) => {
     await withGuard(async (harness) => {

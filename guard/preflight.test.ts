@@ -155,7 +155,7 @@ test.each<[string, Changes, string[]]>([
     ['PathUnsafe config: /etc/baton/hub-1.json is owned by uid 1000: expected root'],
   ],
   [
-    'key folder that others may look into',
+    'key folder that others may list',
     { files: { '/run/baton/hub-1': folder(0o750) } },
     [
       'PathUnsafe paths.keyDir: /run/baton/hub-1 is mode 0750: expected nothing for group and others',
@@ -215,7 +215,7 @@ test.each<[string, Changes, string[]]>([
     ['KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on xfs: expected tmpfs or ramfs'],
   ],
   [
-    'what cannot be told',
+    'an unknown file system',
     { kernel: { '/proc/self/mountinfo': null } },
     [
       'KeyStorageUnsafe paths.keyDir: /run/baton/hub-1 is on an unknown file system: expected tmpfs or ramfs',
@@ -358,7 +358,7 @@ test.each<[string, Changes]>([
   ],
   ['would if it had a swap', { kernel: { ...canHibernate, ...login } }],
   [
-    'was told otherwise later',
+    'has a later setting that overrides it',
     {
       kernel: {
         ...canHibernate,
@@ -382,11 +382,11 @@ test.each<[string, Changes]>([
   ],
   ['has a kernel without it', { kernel: offset }],
   [
-    'was told never to',
+    'boots with nohibernate',
     { kernel: { ...canHibernate, '/proc/cmdline': 'resume_offset=38912 nohibernate' } },
   ],
   [
-    'was told never to, in other words',
+    'boots with hibernate=no',
     { kernel: { ...canHibernate, '/proc/cmdline': 'resume_offset=38912 hibernate=no' } },
   ],
 ])('a machine that %s is accepted', async (_, changes) => {

@@ -17,21 +17,21 @@ test('describes what the validator will do', async () => {
   ]);
 });
 test.each<[string, string, RestartOptions['driver'], string]>([
-  ['what is neither', 'now', near, '--restart now: expected quietly or cancel'],
+  ['an unknown value', 'now', near, '--restart now: expected quietly or cancel'],
   [
-    'a chain that has no such thing',
+    'a chain without planned restarts',
     'quietly',
     {},
     'a validator of kind near does not restart by itself at a height',
   ],
   [
-    'a chain that cannot take it back',
+    'a chain that cannot cancel it',
     'cancel',
     {},
     'a validator of kind near does not restart by itself at a height',
   ],
   [
-    'what did not come about',
+    'a restart that failed',
     'quietly',
     { restartQuietly: () => Promise.reject(new Error('none is long enough')) },
     'no restart is planned: none is long enough',

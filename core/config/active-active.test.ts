@@ -76,7 +76,7 @@ describe('the configuration', () => {
       ),
     ],
     [
-      'a chain without a signer that asks',
+      'a chain whose signer cannot use the arbiter',
       { chain: systemd },
       refusal(
         'custody',

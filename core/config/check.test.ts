@@ -43,7 +43,7 @@ const validate = (of: Fields): unknown => {
 describe('is refused', () => {
   test.each<[string, Fields, { code?: string; field: string; message: string; fix: string }]>([
     [
-      'a holder who is no node',
+      'a holder that is not one of the nodes',
       { holder: 'zebra' },
       {
         code: 'HolderUnknown',
@@ -87,7 +87,7 @@ describe('is refused', () => {
       ],
     ),
     [
-      'power over a machine that is not of EC2',
+      'EC2 power for a machine outside EC2',
       {
         nodes: [
           node('amber', amber, { power: true }),
@@ -166,7 +166,7 @@ describe('is refused', () => {
       },
     ],
     [
-      'attested with nobody to attest',
+      'attested without approvers',
       { policy: policyWithEvidence('attested', { mode: 'auto', approvers: [] }) },
       {
         field: 'hub-1.policy.approvers',
@@ -175,7 +175,7 @@ describe('is refused', () => {
       },
     ],
     [
-      'lapsed for a daemon that signs by itself',
+      'lapsed for a daemon that signs on its own',
       { chain: systemd, policy: policyWithEvidence('lapsed') },
       {
         field: 'hub-1.policy.evidence',
@@ -185,7 +185,7 @@ describe('is refused', () => {
       },
     ],
     [
-      'to ask about a daemon that signs by itself',
+      'policy ask for a daemon that signs on its own',
       { chain: systemd, policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } },
       {
         field: 'hub-1.policy.onControlPlaneLoss',
@@ -195,7 +195,7 @@ describe('is refused', () => {
       },
     ],
     [
-      'to ask nobody',
+      'policy ask without peers',
       {
         nodes: [node('amber', amber)],
         policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' },
@@ -207,7 +207,7 @@ describe('is refused', () => {
       },
     ],
     [
-      'lapsed of a guard that holds on',
+      'lapsed under policy hold',
       { policy: policyWithEvidence('lapsed', { onControlPlaneLoss: 'hold' }) },
       {
         field: 'hub-1.policy.onControlPlaneLoss',
@@ -227,7 +227,7 @@ describe('is refused', () => {
       ],
     ),
     [
-      'a quorum for attestations that Slack can make up by itself',
+      'an attestation quorum that Slack users alone can meet',
       {
         policy: policyWithEvidence('attested', {
           quorum: 2,
@@ -244,7 +244,7 @@ describe('is refused', () => {
       },
     ],
     [
-      'a Slack user who is two people',
+      'a Slack user listed as two approvers',
       { policy: { approvers: ['slack/T0A/U0A/robin', 'slack/T0A/U0B/sam', 'slack/T0A/U0A/alex'] } },
       {
         field: 'hub-1.policy.approvers',
@@ -286,7 +286,7 @@ describe('is refused', () => {
       },
     ],
     [
-      'a window in which nobody could answer',
+      'a window too short for an approval',
       {
         policy: { approvers: ['role/a'], approvalMs: 3_600_000, drill: drillIn('23:00', '00:29') },
       },
@@ -306,7 +306,7 @@ describe('is valid', () => {
   test.each<[string, Fields]>([
     ['the example', {}],
     [
-      'a machine that is not of EC2, without power over it',
+      'a machine outside EC2, without power control',
       { nodes: [node('amber', amber), node('birch', 'mi-0123456789abcdef0')] },
     ],
     ['as many vantages as must agree', { policy: policyWithVerdict({ vantages: 2 }) }],
@@ -323,7 +323,7 @@ describe('is valid', () => {
     ],
     ['a quorum in Slack for approvals alone', { policy: { approvers: ['slack/T0A/U0A/robin'] } }],
     [
-      'attested by Slack alone, where it is said why',
+      'attested by Slack alone, with the assumption stated',
       {
         policy: policyWithEvidence('attested', {
           approvers: ['slack/T0A/U0A/robin'],
@@ -336,12 +336,12 @@ describe('is valid', () => {
     ],
     ['attested with its assumption', { policy: policyWithEvidence('attested') }],
     [
-      'attested by itself, for a daemon that signs by itself',
+      'only attested, for a daemon that signs on its own',
       { chain: systemd, policy: policyWithEvidence('attested') },
     ],
-    ['to ask', { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } }],
+    ['policy ask', { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'ask' } }],
     [
-      'to hold on, without lapsed',
+      'policy hold, without lapsed',
       { policy: { approvers: ['role/approver'], onControlPlaneLoss: 'hold' } },
     ],
     ['as many approvers as the quorum', { policy: { approvers: ['role/a', 'role/b'], quorum: 2 } }],
@@ -359,7 +359,7 @@ describe('is valid', () => {
       },
     ],
     [
-      'an approver whose name only holds slack',
+      'an approver whose name merely contains slack',
       { policy: { approvers: ['role/slack/x', 'xslack/robin'] } },
     ],
     [
@@ -368,8 +368,8 @@ describe('is valid', () => {
         policy: { approvers: ['role/a'], approvalMs: 3_600_000, drill: drillIn('23:00', '00:30') },
       },
     ],
-    ['no approvers for a policy that acts alone', { policy: { mode: 'auto' } }],
-    ['no approvers for a policy that only tells', { policy: { mode: 'watch' } }],
+    ['no approvers in mode auto', { policy: { mode: 'auto' } }],
+    ['no approvers in mode watch', { policy: { mode: 'watch' } }],
   ])('%s', (_, of) => {
     expect(validate(of)).toBe('valid');
   });

@@ -32,14 +32,14 @@ describe('power', () => {
       'a UUID in capitals',
       { ...redfish, uuid: redfish.uuid.toUpperCase().replace('38947555', 'ABCDEFAB') },
     ],
-    ['a system that leads away', { ...redfish, system: '../Managers/1' }],
+    ['a system with a path traversal', { ...redfish, system: '../Managers/1' }],
     ['a password', { ...redfish, password: 'secret' }],
-    ['a parameter that leads away', { ...redfish, parameter: '../relay' }],
+    ['a parameter with a path traversal', { ...redfish, parameter: '../relay' }],
     ['a short fingerprint', { ...redfish, fingerprint: 'abcd' }],
     ['a query', { ...webhook, url: 'https://hooks.example/power?key=secret' }],
     ['a user', { ...webhook, url: 'https://a:b@hooks.example/power' }],
     ['another kind', { ...webhook, kind: 'ipmi' }],
-    ['words', 'yes'],
+    ['a string', 'yes'],
   ])('%s is refused', (_, value) => {
     expect(power.safeParse(value).success).toBe(false);
   });

@@ -108,7 +108,7 @@ describe('refusals', () => {
       ),
     ],
     [
-      'paused, even by hand',
+      'paused, even requested by an operator',
       () => ({ paused: { by: robin, reason: 'Upgrade' }, request: byHand }),
       refused('Paused', 'hub-1 is paused by robin: Upgrade.', 'baton resume hub-1'),
     ],
@@ -127,7 +127,7 @@ describe('refusals', () => {
       refused('ClaimRunning', 'A failover is already running in term 2: one.', 'baton explain one'),
     ],
     [
-      'the chain stands still and waits for others, even by hand',
+      'the chain has halted and waits for others, even requested by an operator',
       () => ({ verdict: 'halted', waitsFor: 'others', request: byHand }),
       refused(
         'ChainHalted',
@@ -136,7 +136,7 @@ describe('refusals', () => {
       ),
     ],
     [
-      'the chain stands still, and nobody can tell why',
+      'the chain has halted for an unknown reason',
       () => ({ verdict: 'halted' }),
       refused(
         'ChainHalted',
@@ -145,7 +145,7 @@ describe('refusals', () => {
       ),
     ],
     [
-      'nobody can tell',
+      'unobservable',
       () => ({ verdict: 'unobservable' }),
       refused(
         'Unobservable',
@@ -238,12 +238,12 @@ describe('refusals', () => {
       ),
     ],
     [
-      'to the recorded active itself',
+      'to the holder itself',
       () => ({ request: { ...byHand, to: amber } }),
       refused('CandidateIsHolder', 'amber is the recorded active already.', 'baton status hub-1'),
     ],
     [
-      'to a stranger',
+      'to an unknown node',
       () => ({ request: { ...byHand, to: cedar } }),
       refused('NoCandidate', `${cedar} is not a node of hub-1.`, 'baton status hub-1'),
     ],
@@ -294,15 +294,18 @@ describe('conditions that do not prevent a plan', () => {
       () => ({ window: { notAfterMs: epochMs(100_000_001), cancelled: false } }),
     ],
     [
-      'policy watch, by hand',
+      'policy watch, requested by an operator',
       () => ({ config: configOf(configured({ policy: { mode: 'watch' } })), request: byHand }),
     ],
     ['a claim whose execution has ended', () => ({ lease: fencing(), verdict: 'healthy' })],
     ['a settled lease whose last execution still runs', () => ({ claimRunning: true })],
     ['a stolen term within the cool-down', () => ({ lease: fencing(), history: ago(1) })],
-    ['unobservable, by hand', () => ({ verdict: 'unobservable', request: byHand })],
-    ['healthy, by hand', () => ({ verdict: 'healthy', request: byHand })],
-    ['suspect, by hand', () => ({ verdict: 'suspect', request: byHand })],
+    [
+      'unobservable, requested by an operator',
+      () => ({ verdict: 'unobservable', request: byHand }),
+    ],
+    ['healthy, requested by an operator', () => ({ verdict: 'healthy', request: byHand })],
+    ['suspect, requested by an operator', () => ({ verdict: 'suspect', request: byHand })],
     [
       'a switchover of a healthy one',
       () => ({ verdict: 'healthy', request: { ...byWatch, kind: 'switchover' } }),
@@ -319,10 +322,13 @@ describe('conditions that do not prevent a plan', () => {
       () => ({ verdict: 'healthy', request: byDrill, history: ago(1, 2, 3) }),
     ],
     [
-      'a switchover by hand whatever the verdict',
+      'a switchover requested by an operator whatever the verdict',
       () => ({ verdict: 'failing', request: { ...byHand, kind: 'switchover' } }),
     ],
-    ['cool-down and circuit breaker, by hand', () => ({ history: ago(1, 2, 3), request: byHand })],
+    [
+      'cool-down and circuit breaker, requested by an operator',
+      () => ({ history: ago(1, 2, 3), request: byHand }),
+    ],
     ['the holder that never reported', () => ({ reports: { [birch]: reportOf({ node: birch }) } })],
   ])('%s', (_, of) => {
     expect(assessRequest(base(of()))).toMatchObject({

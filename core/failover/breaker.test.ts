@@ -69,7 +69,7 @@ describe('the breaker', () => {
     });
   });
   test.each([
-    ['a clearance of what is not there', { ...afterClearance(none, 3) }],
+    ['a clearance without suspicions', { ...afterClearance(none, 3) }],
     ['a clearance above the newest', afterClearance(afterSuspicion(none, two), 2)],
   ])('%s is frozen and cannot be cleared', (_, record) => {
     expect(findFreeze(record)).toMatchObject({ open: [], last: null });
@@ -134,8 +134,8 @@ describe('the breaker', () => {
 describe('taking a term while the fleet is frozen', () => {
   const frozen = findFreeze(afterSuspicion(none, two)) ?? expect.fail();
   test.each([
-    ['by a person, where two sign', frozen, v, true, true],
-    ['by the watch', frozen, v, false, false],
+    ['by an operator, where two sign', frozen, v, true, true],
+    ['by Watch', frozen, v, false, false],
     ['of another validator', frozen, hub2, true, false],
     [
       'of one that was slashed',
@@ -144,7 +144,7 @@ describe('taking a term while the fleet is frozen', () => {
       true,
       false,
     ],
-    ['while nobody can read why', { open: [], last: null, sentence: '' }, v, true, false],
+    ['while the record is unreadable', { open: [], last: null, sentence: '' }, v, true, false],
   ])('%s', (_, by, validator, byHand, expected) => {
     expect(mayFenceWhileFrozen(by, { validator, byHand })).toBe(expected);
   });

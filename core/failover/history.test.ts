@@ -39,8 +39,8 @@ describe('the kind of evidence', () => {
     ['nothing', []],
     ['another state', [exit('Fenced', 1, { state: 'fenced', kind: 'stopped' })]],
     ['another event', [exit('Fence', 1, { state: 'fenced', kind: 'stopped' }, 'TaskStateEntered')]],
-    ['another word', [exit('Fence', 1, { state: 'exhausted', kind: 'stopped' })]],
-    ['an evidence that is none', [exit('Fence', 1, { state: 'fenced', kind: 'guessed' })]],
+    ['another result', [exit('Fence', 1, { state: 'exhausted', kind: 'stopped' })]],
+    ['an invalid kind of evidence', [exit('Fence', 1, { state: 'fenced', kind: 'guessed' })]],
     ['half an output', [exit('Fence', 1, '{"state":"fenced"')]],
     ['no output', [{ id: 1, type: 'TaskStateExited', state: 'Fence', atMs: 1 }]],
   ])('is null for %s', (_, events) => {
@@ -75,8 +75,8 @@ describe('the time from start to signature', () => {
 });
 
 test.each<[string, string | undefined, string | undefined]>([
-  ['a sentence', '{"sentence":"It signs.","state":"signing"}', 'It signs.'],
-  ['no sentence', '{"state":"signing"}', undefined],
+  ['a message', '{"sentence":"It signs.","state":"signing"}', 'It signs.'],
+  ['no message', '{"state":"signing"}', undefined],
   ['half an output', '{"sentence":"It', undefined],
   ['no output', undefined, undefined],
 ])('%s', (_, output, message) => {

@@ -53,7 +53,7 @@ describe('a starting watermark above the duty that the chain waits for', () => {
     ['without a duty', { lease: held, awaited: null, head: 100 }, 'do not agree on a duty'],
     ['without a head', { lease: held, awaited, head: null }, 'do not agree on a duty'],
     [
-      'without a floor',
+      'without a starting watermark',
       { lease: { ...held, watermark: undefined }, awaited, head: 100 },
       'of another kind',
     ],
@@ -68,7 +68,7 @@ describe('a starting watermark above the duty that the chain waits for', () => {
       'of another kind',
     ],
     [
-      'where nothing lies just below the duty',
+      'if no watermark is just below the duty',
       { lease: held, awaited: at(101, 0, 0), head: 100 },
       'just below height 101, round 0, step 0',
     ],
@@ -147,9 +147,13 @@ describe('votes of earlier terms', () => {
 
   test.each<[string, LoweringInput, string]>([
     ['an imported vote', input([[null, awaited]]), 'only that signer can repeat its vote'],
-    ['a vote that only the floor shows', input([], awaited), 'only that signer'],
+    ['a vote that only the starting watermark shows', input([], awaited), 'only that signer'],
     ["the holder's own later vote", input([[amber, precommit]]), 'can only repeat that vote'],
-    ["the holder's own vote at the floor", input([[amber, awaited]], awaited), 'can only repeat'],
+    [
+      "the holder's own vote at the starting watermark",
+      input([[amber, awaited]], awaited),
+      'can only repeat',
+    ],
     [
       'the first signer of a vote',
       input([
@@ -166,15 +170,15 @@ describe('votes of earlier terms', () => {
       ]),
       'step 3: fail over',
     ],
-    ['a vote just short of far', input([[birch, at(601, 0, 2)]]), 'earlier holder'],
-    ['a far vote that the floor covers', input([[birch, far]], far), 'earlier holder'],
+    ['a vote just within the maximum lead', input([[birch, at(601, 0, 2)]]), 'earlier holder'],
+    ['a far vote that the starting watermark covers', input([[birch, far]], far), 'earlier holder'],
   ])('the watermark is not lowered for %s', (_, loweringInput, reason) => {
     expect(planLowering(loweringInput)).toEqual({ why: expect.stringContaining(reason) as string });
   });
   test.each<[string, LoweringInput]>([
     ['a far vote that was set aside', input([[birch, far]])],
     ['a duty of another kind', input([[birch, { kind: 'slot', slot: 101 }]])],
-    ['a floor at a height that nobody can have voted for', input([], at(102, 0, 3))],
+    ['a watermark at a height without possible votes', input([], at(102, 0, 3))],
   ])('the watermark may be lowered despite %s', (_, loweringInput) => {
     expect(planLowering(loweringInput)).toMatchObject({ lower: { to: at(101, 0, 1) } });
   });
@@ -190,7 +194,7 @@ describe('votes of earlier terms', () => {
     ['a node that has left', input([[cedar, awaited]])],
     ['no awaited duty', { ...input([[birch, awaited]]), awaited: null }],
     [
-      'a lease without a floor',
+      'a lease without a starting watermark',
       { ...input([[birch, awaited]]), lease: leaseOf({ watermark: undefined }) },
     ],
   ])('there is no node to fail back to with %s', (_, loweringInput) => {

@@ -286,17 +286,17 @@ describe('a standby', () => {
   test.each<[string, Partial<AssessInput>, string]>([
     ['not ready', { silent: [birch] }, 'none is ready | one that is ready | closed'],
     [
-      'the recorded active',
+      'the holder',
       { request: { ...byHand, to: amber } },
       `${amber} | not the recorded active | closed`,
     ],
     [
-      'a stranger',
+      'an unknown node',
       { request: { ...byHand, to: cedar } },
       `${cedar} | a node of the validator | closed`,
     ],
     [
-      'nobody',
+      'missing',
       { config: configOf((one) => void (one['nodes'] = (one['nodes'] as unknown[]).slice(0, 1))) },
       'no standby | a standby | closed',
     ],
@@ -416,7 +416,7 @@ describe('lowering the starting watermark', () => {
   );
   test.each<[string, Partial<AssessInput>, string]>([
     [
-      'the watch asks',
+      'Watch requests it',
       { request: { ...request, lowerFloor: true } },
       'only a person may ask for this',
     ],
@@ -426,12 +426,12 @@ describe('lowering the starting watermark', () => {
       'term 2 is FENCING; fail over first',
     ],
     [
-      'nothing shows for whom the chain waits',
+      'it is unknown whose duty the chain waits for',
       { waitsFor: null },
       'the vantages do not show a halted chain that waits for this validator',
     ],
     [
-      'nobody knows the duty',
+      'the duty is unknown',
       { awaited: null },
       'the vantages do not agree on a duty that the chain waits for',
     ],
@@ -487,7 +487,7 @@ test.each<[string, Partial<AssessInput>, Record<string, string>]>([
     { code: 'FleetFrozen', sentence: 'The fleet is frozen.', next: 'baton breaker' },
   ],
   [
-    'a node is not known to rest on this table',
+    'a node is not known to use this table',
     {
       here: {
         problem: { sentence: 'It rests on another.', next: 'baton adopt-table validators.yaml' },

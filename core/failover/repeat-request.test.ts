@@ -16,11 +16,11 @@ const move = { basis: hashPlanBasis(plan), to: birch, lowersFloor: false };
 test.each<[string, object, object, boolean]>([
   ['the same move', {}, {}, true],
   ['the same move, approved a moment ago', {}, { state: 'approved' }, true],
-  ['a person wants another node', { candidate: cedar }, {}, false],
-  ['the watch would take another node', { candidate: cedar, cause: { kind: 'verdict' } }, {}, true],
+  ['an operator wants another node', { candidate: cedar }, {}, false],
+  ['Watch would take another node', { candidate: cedar, cause: { kind: 'verdict' } }, {}, true],
   ['the configuration has changed', { config: 'd', cause: { kind: 'verdict' } }, {}, false],
   ['the term has moved on', { term: 2 }, {}, false],
-  ['a person wants a lower floor', { lower: {} }, {}, false],
+  ['an operator wants a lower starting watermark', { lower: {} }, {}, false],
   ['an attestation waits', {}, { purpose: 'attestation', term: 2 }, true],
   [
     'an attestation of an older term waits',
@@ -53,7 +53,7 @@ const ended = (name: string, answeredBy: string[] = [], atMs = 1_000): Attempt =
 test.each<[string, Attempt[], object]>([
   ['nothing was tried', [], { state: 'first' }],
   [
-    'a question is open',
+    'a request is pending',
     [ended('Joined'), { ...pendingAttempt, move: { ...move, answerByMs: 99_000 } }],
     { state: 'open' },
   ],
@@ -62,11 +62,11 @@ test.each<[string, Attempt[], object]>([
     [{ ...pendingAttempt, move: { ...move, answerByMs: 1 } }],
     { state: 'first' },
   ],
-  ['somebody denied', [ended('Denied', ['alex']), ended('Expired')], { state: 'denied' }],
-  ['whoever asked withdrew', [ended('Denied', ['robin'])], { state: 'first' }],
-  ['somebody denied before this outage', [ended('Denied', ['alex'], 499)], { state: 'first' }],
+  ['an approver denied', [ended('Denied', ['alex']), ended('Expired')], { state: 'denied' }],
+  ['the requester withdrew', [ended('Denied', ['robin'])], { state: 'first' }],
+  ['an approver denied before this outage', [ended('Denied', ['alex'], 499)], { state: 'first' }],
   ['no proof was found', [ended('Unfenceable')], { state: 'first' }],
-  ['nobody attested', [ended('AttestationExpired')], { atMs: 61_000 }],
+  ['the attestation expired', [ended('AttestationExpired')], { atMs: 61_000 }],
   [
     'a repeat was refused',
     [
@@ -76,7 +76,7 @@ test.each<[string, Attempt[], object]>([
     { atMs: 121_000 },
   ],
   [
-    'nobody answers for a day',
+    'requests expire for a day',
     Array.from({ length: 50 }, () => ended('Expired')),
     { atMs: 1_801_000 },
   ],

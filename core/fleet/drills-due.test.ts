@@ -81,7 +81,7 @@ describe('the first leg of a drill', () => {
     ['was moved so many days ago', { history: ago(30) }, true],
     ['was moved a moment less ago', { history: [{ atMs: inWindow - 30 * day + 1 }] }, false],
     ['was moved today, and long ago', { history: [...ago(200), { atMs: inWindow }] }, false],
-    ['asks for none', { policy: { drill: undefined } }, false],
+    ['has no drills configured', { policy: { drill: undefined } }, false],
     ['has one node', { nodes: 1 }, false],
   ])('when it %s', (_, of, due) => {
     const found = findDue([subject('hub-1', of)]);
@@ -94,8 +94,8 @@ describe('the first leg of a drill', () => {
   test.each<[string, string, number, string | null]>([
     ['before its window', '01:59:59', 900_000, null],
     ['at its beginning', '02:00:00', 900_000, '20260304'],
-    ['while people have time to answer', '03:44:59', 900_000, '20260304'],
-    ['when they no more have', '03:45:00', 900_000, null],
+    ['while approvers have time to decide', '03:44:59', 900_000, '20260304'],
+    ['when they no longer have', '03:45:00', 900_000, null],
     ['after its window', '04:00:00', 1_000, null],
   ])('%s', (_, now, approvalMs, suffix) => {
     const { starts } = findDue([subject('hub-1', { policy: { approvalMs } })], { nowMs: at(now) });
@@ -156,12 +156,15 @@ describe('the return leg', () => {
   });
   const lease = away().lease;
   test.each<[string, Overrides]>([
-    ['a person moved it', { lease: { ...lease, claim: run('hub-1.t3.by-hand-ab') } }],
-    ['a person drills by hand', { lease: { ...lease, claim: run('hub-1.t3.drill-real-ab') } }],
+    ['an operator moved it', { lease: { ...lease, claim: run('hub-1.t3.by-hand-ab') } }],
+    [
+      'an operator drills requested by an operator',
+      { lease: { ...lease, claim: run('hub-1.t3.drill-real-ab') } },
+    ],
     ['it has come back', { lease: { ...lease, claim: run('hub-1.t3.drill-back-20260304') } }],
     ['it was never away', { lease: { ...lease, holder: amber } }],
     ['the node is gone', { lease: { ...lease, evidence: proof({ node: cedar, term: t(4) }) } }],
-    ['it asks for drills no more', { policy: { drill: undefined } }],
+    ['its drills are no longer configured', { policy: { drill: undefined } }],
   ])('is not due when %s', (_, of) => {
     expect(findDue([away(of)])).toEqual({ starts: [], sentence: 'No drill is due now.' });
   });
@@ -179,16 +182,20 @@ describe('no drill starts', () => {
     ['paused', { judgement: { paused: true } }, 'is paused'],
     ['two signers', { judgement: { signers: [amber, birch] } }, 'seems to have two signers'],
     [
-      'one that needs a person',
+      'one that needs an operator',
       { judgement: { needsPerson: 'term 2 is FENCED' } },
       'needs a person: term 2 is FENCED',
     ],
     [
-      'one that is moved',
+      'one that is being moved',
       { lease: leaseOf({ term: t(2), phase: 'FENCING' }) },
       'is being moved: term 2 is FENCING',
     ],
-    ['one that waits', { judgement: { approvalWaitingSeconds: 1 } }, 'waits for a person'],
+    [
+      'one that waits for approval',
+      { judgement: { approvalWaitingSeconds: 1 } },
+      'waits for a person',
+    ],
     [
       'silent guards',
       { judgement: { guardsSilent: [amber, birch] } },
@@ -201,7 +208,7 @@ describe('no drill starts', () => {
     ],
     ['no standby', { judgement: { standbyNotReady: true } }, 'has no standby that is ready'],
     ['a suspicion', { verdict: 'suspect' }, 'is suspect'],
-    ['a chain that stands', { verdict: 'halted' }, 'is halted'],
+    ['a halted chain', { verdict: 'halted' }, 'is halted'],
   ])('next to %s, anywhere in the fleet', (_, of, reason) => {
     for (const other of [subject(), away()]) {
       const expected = { starts: [], sentence: `No drill: hub-9 ${reason}.` };

@@ -32,8 +32,8 @@ const evaluate = (of: ReportSnapshots) =>
 
 describe('shouldPollAgain, with a previous survey', () => {
   test.each<[string, ReportSnapshot[], boolean]>([
-    ['follows none', [], true],
-    ['is not needed when all have risen since', [makeReports(2)], false],
+    ['is needed before the first poll', [], true],
+    ['is not needed when all have advanced since', [makeReports(2)], false],
     [
       'is not needed when one is silent, for it was watched long enough',
       [makeReports(2, { birch: { sequence: 1 } })],

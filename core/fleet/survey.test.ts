@@ -77,16 +77,16 @@ test('the polls last longer than a live guard can be silent', () => {
 describe('a silent guard', () => {
   test.each<[string, ReportSnapshot[], string[]]>([
     [
-      'rose between the first look and the last',
+      'advanced between the first poll and the last',
       [makeReports(1), makeReports(1), makeReports(2)],
       [],
     ],
-    ['stood still', [makeReports(1), makeReports(2, { amber: { sequence: 1 } })], [amber]],
+    ['did not advance', [makeReports(1), makeReports(2, { amber: { sequence: 1 } })], [amber]],
     ['went back', [makeReports(2), makeReports(3, { birch: { sequence: 1 } })], [birch]],
     ['never reported', [makeReports(1, { birch: null }), makeReports(2, { birch: null })], [birch]],
     ['reported for the first time', [makeReports(1, { birch: null }), makeReports(2)], []],
-    ['is not told from one look', [makeReports(1)], []],
-    ['is not told from none', [], []],
+    ['cannot be detected from one poll', [makeReports(1)], []],
+    ['cannot be detected without a poll', [], []],
   ])('%s', (_, polls, silent) => {
     expect(findSilentNodes(nodes, polls)).toEqual(silent);
     expect(evaluate({ polls }).guardsSilent).toEqual(silent);
@@ -102,10 +102,10 @@ describe('two signers', () => {
     ).toEqual([amber, birch]);
   });
   test.each<[string, ReportSnapshot[]]>([
-    ['from one look', four.slice(3)],
-    ['from three looks', four.slice(1)],
+    ['from one poll', four.slice(3)],
+    ['from three polls', four.slice(1)],
     ['when one of them is alone', [makeReports(1), makeReports(2), makeReports(3), makeReports(4)]],
-    ['when one closed in the first look', [makeReports(1), ...four.slice(1)]],
+    ['when one closed in the first poll', [makeReports(1), ...four.slice(1)]],
     [
       'when one closed in between',
       [makeBothSigning(1), makeReports(2), makeBothSigning(3), makeBothSigning(4)],
@@ -113,7 +113,7 @@ describe('two signers', () => {
     ['when one closed at last', [...four.slice(0, 3), makeReports(4)]],
     ['when one is missing', [...four.slice(0, 3), makeReports(4, { birch: null })]],
     [
-      'when one did not rise at first',
+      'when one did not advance at first',
       [
         makeBothSigning(1),
         makeBothSigning(2, { birch: { sequence: 1 } }),
@@ -122,7 +122,7 @@ describe('two signers', () => {
       ],
     ],
     [
-      'when one did not rise in the middle',
+      'when one did not advance in the middle',
       [
         makeBothSigning(1),
         makeBothSigning(2),
@@ -131,7 +131,7 @@ describe('two signers', () => {
       ],
     ],
     [
-      'when one did not rise at last',
+      'when one did not advance at last',
       [
         makeBothSigning(1),
         makeBothSigning(2),
@@ -168,11 +168,11 @@ describe('two signers', () => {
 
 describe('shouldPollAgain', () => {
   test.each<[string, ReportSnapshot[], boolean]>([
-    ['follows none', [], true],
-    ['follows the first', [makeReports(1)], true],
-    ['is not needed when all have risen', [makeReports(1), makeReports(2)], false],
+    ['is needed before the first poll', [], true],
+    ['is needed after the first poll', [makeReports(1)], true],
+    ['is not needed when all have advanced', [makeReports(1), makeReports(2)], false],
     [
-      'may see the silent one rise',
+      'may see the silent one advance',
       [makeReports(1), makeReports(2, { birch: { sequence: 1 } })],
       true,
     ],
@@ -192,7 +192,7 @@ describe('shouldPollAgain', () => {
       false,
     ],
     [
-      'ends with the fourth, whoever is silent',
+      'ends with the fourth, even if a guard is silent',
       [makeReports(1), makeReports(1), makeReports(1), makeReports(1)],
       false,
     ],
@@ -202,9 +202,9 @@ describe('shouldPollAgain', () => {
 });
 
 test.each<[string, ReportSnapshot[], boolean]>([
-  ['after one look', [makeReports(1)], true],
+  ['after one poll', [makeReports(1)], true],
   ['while one is silent in three', [makeReports(1), makeReports(1), makeReports(1)], true],
-  ['when all have risen', [makeReports(1), makeReports(2)], false],
+  ['when all have advanced', [makeReports(1), makeReports(2)], false],
   [
     'when one is silent in all four',
     [makeReports(1), makeReports(1), makeReports(1), makeReports(1)],
@@ -416,7 +416,7 @@ describe('a pending approval', () => {
     expect(waits({})).toBe(840);
   });
   test.each<[string, Parameters<typeof recordOf>[0]]>([
-    ['answered', { state: 'approved' }],
+    ['approved', { state: 'approved' }],
     ['denied', { state: 'denied' }],
     ['over', { expiresAtMs: now }],
   ])('is no longer pending when it is %s', (_, of) => {

@@ -48,13 +48,13 @@ describe('alert', () => {
   const quiet: Pace = { call, alertUntilMs: steadyMs(0) };
   const called: Pace = { call, alertUntilMs: steadyMs(100) };
   test.each<[string, Pace, ReturnType<typeof leaseOf> | undefined, number, boolean]>([
-    ['is nobody before the first lease', initialPace, undefined, 0, false],
-    ['is nobody in a quiet HELD', quiet, leaseOf(), 0, false],
-    ['is who was called', called, leaseOf(), 99, true],
-    ['is who was called, whatever is known of the lease', called, undefined, 99, true],
-    ['is nobody once the call is old', called, leaseOf(), 100, false],
-    ['is everybody in FENCING', quiet, leaseOf({ phase: 'FENCING' }), 0, true],
-    ['is everybody in RELEASED', quiet, leaseOf({ phase: 'RELEASED' }), 0, true],
+    ['is off before the first lease', initialPace, undefined, 0, false],
+    ['is off in a quiet HELD', quiet, leaseOf(), 0, false],
+    ['is on after a wake-up signal', called, leaseOf(), 99, true],
+    ['is on after a wake-up signal, even without a lease', called, undefined, 99, true],
+    ['is off once the signal is old', called, leaseOf(), 100, false],
+    ['is on in FENCING', quiet, leaseOf({ phase: 'FENCING' }), 0, true],
+    ['is on in RELEASED', quiet, leaseOf({ phase: 'RELEASED' }), 0, true],
   ])('%s', (_, pace, lease, nowMs, alert) => {
     expect(isAlert(pace, lease, steadyMs(nowMs))).toBe(alert);
   });
@@ -95,7 +95,7 @@ describe('a peek', () => {
     ['is alert', { alert: true }],
     ['holds', { holds: true }],
     ['knows no lease', { lease: undefined }],
-    ['is the recorded active', { node: amber }],
+    ['is the holder', { node: amber }],
     ['has peeked nine times in a row', { peeks: 9 }],
   ])('is not for a guard that %s', (_, overrides) => {
     expect(mayPeek({ ...may, ...overrides })).toBe(false);

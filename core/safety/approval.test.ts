@@ -72,25 +72,25 @@ describe('counting a decision', () => {
   });
   test.each<[string, () => ApprovalRecord, Decision, DecideOutcome]>([
     [
-      'a record that was answered',
+      'a decision on a closed record',
       () => recordOf({ state: 'approved' }),
       approvalBy(alex),
       refused('ApprovalInvalid', 'it is approved already'),
     ],
     [
-      'an answer at the very end',
+      'a decision at the deadline',
       () => recordOf(),
       approvalBy(alex, { atMs: 1_000_000 }),
       refused('ApprovalExpired', 'the time to answer has passed'),
     ],
     [
-      'a stranger',
+      'a non-approver',
       () => recordOf(),
       approvalBy(eve),
       refused('ApproverNotAllowed', `${eve} is not among the approvers`),
     ],
     [
-      'a stranger who denies',
+      'a denial by a non-approver',
       () => recordOf(),
       approvalBy(eve, { answer: 'deny' }),
       refused('ApproverNotAllowed', `${eve} is not among the approvers`),
@@ -108,13 +108,13 @@ describe('counting a decision', () => {
       refused('ApproverNotAllowed', 'the requester may not approve their own request'),
     ],
     [
-      'a second answer',
+      'a second decision',
       () => recordOf({ quorum: 2, decisions: [approvalBy(alex)] }),
       approvalBy(alex),
       refused('ApprovalInvalid', 'alex has answered already'),
     ],
     [
-      'a second answer by another role',
+      'a second decision by another role',
       () =>
         recordOf({
           quorum: 2,
@@ -160,7 +160,7 @@ describe('counting a decision', () => {
       ),
     ],
     [
-      'what another person has pasted',
+      'the statement of another operator',
       () =>
         attestation({
           quorum: 2,
@@ -174,7 +174,7 @@ describe('counting a decision', () => {
   });
   test.each<[string, () => ApprovalRecord, Decision]>([
     [
-      'an answer a millisecond before the end',
+      'a decision a millisecond before the deadline',
       () => recordOf(),
       approvalBy(alex, { atMs: 999_999 }),
     ],
@@ -358,7 +358,7 @@ describe('checkApproval', () => {
       no('it was given to another execution'),
     ],
     [
-      'an approver who is none in the plan',
+      'an approver who is not in the plan',
       given,
       { ...plan, approval: other },
       planHash,
@@ -379,7 +379,7 @@ describe('checkApproval', () => {
       no('0 of 1 people approved'),
     ],
     [
-      'one person twice, by two roles',
+      'one operator twice, by two roles',
       {
         ...given,
         decisions: [approvalBy(alex), approvalBy(alex.replace('/approver/', '/other/'))],

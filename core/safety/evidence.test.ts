@@ -93,7 +93,7 @@ describe('stopped', () => {
     ['another validator', { ...given, output: { ...output, validator: 'hub-2' } }],
     ['a unit that still runs', { ...given, output: { ...output, unitActive: 'active' } }],
     ['a unit that is not masked', { ...given, output: { ...output, unitMasked: false } }],
-    ['a living guard', { ...given, output: { ...output, guardActive: 'active' } }],
+    ['a running guard', { ...given, output: { ...output, guardActive: 'active' } }],
     ['tasks left', { ...given, output: { ...output, tasks: 1 } }],
     ['a key left', { ...given, output: { ...output, keyFiles: 1 } }],
     ['ok false', { ...given, output: { ...output, ok: false } }],
@@ -102,7 +102,7 @@ describe('stopped', () => {
       'a unit too long for the evidence',
       { ...given, output: { ...output, unit: 'u'.repeat(1_001) } },
     ],
-    ['a unit that is no name', { ...given, output: { ...output, unit: 'a\nb' } }],
+    ['an invalid unit name', { ...given, output: { ...output, unit: 'a\nb' } }],
     ['no output', { ...given, output: undefined }],
   ])('%s is not proof', (_, of) => {
     expect(proveStopped(lease, of, deriveFenceNonce).outcome).toBe('none');
@@ -236,9 +236,9 @@ describe('attested', () => {
         ],
       },
     ],
-    ['too few people', { ...given, quorum: 2 }],
+    ['too few operators', { ...given, quorum: 2 }],
     [
-      'one person by two roles',
+      'one operator by two roles',
       {
         ...given,
         quorum: 2,

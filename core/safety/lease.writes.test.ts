@@ -33,7 +33,7 @@ const evidence = proof({ term: t(4) });
 
 test.each<[string, () => LeaseWrite, LeaseWrite]>([
   [
-    'Enrol asks that there is no item and writes term 1, held by the attested node',
+    'Enrol requires that there is no item and writes term 1, held by the attested node',
     () => enrol({ validator: v, holder: amber, evidence, attempt: attempt('a') }),
     {
       transition: 'Enrol',
@@ -53,7 +53,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
     },
   ],
   [
-    'TakeTerm asks for the term and phase as assessed, raises the term, leaves the holder and drops proof and key',
+    'TakeTerm requires the term and phase as assessed, raises the term, leaves the holder and drops proof and key',
     () =>
       takeTerm(leaseOf({ term: t(4), phase: 'RELEASED' }), {
         claim: run('two'),
@@ -70,7 +70,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
     },
   ],
   [
-    'RecordProof asks for FENCING under its own claim and writes the proof',
+    'RecordProof requires FENCING under its own claim and writes the proof',
     () => recordProof(owner, { evidence, attempt: attempt('a') }),
     {
       transition: 'RecordProof',
@@ -82,7 +82,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
     },
   ],
   [
-    'Release asks for FENCED under its own claim and makes the candidate the holder',
+    'Release requires FENCED under its own claim and makes the candidate the holder',
     () => release(owner, { candidate: birch, attempt: attempt('a') }),
     {
       transition: 'Release',
@@ -94,7 +94,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
     },
   ],
   [
-    'Settle asks for RELEASED under its own claim and changes the phase alone',
+    'Settle requires RELEASED under its own claim and changes the phase alone',
     () => settle(owner, { attempt: attempt('a') }),
     {
       transition: 'Settle',
@@ -106,7 +106,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
     },
   ],
   [
-    'Reinstate asks for FENCING or FENCED under its own claim and gives the next term to the holder itself',
+    'Reinstate requires FENCING or FENCED under its own claim and gives the next term to the holder itself',
     () => reinstate(owner, { holder: amber, attempt: attempt('a') }),
     {
       transition: 'Reinstate',

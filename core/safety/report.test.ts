@@ -23,7 +23,7 @@ describe('getHandover', () => {
     ['of an earlier fence', reportWithHandover({ term: 3 })],
     ['of a later one', reportWithHandover({ term: 5 })],
     ['of a term before others signed', reportWithHandover({ signedIn: 2 })],
-    ['of the term of the fence, in which nobody has signed', reportWithHandover({ signedIn: 4 })],
+    ["of the fence's own term, in which nothing was signed", reportWithHandover({ signedIn: 4 })],
     ['of another node', reportWithHandover({ node: birch })],
     ['that is not there', reportOf({ relinquished: { term: t(4), watermark: null } })],
     ['of a node that relinquished nothing', reportOf()],

@@ -74,7 +74,7 @@ describe('onRead', () => {
       },
     ],
     [
-      'an older term: thrown away',
+      'an older term: ignored',
       holding,
       leaseOf({ term: t(1) }),
       {
@@ -85,7 +85,7 @@ describe('onRead', () => {
       },
     ],
     [
-      'the term it holds: goes on, with a later deadline',
+      'the term it holds: continues, with a later deadline',
       holding,
       leaseOf({ term: t(2) }),
       {
@@ -118,7 +118,7 @@ describe('onRead', () => {
       },
     ],
     [
-      'FENCING, while holding: closes and owes the term',
+      'FENCING, while holding: closes and must relinquish the term',
       holding,
       fencing({ term: t(3) }),
       {
@@ -129,7 +129,7 @@ describe('onRead', () => {
       },
     ],
     [
-      'FENCED, while holding nothing: owes the term',
+      'FENCED, while holding nothing: must relinquish the term',
       idle,
       fencing({ term: t(3), phase: 'FENCED' }),
       {
@@ -140,7 +140,7 @@ describe('onRead', () => {
       },
     ],
     [
-      'FENCING of the term it gave up already: owes nothing',
+      'FENCING of the term it gave up already: relinquishes nothing',
       { ...idle, relinquished: 3 },
       fencing({ term: t(3) }),
       {
@@ -151,7 +151,7 @@ describe('onRead', () => {
       },
     ],
     [
-      'FENCING of another node: owes nothing',
+      'FENCING of another node: relinquishes nothing',
       idle,
       fencing({ term: t(3), holder: birch }),
       {
@@ -173,7 +173,7 @@ describe('onRead', () => {
       },
     ],
     [
-      'its own term, given up: stays closed and owes nothing',
+      'its own term, given up: stays closed and relinquishes nothing',
       { ...idle, relinquished: 2 },
       leaseOf({ term: t(2) }),
       {

@@ -142,7 +142,7 @@ describe('the writer record on disk', () => {
   test.each<[string, NodeReport, typeof remembered | null, string | null, boolean, boolean]>([
     ['the very report, here', stored(), remembered, 'boot 1', true, true],
     [
-      'one that left and was not heard of',
+      'a report that was sent and not acknowledged',
       stored({ sequence: 8, after: 7 }),
       { ...remembered, sent: 8 },
       'boot 1',
@@ -152,9 +152,9 @@ describe('the writer record on disk', () => {
     ['one that never arrived', stored(), { ...remembered, sent: 8 }, 'boot 1', true, true],
     ['nothing', stored(), null, 'boot 1', false, false],
     ['another boot', stored(), remembered, 'boot 2', false, true],
-    ['a place that cannot be told', stored(), remembered, null, false, true],
+    ['an unknown lock scope', stored(), remembered, null, false, true],
     [
-      'an earlier report: a copy went on from there',
+      'an earlier report: a copy continued from there',
       stored({ sequence: 8, after: 7 }),
       remembered,
       'boot 1',
@@ -162,7 +162,7 @@ describe('the writer record on disk', () => {
       false,
     ],
     [
-      'a later report: the table was set back',
+      'a later report: the table was restored',
       stored({ sequence: 6 }),
       remembered,
       'boot 1',
@@ -306,7 +306,7 @@ describe('meetsReportCondition', () => {
     ['over an own try on another base', own(8, 6), over, 9, false],
     ['over an own first try, where there was no item', own(1, 0), { me, base: null }, 2, true],
     [
-      'over an own try that stood on something, where there was no item',
+      'over an own try that replaced a report, where there was no item',
       own(2, 1),
       { me, base: null },
       3,

@@ -144,10 +144,10 @@ describe('the last duty that a fenced node may have signed', () => {
       findLastPossibleDuty({ duty, evidence: {}, head, margin: 2, nodes: { heights, maxLag: 5 } });
     test.each<[string, number, (number | null | undefined)[], number]>([
       ['nodes that know no more change nothing', 100, [100, 7], 102],
-      ['nodes that cannot tell change nothing', 100, [null, undefined], 102],
+      ['nodes without a height change nothing', 100, [null, undefined], 102],
       ['a node that has seen more is believed', 100, [103, null], 105],
       ['so is the further of two', 100, [101, 104], 106],
-      ['as far as honest views lie apart', 100, [105, 0], 107],
+      ['up to the maximum lag', 100, [105, 0], 107],
     ])('%s', (_, head, heights, slotReached) => {
       expect(after(head, heights)).toEqual(slot(slotReached));
       expect(after(head, heights, consensus)).toEqual(at(slotReached, 2_147_483_647, 3));
@@ -208,25 +208,25 @@ describe('checkDuty', () => {
     ['a lower step is refused', duty(5, 0, 2), null, duty(5, 0, 1), 'refuse'],
     ['a lower round is refused', duty(5, 1, 1), null, duty(5, 0, 3), 'refuse'],
     ['a lower height is refused', duty(5, 0, 1), null, duty(4, 9, 3), 'refuse'],
-    ['the floor itself is refused', null, at(5, 0, 2), duty(5, 0, 2), 'refuse'],
-    ['below the floor is refused', null, at(5, 0, 2), duty(5, 0, 1), 'refuse'],
-    ['above the floor is signed', null, at(5, 0, 2), duty(5, 0, 3), 'sign'],
+    ['the starting watermark itself is refused', null, at(5, 0, 2), duty(5, 0, 2), 'refuse'],
+    ['below the starting watermark is refused', null, at(5, 0, 2), duty(5, 0, 1), 'refuse'],
+    ['above the starting watermark is signed', null, at(5, 0, 2), duty(5, 0, 3), 'sign'],
     [
-      'above the last one but at the floor is refused',
+      'above the last one but at the starting watermark is refused',
       duty(5, 0, 1),
       at(5, 0, 3),
       duty(5, 0, 3),
       'refuse',
     ],
     [
-      'above the last one and the floor is signed',
+      'above the last one and the starting watermark is signed',
       duty(5, 0, 1),
       at(5, 0, 2),
       duty(5, 0, 3),
       'sign',
     ],
     [
-      'the last one again is repeated below a floor too',
+      'the last one again is repeated below a starting watermark too',
       duty(5, 0, 2),
       at(6, 0, 3),
       duty(5, 0, 2),
@@ -322,9 +322,9 @@ describe('the exact last duty in a proof', () => {
   });
   test.each([
     ['the chain shows a later signature', null, true],
-    ['nobody can tell what the chain shows', null, null],
-    ['it lies below the floor of its own term', at(7, 1, 3), false],
-    ['the floor is of another kind', slot(3), false],
+    ['the chain cannot be observed', null, null],
+    ['it is below the starting watermark of its own term', at(7, 1, 3), false],
+    ['the starting watermark is of another kind', slot(3), false],
   ])('is discarded if %s', (_, before, signedAbove) => {
     expect(validateLastDuty({ lastDuty: at(7, 1, 2), before, signedAbove })).toBe(undefined);
   });

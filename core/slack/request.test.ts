@@ -174,7 +174,7 @@ describe('a button press', () => {
     ['no trigger', { trigger_id: undefined }, 'trigger_id'],
     ['a trigger with more before it', { trigger_id: ' 1.2.3' }, 'trigger_id'],
     ['a trigger with more after it', { trigger_id: '1.2.3 ' }, 'trigger_id'],
-    ['a trigger without end', { trigger_id: '1'.repeat(201) }, 'trigger_id'],
+    ['an overlong trigger', { trigger_id: '1'.repeat(201) }, 'trigger_id'],
     ['no team', { team: undefined }, 'team'],
     ['a team of another form', { team: { id: 'E0BATON' } }, 'team.id'],
     ['a team with more before it', { team: { id: 'xT0BATON' } }, 'team.id'],
@@ -252,7 +252,7 @@ describe('a button press', () => {
       'response_url',
     ],
     [
-      'a reply without end',
+      'an overlong reply URL',
       { response_url: `https://hooks.slack.com/${'a'.repeat(480)}` },
       'response_url',
     ],
@@ -364,14 +364,14 @@ describe('a dialog submission', () => {
     ['a user of another form', { more: { user: { id: 'B0ALEX' } } }, 'user.id'],
     ['another dialog', { view: { callback_id: 'baton_approve' } }, 'view.callback_id'],
     ['no dialog', { view: { type: 'home' } }, 'view.type'],
-    ['nothing kept', { view: { private_metadata: '' } }, 'view.private_metadata'],
+    ['no metadata', { view: { private_metadata: '' } }, 'view.private_metadata'],
     [
-      'more before what is kept',
+      'more before the metadata',
       { view: { private_metadata: `0${metadata}` } },
       'view.private_metadata',
     ],
     [
-      'more after what is kept',
+      'more after the metadata',
       { view: { private_metadata: `${metadata}x` } },
       'view.private_metadata',
     ],
@@ -391,12 +391,12 @@ describe('a dialog submission', () => {
       'view.private_metadata',
     ],
     [
-      'a channel without end',
+      'an overlong channel',
       { view: { private_metadata: metadata.replace('C0BATON', `C${'0'.repeat(21)}`) } },
       'view.private_metadata',
     ],
     [
-      'a message without end',
+      'an overlong message timestamp',
       { view: { private_metadata: `${metadata}0000` } },
       'view.private_metadata',
     ],
@@ -406,7 +406,7 @@ describe('a dialog submission', () => {
       'view.private_metadata',
     ],
     [
-      'a message that is no moment',
+      'a message that is not a timestamp',
       { view: { private_metadata: metadata.replace('0.0', '0x0') } },
       'view.private_metadata',
     ],
@@ -418,7 +418,7 @@ describe('a dialog submission', () => {
     ['no fields', { view: { state: { values: {} } } }, 'view.state.values.statement'],
     ['one field', { view: { state: { values } } }, 'view.state.values.validator'],
     [
-      'more words than Slack lets through',
+      'more text than Slack allows',
       { statement: 'x'.repeat(3_001) },
       'view.state.values.statement.statement.value',
     ],

@@ -20,7 +20,7 @@ const none = { head: null, since: null };
 describe('whether a validator signs now', () => {
   test.each<[string, VantageView[], SigningCheck['state']]>([
     [
-      'both saw the chain go on without it',
+      'both saw the chain advance without it',
       [view('east', 'failing'), view('west', 'failing')],
       'stopped',
     ],
@@ -30,7 +30,7 @@ describe('whether a validator signs now', () => {
       'signs',
     ],
     [
-      'a first look clears nobody',
+      'a first probe confirms nothing',
       [view('east', 'failing', { since: null }), view('west', 'failing', { since: null })],
       'open',
     ],
@@ -50,17 +50,13 @@ describe('whether a validator signs now', () => {
       'unseen',
     ],
     [
-      'most are enough',
+      'a majority is enough',
       [view('east', 'failing'), view('north', 'failing'), view('west', 'unobservable', none)],
       'stopped',
     ],
+    ['a halted chain confirms nothing', [view('east', 'halted'), view('west', 'halted')], 'still'],
     [
-      'a chain that stands still clears nobody',
-      [view('east', 'halted'), view('west', 'halted')],
-      'still',
-    ],
-    [
-      'nobody answers',
+      'no vantage responds',
       [view('east', 'unobservable', none), view('west', 'unobservable', none)],
       'unseen',
     ],

@@ -220,7 +220,7 @@ describe('a response', () => {
       () => encodeSignedLine('answer', 'd'.repeat(64), promised, birchKey.privateKey),
     ],
     [
-      'as a question',
+      'as a request',
       (challenge) => encodeSignedLine('question', challenge, promised, birchKey.privateKey),
     ],
     [
