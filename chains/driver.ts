@@ -29,7 +29,7 @@ export interface Activation {
    * power cut may have erased the daemon's record of that. The driver must start above anything
    * that it could have signed.
    */
-  readonly again?: boolean;
+  readonly isResumed?: boolean;
   /** Data from the previous holder. Untrusted: the driver uses only what it can verify. */
   readonly handover?: Buffer | null;
 }
@@ -49,7 +49,7 @@ export interface Handover {
  * sent.
  */
 export interface Declaration {
-  readonly word: { readonly ceiling?: Ceiling };
+  readonly reportFields: { readonly ceiling?: Ceiling };
   /**
    * Called when the table has acknowledged the report, so that no earlier report can still be
    * stored there.

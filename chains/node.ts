@@ -237,7 +237,7 @@ export class RestartWatermark {
    * @param readHead called only if the head is needed.
    */
   async resolve(
-    { floor, again, term }: Pick<Activation, 'floor' | 'again' | 'term'>,
+    { floor, isResumed: again, term }: Pick<Activation, 'floor' | 'isResumed' | 'term'>,
     readHead: () => Promise<number>,
   ): Promise<number> {
     if (floor.kind !== 'slot') throw new Error(`the floor is no height but ${floor.kind}`);

@@ -10,7 +10,7 @@ test("a report carries the driver's current ceiling, and only the table acknowle
     let hasCeiling = true;
     let acknowledged = 0;
     driver.declare = () => ({
-      word: hasCeiling ? { ceiling } : {},
+      reportFields: hasCeiling ? { ceiling } : {},
       acknowledged: () => {
         acknowledged += 1;
       },

@@ -288,7 +288,7 @@ export class Guard {
             key,
             floor: startingWatermark,
             term,
-            again: isReopening,
+            isResumed: isReopening,
             handover: handover === undefined ? null : Buffer.from(handover, 'base64'),
           },
           signal,
@@ -380,7 +380,7 @@ export class Guard {
     const ceiling = this.#driver.declare?.(reporter.lease?.releasedTerm);
     const signing = this.#isOpen && this.#maySignNow();
     await reporter.write(
-      { ...changes, ...ceiling?.word, floor: this.#hold.highestTermSeen, signing },
+      { ...changes, ...ceiling?.reportFields, floor: this.#hold.highestTermSeen, signing },
       signal,
     );
     ceiling?.acknowledged();

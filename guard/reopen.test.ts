@@ -16,7 +16,7 @@ const recordAgainFlags = async (
     async (harness) => {
       const activate = harness.driver.activate.bind(harness.driver);
       harness.driver.activate = async (of) => {
-        flags.push(of.again);
+        flags.push(of.isResumed);
         await activate(of);
       };
       harness.lease = leaseOf({ term: t(4) });

@@ -170,7 +170,7 @@ describe('a starting watermark in a client that held the keys before', () => {
   const taken = async (at: EthereumWatermark): Promise<KeymanagerDriver> => {
     const driver = createDriver();
     driver.prepare(at);
-    await driver.activate({ key: keyFile(), floor: at, again: false }, signal);
+    await driver.activate({ key: keyFile(), floor: at, isResumed: false }, signal);
     return driver;
   };
   /** Expects the client to refuse everything up to the watermark, and to sign the next duty. */
@@ -244,7 +244,7 @@ describe('a starting watermark in a client that held the keys before', () => {
     await after.demote();
     client.forget();
     after.prepare(floor);
-    await after.activate({ key: keyFile(), floor, again: true }, signal);
+    await after.activate({ key: keyFile(), floor, isResumed: true }, signal);
     for (const key of publicKeys) {
       expect([
         client.wouldPropose(key, 33),
@@ -262,13 +262,13 @@ describe('a starting watermark in a client that held the keys before', () => {
     const silent = createDriver();
     await silent.demote();
     silent.prepare(floor);
-    await expect(silent.activate({ key: keyFile(), floor, again: true }, signal)).rejects.toThrow(
-      'nobody knows what the client signed in this term',
-    );
+    await expect(
+      silent.activate({ key: keyFile(), floor, isResumed: true }, signal),
+    ).rejects.toThrow('nobody knows what the client signed in this term');
     const after = createDriver({ beacon: url });
     await after.demote();
     after.prepare(floor);
-    await after.activate({ key: keyFile(), floor, again: true }, signal);
+    await after.activate({ key: keyFile(), floor, isResumed: true }, signal);
     await close();
     // Slot 40 plus two, in epoch 5.
     expect([client.wouldPropose(first, 42), client.wouldPropose(first, 43)]).toEqual([false, true]);

@@ -137,7 +137,7 @@ export class KeymanagerDriver implements Driver {
     );
   }
 
-  async #import({ key, floor, again: isResumed }: Activation, signal: AbortSignal): Promise<void> {
+  async #import({ key, floor, isResumed }: Activation, signal: AbortSignal): Promise<void> {
     const { config, systemctl } = this.#options;
     const { publicKeys, genesisValidatorsRoot, slotsPerEpoch } = config.chain;
     const keys = parseSealedKeys(key, publicKeys, await loadBls());

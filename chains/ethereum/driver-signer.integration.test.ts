@@ -148,11 +148,11 @@ describe('while the chain justifies no epoch', () => {
   test('nothing is declared unless configured', async () => {
     await open();
     expect(await sign(voteOf(1, 4))).toBe(200);
-    expect(driver.declare?.(t(1)).word).toEqual({});
+    expect(driver.declare?.(t(1)).reportFields).toEqual({});
   });
   test('a higher source is refused as soon as the ceiling is put in a report', async () => {
     await declaring();
-    expect(driver.declare?.(t(1)).word).toEqual({ ceiling: { term: 1, source: 1 } });
+    expect(driver.declare?.(t(1)).reportFields).toEqual({ ceiling: { term: 1, source: 1 } });
     expect([await sign(voteOf(1, 5)), await sign(blockOf(41))]).toEqual([200, 200]);
     expect(await sign(voteOf(5, 6))).toBe(412);
   });

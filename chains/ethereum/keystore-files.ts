@@ -43,7 +43,7 @@ export interface DecryptedKeys {
   /** The hash that identifies the key set. */
   readonly set: string;
   /** JSON files that are not keystores. */
-  readonly passedOver: readonly string[];
+  readonly skipped: readonly string[];
 }
 
 const invalidKeystore = (message: string, cause?: unknown): BatonError =>
@@ -123,7 +123,7 @@ interface KeystoreFile {
   readonly publicKey: string;
 }
 
-const findKeystores = (path: string): { found: KeystoreFile[]; passedOver: string[] } => {
+const findKeystores = (path: string): { found: KeystoreFile[]; skipped: string[] } => {
   const files = isFolder(path, '--key-file') ? listJsonFiles(path, true) : [path];
   const skipped: string[] = [];
   const found = new Map<string, KeystoreFile>();
@@ -144,7 +144,7 @@ const findKeystores = (path: string): { found: KeystoreFile[]; passedOver: strin
   }
   return {
     found: [...found.values()].sort((a, b) => (a.publicKey < b.publicKey ? -1 : 1)),
-    passedOver: skipped,
+    skipped,
   };
 };
 
@@ -157,7 +157,7 @@ export const decryptKeystores = async ({
   passwords,
   onOpened,
 }: KeystorePaths): Promise<DecryptedKeys> => {
-  const { found, passedOver: skipped } = findKeystores(keystores);
+  const { found, skipped } = findKeystores(keystores);
   // Read it only once, because it may be a pipe.
   const sharedPassword = isFolder(passwords, '--password-file')
     ? undefined
@@ -206,7 +206,7 @@ export const decryptKeystores = async ({
     passwords: entries.map(({ password }) => password.replaceAll('\n', '')),
   });
   const publicKeys = found.map((keystore) => keystore.publicKey);
-  return { plaintext, publicKeys, forImport, set: hashKeySet(publicKeys), passedOver: skipped };
+  return { plaintext, publicKeys, forImport, set: hashKeySet(publicKeys), skipped };
 };
 
 const derivePublicKey = (

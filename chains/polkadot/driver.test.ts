@@ -78,7 +78,7 @@ test.each([
   await expect(
     clock.run(
       driver.activate(
-        { key: Buffer.from('{}'), floor: { kind: 'slot', slot: 0 }, again: isResumed },
+        { key: Buffer.from('{}'), floor: { kind: 'slot', slot: 0 }, isResumed },
         never,
       ),
     ),
@@ -91,7 +91,7 @@ test('a new term does not start it below the starting watermark', async () => {
   await clock.run(driver.demote(never));
   const floor = { kind: 'slot', slot: 50 } as const;
   await expect(
-    clock.run(driver.activate({ key: Buffer.from('{}'), floor, again: false }, never)),
+    clock.run(driver.activate({ key: Buffer.from('{}'), floor, isResumed: false }, never)),
   ).rejects.toThrow();
   expect(units.starts).toBe(0);
 });

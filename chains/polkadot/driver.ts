@@ -152,7 +152,7 @@ export class PolkadotDriver implements Driver {
     const { chain, unit, units } = this.#options;
     if (activation.floor.kind !== 'slot')
       throw new Error(`the floor is no height but ${activation.floor.kind}`);
-    const mayHaveLostVotes = activation.again === true && this.#wasDown !== false;
+    const mayHaveLostVotes = activation.isResumed === true && this.#wasDown !== false;
     const isRunningStandby = !this.#keepDown && !(await units.isDown(unit));
     if (!isRunningStandby && (mayHaveLostVotes || this.#finalized < activation.floor.slot)) {
       // systemd may have started it at boot.
@@ -161,7 +161,7 @@ export class PolkadotDriver implements Driver {
       if (chain.witness === undefined) await this.#delayAndStart(activation.floor.slot, signal);
       else
         await this.#waitForFinality(
-          { ...activation, again: mayHaveLostVotes },
+          { ...activation, isResumed: mayHaveLostVotes },
           chain.witness,
           signal,
         );
@@ -210,7 +210,7 @@ export class PolkadotDriver implements Driver {
       throw new Error('the node has the keys already, and nobody gave it them');
     }
     await this.#waitForFinality(
-      { ...activation, again: activation.again === true && !this.#sawKeys },
+      { ...activation, isResumed: activation.isResumed === true && !this.#sawKeys },
       chain.rpc,
       signal,
     );

@@ -142,7 +142,7 @@ export class SolanaDriver implements Driver {
     signal: AbortSignal,
   ): Promise<boolean> {
     const { ledger, identity, client } = this.#options.chain;
-    const { handover, term, again: isResumed } = activation;
+    const { handover, term, isResumed } = activation;
     // No other node has voted in this term, so this node's tower is authoritative.
     const record = this.#record.load();
     if (record !== null && record.term === term && record.exact) {

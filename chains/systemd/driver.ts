@@ -79,7 +79,7 @@ export class SystemdDriver implements Driver {
     }
   }
 
-  async #start({ key, floor, again: isResumed }: Activation, signal: AbortSignal): Promise<void> {
+  async #start({ key, floor, isResumed }: Activation, signal: AbortSignal): Promise<void> {
     const { config, systemctl, clock } = this.#options;
     const { chain, unit, paths } = config;
     if (isResumed === true) await this.#startupDelay.wait(() => this.#closing, signal);

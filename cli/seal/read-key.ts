@@ -161,7 +161,13 @@ export const readKeystores = async (
       progress(`Opened ${opened} of ${all} keystores.`);
     }
   };
-  const { plaintext, publicKeys, set, passedOver, forImport } = await decryptKeystores({
+  const {
+    plaintext,
+    publicKeys,
+    set,
+    skipped: passedOver,
+    forImport,
+  } = await decryptKeystores({
     keystores,
     passwords,
     onOpened,

@@ -18,7 +18,7 @@ const vote = (source: number, target: number): EthereumWatermark => ({
 class Holder {
   signed = vote(0, 0);
   ceiling = this.#started();
-  table: Declaration['word'] = {};
+  table: Declaration['reportFields'] = {};
   #sent: Declaration[] = [];
 
   #started(): SourceCeiling {
@@ -39,7 +39,7 @@ class Holder {
   land(which: number, isAcknowledged: boolean): void {
     const report = this.#sent.splice(0, which + 1).at(-1);
     if (report === undefined) return;
-    this.table = report.word;
+    this.table = report.reportFields;
     if (isAcknowledged) report.acknowledged();
   }
 
@@ -130,6 +130,6 @@ describe('a ceiling', () => {
   });
 
   test('is dropped from the report once a later term is released', () => {
-    expect(lagging().ceiling.declare(t(2)).word).toEqual({});
+    expect(lagging().ceiling.declare(t(2)).reportFields).toEqual({});
   });
 });

@@ -78,7 +78,7 @@ export class SourceCeiling {
     const report = this.#reports;
     if (source !== undefined) this.#possiblyStored.set(source, report);
     return {
-      word: term === undefined || source === undefined ? {} : { ceiling: { term, source } },
+      reportFields: term === undefined || source === undefined ? {} : { ceiling: { term, source } },
       acknowledged: () => {
         this.#acknowledged = source;
         for (const [ceiling, last] of this.#possiblyStored) {

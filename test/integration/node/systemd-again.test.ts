@@ -66,7 +66,7 @@ const createDriver = (
 const makeActivation = (again: boolean): Activation => ({
   key: Buffer.from('k'),
   floor: startingWatermark,
-  again,
+  isResumed: again,
 });
 const readGivenWatermark = (): unknown =>
   JSON.parse(readFileSync(join(keyDir(), 'watermark.json'), 'utf8'));

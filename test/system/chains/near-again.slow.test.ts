@@ -16,7 +16,7 @@ const floor = { kind: 'slot', slot: 0 } as const;
 test('signs for no height that it can have signed for before', async () => {
   const { driver } = await made.side('amber');
   const head = made.chain.height;
-  await driver.activate({ key: made.key(), floor, again: true }, made.never);
+  await driver.activate({ key: made.key(), floor, isResumed: true }, made.never);
   await made.more('amber', 1);
   expect(made.chain.produced.at(0)?.height).toBeGreaterThan(head + 30);
 });

@@ -118,20 +118,20 @@ describe('a node that voted in this term before its power went', () => {
     const after = boot('insert-key', { stand });
     await after.units.start('polkadot.service');
     const head = made.chain.height;
-    await after.driver.activate({ key: made.key(), floor, again: true }, made.never);
+    await after.driver.activate({ key: made.key(), floor, isResumed: true }, made.never);
     await made.more('amber', 1);
     expect(made.chain.authored.at(0)?.height).toBeGreaterThan(head + 10);
   });
   test('with keys that move, goes on at once when only its guard was restarted', async () => {
     const { driver, stand, units } = boot('insert-key');
     await units.start('polkadot.service');
-    await driver.activate({ key: made.key(), floor, again: false }, made.never);
+    await driver.activate({ key: made.key(), floor, isResumed: false }, made.never);
     const after = boot('insert-key', { stand, clock: fast });
     await after.units.start('polkadot.service');
     Object.assign(after.units, { isDown: async () => !stand.up });
     await after.driver.demote(made.never);
     await freeze(stand.url);
-    await after.driver.activate({ key: made.key(), floor, again: true }, made.never);
+    await after.driver.activate({ key: made.key(), floor, isResumed: true }, made.never);
     expect(stand.keys.size).toBe(2);
   });
   test('votes for nothing while the chain finalises nothing, however often it is tried', async () => {
@@ -140,14 +140,14 @@ describe('a node that voted in this term before its power went', () => {
     await freeze(stand.url);
     for (const tries of [1, 2, 3]) {
       await expect(
-        driver.activate({ key: made.key(), floor, again: true }, made.never),
+        driver.activate({ key: made.key(), floor, isResumed: true }, made.never),
         String(tries),
       ).rejects.toThrow('finality has not passed');
     }
     expect(stand.keys.size).toBe(0);
     // A term that begins has the floor of its lease alone.
     frozen = null;
-    await driver.activate({ key: made.key(), floor, again: false }, made.never);
+    await driver.activate({ key: made.key(), floor, isResumed: false }, made.never);
   });
   test('with keys of its own, stays down until another node shows that finality has passed', async () => {
     const url = await witness();
@@ -155,22 +155,22 @@ describe('a node that voted in this term before its power went', () => {
     await driver.demote(made.never);
     await freeze(url);
     await expect(
-      driver.activate({ key: made.key(), floor, again: true }, made.never),
+      driver.activate({ key: made.key(), floor, isResumed: true }, made.never),
     ).rejects.toThrow('finality has not passed');
     expect([stand.up, units.starts]).toEqual([false, 0]);
     frozen = null;
-    await driver.activate({ key: made.key(), floor, again: true }, made.never);
+    await driver.activate({ key: made.key(), floor, isResumed: true }, made.never);
     expect(stand.up).toBe(true);
   });
   test('without a witness it rests for two minutes', async () => {
     const { driver, stand, units } = boot('distinct-keys', { clock: fast });
     await driver.demote(made.never);
     await expect(
-      driver.activate({ key: made.key(), floor, again: true }, made.never),
+      driver.activate({ key: made.key(), floor, isResumed: true }, made.never),
     ).rejects.toThrow('rests for');
     expect([stand.up, units.starts]).toEqual([false, 0]);
     await systemClock.sleep(durationMs(1_200));
-    await driver.activate({ key: made.key(), floor, again: true }, made.never);
+    await driver.activate({ key: made.key(), floor, isResumed: true }, made.never);
     expect(stand.up).toBe(true);
   });
 });
@@ -182,7 +182,7 @@ describe('a node with keys of its own that gets a new term after a power cut', (
     const { driver } = boot('distinct-keys', { witness: await witness() });
     await driver.demote(made.never);
     const floor = made.floor(20);
-    await driver.activate({ key: made.key(), floor, again: false }, made.never);
+    await driver.activate({ key: made.key(), floor, isResumed: false }, made.never);
     await made.more('amber', 1);
     expect(firstDuty()).toBeGreaterThan(floor.slot);
   });
@@ -190,7 +190,7 @@ describe('a node with keys of its own that gets a new term after a power cut', (
     const { driver, units } = boot('distinct-keys', { clock: fast, witness: 'http://127.0.0.1:9' });
     await driver.demote(made.never);
     await expect(
-      driver.activate({ key: made.key(), floor: made.floor(1), again: false }, made.never),
+      driver.activate({ key: made.key(), floor: made.floor(1), isResumed: false }, made.never),
     ).rejects.toThrow('finality has not passed');
     expect(units.starts).toBe(0);
   });
@@ -226,7 +226,7 @@ describe('a node with keys of its own that gets a new term after a power cut', (
     await driver.demote(made.never);
     await units.start('polkadot.service');
     await expect(
-      driver.activate({ key: made.key(), floor: made.floor(1e6), again: false }, made.never),
+      driver.activate({ key: made.key(), floor: made.floor(1e6), isResumed: false }, made.never),
     ).rejects.toThrow('finality has not passed');
     expect(stand.up).toBe(false);
   });
@@ -237,7 +237,7 @@ describe('a node with keys of its own that gets a new term after a power cut', (
     await made.until(() => made.chain.height > floor.slot + 2);
     await driver.demote(made.never);
     expect(stand.up).toBe(false);
-    await driver.activate({ key: made.key(), floor, again: true }, made.never);
+    await driver.activate({ key: made.key(), floor, isResumed: true }, made.never);
     expect(stand.up).toBe(true);
   });
 });

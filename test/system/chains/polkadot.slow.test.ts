@@ -206,7 +206,7 @@ describe('insert-key', () => {
     made.chain.setKeys(sessionKeysOf('next'));
     const restarted = side.boot();
     await restarted.demote(made.never);
-    await restarted.activate({ key: made.key(), floor: low, again: true }, made.never);
+    await restarted.activate({ key: made.key(), floor: low, isResumed: true }, made.never);
     expect(side.stand.keys.size).toBe(2);
   });
   test('a node with its keystore elsewhere is refused, and so is one that takes the keys elsewhere', async () => {

@@ -120,7 +120,7 @@ const returnGuarded = async (pair: NodePair, outage: Outage): Promise<void> => {
   await driver.demote(bench.never);
   await amber.units.start(pair.unit);
   driver.prepare(floor, term);
-  await driver.activate({ key: bench.key(), floor, term, again: lease.again }, bench.never);
+  await driver.activate({ key: bench.key(), floor, term, isResumed: lease.again }, bench.never);
 };
 
 const returnUnguarded = async (pair: NodePair, outage: Outage): Promise<void> => {

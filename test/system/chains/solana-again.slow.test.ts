@@ -41,7 +41,7 @@ describe('in the same term', () => {
     async (_, putBack) => {
       const side = await made.side('amber');
       side.driver.prepare(floor, term);
-      await side.driver.activate({ key: made.key(), floor, term, again: false }, made.never);
+      await side.driver.activate({ key: made.key(), floor, term, isResumed: false }, made.never);
       await made.more('amber', 3);
       const copy = join(made.root, 'tower');
       cpSync(votesFile(side.node.ledger, side.node.identity, 'tower'), copy);
@@ -52,7 +52,7 @@ describe('in the same term', () => {
       const { slot } = made.cluster;
       const before = made.cluster.votes.length;
       after.prepare(floor, term);
-      await after.activate({ key: made.key(), floor, term, again: true }, made.never);
+      await after.activate({ key: made.key(), floor, term, isResumed: true }, made.never);
       await made.more('amber', 3);
       expect(made.cluster.votes.at(before)?.slot).toBeGreaterThan(slot + 200);
       expect(made.cluster.doubles).toBe(0);
@@ -96,14 +96,14 @@ test('a restarted guard hands over the tower of a validator that it saw voting',
 test('a guard that only was restarted goes on at once, with the tower that its validator left', async () => {
   const side = await made.side('amber');
   side.driver.prepare(floor, term);
-  await side.driver.activate({ key: made.key(), floor, term, again: false }, made.never);
+  await side.driver.activate({ key: made.key(), floor, term, isResumed: false }, made.never);
   await made.more('amber', 5);
   const after = side.boot();
   await after.demote(made.never);
   const { slot } = made.cluster;
   const before = made.cluster.votes.length;
   after.prepare(floor, term);
-  await after.activate({ key: made.key(), floor, term, again: true }, made.never);
+  await after.activate({ key: made.key(), floor, term, isResumed: true }, made.never);
   await made.more('amber', 3);
   expect(made.cluster.votes.at(before)?.slot).toBeLessThan(slot + 190);
   expect(made.cluster.doubles + made.cluster.forgotten).toBe(0);

@@ -65,7 +65,7 @@ const guarded = async (net: LightningNet, name: string, etcd = net.etcd) => {
   let driver = newDriver();
   const open = (again = false) =>
     driver.activate(
-      { key: Buffer.from(password), floor: { kind: 'slot', slot: 0 }, again },
+      { key: Buffer.from(password), floor: { kind: 'slot', slot: 0 }, isResumed: again },
       new AbortController().signal,
     );
   /** The folder of the key is a tmpfs on a real node. */

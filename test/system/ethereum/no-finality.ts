@@ -27,7 +27,7 @@ const reporting = (machine: Machine, signal: AbortSignal): { ceiling?: Ceiling |
   void (async () => {
     while (!signal.aborted) {
       const declared = machine.driver.declare?.(undefined);
-      table.ceiling = declared?.word.ceiling;
+      table.ceiling = declared?.reportFields.ceiling;
       declared?.acknowledged();
       await systemClock.sleep(reportEveryMs);
     }

@@ -305,7 +305,7 @@ export const open = async (
   const key = keyFileOf(of.indices);
   machine.driver.prepare(of.floor, of.term);
   machine.maySign = true;
-  await machine.driver.activate({ key, floor: of.floor, again: of.again ?? false }, signal);
+  await machine.driver.activate({ key, floor: of.floor, isResumed: of.again ?? false }, signal);
   key.fill(0);
   const { distress } = await machine.driver.health(true, signal);
   if (distress?.code === 'ProposerNotSet') throw new Error(distress.message);
