@@ -11,8 +11,8 @@ const maxAttempts = 3;
 const retryMs = 1_000;
 
 /** A one-word reason for Watch to probe now, or null. */
-export const getWakeReason = ({ distress, doubts }: Health, isActive: boolean): string | null => {
-  if (isActive && distress !== null) return distress.code ?? distress.message;
+export const getWakeReason = ({ distress, doubts }: Health, isHolder: boolean): string | null => {
+  if (isHolder && distress !== null) return distress.code ?? distress.message;
   return doubts === true ? 'doubt' : null;
 };
 

@@ -243,9 +243,9 @@ describe('opening, closing and reading', () => {
   });
   test('a starting watermark that could not be read back is not sent', async () => {
     const { sent, store } = storeWith({ Attributes: stored() });
-    expect((await store.open({ ...opening, floor: { kind: 'slot', slot: -1 } })).outcome).toBe(
-      'unknown',
-    );
+    expect(
+      (await store.open({ ...opening, startingWatermark: { kind: 'slot', slot: -1 } })).outcome,
+    ).toBe('unknown');
     expect(sent).toEqual([]);
   });
   test('a read is consistent and checked against its key', async () => {
@@ -378,6 +378,8 @@ test('the cause of an unknown outcome is reported', async () => {
     ),
   ).toContain('Claim: signature is ""');
   expect(
-    await why(storeWith({}).store.open({ ...opening, floor: { kind: 'slot', slot: -1 } })),
+    await why(
+      storeWith({}).store.open({ ...opening, startingWatermark: { kind: 'slot', slot: -1 } }),
+    ),
   ).toContain('Open: slot is -1');
 });

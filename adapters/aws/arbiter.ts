@@ -105,7 +105,7 @@ const compile = (
 });
 
 export const compileOpening = (
-  { validator, lane, attempt, floor }: OpenRequest,
+  { validator, lane, attempt, startingWatermark: floor }: OpenRequest,
   table: string,
 ): UpdateItemCommandInput =>
   compile(
@@ -206,7 +206,7 @@ export class ArbiterStore {
    */
   async open(opening: OpenRequest, signal?: AbortSignal): Promise<ArbiterOutcome | UnknownOutcome> {
     const write = () => {
-      parseWith(watermark, opening.floor, asDefect('Open'));
+      parseWith(watermark, opening.startingWatermark, asDefect('Open'));
       return compileOpening(opening, this.#table.table);
     };
     const response = await this.#send(opening, write, signal);

@@ -225,8 +225,8 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
       return {
         kind: 'webhook',
         host: new URL(target.power.url).host,
-        asked: requested,
-        answered: { validator, node, term, nonce, state },
+        sent: requested,
+        received: { validator, node, term, nonce, state },
         wasOn,
       };
     } catch (error) {

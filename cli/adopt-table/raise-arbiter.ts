@@ -22,7 +22,10 @@ const raiseLane = async (
   const attempt = attemptId.parse(`adopt/${id}`);
   let cause: unknown;
   for (let tries = 0; tries < maxTries; tries += 1) {
-    const raising = planRaise(await arbiter.read(id, undefined, lane), { floor, attempt });
+    const raising = planRaise(await arbiter.read(id, undefined, lane), {
+      startingWatermark: floor,
+      attempt,
+    });
     if (raising === null) return;
     const result = await arbiter.raise(raising);
     if (result.outcome === 'done') return;

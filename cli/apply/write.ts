@@ -148,7 +148,7 @@ const openArbiter = async (
     const outcome = await context.arbiter.open({
       validator: config.id,
       lane,
-      floor: part(floor),
+      startingWatermark: part(floor),
       attempt,
     });
     if (outcome.outcome === 'refused') {

@@ -9,12 +9,12 @@ import { type Timing, lapseMs, usablePromiseMs } from '../safety/timing.ts';
  * complete before the deadline, and the next round must complete before those promises expire.
  */
 export const explainAskTiming = (timing: Timing): { safe: boolean; sentence: string } => {
-  const neededMs = timing.pollMs + 2 * timing.readTimeoutMs;
+  const requiredMs = timing.pollMs + 2 * timing.readTimeoutMs;
   const byReadMs = timing.leaseMs - timing.stopMs - timing.marginMs;
   const byPromiseMs = usablePromiseMs(timing.promiseMs, timing);
-  const safe = neededMs < byReadMs && neededMs < byPromiseMs;
+  const safe = requiredMs < byReadMs && requiredMs < byPromiseMs;
   const available = `lease − stop − margin = ${byReadMs} ms; a promise of ${timing.promiseMs} ms is good for ${byPromiseMs} ms`;
-  const sum = `poll ${timing.pollMs} + 2 × read timeout ${timing.readTimeoutMs} = ${neededMs} ms`;
+  const sum = `poll ${timing.pollMs} + 2 × read timeout ${timing.readTimeoutMs} = ${requiredMs} ms`;
   return {
     safe,
     sentence: `${sum}; ${available}: ${safe ? 'both are longer' : 'both must be longer'}`,
@@ -39,9 +39,9 @@ export const explainTiming = (
 
 /** @throws BatonError TimingUnsafe, with the calculation in its message. */
 export const checkAskTiming = (timing: Timing): Timing => {
-  const { safe, sentence } = explainAskTiming(timing);
+  const { safe, sentence: explanation } = explainAskTiming(timing);
   if (safe) return timing;
-  throw new BatonError('TimingUnsafe', `unsafe timing for onControlPlaneLoss ask: ${sentence}`, {
+  throw new BatonError('TimingUnsafe', `unsafe timing for onControlPlaneLoss ask: ${explanation}`, {
     field: 'timing.promiseMs',
     fix: 'Raise timing.promiseMs or leaseMs, or lower pollMs, readTimeoutMs, stopMs or marginMs, until there is time to ask.',
   });
@@ -49,9 +49,9 @@ export const checkAskTiming = (timing: Timing): Timing => {
 
 /** @throws BatonError TimingUnsafe, with the calculation in its message. */
 export const checkTiming = (timing: Timing): Timing => {
-  const { safe, sentence } = explainTiming(timing);
+  const { safe, sentence: explanation } = explainTiming(timing);
   if (!safe) {
-    throw new BatonError('TimingUnsafe', `unsafe timing: ${sentence}`, {
+    throw new BatonError('TimingUnsafe', `unsafe timing: ${explanation}`, {
       field: 'timing.leaseMs',
       fix: 'Raise timing.leaseMs, or lower pollMs, readTimeoutMs, stopMs or marginMs, until the sum is below the lease.',
     });

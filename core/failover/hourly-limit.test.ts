@@ -92,8 +92,8 @@ describe('the slots of an hour', () => {
           const all: number[] = [];
           for (const { afterMs, count } of requests) {
             nowMs += afterMs;
-            const wanted = Array.from({ length: count }, () => run(`run-${(number += 1)}`));
-            const found = countStarts(record, wanted, at(nowMs, limit));
+            const requested = Array.from({ length: count }, () => run(`run-${(number += 1)}`));
+            const found = countStarts(record, requested, at(nowMs, limit));
             record = found.next ?? record;
             all.push(...[...found.slots.values()].map(({ atMs }) => atMs));
           }

@@ -40,21 +40,21 @@ export interface PreconditionResult {
 }
 
 export const truncateField = (text: string): string => text.slice(0, maxTextLength);
-export const refuse = (code: RefusalCode, sentence: string, next: string): Refusal => ({
+export const refuse = (code: RefusalCode, message: string, next: string): Refusal => ({
   code,
-  sentence,
+  sentence: message,
   next,
 });
 export const toResult = (
   name: string,
-  seen: string,
+  observed: string,
   required: string,
   refusal: Refusal | null,
 ): PreconditionResult => ({
   precondition: {
     gate: name,
     node: null,
-    seen: truncateField(seen),
+    seen: truncateField(observed),
     required: truncateField(required),
     verdict: refusal ? 'closed' : 'open',
   },

@@ -16,13 +16,9 @@ test('the true age is within the bounds, for any order of reports and reads', ()
         } else {
           notes[actor] = noteReports(notes[actor], { [amber]: report }, nowMs);
         }
-        const { minMs: leastMs, maxMs: mostMs } = estimateReportAge(
-          report,
-          Object.values(notes),
-          nowMs,
-        );
-        expect(leastMs).toBeLessThanOrEqual(nowMs - writtenMs);
-        expect(mostMs ?? Infinity).toBeGreaterThanOrEqual(nowMs - writtenMs);
+        const { minMs, maxMs } = estimateReportAge(report, Object.values(notes), nowMs);
+        expect(minMs).toBeLessThanOrEqual(nowMs - writtenMs);
+        expect(maxMs ?? Infinity).toBeGreaterThanOrEqual(nowMs - writtenMs);
       }
     }),
   );

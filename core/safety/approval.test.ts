@@ -169,8 +169,8 @@ describe('counting a decision', () => {
       approvalBy(alex, { statement: '"I cut the power of AMBER"' }),
       refused('ApprovalInvalid', 'sam has stated the same words: say what you did or saw yourself'),
     ],
-  ])('%s is refused', (_, record, given, expected) => {
-    expect(countDecision(record(), given)).toStrictEqual(expected);
+  ])('%s is refused', (_, record, decision, expected) => {
+    expect(countDecision(record(), decision)).toStrictEqual(expected);
   });
   test.each<[string, () => ApprovalRecord, Decision]>([
     [
@@ -194,11 +194,11 @@ describe('counting a decision', () => {
       approvalBy(alex, { statement: `${amber} is terminated.` }),
     ],
     ['an approval without a statement', () => recordOf(), approvalBy(alex)],
-  ])('%s counts', (_, record, given) => {
+  ])('%s counts', (_, record, decision) => {
     const before = record();
-    expect(countDecision(before, given)).toStrictEqual({
+    expect(countDecision(before, decision)).toStrictEqual({
       outcome: 'counted',
-      record: { ...before, decisions: [given], state: 'approved', version: 2 },
+      record: { ...before, decisions: [decision], state: 'approved', version: 2 },
     });
   });
   test('the requester may deny, and a denial of an attestation needs no statement', () => {
@@ -323,10 +323,10 @@ describe('checkApproval', () => {
     cause: { by: robin },
     approval: { quorum: 1, approvers: ['role/approver'] },
   };
-  const given = recordOf({ state: 'approved', decisions: [approvalBy(alex)] });
+  const decision = recordOf({ state: 'approved', decisions: [approvalBy(alex)] });
   const planHash = 'f'.repeat(64);
   test('accepts a record that approves exactly this plan', () => {
-    expect(checkApproval({ record: given, plan, planHash })).toEqual({ ok: true });
+    expect(checkApproval({ record: decision, plan, planHash })).toEqual({ ok: true });
   });
   const other = { quorum: 1, approvers: ['role/other'] };
   const no = (reason: string): { ok: false; reason: string } => ({ ok: false, reason });
@@ -334,46 +334,46 @@ describe('checkApproval', () => {
     [string, ApprovalRecord | undefined, PlanFields, string, { ok: false; reason: string }]
   >([
     ['no record', undefined, plan, planHash, no('there is no such approval')],
-    ['a pending one', { ...given, state: 'pending' }, plan, planHash, no('it is pending')],
+    ['a pending one', { ...decision, state: 'pending' }, plan, planHash, no('it is pending')],
     [
       'an attestation',
-      { ...given, purpose: 'attestation' },
+      { ...decision, purpose: 'attestation' },
       plan,
       planHash,
       no('the record is an attestation'),
     ],
-    ['another plan', given, plan, 'e'.repeat(64), no('it was given to another plan')],
+    ['another plan', decision, plan, 'e'.repeat(64), no('it was given to another plan')],
     [
       'another execution',
-      given,
+      decision,
       { ...plan, execution: run('two') },
       planHash,
       no('it was given to another execution'),
     ],
     [
       'another validator',
-      given,
+      decision,
       { ...plan, validator: 'hub-2' },
       planHash,
       no('it was given to another execution'),
     ],
     [
       'an approver who is not in the plan',
-      given,
+      decision,
       { ...plan, approval: other },
       planHash,
       no('0 of 1 people approved'),
     ],
     [
       'a requester who approves',
-      { ...given, decisions: [approvalBy(robin)] },
+      { ...decision, decisions: [approvalBy(robin)] },
       { ...plan, approval: { quorum: 1, approvers: ['role/requester'] } },
       planHash,
       no('0 of 1 people approved'),
     ],
     [
       'a denial',
-      { ...given, decisions: [approvalBy(alex, { answer: 'deny' })] },
+      { ...decision, decisions: [approvalBy(alex, { answer: 'deny' })] },
       plan,
       planHash,
       no('0 of 1 people approved'),
@@ -381,7 +381,7 @@ describe('checkApproval', () => {
     [
       'one operator twice, by two roles',
       {
-        ...given,
+        ...decision,
         decisions: [approvalBy(alex), approvalBy(alex.replace('/approver/', '/other/'))],
       },
       { ...plan, approval: { quorum: 2, approvers: ['role/approver', 'role/other'] } },
@@ -392,7 +392,7 @@ describe('checkApproval', () => {
     expect(checkApproval({ record, plan: of, planHash: hash })).toStrictEqual(expected);
   });
   test('accepts two approvals for a quorum of two', () => {
-    const two = { ...given, decisions: [approvalBy(alex), approvalBy(sam)] };
+    const two = { ...decision, decisions: [approvalBy(alex), approvalBy(sam)] };
     expect(
       checkApproval({
         record: two,

@@ -251,7 +251,7 @@ test('an item keeps its lane', () => {
     applyOpen(undefined, {
       validator: v,
       lane: 'ablock',
-      floor: at(10),
+      startingWatermark: at(10),
       attempt: attempt('open'),
     }),
   ).toMatchObject({

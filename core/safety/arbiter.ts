@@ -101,7 +101,7 @@ export interface OpenRequest {
   readonly validator: ValidatorId;
   readonly lane?: Lane | undefined;
   readonly attempt: AttemptId;
-  readonly floor: Watermark;
+  readonly startingWatermark: Watermark;
 }
 
 /** One conditional write: the item must be open. */
@@ -206,7 +206,7 @@ export const resolveRefusedOpen = (
     : { outcome: 'refused', found: stored };
 
 export const applyOpen = (stored: Arbiter | undefined, request: OpenRequest): ArbiterOutcome => {
-  const { validator, lane: requestedLane, attempt, floor: startingWatermark } = request;
+  const { validator, lane: requestedLane, attempt, startingWatermark } = request;
   if (stored !== undefined) return resolveRefusedOpen(stored, request);
   return {
     outcome: 'done',
@@ -229,7 +229,7 @@ export const applyOpen = (stored: Arbiter | undefined, request: OpenRequest): Ar
  */
 export const planRaise = (
   stored: Arbiter | undefined,
-  { floor: startingWatermark, attempt }: Pick<OpenRequest, 'floor' | 'attempt'>,
+  { startingWatermark, attempt }: Pick<OpenRequest, 'startingWatermark' | 'attempt'>,
 ): RaiseRequest | null => {
   if (stored?.phase !== 'open' || covers(stored.watermark, startingWatermark)) return null;
   const { validator, version } = stored;

@@ -88,7 +88,7 @@ describe('relinquished', () => {
 
 describe('stopped', () => {
   const output = makeFenceOutput({ nonce, guardActive: 'failed', watermark: lastDuty });
-  const given = { instance: amber, nonce, commandId: 'c-1', output, report: undefined, atMs: 5 };
+  const input = { instance: amber, nonce, commandId: 'c-1', output, report: undefined, atMs: 5 };
   const evidence = {
     kind: 'stopped',
     node: amber,
@@ -101,43 +101,43 @@ describe('stopped', () => {
     expect(deriveFenceNonce(lease)).toBe(nonce);
   });
   test('the proof carries the watermark when the node knew it', () => {
-    expect(proveStopped(lease, given, deriveFenceNonce)).toStrictEqual({
+    expect(proveStopped(lease, input, deriveFenceNonce)).toStrictEqual({
       outcome: 'proof',
       evidence: { ...evidence, watermark: lastDuty },
     });
     expect(
-      proveStopped(lease, { ...given, output: { ...output, watermark: null } }, deriveFenceNonce),
+      proveStopped(lease, { ...input, output: { ...output, watermark: null } }, deriveFenceNonce),
     ).toStrictEqual({ outcome: 'proof', evidence });
   });
   test('explains why there is no proof', () => {
     const unverified = "the command's output does not show a verified stop: ";
-    expect(proveStopped(fenced, given, deriveFenceNonce)).toStrictEqual(notFencing);
-    expect(proveStopped(lease, { ...given, instance: birch }, deriveFenceNonce)).toStrictEqual(
+    expect(proveStopped(fenced, input, deriveFenceNonce)).toStrictEqual(notFencing);
+    expect(proveStopped(lease, { ...input, instance: birch }, deriveFenceNonce)).toStrictEqual(
       noProof(`the command ran on ${birch}, not on the recorded active ${amber}`),
     );
-    expect(proveStopped(lease, { ...given, nonce: 'x' }, deriveFenceNonce)).toStrictEqual(
+    expect(proveStopped(lease, { ...input, nonce: 'x' }, deriveFenceNonce)).toStrictEqual(
       noProof('the command was not sent for this term of this execution'),
     );
-    expect(proveStopped(lease, { ...given, output: null }, deriveFenceNonce)).toStrictEqual(
+    expect(proveStopped(lease, { ...input, output: null }, deriveFenceNonce)).toStrictEqual(
       noProof(`${unverified}output`),
     );
     expect(
       proveStopped(
         lease,
-        { ...given, output: { ...output, tasks: 1, keyFiles: 1 } },
+        { ...input, output: { ...output, tasks: 1, keyFiles: 1 } },
         deriveFenceNonce,
       ),
     ).toStrictEqual(noProof(`${unverified}tasks`));
     expect(
       proveStopped(
         lease,
-        { ...given, output: { ...output, watermark: { ...lastDuty, step: 9 } } },
+        { ...input, output: { ...output, watermark: { ...lastDuty, step: 9 } } },
         deriveFenceNonce,
       ),
     ).toStrictEqual(noProof(`${unverified}watermark.step`));
     for (const wrong of [{ validator: 'hub-2' }, { term: 3 }, { nonce: 'x' }]) {
       expect(
-        proveStopped(lease, { ...given, output: { ...output, ...wrong } }, deriveFenceNonce),
+        proveStopped(lease, { ...input, output: { ...output, ...wrong } }, deriveFenceNonce),
       ).toStrictEqual(noProof('the output is of another validator, term or nonce'));
     }
   });
@@ -188,7 +188,7 @@ describe('attested', () => {
     atMs: 2,
     ...of,
   });
-  const given = recordOf({
+  const input = recordOf({
     purpose: 'attestation',
     state: 'approved',
     term: t(2),
@@ -203,7 +203,7 @@ describe('attested', () => {
       statementBy('role/kim', 'It runs.', { answer: 'deny' }),
       { by: 'role/lee', answer: 'approve' as const, atMs: 3 },
     ];
-    expect(proveAttested(lease, { ...given, quorum: 2, decisions }, { atMs: 5 })).toStrictEqual({
+    expect(proveAttested(lease, { ...input, quorum: 2, decisions }, { atMs: 5 })).toStrictEqual({
       outcome: 'proof',
       evidence: {
         kind: 'attested',
@@ -214,7 +214,7 @@ describe('attested', () => {
         how: 'I pulled the plug.; I saw it dark.',
       },
     });
-    expect(proveAttested(lease, { ...given, quorum: 3, decisions }, { atMs: 5 })).toStrictEqual(
+    expect(proveAttested(lease, { ...input, quorum: 3, decisions }, { atMs: 5 })).toStrictEqual(
       noProof('2 of 3 people attested'),
     );
   });
@@ -223,19 +223,19 @@ describe('attested', () => {
       statementBy(`role/${long(2_043)}`, long(1_000)),
       statementBy(sam, 'I saw it dark.'),
     ];
-    expect(proveAttested(lease, { ...given, decisions }, { atMs: 5 })).toMatchObject({
+    expect(proveAttested(lease, { ...input, decisions }, { atMs: 5 })).toMatchObject({
       evidence: { by: `role/${long(2_043)}`, how: long(1_000) },
     });
   });
   test('explains why there is no proof', () => {
-    expect(proveAttested(fenced, given, { atMs: 5 })).toStrictEqual(notFencing);
+    expect(proveAttested(fenced, input, { atMs: 5 })).toStrictEqual(notFencing);
     expect(proveAttested(lease, undefined, { atMs: 5 })).toStrictEqual(
       noProof('there is no attestation'),
     );
-    expect(proveAttested(lease, { ...given, purpose: 'approval' }, { atMs: 5 })).toStrictEqual(
+    expect(proveAttested(lease, { ...input, purpose: 'approval' }, { atMs: 5 })).toStrictEqual(
       noProof('the record is an approval and approved'),
     );
-    expect(proveAttested(lease, { ...given, state: 'expired' }, { atMs: 5 })).toStrictEqual(
+    expect(proveAttested(lease, { ...input, state: 'expired' }, { atMs: 5 })).toStrictEqual(
       noProof('the record is an attestation and expired'),
     );
     for (const wrong of [
@@ -243,11 +243,11 @@ describe('attested', () => {
       { term: t(1) },
       { node: birch },
     ]) {
-      expect(proveAttested(lease, { ...given, ...wrong }, { atMs: 5 })).toStrictEqual(
+      expect(proveAttested(lease, { ...input, ...wrong }, { atMs: 5 })).toStrictEqual(
         noProof('the attestation is about another validator, term or node'),
       );
     }
-    expect(proveAttested(lease, { ...given, execution: run('two') }, { atMs: 5 })).toStrictEqual(
+    expect(proveAttested(lease, { ...input, execution: run('two') }, { atMs: 5 })).toStrictEqual(
       noProof('the attestation was given to another execution'),
     );
   });

@@ -67,9 +67,9 @@ describe('relinquished', () => {
 });
 
 describe('stopped', () => {
-  const given = { instance: amber, nonce, commandId: 'c-1', output, report: reportOf(), atMs: 5 };
+  const input = { instance: amber, nonce, commandId: 'c-1', output, report: reportOf(), atMs: 5 };
   test('is proof for exactly this instance, term and nonce, if every check passed', () => {
-    expect(proveStopped(lease, given, deriveFenceNonce)).toMatchObject({
+    expect(proveStopped(lease, input, deriveFenceNonce)).toMatchObject({
       outcome: 'proof',
       evidence: { kind: 'stopped', by: 'SSM command c-1', watermark: { height: 12 } },
     });
@@ -77,33 +77,33 @@ describe('stopped', () => {
   test('carries no watermark if the output has none', () => {
     const found = proveStopped(
       lease,
-      { ...given, output: { ...output, watermark: null } },
+      { ...input, output: { ...output, watermark: null } },
       deriveFenceNonce,
     );
     expect(found.outcome === 'proof' && found.evidence.watermark).toBe(undefined);
   });
   test.each([
-    ['another instance', { ...given, instance: birch }],
-    ['another nonce', { ...given, nonce: 'b'.repeat(32) }],
+    ['another instance', { ...input, instance: birch }],
+    ['another nonce', { ...input, nonce: 'b'.repeat(32) }],
     [
       'a nonce of another term in the output',
-      { ...given, output: { ...output, nonce: 'c'.repeat(32) } },
+      { ...input, output: { ...output, nonce: 'c'.repeat(32) } },
     ],
-    ['another term in the output', { ...given, output: { ...output, term: 3 } }],
-    ['another validator', { ...given, output: { ...output, validator: 'hub-2' } }],
-    ['a unit that still runs', { ...given, output: { ...output, unitActive: 'active' } }],
-    ['a unit that is not masked', { ...given, output: { ...output, unitMasked: false } }],
-    ['a running guard', { ...given, output: { ...output, guardActive: 'active' } }],
-    ['tasks left', { ...given, output: { ...output, tasks: 1 } }],
-    ['a key left', { ...given, output: { ...output, keyFiles: 1 } }],
-    ['ok false', { ...given, output: { ...output, ok: false } }],
-    ['an unknown field', { ...given, output: { ...output, extra: 1 } }],
+    ['another term in the output', { ...input, output: { ...output, term: 3 } }],
+    ['another validator', { ...input, output: { ...output, validator: 'hub-2' } }],
+    ['a unit that still runs', { ...input, output: { ...output, unitActive: 'active' } }],
+    ['a unit that is not masked', { ...input, output: { ...output, unitMasked: false } }],
+    ['a running guard', { ...input, output: { ...output, guardActive: 'active' } }],
+    ['tasks left', { ...input, output: { ...output, tasks: 1 } }],
+    ['a key left', { ...input, output: { ...output, keyFiles: 1 } }],
+    ['ok false', { ...input, output: { ...output, ok: false } }],
+    ['an unknown field', { ...input, output: { ...output, extra: 1 } }],
     [
       'a unit too long for the evidence',
-      { ...given, output: { ...output, unit: 'u'.repeat(1_001) } },
+      { ...input, output: { ...output, unit: 'u'.repeat(1_001) } },
     ],
-    ['an invalid unit name', { ...given, output: { ...output, unit: 'a\nb' } }],
-    ['no output', { ...given, output: undefined }],
+    ['an invalid unit name', { ...input, output: { ...output, unit: 'a\nb' } }],
+    ['no output', { ...input, output: undefined }],
   ])('%s is not proof', (_, of) => {
     expect(proveStopped(lease, of, deriveFenceNonce).outcome).toBe('none');
   });
@@ -113,7 +113,7 @@ describe('stopped', () => {
     const ranOn = (writer: string | null, holderReport = report) =>
       proveStopped(
         lease,
-        { ...given, report: holderReport, output: { ...output, writer } },
+        { ...input, report: holderReport, output: { ...output, writer } },
         deriveFenceNonce,
       );
     expect(ranOn(mine).outcome).toBe('proof');
@@ -126,7 +126,7 @@ describe('stopped', () => {
       reason: `it stopped a machine whose disk knows guard none; guard ${mine} reports as ${amber}: a copy of it?`,
     });
     expect(ranOn(theirs, reportOf()).outcome).toBe('proof');
-    expect(proveStopped(lease, { ...given, report: undefined }, deriveFenceNonce).outcome).toBe(
+    expect(proveStopped(lease, { ...input, report: undefined }, deriveFenceNonce).outcome).toBe(
       'proof',
     );
   });
@@ -147,7 +147,7 @@ describe('stopped', () => {
     const proveWithAttempt = (attempt: number) =>
       proveStopped(
         lease,
-        { ...given, nonce: second, output: { ...output, nonce: second }, attempt },
+        { ...input, nonce: second, output: { ...output, nonce: second }, attempt },
         deriveFenceNonce,
       );
     expect(proveWithAttempt(1).outcome).toBe('proof');
@@ -207,7 +207,7 @@ describe('attested', () => {
   const decisions = [
     { by: alex, answer: 'approve' as const, statement: 'I pulled the plug.', atMs: 2 },
   ];
-  const given = recordOf({
+  const input = recordOf({
     purpose: 'attestation',
     state: 'approved',
     term: t(2),
@@ -215,32 +215,32 @@ describe('attested', () => {
     decisions,
   });
   test('is proof from a second operator, for exactly this term and node', () => {
-    expect(proveAttested(lease, given, { atMs: 5 })).toMatchObject({
+    expect(proveAttested(lease, input, { atMs: 5 })).toMatchObject({
       outcome: 'proof',
       evidence: { by: alex, how: 'I pulled the plug.' },
     });
   });
   test.each([
-    ['an approval', { ...given, purpose: 'approval' as const }],
-    ['a pending one', { ...given, state: 'pending' as const }],
-    ['a declined one', { ...given, state: 'denied' as const }],
-    ['another term', { ...given, term: t(3) }],
-    ['another node', { ...given, node: birch }],
-    ['another execution', { ...given, execution: run('two') }],
+    ['an approval', { ...input, purpose: 'approval' as const }],
+    ['a pending one', { ...input, state: 'pending' as const }],
+    ['a declined one', { ...input, state: 'denied' as const }],
+    ['another term', { ...input, term: t(3) }],
+    ['another node', { ...input, node: birch }],
+    ['another execution', { ...input, execution: run('two') }],
     [
       'the requester alone',
       {
-        ...given,
+        ...input,
         decisions: [
           { ...decisions[0], by: robin, answer: 'approve' as const, statement: 'x', atMs: 2 },
         ],
       },
     ],
-    ['too few operators', { ...given, quorum: 2 }],
+    ['too few operators', { ...input, quorum: 2 }],
     [
       'one operator by two roles',
       {
-        ...given,
+        ...input,
         quorum: 2,
         decisions: [
           ...decisions,
@@ -253,13 +253,13 @@ describe('attested', () => {
         ],
       },
     ],
-    ['no statement', { ...given, decisions: [{ by: alex, answer: 'approve' as const, atMs: 2 }] }],
+    ['no statement', { ...input, decisions: [{ by: alex, answer: 'approve' as const, atMs: 2 }] }],
   ])('%s is not proof', (_, record) => {
     expect(proveAttested(lease, record, { atMs: 5 }).outcome).toBe('none');
   });
   test('two operators make a quorum of two', () => {
     const two = {
-      ...given,
+      ...input,
       quorum: 2,
       decisions: [
         ...decisions,

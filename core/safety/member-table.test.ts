@@ -105,7 +105,7 @@ describe('raising a restored arbiter', () => {
     attempt: attempt('claim'),
   };
   const plan = (stored: Arbiter | undefined, startingWatermark: Watermark) =>
-    planRaise(stored, { floor: startingWatermark, attempt: attempt('adopt') });
+    planRaise(stored, { startingWatermark, attempt: attempt('adopt') });
 
   test('lowers no part of its watermark, and drops the stored signature', () => {
     const raising = plan(item, votes(4, 9))!;

@@ -94,12 +94,12 @@ describe('a promise request', () => {
     );
   });
   test('is refused by a guard that is not the proven writer, or has had no acknowledgement for too long', () => {
-    const why = 'the table has acknowledged no report of this guard for too long';
-    expect(refusalFor({ writer: { mode: 'new', ackedMs: at(0) } })).toBe(why);
-    expect(refusalFor({ writer: { mode: 'displaced', ackedMs: at(0) } })).toBe(why);
-    expect(refusalFor({ writer: { mode: 'writer', ackedMs: null } })).toBe(why);
-    expect(refusalFor({ promises: null })).toBe(why);
-    expect(refusalFor({}, {}, at(14_400_000))).toBe(why);
+    const refusal = 'the table has acknowledged no report of this guard for too long';
+    expect(refusalFor({ writer: { mode: 'new', ackedMs: at(0) } })).toBe(refusal);
+    expect(refusalFor({ writer: { mode: 'displaced', ackedMs: at(0) } })).toBe(refusal);
+    expect(refusalFor({ writer: { mode: 'writer', ackedMs: null } })).toBe(refusal);
+    expect(refusalFor({ promises: null })).toBe(refusal);
+    expect(refusalFor({}, {}, at(14_400_000))).toBe(refusal);
     expect(respondToRequest(responder(), makePromiseRequest(), at(14_399_999)).answer.outcome).toBe(
       'promised',
     );
@@ -395,12 +395,12 @@ describe('a lapse under policy ask', () => {
     });
   });
   test("needs a candidate that is one of the holder's peers", () => {
-    const why = (node: string) =>
+    const refusal = (node: string) =>
       `${node} is none of the nodes that the recorded active asks in term 1: its word says nothing about it`;
-    expect(reason(candidateReport(), fencing(), reportOf({ asks: [cedar] }))).toBe(why(birch));
+    expect(reason(candidateReport(), fencing(), reportOf({ asks: [cedar] }))).toBe(refusal(birch));
     expect(
       reason(candidateReport(), fencing({ candidate: amber }), reportOf({ asks: [amber] })),
-    ).toBe(why(amber));
+    ).toBe(refusal(amber));
   });
   test('needs a report from the candidate itself', () => {
     expect(reason(undefined)).toBe(

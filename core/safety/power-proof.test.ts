@@ -92,7 +92,7 @@ describe('a reading that the power is off', () => {
       },
     });
     expect(
-      prove({ ...ec2, node: cedar, shown: stoppedInstance, answered: 'stopped' }, { power: ec2 }),
+      prove({ ...ec2, node: cedar, shown: stoppedInstance, received: 'stopped' }, { power: ec2 }),
     ).toEqual({
       outcome: 'proof',
       evidence: {
@@ -122,16 +122,16 @@ describe('a reading that the power is off', () => {
         { ...redfishReading, node: amber },
         `the state is of ${amber}, not of the recorded active ${cedar}`,
       ],
-      [{ ...webhookReading, answered: { ...response, node: amber } }, another],
-      [{ ...webhookReading, answered: { ...response, validator: 'hub-2' } }, another],
-      [{ ...webhookReading, answered: { ...response, term: 1 } }, another],
+      [{ ...webhookReading, received: { ...response, node: amber } }, another],
+      [{ ...webhookReading, received: { ...response, validator: 'hub-2' } }, another],
+      [{ ...webhookReading, received: { ...response, term: 1 } }, another],
       [
-        { ...webhookReading, answered: { ...response, nonce: 'm' } },
+        { ...webhookReading, received: { ...response, nonce: 'm' } },
         'the answer is to another question',
       ],
       [{ ...redfishReading, state: 'On' }, 'Redfish says On; only Off counts'],
       [
-        { ...webhookReading, answered: { ...response, state: 'on' } },
+        { ...webhookReading, received: { ...response, state: 'on' } },
         'the webhook says on; only off counts',
       ],
       [{ kind: 'unknown', reason: 'It gave no answer.' }, 'It gave no answer.'],
@@ -154,7 +154,7 @@ describe('a reading that the power is off', () => {
     });
     expect(
       prove(
-        { ...ec2, node: cedar, shown: stoppedInstance, answered: 'stopped' },
+        { ...ec2, node: cedar, shown: stoppedInstance, received: 'stopped' },
         { power: redfish },
       ),
     ).toEqual({
@@ -179,7 +179,7 @@ describe('EC2', () => {
     node = cedar,
   ) =>
     prove(
-      { ...ec2, node, shown: { ...stoppedInstance, ...instance }, answered: stopResponse },
+      { ...ec2, node, shown: { ...stoppedInstance, ...instance }, received: stopResponse },
       { power: ec2 },
     );
   test('a terminated instance is proof, whatever the response to the stop request', () => {
@@ -331,7 +331,7 @@ test('no state other than Off and off is proof', () => {
         ordered && state === 'Off',
       );
       expect(
-        prove({ ...webhookReading, answered: { ...response, state } }, { ordered }).outcome ===
+        prove({ ...webhookReading, received: { ...response, state } }, { ordered }).outcome ===
           'proof',
       ).toBe(ordered && state === 'off');
       expect(prove({ kind: 'unknown', reason: state }, { ordered }).outcome).toBe('none');

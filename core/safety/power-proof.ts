@@ -74,9 +74,9 @@ export type PowerReading =
   | {
       readonly kind: 'webhook';
       readonly host: string;
-      readonly asked: PowerSubject;
+      readonly sent: PowerSubject;
       /** The content of the signed response. */
-      readonly answered: PowerSubject & { readonly state: string };
+      readonly received: PowerSubject & { readonly state: string };
       /** True if the webhook reported a state other than `off` since this term was taken. */
       readonly wasOn: boolean;
     };
@@ -159,7 +159,7 @@ const checkControllerReading = (
       how: `Redfish shows system ${system} (UUID ${uuid}) as ${reading.state}.`,
     };
   }
-  const { asked: sent, answered: received, host } = reading;
+  const { sent, received, host } = reading;
   if (received.nonce !== sent.nonce) return 'the answer is to another question';
   if (
     received.validator !== request.validator ||

@@ -230,18 +230,18 @@ describe('onDeadline', () => {
 });
 
 test('a guard that is not the proven writer closes and relinquishes nothing', () => {
-  const why = 'No report was acknowledged in time.';
-  expect(onUnproven(holding, why)).toStrictEqual({
+  const reason = 'No report was acknowledged in time.';
+  expect(onUnproven(holding, reason)).toStrictEqual({
     state: idle,
     action: 'close',
     relinquish: null,
-    message: why,
+    message: reason,
   });
-  expect(onUnproven(idle, why)).toStrictEqual({
+  expect(onUnproven(idle, reason)).toStrictEqual({
     state: idle,
     action: 'stay-closed',
     relinquish: null,
-    message: why,
+    message: reason,
   });
 });
 

@@ -276,8 +276,8 @@ export const onAcknowledged = (
  * A report's sequence only increases. If it has decreased or the report is gone, the table was
  * restored.
  */
-const isRolledBack = ({ seen }: WriterState, found: NodeReport | undefined): boolean =>
-  seen?.report !== undefined && (found === undefined || found.sequence < seen.report.sequence);
+const isRolledBack = ({ seen }: WriterState, stored: NodeReport | undefined): boolean =>
+  seen?.report !== undefined && (stored === undefined || stored.sequence < seen.report.sequence);
 
 /**
  * The condition allows all of this guard's own writes. A refusal therefore means a rival guard or a
@@ -285,12 +285,12 @@ const isRolledBack = ({ seen }: WriterState, found: NodeReport | undefined): boo
  */
 export const onRefused = (
   state: WriterState,
-  found: NodeReport | undefined,
+  stored: NodeReport | undefined,
   nowMs: SteadyMs,
 ): WriterState => {
-  const tableRolledBack = isRolledBack(state, found);
+  const tableRolledBack = isRolledBack(state, stored);
   return state.mode === 'new' && !tableRolledBack
-    ? onReportRead(state, found, nowMs)
+    ? onReportRead(state, stored, nowMs)
     : { ...state, mode: 'displaced', ackedMs: null, tableRolledBack };
 };
 

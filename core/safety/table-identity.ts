@@ -222,7 +222,7 @@ export const findAbandonedTerm = (options: {
   readonly report: Pick<NodeReport, 'armedTerm'> | undefined;
   readonly lease: { readonly term: Term; readonly holder: NodeId } | undefined;
 }): number => {
-  const { node, moved, highestTermSeen: seen, report, lease } = options;
-  if (!moved && (lease === undefined || lease.term >= seen)) return 0;
+  const { node, moved, highestTermSeen, report, lease } = options;
+  if (!moved && (lease === undefined || lease.term >= highestTermSeen)) return 0;
   return Math.max(report?.armedTerm ?? 0, lease?.holder === node ? lease.term : 0);
 };

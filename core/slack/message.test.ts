@@ -45,12 +45,12 @@ const footer = {
   ],
 };
 const value = `${'a'.repeat(32)}.${'f'.repeat(64)}`;
-const confirmDialog = (word: string) => ({
-  title: plain(`${word} hub-1?`),
+const confirmDialog = (action: string) => ({
+  title: plain(`${action} hub-1?`),
   text: plain(
     'Plan ffffffffffff. Fence amber, then let birch sign for hub-1. Reason: it &lt;died&gt;.',
   ),
-  confirm: plain(word),
+  confirm: plain(action),
   deny: plain('Cancel'),
 });
 const denial = {

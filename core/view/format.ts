@@ -13,13 +13,13 @@ export interface Named {
 export const getNodeName = ({ config }: Named, node: string): string =>
   config ? nodeName(config, node) : node;
 
-export const replaceIdsWithNames = ({ config }: Named, sentence: string): string =>
+export const replaceIdsWithNames = ({ config }: Named, original: string): string =>
   (config?.nodes ?? []).reduce(
     (text, { id, name }) =>
       text
         .replaceAll(`${name} (${id})`, name)
         .replaceAll(new RegExp(`(?<![\\w/#-])${id}(?![\\w-])`, 'g'), name),
-    sentence,
+    original,
   );
 
 /** Such as `42 s`, `1 min 20 s` or `3 h 5 min`. */
@@ -32,8 +32,8 @@ export const formatDuration = (ms: number): string => {
     [seconds % 60, 's'],
   ] as const;
   const first = parts.findIndex(([count]) => count > 0);
-  const shown = parts.slice(first, first + 2).filter(([count]) => count > 0);
-  return shown.map((part) => part.join(' ')).join(' ') || '0 s';
+  const significant = parts.slice(first, first + 2).filter(([count]) => count > 0);
+  return significant.map((part) => part.join(' ')).join(' ') || '0 s';
 };
 
 export const endWithPeriod = (text: string): string => (/[.?!…]$/.test(text) ? text : `${text}.`);

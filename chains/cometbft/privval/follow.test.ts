@@ -50,7 +50,7 @@ let readFails = false;
 beforeEach(() => {
   const opened = applyOpen(undefined, {
     validator: v,
-    floor: { kind: 'consensus', height: 1, round: 0, step: 3 },
+    startingWatermark: { kind: 'consensus', height: 1, round: 0, step: 3 },
     attempt: attempt('open'),
   });
   item = opened.outcome === 'done' ? opened.item : undefined;

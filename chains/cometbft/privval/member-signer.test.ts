@@ -48,7 +48,11 @@ class Table {
   ) => ClaimOutcome | UnknownOutcome | Promise<ClaimOutcome | UnknownOutcome> = (outcome) =>
     outcome;
   constructor() {
-    const opened = applyOpen(undefined, { validator: v, floor, attempt: attempt('open') });
+    const opened = applyOpen(undefined, {
+      validator: v,
+      startingWatermark: floor,
+      attempt: attempt('open'),
+    });
     if (opened.outcome === 'done') this.item = opened.item;
   }
   close(): void {

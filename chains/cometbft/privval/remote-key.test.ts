@@ -41,7 +41,11 @@ class Key {
 
 const setUp = () => {
   let item: Arbiter | undefined;
-  const opened = applyOpen(undefined, { validator: v, floor, attempt: attempt('open') });
+  const opened = applyOpen(undefined, {
+    validator: v,
+    startingWatermark: floor,
+    attempt: attempt('open'),
+  });
   if (opened.outcome === 'done') item = opened.item;
   const claims: DutyClaim[] = [];
   const open = { now: true };

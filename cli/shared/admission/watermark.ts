@@ -60,7 +60,12 @@ const openLanes = async (
   const attempt = attemptId.parse(`add-key/${randomHex(8)}`);
   const fix = `Close the arbiter, and enrol the keys under another id: baton gate close ${id}`;
   await forEachLane(config, async ({ lane, part }) => {
-    const outcome = await arbiter.open({ validator: id, lane, floor: part(floor), attempt });
+    const outcome = await arbiter.open({
+      validator: id,
+      lane,
+      startingWatermark: part(floor),
+      attempt,
+    });
     if (outcome.outcome === 'done') return;
     if (outcome.outcome === 'unknown' || !outcome.found) {
       throw new BatonError('LeaseUnreachable', `no response from the arbiter of ${id}`, {

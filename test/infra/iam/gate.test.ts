@@ -98,13 +98,16 @@ const calls: readonly (readonly [string, Identity, string, object])[] = [
     'a custodian opens',
     custodian,
     'UpdateItem',
-    compileOpening({ validator: v, floor: duty, attempt: attempt('e') }, tableName),
+    compileOpening({ validator: v, startingWatermark: duty, attempt: attempt('e') }, tableName),
   ],
   [
     'a custodian opens a lane',
     custodian,
     'UpdateItem',
-    compileOpening({ validator: v, lane: 'ablock', floor: duty, attempt: attempt('e') }, tableName),
+    compileOpening(
+      { validator: v, lane: 'ablock', startingWatermark: duty, attempt: attempt('e') },
+      tableName,
+    ),
   ],
   [
     'a custodian raises a restored arbiter',

@@ -226,7 +226,7 @@ test('three members with the key in KMS produce one signature per duty, and none
     credentials: server.principal(rootArn),
   });
   const arbiter = new ArbiterStore({ client, table: 'baton' });
-  await arbiter.open({ validator: v, floor: startingWatermark, attempt: attempt('open') });
+  await arbiter.open({ validator: v, startingWatermark, attempt: attempt('open') });
   const members = await Promise.all(
     [amber, birch, cedar].map((node) => startMember(node, { arn, publicKey, arbiter })),
   );

@@ -189,7 +189,7 @@ test('a raise is refused once the arbiter has changed, so it never lowers or reo
   await withMembers();
   const store = new ArbiterStore(table());
   const plan = async (height: number) =>
-    planRaise(await readArbiter(), { floor: upTo(height), attempt: attempt('adopt') })!;
+    planRaise(await readArbiter(), { startingWatermark: upTo(height), attempt: attempt('adopt') })!;
   const stale = await plan(150);
   expect(await store.raise(await plan(200))).toMatchObject({ outcome: 'done' });
   expect(await store.raise(stale)).toMatchObject({ outcome: 'refused' });

@@ -129,7 +129,7 @@ const equivalenceTests = (getHarness: () => TableHarness): void => {
   test('a claim in one lane leaves the others alone, and a claim without a lane is refused', async () => {
     const [store, validator] = [new ArbiterStore(getHarness()), newValidatorId()];
     for (const lane of ['ablock', 'bblock']) {
-      await store.open({ validator, lane, floor: slot(4), attempt: attempt('open') });
+      await store.open({ validator, lane, startingWatermark: slot(4), attempt: attempt('open') });
     }
     expect((await store.claim({ ...makeClaim(validator, slot(9)), lane: 'ablock' })).outcome).toBe(
       'won',
@@ -217,8 +217,13 @@ const openingTests = (getHarness: () => TableHarness): void => {
       found: closed,
     });
     expect(
-      (await store.open({ ...opening, attempt: attempt('anew'), floor: consensus(99, 0, 3) }))
-        .outcome,
+      (
+        await store.open({
+          ...opening,
+          attempt: attempt('anew'),
+          startingWatermark: consensus(99, 0, 3),
+        })
+      ).outcome,
     ).toBe('refused');
   });
 };
@@ -227,7 +232,11 @@ const raceTests = (getHarness: () => TableHarness): void => {
   const opened = async (): Promise<{ validator: ValidatorId; store: ArbiterStore }> => {
     const validator = newValidatorId();
     const store = new ArbiterStore(getHarness());
-    await store.open({ validator, floor: consensus(10, 0, 3), attempt: attempt('open') });
+    await store.open({
+      validator,
+      startingWatermark: consensus(10, 0, 3),
+      attempt: attempt('open'),
+    });
     return { validator, store };
   };
   test('of 20 different claims for one duty, one wins and no other signature is returned', async () => {
@@ -299,7 +308,7 @@ const lostReplyTests = (getHarness: () => TableHarness): void => {
     const { client, sent } = lossyClient(getHarness().endpoint, 1);
     await new ArbiterStore(getHarness()).open({
       validator,
-      floor: consensus(10, 0, 3),
+      startingWatermark: consensus(10, 0, 3),
       attempt: attempt('open'),
     });
     const store = new ArbiterStore({ client, table: tableName });

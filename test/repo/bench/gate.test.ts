@@ -50,7 +50,11 @@ test('the arbiter with simulated latency waits, counts, and grants each duty onc
     { sleep: async (lengthMs) => void slept.push(lengthMs) },
     durationMs(5),
   );
-  await arbiter.open({ validator: v, attempt: attempt('open'), floor: { kind: 'slot', slot: 1 } });
+  await arbiter.open({
+    validator: v,
+    attempt: attempt('open'),
+    startingWatermark: { kind: 'slot', slot: 1 },
+  });
   const claim = (node: typeof amber, content: string) =>
     buildClaim({
       validator: v,

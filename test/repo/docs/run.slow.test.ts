@@ -208,7 +208,7 @@ const seedActiveActive = async (): Promise<void> => {
   const startingWatermark = { kind: 'consensus', height: 90, round: 0, step: 3 } as const;
   await new ArbiterStore({ client, table: 'baton' }).open({
     validator: hub,
-    floor: startingWatermark,
+    startingWatermark,
     attempt: attemptId.parse('docs'),
   });
 };

@@ -190,7 +190,7 @@ const adoptSteps = (world: World, { broken }: MemberTableScope): Step<World>[] =
   const floor = findLastPossibleDuty({ duty, evidence: {}, head: world.head, margin });
   if (!needsAdoption(status) || (isMissing && broken !== 'adopted-early') || !floor) return [];
   const { arbiter } = itemsIn(world, world.operatorUses);
-  const raising = planRaise(arbiter, { floor, attempt: attempt('adopt') });
+  const raising = planRaise(arbiter, { startingWatermark: floor, attempt: attempt('adopt') });
   const result = raising && broken !== 'not-raised' ? applyRaise(arbiter, raising) : null;
   const raised = result?.outcome === 'done' ? result.item : arbiter;
   return [

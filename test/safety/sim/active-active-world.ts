@@ -268,7 +268,7 @@ class ActiveActiveWorld {
     this.faults.enabled = false;
     let opened = false;
     void arbiter
-      .open({ validator, floor, attempt: attemptId.parse('open') })
+      .open({ validator, startingWatermark: floor, attempt: attemptId.parse('open') })
       .then(() => (opened = true));
     await this.scheduler.run(
       5_000,

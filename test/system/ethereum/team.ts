@@ -228,7 +228,7 @@ export const openLanes = async (
     const opened = await arbiter.open({
       validator: activeActiveValidator,
       lane,
-      floor: part(floor),
+      startingWatermark: part(floor),
       attempt: attemptId.parse('open'),
     });
     if (opened.outcome !== 'done') throw new Error(`lane ${lane} was not opened`);
