@@ -16,7 +16,7 @@ import { LeaseStore } from '../adapters/aws/lease.ts';
 import { MemberStore } from '../adapters/aws/members.ts';
 import { Notify } from '../adapters/aws/notify.ts';
 import { createRemoteClients, type Home, parseHome } from '../adapters/aws/reach.ts';
-import { Records } from '../adapters/aws/records.ts';
+import { createRecords, type Records } from '../adapters/aws/records.ts';
 import { StackSecrets } from '../adapters/aws/secrets.ts';
 import { TableCheck } from '../adapters/aws/table.ts';
 import { Workflow } from '../adapters/aws/workflow.ts';
@@ -199,8 +199,10 @@ export const contextFromEnvironment = (output: Output): Context => {
   const home = parseHome(parsed.data.BATON_STATE_MACHINE, parsed.data.BATON_KMS_KEY);
   const context: Context = {
     table: { client, table },
-    lease: new LeaseStore({ client, table }),
-    records: new Records({ client, table }),
+    lease: new LeaseStore({ client, table }, (message, error) => {
+      output.progress(`! ${message} ${String(error)}`);
+    }),
+    records: createRecords({ client, table }),
     limits: new StartsSeen({ client, table }),
     arbiter: new ArbiterStore({ client, table }),
     members: new MemberStore({ client, table }),
@@ -269,6 +271,7 @@ export const requireYes = async (
 ): Promise<void> => {
   if (yes || (await confirm(question, expected))) return;
   throw new BatonError('ApprovalInvalid', 'nothing was changed: it was not confirmed', {
+    reason: 'NotConfirmed',
     fix: 'Add --yes to skip the confirmation.',
   });
 };

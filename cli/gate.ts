@@ -123,7 +123,7 @@ const writeMember = async (
   throw new BatonError(
     'StaleTerm',
     `somebody else changed the membership of ${next.node} in the meantime`,
-    { fix: `baton gate show ${next.validator}` },
+    { reason: 'ConcurrentChange', fix: `baton gate show ${next.validator}` },
   );
 };
 

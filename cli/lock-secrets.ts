@@ -18,6 +18,7 @@ export const lockSecrets = async (
     const question = `No person can read ${open.join(', ')} afterwards, and their earlier versions are deleted. Lock them?`;
     if (!yes && !(await context.confirm(question))) {
       throw new BatonError('ApprovalInvalid', 'nothing was locked: it was not confirmed', {
+        reason: 'NotConfirmed',
         fix: 'baton lock-secrets --yes',
       });
     }

@@ -35,6 +35,7 @@ export const readmit = async (
   const ended = { by, reason, atMs: context.clock.epochMs() };
   if (!(await context.records.writeQuarantine(config.id, node.id, { ...record, ended }))) {
     throw new BatonError('StaleTerm', `${node.name} was fenced again in the meantime`, {
+      reason: 'ConcurrentChange',
       fix: `baton status ${config.id}`,
     });
   }

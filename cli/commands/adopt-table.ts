@@ -183,6 +183,7 @@ const confirmExclusion = async (
   const warning = `If ${without} can sign after all, two nodes sign and the stake is lost. Type ${machine.node} to state that it never can:`;
   if (!(await context.confirm(warning, machine.node))) {
     throw new BatonError('InputInvalid', `${machine.node} was not typed: nothing was written`, {
+      reason: 'NotConfirmed',
       field: '--without',
       fix: 'Run it again at a terminal.',
     });

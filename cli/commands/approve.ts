@@ -169,6 +169,7 @@ export const answer = async (
   if (record && options.purpose === 'approval' && options.answer === 'approve') {
     if (!(await confirmPlan(context, record))) {
       throw new BatonError('ApprovalInvalid', 'you did not approve; the plan is still pending', {
+        reason: 'NotConfirmed',
         fix: `To end it: baton deny ${config.id}`,
       });
     }

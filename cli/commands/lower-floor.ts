@@ -50,9 +50,7 @@ export const lowerFloor = async (
     throw new BatonError(
       'ApprovalInvalid',
       `the floor of ${config.id} stays: it was not confirmed`,
-      {
-        fix: `Type ${config.id} when asked, or give --yes.`,
-      },
+      { reason: 'NotConfirmed', fix: `Type ${config.id} when asked, or give --yes.` },
     );
   }
 

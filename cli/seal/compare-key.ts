@@ -37,7 +37,7 @@ export const requireNetwork = async (
 /**
  * @throws BatonError KeyInvalid, or ProbeFailed if only the chain knows and no vantage responds.
  */
-export const requireOwnKey = async (
+const requireOwnKey = async (
   { clock, output }: CompareContext,
   config: ValidatorConfig,
   { publicKey, voter, raw }: KeyIdentity,
@@ -75,18 +75,36 @@ export const requireOwnKey = async (
   if (voter !== undefined) await format.requireVoter?.(voter, config, clock.timeout(requestMs));
 };
 
+/** The error that keeps the key from verifiably matching the configuration and network, or null. */
+export const findMismatch = async (
+  context: CompareContext,
+  config: ValidatorConfig,
+  key: KeyIdentity,
+): Promise<BatonError | null> => {
+  try {
+    await requireNetwork(context, config);
+    await requireOwnKey(context, config, key);
+    return null;
+  } catch (error) {
+    if (error instanceof BatonError) return error;
+    throw error;
+  }
+};
+
 /**
  * Checks that the sealed key, its imported state, the configuration and the network all agree.
  * @param vault from `vaults.read` or `vaults.readStaged`, which include what `seal` recorded.
- * @throws BatonError KeyInvalid for the key, InputInvalid for the state, ConfigInvalid for a
- * vantage, ProbeFailed if only the chain knows the key and no vantage responds.
+ * @returns the KeyInvalid error if it is the wrong key, so that the caller can try another.
+ * @throws BatonError InputInvalid for the state, ConfigInvalid for a vantage, ProbeFailed if only
+ * the chain knows the key and no vantage responds.
  */
-export const requireKeyMatches = async (
+export const checkSealedKey = async (
   context: CompareContext,
   config: ValidatorConfig,
   vault: Vault,
-): Promise<void> => {
-  await requireNetwork(context, config);
-  await requireOwnKey(context, config, vault);
-  requireStateFits(config, vault);
+): Promise<BatonError | null> => {
+  const mismatch = await findMismatch(context, config, vault);
+  if (mismatch === null) requireStateFits(config, vault);
+  else if (mismatch.code !== 'KeyInvalid') throw mismatch;
+  return mismatch;
 };

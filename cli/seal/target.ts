@@ -8,7 +8,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Context } from '../context.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
-import { requireNetwork, requireOwnKey, type KeyIdentity } from './compare-key.ts';
+import { findMismatch, type KeyIdentity } from './compare-key.ts';
 
 /** The validator that a key is sealed for, and whether the key may go straight into its vault. */
 
@@ -82,22 +82,6 @@ export const loadTarget = async (
   };
 };
 
-/** The error that keeps the key from verifiably matching, or null. */
-const compare = async (
-  context: Context,
-  config: ValidatorConfig,
-  key: KeyIdentity,
-): Promise<BatonError | null> => {
-  try {
-    await requireNetwork(context, config);
-    await requireOwnKey(context, config, key);
-    return null;
-  } catch (error) {
-    if (error instanceof BatonError) return error;
-    throw error;
-  }
-};
-
 /** Whether a key that is already in use may be overwritten without admission. */
 const mayOverwrite = async (
   context: Context,
@@ -112,7 +96,7 @@ const mayOverwrite = async (
   }
   // Another key may match the configuration too, and be signing somewhere else.
   if (sealed.publicKey !== undefined && sealed.publicKey !== key.publicKey) return false;
-  return config === stored ? matches : (await compare(context, stored, key)) === null;
+  return config === stored ? matches : (await findMismatch(context, stored, key)) === null;
 };
 
 export interface KeyCheck {
@@ -134,7 +118,7 @@ export const checkKey = async (
   warn: Warn,
 ): Promise<KeyCheck> => {
   const { config, isNamed, stored, isLive, sealed } = target;
-  const error = config && (await compare(context, config, key));
+  const error = config && (await findMismatch(context, config, key));
   const differs = error?.code === 'KeyInvalid';
   if (differs && (isNamed || (key.raw && stored))) throw error;
   if (error) warn(`${error.message}. baton apply checks it again.`);

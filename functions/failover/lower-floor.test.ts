@@ -1,8 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { hashOf } from '../../core/canonical.ts';
-import type { Plan } from '../../core/failover/plan.ts';
+import { type Plan, type Cause } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
 import {
   amber,
   birch,
@@ -14,8 +13,15 @@ import {
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, FakeWorld } from '../../test/support/deps.ts';
-import { assess } from './assess.ts';
+import { never, type FakeWorld } from '../../test/support/deps.ts';
+import {
+  at,
+  byOperator,
+  estimate,
+  remaining,
+  requestLowering,
+  createHaltedWorld,
+} from '../../test/support/halted-chain.ts';
 import { reinstate } from './reinstate.ts';
 import { takeTerm } from './take-term.ts';
 
@@ -24,45 +30,19 @@ import { takeTerm } from './take-term.ts';
  * lowering it, another approves, and it is lowered once.
  */
 
-const at = (height: number, round: number, step: number): Watermark => ({
-  kind: 'consensus',
-  height,
-  round,
-  step,
-});
-const high = at(102, 2_147_483_647, 3);
-const awaited = at(101, 0, 2);
-const operator = { kind: 'operator', by: robin, reason: 'birch burned down.' } as const;
-
 /**
  * Amber was released with a watermark above the duty that the chain waits for, and was never seen
  * signing.
  */
 const stuck = (change: (world: FakeWorld) => void = () => undefined): FakeWorld => {
-  const world = new FakeWorld();
-  Object.assign(world, {
-    observe: () => 'failing',
-    waitsFor: 'validator',
-    awaited,
-    silent: new Set(),
-  });
-  world.lease = leaseOf({ term: t(3), phase: 'RELEASED', holder: amber, watermark: high });
+  const world = createHaltedWorld();
+  world.lease = leaseOf({ term: t(3), phase: 'RELEASED', holder: amber, watermark: estimate });
   change(world);
   return world;
 };
 
-const runAssess = (world: FakeWorld, cause: Parameters<typeof assess>[0]['cause'] = operator) =>
-  world.clock.run(
-    assess(
-      { validator: v, kind: 'failover', lowerFloor: true, execution: run('one'), cause },
-      world.deps(),
-      never,
-      () => 100_000,
-    ),
-  );
-
 const getPlan = async (world: FakeWorld): Promise<Plan> => {
-  const found = await runAssess(world);
+  const found = await requestLowering(world);
   if (found.decision !== 'proceed') throw new Error(found.sentence);
   return found.plan as Plan;
 };
@@ -74,20 +54,20 @@ describe('Assess', () => {
         config['policy'] = { mode: 'auto' };
       });
     });
-    const found = await runAssess(world);
+    const found = await requestLowering(world);
     expect(found).toMatchObject({
       decision: 'proceed',
       approvalRequired: true,
       plan: {
         holder: amber,
         candidate: amber,
-        lower: { from: high, to: at(101, 0, 1), head: 100 },
+        lower: { from: estimate, to: at(101, 0, 1), head: 100 },
         approval: { required: true },
       },
     });
     expect(found.sentence).toContain('may have signed one more vote that nobody has seen');
   });
-  test.each<[string, (world: FakeWorld) => void, Parameters<typeof assess>[0]['cause']?]>([
+  test.each<[string, (world: FakeWorld) => void, Cause?]>([
     [
       'the chain goes on',
       (world) => Object.assign(world, { observe: () => 'signing', waitsFor: null }),
@@ -100,15 +80,15 @@ describe('Assess', () => {
     ],
     [
       'a term is moving',
-      (world) => (world.lease = leaseOf({ term: t(3), phase: 'FENCING', watermark: high })),
+      (world) => (world.lease = leaseOf({ term: t(3), phase: 'FENCING', watermark: estimate })),
     ],
     [
       'no person asks',
-      (world) => (world.lease = leaseOf({ term: t(3), watermark: high })),
+      (world) => (world.lease = leaseOf({ term: t(3), watermark: estimate })),
       { kind: 'verdict', by: 'watch', reason: 'It is silent.' },
     ],
-  ])('refuses it when %s', async (_, change, cause = operator) => {
-    expect(await runAssess(stuck(change), cause)).toMatchObject({
+  ])('refuses it when %s', async (_, change, cause = byOperator) => {
+    expect(await requestLowering(stuck(change), cause)).toMatchObject({
       decision: 'refused',
       code: 'FloorStays',
     });
@@ -145,7 +125,7 @@ const runReinstate = async (of: {
       { plan, planHash: hashOf(plan), approvalId: record.id },
       world.deps(),
       never,
-      () => 100_000,
+      remaining,
     ),
   );
   if (taken.state !== 'taken') throw new Error(taken.sentence);
@@ -160,7 +140,7 @@ const runReinstate = async (of: {
     plan: given,
     approvalId: record.id,
   } as Parameters<typeof reinstate>[0];
-  await world.clock.run(reinstate(input, world.deps(), never, () => 100_000));
+  await world.clock.run(reinstate(input, world.deps(), never, remaining));
   const { lease } = world;
   return {
     floor: lease?.watermark,
@@ -176,7 +156,7 @@ describe('Reinstate', () => {
     const found = await runReinstate({ approvedBy: [approver] });
     expect(found).toMatchObject({ floor: at(101, 0, 1), term: 5, holder: amber });
     expect(JSON.parse(found.order)).toEqual({
-      lowerFloor: { term: 5, from: high, to: at(101, 0, 1) },
+      lowerFloor: { term: 5, from: estimate, to: at(101, 0, 1) },
     });
   });
   test.each<[string, (world: FakeWorld) => void]>([
@@ -187,7 +167,7 @@ describe('Reinstate', () => {
     const found = await runReinstate({ approvedBy: [approver], later });
     expect(found).toMatchObject({ term: 5, holder: amber, order: '' });
     expect(found.floor).toMatchObject({
-      round: high.kind === 'consensus' ? high.round : 0,
+      round: estimate.kind === 'consensus' ? estimate.round : 0,
       step: 3,
     });
   });
@@ -206,7 +186,7 @@ describe('Reinstate', () => {
   test('accepts only the watermark that was approved', async () => {
     const change = (_: FakeWorld, plan: Plan): Plan => ({
       ...plan,
-      lower: { from: high, to: at(90, 0, 1), head: 100 },
+      lower: { from: estimate, to: at(90, 0, 1), head: 100 },
     });
     await expect(runReinstate({ approvedBy: [approver], change })).rejects.toThrow(
       'the floor of hub-1 stays: it was given to another plan',

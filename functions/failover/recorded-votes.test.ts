@@ -13,45 +13,34 @@ import {
   leaseOf,
   proof,
   reportOf,
-  robin,
   run,
   t,
   v,
 } from '../../test/support/core.ts';
-import { never, FakeWorld } from '../../test/support/deps.ts';
-import { assess } from './assess.ts';
+import { never, type FakeWorld } from '../../test/support/deps.ts';
+import {
+  at,
+  byOperator,
+  estimate,
+  prevote,
+  remaining,
+  requestLowering,
+  createHaltedWorld,
+} from '../../test/support/halted-chain.ts';
 import { reinstate } from './reinstate.ts';
 import { releaseKey } from './release-key.ts';
 import { takeTerm } from './take-term.ts';
 import { verify } from './verify.ts';
 
-/**
- * The chain is halted at height 100, waiting for a prevote that amber signed before it went down.
- */
-
-const at = (height: number, round: number, step: number): Watermark => ({
-  kind: 'consensus',
-  height,
-  round,
-  step,
-});
-const prevote = at(101, 0, 2);
-const estimate = at(102, 2_147_483_647, 3);
-const cause = { kind: 'operator', by: robin, reason: 'The chain waits.' } as const;
-const remaining = () => 100_000;
+/** The halted chain waits for a prevote that amber signed before it went down. */
 
 const haltedWorld = (): FakeWorld => {
-  const world = new FakeWorld();
+  const world = createHaltedWorld();
   world.config = {
     ...world.config,
     policy: { ...world.config.policy, mode: 'auto', evidence: [...evidenceKinds] },
   };
-  return Object.assign(world, {
-    observe: () => 'failing',
-    waitsFor: 'validator',
-    awaited: prevote,
-    silent: new Set(),
-  });
+  return world;
 };
 
 const driven = ({ lease }: FakeWorld) => ({ validator: v, term: lease!.term, claim: lease!.claim });
@@ -62,7 +51,7 @@ const take = async (world: FakeWorld, candidate: NodeId) => {
     validator: v,
     kind: 'failover',
     execution: run(`t${term}`),
-    cause,
+    cause: byOperator,
     term,
     phase,
     holder,
@@ -101,16 +90,6 @@ const failOver = async (
 const reinstateHolder = (world: FakeWorld) =>
   world.clock.run(
     reinstate({ ...driven(world), holder: world.lease!.holder }, world.deps(), never, remaining),
-  );
-
-const requestLowering = (world: FakeWorld) =>
-  world.clock.run(
-    assess(
-      { validator: v, kind: 'failover', lowerFloor: true, execution: run('lower'), cause },
-      world.deps(),
-      never,
-      remaining,
-    ),
   );
 
 const verifyMessage = async (world: FakeWorld) => {

@@ -3,7 +3,7 @@ import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Context } from '../../context.ts';
 import { checkKmsKey } from '../kms-key.ts';
-import { requireKeyMatches, requireNetwork } from '../../seal/compare-key.ts';
+import { requireNetwork, checkSealedKey } from '../../seal/compare-key.ts';
 
 export interface SelectedKey {
   /** The key that nodes will receive. Undefined for a key that stays in KMS. */
@@ -12,25 +12,11 @@ export interface SelectedKey {
   readonly staged: Vault | undefined;
 }
 
-const findMismatch = async (
-  context: Context,
-  config: ValidatorConfig,
-  vault: Vault,
-): Promise<BatonError | null> => {
-  try {
-    await requireKeyMatches(context, config, vault);
-    return null;
-  } catch (error) {
-    if (error instanceof BatonError && error.code === 'KeyInvalid') return error;
-    throw error;
-  }
-};
-
 export const isMatch = async (
   context: Context,
   config: ValidatorConfig,
   vault: Vault,
-): Promise<boolean> => (await findMismatch(context, config, vault)) === null;
+): Promise<boolean> => (await checkSealedKey(context, config, vault)) === null;
 
 /**
  * The key that matches the configuration and the network: the staged one if it does, else the sealed
@@ -47,12 +33,13 @@ export const selectKey = async (
   const sealed = await records.vaults.read(config.id);
   const staged = mayPromote ? await records.vaults.readStaged(config.id) : undefined;
   if (staged) {
-    const mismatch = await findMismatch(context, config, staged);
+    const mismatch = await checkSealedKey(context, config, staged);
     if (!mismatch) return { vault: staged, staged };
     if (!sealed || !(await isMatch(context, config, sealed))) throw mismatch;
     output.progress(`! The replacement key stays unused. ${mismatch.message}`);
   } else if (sealed) {
-    await requireKeyMatches(context, config, sealed);
+    const mismatch = await checkSealedKey(context, config, sealed);
+    if (mismatch) throw mismatch;
   } else if (config.kmsKey !== undefined) {
     await requireNetwork(context, config);
   } else {

@@ -82,6 +82,7 @@ test('a retired validator keeps its lease and key, cannot move, and returns only
   const kept = () => Promise.all([context().lease.read(hub), records().readVault(hub)]);
   const before = await kept();
   expect(await refusal('retire', 'hub-1')).toEqual([4, 'ApprovalInvalid']);
+  expect(told).toMatchObject({ error: { reason: 'NotConfirmed' } });
   expect([
     await baton('retire', 'hub-1', '--yes'),
     await baton('retire', 'hub-1', '--yes'),
