@@ -2,9 +2,9 @@ import { z } from 'zod';
 import type { AlertTest } from '../adapters/aws/alert-test.ts';
 import { parseWith } from '../core/parse.ts';
 import { durationMs, utcOf } from '../core/safety/time.ts';
-import type { Context } from './context.ts';
-import { exitCodes } from './exit-codes.ts';
-import type { CommandResult } from './output.ts';
+import type { Context } from './shared/context.ts';
+import { exitCodes } from './shared/exit-codes.ts';
+import type { CommandResult } from './shared/output.ts';
 
 const ackCode = z
   .string()

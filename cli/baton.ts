@@ -6,9 +6,9 @@ import { registerDrill } from './drill/command.ts';
 import { registerEject } from './eject/command.ts';
 import { registerLocal } from './local/command.ts';
 import { version } from '../adapters/os/installation.ts';
-import type { Context } from './context.ts';
+import type { Context } from './shared/context.ts';
 import type { GlobalOptions } from './shared/global-options.ts';
-import { createOutput, type Output } from './output.ts';
+import { createOutput, type Output } from './shared/output.ts';
 import type { Program, Run, RunOffline } from './program/action.ts';
 import { registerCompletion } from './program/completion.ts';
 import { registerControls } from './program/controls.ts';
@@ -22,7 +22,7 @@ import { registerMaintenance } from './program/maintenance.ts';
 type ContextFactory = (output: Output, options: GlobalOptions) => Context | Promise<Context>;
 
 const contextFromSettings: ContextFactory = async (output, options) =>
-  (await import('./context.ts')).connect(output, options);
+  (await import('./shared/context.ts')).connect(output, options);
 
 const exitCodeHelp = `
 Exit codes:

@@ -6,9 +6,9 @@ import {
   type ExecutionName,
   type ValidatorId,
 } from '../core/safety/ids.ts';
-import { loadConfig, type Context } from './context.ts';
-import { exitCodes } from './exit-codes.ts';
-import type { CommandResult } from './output.ts';
+import { loadConfig, type Context } from './shared/context.ts';
+import { exitCodes } from './shared/exit-codes.ts';
+import type { CommandResult } from './shared/output.ts';
 
 const parseValidatorFromExecution = (execution: ExecutionName): ValidatorId =>
   parseWith(validatorId, execution.split('.')[0], {

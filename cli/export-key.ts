@@ -19,13 +19,13 @@ import {
   requireSilentKeys,
   withClaims,
   type Admission,
-} from './admission/admit.ts';
+} from './shared/admission/admit.ts';
 import { highestWatermark } from './shared/admission/watermark.ts';
 import { readArbiter } from './shared/arbiter-lanes.ts';
-import { type Context, parseValidator, requireYes } from './context.ts';
-import { endLease } from './end-lease.ts';
+import { type Context, parseValidator, requireYes } from './shared/context.ts';
+import { endLease } from './shared/end-lease.ts';
 import { writeAtomically, readOptionalText } from './shared/files.ts';
-import type { CommandResult } from './output.ts';
+import type { CommandResult } from './shared/output.ts';
 import { readFinalWatermark } from './export-state.ts';
 
 /** The file that `export-key` writes and `import-key` reads. */

@@ -6,8 +6,8 @@ import { BatonError } from '../core/errors.ts';
 import { isEnded } from '../core/safety/lease.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { nodeLabel, type Context, loadConfig, parseValidator } from './context.ts';
-import type { CommandResult } from './output.ts';
+import { nodeLabel, type Context, loadConfig, parseValidator } from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
 import { estimateWatermark } from './recover/next-step.ts';
 import { readAssessState } from './explain/policy.ts';
 

@@ -7,9 +7,9 @@ import {
 } from '../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { utcOf } from '../core/safety/time.ts';
-import { loadConfig, nodeLabel, parseValidator, type Context } from './context.ts';
-import { exitCodes } from './exit-codes.ts';
-import type { CommandResult } from './output.ts';
+import { loadConfig, nodeLabel, parseValidator, type Context } from './shared/context.ts';
+import { exitCodes } from './shared/exit-codes.ts';
+import type { CommandResult } from './shared/output.ts';
 
 export interface FenceTestOptions {
   /** A node's name or id. */

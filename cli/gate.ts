@@ -6,12 +6,12 @@ import { isAdmitted } from '../core/safety/member-table.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { dutyOf } from '../core/safety/watermark.ts';
-import { checkExistingKeys, requireSilentKeys } from './admission/admit.ts';
+import { checkExistingKeys, requireSilentKeys } from './shared/admission/admit.ts';
 import { explainsSignatures } from './shared/admission/own-signer.ts';
 import { requireAdoptedTable } from './shared/adopted-table.ts';
 import { closeLanes, readArbiter, type CombinedArbiter } from './shared/arbiter-lanes.ts';
-import { loadConfig, nodeLabel, parseValidator, type Context } from './context.ts';
-import type { CommandResult } from './output.ts';
+import { loadConfig, nodeLabel, parseValidator, type Context } from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
 import { checkFarWatermark } from './plan/watermarks.ts';
 
 /**

@@ -8,8 +8,8 @@ import { utcOf } from '../core/safety/time.ts';
 import { formatAttempt } from '../core/view/attempt.ts';
 import { findEnding } from '../core/view/standing.ts';
 import { mapConcurrently } from '../adapters/os/map-concurrently.ts';
-import { loadConfig, parseValidator, type Context } from './context.ts';
-import type { CommandResult } from './output.ts';
+import { loadConfig, parseValidator, type Context } from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
 
 export interface HistoryOptions {
   /** How many entries to show, as typed. */

@@ -2,8 +2,8 @@ import { BatonError } from '../core/errors.ts';
 import { parseWith } from '../core/parse.ts';
 import { toRecordedVotes } from '../core/safety/recorded-votes.ts';
 import { readTextFile } from '../adapters/os/text-file.ts';
-import type { Context } from './context.ts';
-import type { CommandResult } from './output.ts';
+import type { Context } from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
 import { parseYaml } from './shared/yaml.ts';
 import { exportedKey } from './export-key.ts';
 

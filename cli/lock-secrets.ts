@@ -1,7 +1,7 @@
 import { secretsAlias } from '../adapters/aws/secrets.ts';
 import { BatonError } from '../core/errors.ts';
-import type { Context } from './context.ts';
-import type { CommandResult } from './output.ts';
+import type { Context } from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
 
 /**
  * `baton lock-secrets`: re-encrypts the stack's exposed secrets under the key that only its

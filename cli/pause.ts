@@ -1,7 +1,7 @@
 import { parseDuration, type Pause } from '../core/failover/pause.ts';
 import { utcOf } from '../core/safety/time.ts';
-import { loadConfig, parseValidator, parseFreeText, type Context } from './context.ts';
-import type { CommandResult } from './output.ts';
+import { loadConfig, parseValidator, parseFreeText, type Context } from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
 
 export interface PauseOptions {
   readonly reason: string;

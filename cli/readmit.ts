@@ -1,7 +1,7 @@
 import { BatonError } from '../core/errors.ts';
 import { isQuarantined } from '../core/failover/quarantine.ts';
-import { loadConfig, parseValidator, parseFreeText, type Context } from './context.ts';
-import type { CommandResult } from './output.ts';
+import { loadConfig, parseValidator, parseFreeText, type Context } from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
 
 /**
  * `baton readmit`: an operator declares a fenced node healthy, which makes it a candidate again. It

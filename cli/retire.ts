@@ -3,9 +3,15 @@ import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { isPlaceholder, minStatementLength } from '../core/approvals/statement.ts';
 import { readLastLane } from './shared/arbiter-lanes.ts';
-import { loadConfig, type Context, parseValidator, parseFreeText, requireYes } from './context.ts';
-import { endLease } from './end-lease.ts';
-import type { CommandResult } from './output.ts';
+import {
+  loadConfig,
+  type Context,
+  parseValidator,
+  parseFreeText,
+  requireYes,
+} from './shared/context.ts';
+import { endLease } from './shared/end-lease.ts';
+import type { CommandResult } from './shared/output.ts';
 
 const requireAtRest = async (context: Context, config: ValidatorConfig): Promise<void> => {
   const { id } = config;

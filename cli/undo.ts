@@ -9,11 +9,11 @@ import {
   requireSilentKeys,
   withClaims,
   type Admission,
-} from './admission/admit.ts';
+} from './shared/admission/admit.ts';
 import { raiseStartingWatermark } from './shared/admission/watermark.ts';
 import { isSigningHere } from './shared/admission/own-signer.ts';
-import { loadConfig, type Context, parseValidator, requireYes } from './context.ts';
-import type { CommandResult } from './output.ts';
+import { loadConfig, type Context, parseValidator, requireYes } from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
 import { formatChange, diffValidator } from './plan/changes.ts';
 import { checkImportedState } from './plan/watermarks.ts';
 import { readStartingWatermark, writeChange } from './apply/write.ts';

@@ -7,7 +7,7 @@ import { cometbftKey } from '../../chains/cometbft/key-format.ts';
 import { apply } from '../../cli/apply/apply.ts';
 import { gate } from '../../cli/gate.ts';
 import { seal } from '../../cli/seal/seal.ts';
-import type { Context } from '../../cli/context.ts';
+import type { Context } from '../../cli/shared/context.ts';
 import { nodeId, validatorId, type NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { loadLocalDeployment } from '../../infra/build/artifacts.ts';

@@ -7,7 +7,7 @@ import type { NodeReport } from '../../core/safety/report.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { findLastPossibleDuty, type Watermark } from '../../core/safety/watermark.ts';
 import { forEachLane } from '../shared/arbiter-lanes.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 
 type RaiseContext = Pick<Context, 'arbiter' | 'chains' | 'clock'>;
 

@@ -2,9 +2,9 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isPlaceholder } from '../../core/approvals/statement.ts';
 import { atStake } from '../../core/watch/still-signing.ts';
-import { checkAdmission, requireSilentKeys, type Admission } from '../admission/admit.ts';
-import { type Context, parseFreeText } from '../context.ts';
-import type { CommandResult } from '../output.ts';
+import { checkAdmission, requireSilentKeys, type Admission } from '../shared/admission/admit.ts';
+import { type Context, parseFreeText } from '../shared/context.ts';
+import type { CommandResult } from '../shared/output.ts';
 import {
   formatChange,
   diffFile,

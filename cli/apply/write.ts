@@ -7,10 +7,10 @@ import { enrol } from '../../core/safety/lease.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf, computeStartingWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { formatWhoMaySign } from '../../core/view/standing.ts';
-import { withClaims, type Admission } from '../admission/admit.ts';
+import { withClaims, type Admission } from '../shared/admission/admit.ts';
 import { highestWatermark, raiseStartingWatermark } from '../shared/admission/watermark.ts';
 import { forEachLane } from '../shared/arbiter-lanes.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import type { Change } from '../plan/changes.ts';
 import { checkLowWatermark } from '../plan/watermarks.ts';
 

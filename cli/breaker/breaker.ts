@@ -11,8 +11,8 @@ import { parseWith } from '../../core/parse.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { readFreeze } from '../../functions/queries/breaker.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import type { Context } from '../context.ts';
-import { logAndReturn, type CommandResult } from '../output.ts';
+import type { Context } from '../shared/context.ts';
+import { logAndReturn, type CommandResult } from '../shared/output.ts';
 import { readFreeText } from '../shared/free-text.ts';
 import { formatHourlyLimits, liftHourlyLimit, readHourlyLimits } from './hourly-limit.ts';
 

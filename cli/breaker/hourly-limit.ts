@@ -8,8 +8,8 @@ import {
 } from '../../core/failover/hourly-limit.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { loadConfig, parseValidator, type Context } from '../context.ts';
-import { logAndReturn, type CommandResult } from '../output.ts';
+import { loadConfig, parseValidator, type Context } from '../shared/context.ts';
+import { logAndReturn, type CommandResult } from '../shared/output.ts';
 import { readFreeText } from '../shared/free-text.ts';
 
 /**

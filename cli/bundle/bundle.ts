@@ -12,8 +12,8 @@ import { version as versionHere } from '../../adapters/os/installation.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
 import { formatBundle, maxBundleLength, maxRecords } from './format.ts';
 import { findApprovalIds, buildRecords, findInput } from './records.ts';
-import type { Context } from '../context.ts';
-import type { CommandResult } from '../output.ts';
+import type { Context } from '../shared/context.ts';
+import type { CommandResult } from '../shared/output.ts';
 
 export interface BundleOptions {
   readonly out?: string;

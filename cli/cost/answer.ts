@@ -1,5 +1,5 @@
 import { registry } from '../../chains/registry.ts';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';

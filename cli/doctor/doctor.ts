@@ -8,7 +8,7 @@ import { findQuarantined } from '../../functions/queries/quarantine.ts';
 import { readReports, idleReportTimeoutMs } from '../../functions/queries/reports.ts';
 import { isClaimActive } from '../../functions/queries/validator.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { parseValidator, type Context } from '../context.ts';
+import { parseValidator, type Context } from '../shared/context.ts';
 import {
   countByState,
   observedValue,
@@ -27,8 +27,8 @@ import {
 import { readClients, readDeployed, readMachines, observe } from './read.ts';
 import { checkSharedKeys } from './check-shared-keys.ts';
 import { checkWatchers } from './check-watchers.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { CommandResult } from '../output.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
+import type { CommandResult } from '../shared/output.ts';
 
 export interface DoctorOptions {
   /**

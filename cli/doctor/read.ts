@@ -6,7 +6,7 @@ import { BatonError } from '../../core/errors.ts';
 import type { ClientInfo } from '../../core/guard/client.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import { getExpectedPublicKey } from '../shared/kms-key.ts';
 import { parseYaml } from '../shared/yaml.ts';
 import type { Observed } from './finding.ts';

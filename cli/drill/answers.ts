@@ -1,5 +1,5 @@
-import { answer } from '../commands/approve.ts';
-import type { Context } from '../context.ts';
+import { answer } from '../approve.ts';
+import type { Context } from '../shared/context.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';

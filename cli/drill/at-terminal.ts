@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { drillReal } from './real.ts';
-import type { Context } from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { CommandResult, Output } from '../output.ts';
+import type { Context } from '../shared/context.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
+import type { CommandResult, Output } from '../shared/output.ts';
 import { openPrompt } from '../shared/terminal.ts';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';

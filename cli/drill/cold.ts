@@ -1,6 +1,6 @@
 import { recover } from '../recover/recover.ts';
-import type { Context } from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
+import type { Context } from '../shared/context.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { nodePrincipal, type people } from '../../local/cloud.ts';

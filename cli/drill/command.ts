@@ -1,6 +1,6 @@
 import { Option } from 'commander';
-import type { Context } from '../context.ts';
-import type { Output } from '../output.ts';
+import type { Context } from '../shared/context.ts';
+import type { Output } from '../shared/output.ts';
 import type { Program, RunOffline } from '../program/action.ts';
 import { scenarioNames, scenarios } from './scenarios.ts';
 

@@ -1,6 +1,6 @@
 import { validatorId } from '../../core/safety/ids.ts';
 import { until } from '../../local/until.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import type { ChainView } from './chain.ts';
 import { ids, validator } from './enrol.ts';
 

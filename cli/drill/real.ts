@@ -13,13 +13,13 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { formatWhoMaySign } from '../../core/view/standing.ts';
 import { readReports } from '../../functions/queries/reports.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { loadConfig, nodeLabel, parseValidator, type Context } from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { loadConfig, nodeLabel, parseValidator, type Context } from '../shared/context.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { computeTimings, type Timings } from '../report/timings.ts';
 import { runChecks } from '../doctor/doctor.ts';
-import { followExecution, requireNodeId } from '../commands/failover.ts';
+import { followExecution, requireNodeId } from '../failover/failover.ts';
 
 /**
  * `baton drill --real`: a switchover of a real validator, there and back. Each leg is an ordinary

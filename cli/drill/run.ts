@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../../core/failover/history.ts';
-import { failover } from '../commands/failover.ts';
-import { lowerFloor } from '../commands/lower-floor.ts';
+import { failover } from '../failover/failover.ts';
+import { lowerFloor } from '../lower-floor.ts';
 import { listOperatorSteps } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName, validatorId, type ExecutionName } from '../../core/safety/ids.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cloudContext } from '../local/context.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { timing } from '../../core/safety/timing.ts';

@@ -1,6 +1,6 @@
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { BatonError } from '../../core/errors.ts';
 import { isPackage, root, version } from '../../adapters/os/installation.ts';
 

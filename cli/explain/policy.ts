@@ -20,9 +20,9 @@ import {
 } from '../../functions/queries/reports.ts';
 import { inspectTableIdentity } from '../../functions/queries/table-identity.ts';
 import { isClaimActive } from '../../functions/queries/validator.ts';
-import { loadConfig, nodeLabel, parseValidator, type Context } from '../context.ts';
-import type { CommandResult } from '../output.ts';
-import { explain } from '../commands/explain.ts';
+import { loadConfig, nodeLabel, parseValidator, type Context } from '../shared/context.ts';
+import type { CommandResult } from '../shared/output.ts';
+import { explain } from './explain.ts';
 import { formatPrecondition, verdictLabels } from './preconditions.ts';
 
 const readMs = durationMs(idleReportTimeoutMs + 10_000);

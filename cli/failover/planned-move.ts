@@ -3,9 +3,9 @@ import { BatonError } from '../../core/errors.ts';
 import { getUpcomingMove, type PlannedMove } from '../../core/failover/planned-move.ts';
 import type { NodeId, ValidatorId } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { nodeLabel, type Context } from '../context.ts';
+import { nodeLabel, type Context } from '../shared/context.ts';
 import { formatInstant, type MoveWindow } from './move-window.ts';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 
 /** Planned moves are requested now, and assessed and approved when their window opens. */
 

@@ -6,7 +6,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId } from '../../core/safety/ids.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
 import { parseAnswers, type InitAnswers } from './answers.ts';
 import { addToDraft, createDraft, type Draft } from './file.ts';
 import { readOptionalText, requireFree, writeAtomically } from '../shared/files.ts';
@@ -20,7 +20,7 @@ import {
 } from './next-steps.ts';
 import { promptNode, promptValidator } from './prompts.ts';
 import { prompt, promptYesNo, type Terminal, withBackNavigation } from './terminal.ts';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { parseYaml } from '../shared/yaml.ts';
 
 export interface InitOptions {

@@ -4,7 +4,7 @@ import { createConnection, createServer, type Socket } from 'node:net';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { BatonError } from '../../core/errors.ts';
 
 /**

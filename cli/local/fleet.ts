@@ -5,7 +5,7 @@ import { cloudContext } from './context.ts';
 import { apply } from '../apply/apply.ts';
 import { gate } from '../gate.ts';
 import { seal } from '../seal/seal.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import { nodeId, validatorId } from '../../core/safety/ids.ts';
 import type { Clock } from '../../core/safety/time.ts';
 import { buildArtifacts } from '../../infra/build/artifacts.ts';

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { CommandResult, Output } from '../output.ts';
+import type { CommandResult, Output } from '../shared/output.ts';
 import { BatonError } from '../../core/errors.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 import { systemClock } from '../../adapters/os/clock.ts';

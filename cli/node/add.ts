@@ -3,8 +3,8 @@ import type { HybridActivation, FoundMachine } from '../../adapters/aws/machine-
 import { hasId } from '../../core/config/draft.ts';
 import { siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import { type Context, requireYes } from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { type Context, requireYes } from '../shared/context.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
 import {
   parseAccount,
   type Admin,
@@ -20,7 +20,7 @@ import { addToRole, hasOwnRole, getPolicyArns, getNodeRole } from './node-role.t
 import { deploySite, machineRole, describeSite, listSites } from './sites.ts';
 import { setupFailed, pollUntil, runStep } from './step.ts';
 import type { JsonOutput } from '../json/index.ts';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 
 export interface AddOptions extends AdminOptions, NodeChoice {
   /** Allow stopping the validator on a node where it signs. */

@@ -10,7 +10,7 @@ import { Command } from '../../adapters/aws/ssm-command.ts';
 import { type DeployedStack, Stacks } from '../../adapters/aws/stacks.ts';
 import { type NamedSite, type Site, resolveSite, siteName } from '../../core/config/site.ts';
 import { BatonError } from '../../core/errors.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import { profileCredentials } from '../shared/settings.ts';
 import { Ejected } from './ejected.ts';
 import { runStep } from './step.ts';

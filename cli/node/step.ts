@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 
 /**
  * The steps of `baton node` and `baton upgrade`. Each detects what is already done, so no state is

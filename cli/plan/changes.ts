@@ -9,7 +9,7 @@ import { BatonError } from '../../core/errors.ts';
 import { listUnknownFields } from '../../core/other-builds.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { readLastLane } from '../shared/arbiter-lanes.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import { findConsequence, type Consequence } from './consequence.ts';
 import { diffFields, formatFieldChange, diffFromDefaults, type FieldChange } from './fields.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';

@@ -1,6 +1,6 @@
-import type { Context } from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { CommandResult } from '../output.ts';
+import type { Context } from '../shared/context.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
+import type { CommandResult } from '../shared/output.ts';
 import {
   formatChange,
   diffFile,

@@ -6,7 +6,7 @@ import { maxLeadOverHead, getBlockedUntilHeight } from '../../core/failover/far-
 import { durationMs } from '../../core/safety/time.ts';
 import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
 import { readLastLane } from '../shared/arbiter-lanes.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import type { Change } from './changes.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import type { GlobalOptions } from '../shared/global-options.ts';
-import type { CommandResult, Output } from '../output.ts';
+import type { CommandResult, Output } from '../shared/output.ts';
 
 /**
  * Types shared by the files that register commands. Each action imports its command when it runs,

@@ -1,6 +1,6 @@
 import { Argument, type CommandUnknownOpts, type Option } from 'commander';
 import type { GlobalOptions } from '../shared/global-options.ts';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import type { Program, RunOffline } from './action.ts';
 
 /**

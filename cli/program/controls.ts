@@ -1,6 +1,6 @@
-import type { DecisionOptions } from '../commands/approve.ts';
-import type { Context } from '../context.ts';
-import type { CommandResult } from '../output.ts';
+import type { DecisionOptions } from '../approve.ts';
+import type { Context } from '../shared/context.ts';
+import type { CommandResult } from '../shared/output.ts';
 import type { Program, Run } from './action.ts';
 
 /** Commands that approve, deny or hold back failovers, and manage active-active members. */
@@ -71,7 +71,7 @@ const decide = async (
   validator: string,
   options: DecisionOptions,
 ): Promise<CommandResult> => {
-  const { answer } = await import('../commands/approve.ts');
+  const { answer } = await import('../approve.ts');
   return answer(context, validator, options);
 };
 

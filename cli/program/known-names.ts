@@ -3,7 +3,7 @@ import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { isStackSpecified, type GlobalOptions } from '../shared/global-options.ts';
-import { createOutput } from '../output.ts';
+import { createOutput } from '../shared/output.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 
 /**
@@ -34,7 +34,7 @@ const fromFile = async (): Promise<NameSource> => {
 };
 
 const fromStack = async (options: GlobalOptions): Promise<NameSource> => {
-  const { connect } = await import('../context.ts');
+  const { connect } = await import('../shared/context.ts');
   const { records } = await connect(createOutput(options), options);
   return {
     ids: await records.readFleet(),

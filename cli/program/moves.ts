@@ -43,7 +43,7 @@ export const registerMoves = (program: Program, run: Run): void => {
     }
     command.action(
       run(async (context, validator, options) => {
-        const { failover } = await import('../commands/failover.ts');
+        const { failover } = await import('../failover/failover.ts');
         return failover(context, validator, { ...options, kind });
       }),
     );
@@ -63,7 +63,7 @@ export const registerMoves = (program: Program, run: Run): void => {
     .option('--no-wait', 'do not wait for the result')
     .action(
       run(async (context, validator, options) => {
-        const { lowerFloor } = await import('../commands/lower-floor.ts');
+        const { lowerFloor } = await import('../lower-floor.ts');
         return lowerFloor(context, validator, options);
       }),
     );

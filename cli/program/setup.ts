@@ -55,7 +55,7 @@ const registerAdopt = (program: Program, run: Run): void => {
     .option('--yes', 'do not ask for confirmation')
     .action(
       run(async (context, file, options) => {
-        const { adoptTable } = await import('../commands/adopt-table.ts');
+        const { adoptTable } = await import('../adopt-table/adopt-table.ts');
         return adoptTable(context, file, options);
       }),
     );

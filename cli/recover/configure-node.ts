@@ -9,7 +9,7 @@ import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
 import { apply } from '../apply/apply.ts';
-import { loadConfig, type Context } from '../context.ts';
+import { loadConfig, type Context } from '../shared/context.ts';
 import { addToDraft } from '../init/file.ts';
 import { writeAtomically } from '../shared/files.ts';
 import { formatChange, diffText, shortId, type Changes } from '../plan/changes.ts';

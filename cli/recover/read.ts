@@ -8,7 +8,7 @@ import { executionName, nodeId, type ValidatorId } from '../../core/safety/ids.t
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { loadAssessState } from '../explain/policy.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import { observedValue } from '../doctor/finding.ts';
 import { suggestPolicyChanges, predictEvidence } from '../doctor/proof-outlook.ts';
 import { readMachines } from '../doctor/read.ts';

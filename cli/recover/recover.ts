@@ -2,11 +2,11 @@ import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { nodeLabel, parseValidator, parseFreeText, type Context } from '../context.ts';
+import { nodeLabel, parseValidator, parseFreeText, type Context } from '../shared/context.ts';
 import type { Prospect } from '../doctor/proof-outlook.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import {
   parseCallerRole,
   mayStart,
@@ -18,7 +18,7 @@ import {
 import { configureNode, type NewNodeOptions } from './configure-node.ts';
 import { readRecoveryState, requireLease, type RecoveryReading } from './read.ts';
 import { requireLost } from '../shared/admission/silence.ts';
-import { toMoveResult, failover, followExecution } from '../commands/failover.ts';
+import { toMoveResult, failover, followExecution } from '../failover/failover.ts';
 
 /**
  * `baton recover`: cold recovery onto a new machine, as far as the caller's role allows. Run again,

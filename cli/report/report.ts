@@ -7,9 +7,9 @@ import { parseWith } from '../../core/parse.ts';
 import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { dayMs, utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { loadConfig, parseValidator, type Context } from '../context.ts';
+import { loadConfig, parseValidator, type Context } from '../shared/context.ts';
 import { overdueDays } from '../doctor/check-validator.ts';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import {
   computeFigures,
   sparkline,

@@ -5,7 +5,7 @@ import { BatonError } from '../../core/errors.ts';
 import { truncate, maxShownLength } from '../../core/parse.ts';
 import { oneLine } from '../../core/safety/text.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import { requireStateFits } from './state.ts';
 
 /** Compares a key with the validator that it is meant for, at `seal` and at admission. */

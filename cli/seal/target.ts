@@ -6,7 +6,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseDraftFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../shared/context.ts';
 import { readValidatorsText, parseYaml } from '../shared/yaml.ts';
 import { findMismatch, type KeyIdentity } from './compare-key.ts';
 

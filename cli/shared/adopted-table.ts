@@ -5,7 +5,7 @@ import { checkSoleArbiter, type MemberTableStatus } from '../../core/safety/memb
 import type { TableFacts } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { readPlacedReports } from '../../functions/queries/table-identity.ts';
-import type { Context } from '../context.ts';
+import type { Context } from './context.ts';
 
 type TableContext = Pick<Context, 'tableCheck' | 'records' | 'clock'>;
 

@@ -6,7 +6,7 @@ import type { Arbiter, Lane } from '../../core/safety/arbiter.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { mapAll } from '../../adapters/os/map-concurrently.ts';
-import type { Context } from '../context.ts';
+import type { Context } from './context.ts';
 
 /**
  * An arbiter is stored as one table item for each lane. These functions treat all lanes of a

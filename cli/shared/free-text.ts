@@ -1,6 +1,6 @@
 import { BatonError } from '../../core/errors.ts';
 import { isPlaceholder } from '../../core/approvals/statement.ts';
-import { parseFreeText, type Context } from '../context.ts';
+import { parseFreeText, type Context } from './context.ts';
 
 /**
  * Reads a reason or statement from its option, or else from a prompt.

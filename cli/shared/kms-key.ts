@@ -1,7 +1,7 @@
 import { getChain } from '../../chains/registry.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import type { Context } from '../context.ts';
+import type { Context } from './context.ts';
 
 /** Verifies a validator's own KMS key before anything depends on it. */
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
-import { contextFromEnvironment, type Context } from '../context.ts';
-import { createOutput } from '../output.ts';
+import { contextFromEnvironment, type Context } from '../shared/context.ts';
+import { createOutput } from '../shared/output.ts';
 import { watchStatus } from './watch.ts';
 
 afterEach(() => {

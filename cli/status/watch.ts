@@ -1,8 +1,8 @@
 import { BatonError } from '../../core/errors.ts';
 import { durationMs, utcOf } from '../../core/safety/time.ts';
-import type { Context } from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { CommandResult } from '../output.ts';
+import type { Context } from '../shared/context.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { status } from './status.ts';
 
 const pollMs = durationMs(2_000);

@@ -2,9 +2,9 @@ import type { NodeConfig, ValidatorConfig } from '../../core/config/config.ts';
 import { explainNotReady } from '../../core/failover/standby.ts';
 import { hasSigningKey } from '../../core/guard/member.ts';
 import { loadAssessState } from '../explain/policy.ts';
-import { failover, followExecution } from '../commands/failover.ts';
-import type { Context } from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
+import { failover, followExecution } from '../failover/failover.ts';
+import type { Context } from '../shared/context.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
 import type { Admin } from '../node/admin.ts';
 import { entryLabel } from '../node/entries.ts';
 import {

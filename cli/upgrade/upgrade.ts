@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { parseDuration } from '../../core/failover/pause.ts';
 import { canaryWatcher, homeVantage } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { loadConfig, type Context, parseValidator, requireYes } from '../context.ts';
+import { loadConfig, type Context, parseValidator, requireYes } from '../shared/context.ts';
 import {
   type Admin,
   type AdminOptions,
@@ -13,7 +13,7 @@ import {
 } from '../node/admin.ts';
 import { deploySite, describeSite, listSites } from '../node/sites.ts';
 import { setupFailed, pollUntil, runStep } from '../node/step.ts';
-import type { CommandResult } from '../output.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { createRollActions } from './actions.ts';
 import { type ClientOptions, parseClientTarget } from './client.ts';
 import { roll, type RollResult, type RollOptions } from './roll.ts';

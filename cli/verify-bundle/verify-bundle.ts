@@ -5,8 +5,8 @@ import { parseWith } from '../../core/parse.ts';
 import { decodeText, detectEncoding } from '../../adapters/os/text-file.ts';
 import { checkClaims, type Claim } from './claims.ts';
 import { checkBundle, maxBundleLength } from '../bundle/format.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { CommandResult } from '../output.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
+import type { CommandResult } from '../shared/output.ts';
 
 const hash = z.string().regex(/^[a-f0-9]{64}$/, 'expected the 64 digits that baton bundle printed');
 

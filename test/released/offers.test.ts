@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 import { registry } from '../../chains/registry.ts';
 import { buildProgram } from '../../cli/baton.ts';
 import { verifyBundle } from '../../cli/verify-bundle/verify-bundle.ts';
-import { toExitCode, exitCodes } from '../../cli/exit-codes.ts';
+import { toExitCode, exitCodes } from '../../cli/shared/exit-codes.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import type { ErrorCode } from '../../core/errors.ts';
 import { loadTemplate } from '../../local/template/index.ts';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { answer } from '../../cli/commands/approve.ts';
-import { failover } from '../../cli/commands/failover.ts';
+import { answer } from '../../cli/approve.ts';
+import { failover } from '../../cli/failover/failover.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
 import type { DrillNode } from '../../cli/drill/chain.ts';

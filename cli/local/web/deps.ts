@@ -1,4 +1,4 @@
-import type { Context } from '../../context.ts';
+import type { Context } from '../../shared/context.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
 import type { ConsoleDeps } from '../../../functions/operators/console-read.ts';
 import type { Deployment } from '../../../local/deployment.ts';

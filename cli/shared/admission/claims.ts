@@ -3,7 +3,7 @@ import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../context.ts';
 import { describeKeys } from './keys.ts';
 import { maxConcurrentRequests, type ClaimedKey } from './owners.ts';
 

@@ -3,7 +3,7 @@ import { RoundCache } from '../../../chains/round-cache.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { durationMs } from '../../../core/safety/time.ts';
 import type { SigningCheck } from '../../../core/watch/still-signing.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../context.ts';
 
 /** Checks through every vantage that all keys of an Ethereum validator were silent for an epoch. */
 

@@ -8,7 +8,7 @@ import {
   waitForNewReports,
 } from '../../../functions/queries/reports.ts';
 import { readArbiter } from '../arbiter-lanes.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../context.ts';
 
 /** The chain cannot be silent while the validator's own nodes sign. These functions detect that. */
 

@@ -12,7 +12,7 @@ import { readAllVotes } from '../../../functions/queries/recorded-votes.ts';
 import { mapAll } from '../../../adapters/os/map-concurrently.ts';
 import { requireAdoptedTable } from '../adopted-table.ts';
 import { closeLanes, readArbiter } from '../arbiter-lanes.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../context.ts';
 import {
   describeKeys,
   hasKeySet,

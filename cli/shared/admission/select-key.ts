@@ -1,7 +1,7 @@
 import type { Vault } from '../../../adapters/aws/vault.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../context.ts';
 import { checkKmsKey } from '../kms-key.ts';
 import { requireNetwork, checkSealedKey } from '../../seal/compare-key.ts';
 

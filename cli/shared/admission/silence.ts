@@ -6,7 +6,7 @@ import { durationMs, type DurationMs } from '../../../core/safety/time.ts';
 import { atStake, type Baselines, type SigningCheck } from '../../../core/watch/still-signing.ts';
 import { probeForSignatures } from '../../../functions/queries/still-signing.ts';
 import { mapConcurrently } from '../../../adapters/os/map-concurrently.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../context.ts';
 import { checkEpochSilence } from './epoch-silence.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { BatonError } from '../../../core/errors.ts';
 import { adoptCommand } from '../../../core/safety/table-identity.ts';
 import { durationMs } from '../../../core/safety/time.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../context.ts';
 
 const tableMs = durationMs(10_000);
 

@@ -6,8 +6,8 @@ import { raiseWatermark } from '../../../core/safety/lease.ts';
 import { covers, dutyOf, maxWatermark, type Watermark } from '../../../core/safety/watermark.ts';
 import { randomHex } from '../../../adapters/os/clock.ts';
 import { forEachLane, readLastLane } from '../arbiter-lanes.ts';
-import type { Context } from '../../context.ts';
-import type { Admission } from '../../admission/admit.ts';
+import type { Context } from '../context.ts';
+import type { Admission } from './admit.ts';
 
 /**
  * A key that joins an enrolled validator has signed before. The starting watermark (`floor`) must

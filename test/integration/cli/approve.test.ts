@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
-import { createOutput } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/shared/output.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { putPendingApproval } from '../../support/fake-approvals.ts';
 import {

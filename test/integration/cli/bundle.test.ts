@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
 import { formatBundle, type BundleRecord } from '../../../cli/bundle/format.ts';
-import { createOutput } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/shared/output.ts';
 import { hashOf } from '../../../core/canonical.ts';
 import {
   baton,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { keyOf, putItem } from '../../../adapters/aws/items.ts';
-import { endLease } from '../../../cli/end-lease.ts';
+import { endLease } from '../../../cli/shared/end-lease.ts';
 import { fenceByCommand } from '../../../cli/node/fence.ts';
 import { isEnded, release } from '../../../core/safety/lease.ts';
 import { createHoldState, onRead } from '../../../core/safety/right-to-sign.ts';

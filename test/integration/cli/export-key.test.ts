@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { keyOf } from '../../../adapters/aws/items.ts';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { buildProgram } from '../../../cli/baton.ts';
-import { createOutput } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/shared/output.ts';
 import type { Sealed } from '../../../core/safety/lease.ts';
 import { LocalKms } from '../../../local/aws/kms.ts';
 import { rootArn, startAwsServer } from '../../../local/aws/server.ts';

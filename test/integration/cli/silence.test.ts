@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { chains } from '../../../chains/index.ts';
-import { createOutput } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/shared/output.ts';
 import { requireSilence } from '../../../cli/shared/admission/silence.ts';
 import type { BatonError } from '../../../core/errors.ts';
 import type { DurationMs, EpochMs } from '../../../core/safety/time.ts';

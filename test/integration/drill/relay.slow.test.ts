@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { cloudContext } from '../../../cli/local/context.ts';
 import { alertTest } from '../../../cli/alert-test.ts';
-import { createOutput } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/shared/output.ts';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import { everySecret, hookSecret, oldHookSecret, Receivers } from '../../support/relay.ts';
 import { people, startCloud, type Cloud } from '../../../local/cloud.ts';

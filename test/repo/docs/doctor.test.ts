@@ -19,7 +19,7 @@ import {
 import { checkSharedKeys } from '../../../cli/doctor/check-shared-keys.ts';
 import type { StackFacts, ValidatorFacts } from '../../../cli/doctor/stack-reader.ts';
 import { checkWatchers } from '../../../cli/doctor/check-watchers.ts';
-import { exitCodes } from '../../../cli/exit-codes.ts';
+import { exitCodes } from '../../../cli/shared/exit-codes.ts';
 import { noProofPrefix } from '../../../core/guard/client.ts';
 import { epochMs } from '../../../core/safety/time.ts';
 import { amber, birch, configOf, leaseOf, reportOf, robin, v } from '../../support/core.ts';

@@ -1,5 +1,5 @@
 import { createRecords } from '../../../adapters/aws/records.ts';
-import { answer } from '../../../cli/commands/approve.ts';
+import { answer } from '../../../cli/approve.ts';
 import { readmit } from '../../../cli/readmit.ts';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
@@ -12,7 +12,7 @@ import { Notify } from '../../../adapters/aws/notify.ts';
 import { StartsSeen } from '../../../adapters/aws/hourly-limit.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
-import type { Context } from '../../../cli/context.ts';
+import type { Context } from '../../../cli/shared/context.ts';
 import {
   decisionResponse,
   type DecisionResponse,

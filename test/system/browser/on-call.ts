@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { expect, vi } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
-import { createOutput } from '../../../cli/output.ts';
+import { createOutput } from '../../../cli/shared/output.ts';
 import type { people } from '../../../local/cloud.ts';
 import type { Scenario } from '../../../cli/drill/scenarios.ts';
 import { makeWorld, type World } from '../../../cli/drill/world.ts';

@@ -1,6 +1,6 @@
-import { answer } from '../../../cli/commands/approve.ts';
-import { buildSteps } from '../../../cli/commands/explain.ts';
-import { failover } from '../../../cli/commands/failover.ts';
+import { answer } from '../../../cli/approve.ts';
+import { buildSteps } from '../../../cli/explain/explain.ts';
+import { failover } from '../../../cli/failover/failover.ts';
 import type { EvidenceKind } from '../../../core/safety/evidence.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../../core/safety/time.ts';

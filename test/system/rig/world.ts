@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { cloudContext } from '../../../cli/local/context.ts';
-import type { Context } from '../../../cli/context.ts';
+import type { Context } from '../../../cli/shared/context.ts';
 import type { Clock } from '../../../core/safety/time.ts';
 import type { Artifacts } from '../../../local/deployment.ts';
 import { loadBuiltArtifacts } from '../../../infra/build/artifacts.ts';

@@ -2,7 +2,7 @@ import { createCipheriv } from 'node:crypto';
 import { Keys } from '../../../../adapters/aws/keys.ts';
 import { Power } from '../../../../adapters/aws/power.ts';
 import { Workflow } from '../../../../adapters/aws/workflow.ts';
-import { buildSteps } from '../../../../cli/commands/explain.ts';
+import { buildSteps } from '../../../../cli/explain/explain.ts';
 import { countDecision } from '../../../../core/approvals/count-answer.ts';
 import type { ApprovalRecord } from '../../../../core/safety/approval.ts';
 import { executionName, nodeId, term, validatorId } from '../../../../core/safety/ids.ts';
@@ -120,7 +120,7 @@ const types = [
 ];
 const workflow = target<{ events: Plain[]; output: string }>({
   name: 'workflow-history',
-  about: 'adapters/aws/workflow.ts describe and history, cli/commands/explain.ts stepsOf',
+  about: 'adapters/aws/workflow.ts describe and history, cli/explain/explain.ts stepsOf',
   make: (random, valid) => ({
     output: valid
       ? '{"sentence":"x"}'

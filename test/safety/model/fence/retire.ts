@@ -15,7 +15,7 @@ import { fenceModel } from './model.ts';
 import { nameOf, newExecution, type Scope, type World } from './world.ts';
 
 /**
- * An operator ends the lease (cli/end-lease.ts) beside running executions. The key may then leave
+ * An operator ends the lease (cli/shared/end-lease.ts) beside running executions. The key may then leave
  * the stack, so nobody may sign, and only a new term may revive the lease.
  */
 

@@ -1,23 +1,30 @@
-import type { Retirement } from '../adapters/aws/past-configs.ts';
-import { nodeLabel, type ValidatorConfig } from '../core/config/config.ts';
-import { BatonError } from '../core/errors.ts';
-import { getPrincipalName } from '../core/safety/approval.ts';
-import type { Evidence, EvidenceKind } from '../core/safety/evidence.ts';
-import { attemptId, type AttemptId } from '../core/safety/ids.ts';
-import { end, endClaim, isEnded, recordProof, takeTerm, type Lease } from '../core/safety/lease.ts';
+import type { Retirement } from '../../adapters/aws/past-configs.ts';
+import { nodeLabel, type ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import { getPrincipalName } from '../../core/safety/approval.ts';
+import type { Evidence, EvidenceKind } from '../../core/safety/evidence.ts';
+import { attemptId, type AttemptId } from '../../core/safety/ids.ts';
+import {
+  end,
+  endClaim,
+  isEnded,
+  recordProof,
+  takeTerm,
+  type Lease,
+} from '../../core/safety/lease.ts';
 import {
   acceptsEvidence,
   proveLapsed,
   proveRelinquished,
   type Proof,
-} from '../core/safety/proofs.ts';
-import type { NodeReport } from '../core/safety/report.ts';
-import { checkLapseAllowed } from '../core/safety/table-identity.ts';
-import { durationMs, elapsedMs } from '../core/safety/time.ts';
-import { lapseMs } from '../core/safety/timing.ts';
-import { logVotes } from '../functions/queries/recorded-votes.ts';
-import { requireSameTable } from '../functions/queries/table-identity.ts';
-import { randomHex } from '../adapters/os/clock.ts';
+} from '../../core/safety/proofs.ts';
+import type { NodeReport } from '../../core/safety/report.ts';
+import { checkLapseAllowed } from '../../core/safety/table-identity.ts';
+import { durationMs, elapsedMs } from '../../core/safety/time.ts';
+import { lapseMs } from '../../core/safety/timing.ts';
+import { logVotes } from '../../functions/queries/recorded-votes.ts';
+import { requireSameTable } from '../../functions/queries/table-identity.ts';
+import { randomHex } from '../../adapters/os/clock.ts';
 import type { Context } from './context.ts';
 
 /**

@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { hashOf } from '../../core/canonical.ts';
-import { BatonError } from '../../core/errors.ts';
-import type { DecisionResponse, DecisionRequest } from '../../core/approvals/answer.ts';
-import { configOf, recordOf, run, v } from '../../test/support/core.ts';
-import { contextFromEnvironment, type Context } from '../context.ts';
-import { createOutput } from '../output.ts';
+import { hashOf } from '../core/canonical.ts';
+import { BatonError } from '../core/errors.ts';
+import type { DecisionResponse, DecisionRequest } from '../core/approvals/answer.ts';
+import { configOf, recordOf, run, v } from '../test/support/core.ts';
+import { contextFromEnvironment, type Context } from './shared/context.ts';
+import { createOutput } from './shared/output.ts';
 import { answer, type DecisionOptions } from './approve.ts';
 
 const reply: DecisionResponse = {

@@ -1,13 +1,13 @@
-import type { Vault } from '../../adapters/aws/vault.ts';
-import { getChain } from '../../chains/registry.ts';
-import { hashOf } from '../../core/canonical.ts';
-import type { ValidatorConfig } from '../../core/config/config.ts';
-import { BatonError } from '../../core/errors.ts';
-import { toRecordedVotes } from '../../core/safety/recorded-votes.ts';
-import type { Watermark } from '../../core/safety/watermark.ts';
+import type { Vault } from '../../../adapters/aws/vault.ts';
+import { getChain } from '../../../chains/registry.ts';
+import { hashOf } from '../../../core/canonical.ts';
+import type { ValidatorConfig } from '../../../core/config/config.ts';
+import { BatonError } from '../../../core/errors.ts';
+import { toRecordedVotes } from '../../../core/safety/recorded-votes.ts';
+import type { Watermark } from '../../../core/safety/watermark.ts';
 import type { Context } from '../context.ts';
-import { requireSilence } from '../shared/admission/silence.ts';
-import { HeldClaims } from '../shared/admission/claims.ts';
+import { requireSilence } from './silence.ts';
+import { HeldClaims } from './claims.ts';
 import {
   isDaemon,
   listKeys,
@@ -15,16 +15,16 @@ import {
   withoutKeys,
   withoutPublicKeys,
   type ChainKey,
-} from '../shared/admission/keys.ts';
+} from './keys.ts';
 import {
   indexKeys,
   readClaims,
   requireNoOtherOwner,
   type KeyIndex,
   type OwnerQuery,
-} from '../shared/admission/owners.ts';
-import { isMatch, selectKey, type SelectedKey } from '../shared/admission/select-key.ts';
-import { requireSafeTable } from '../shared/admission/table.ts';
+} from './owners.ts';
+import { isMatch, selectKey, type SelectedKey } from './select-key.ts';
+import { requireSafeTable } from './table.ts';
 
 /**
  * The admission check. Every command that can lead a key to a node, revive a lease or take a key out

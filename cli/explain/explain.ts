@@ -5,9 +5,9 @@ import { parseWith } from '../../core/parse.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { formatEnding, findEnding } from '../../core/view/standing.ts';
-import type { Context } from '../context.ts';
-import type { CommandResult } from '../output.ts';
-import { formatPreconditions, findPreconditions } from '../explain/preconditions.ts';
+import type { Context } from '../shared/context.ts';
+import type { CommandResult } from '../shared/output.ts';
+import { formatPreconditions, findPreconditions } from './preconditions.ts';
 
 export { buildSteps, type StepView };
 

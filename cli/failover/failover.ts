@@ -22,12 +22,12 @@ import {
   parseValidator,
   parseFreeText,
   type Context,
-} from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
-import { parseAt, parseWindow, type MoveWindow } from '../failover/move-window.ts';
-import type { CommandResult } from '../output.ts';
-import { formatStep } from './explain.ts';
-import { planMove, resolveTarget } from '../failover/planned-move.ts';
+} from '../shared/context.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
+import { parseAt, parseWindow, type MoveWindow } from './move-window.ts';
+import type { CommandResult } from '../shared/output.ts';
+import { formatStep } from '../explain/explain.ts';
+import { planMove, resolveTarget } from './planned-move.ts';
 
 export interface FailoverOptions {
   readonly kind: 'failover' | 'switchover';

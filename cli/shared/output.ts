@@ -1,8 +1,8 @@
-import { BatonError } from '../core/errors.ts';
-import { utcTimestampPattern, stripDurations } from '../core/approvals/timestamps.ts';
-import { toPrintable, toPrintableJson } from '../core/safety/text.ts';
+import { BatonError } from '../../core/errors.ts';
+import { utcTimestampPattern, stripDurations } from '../../core/approvals/timestamps.ts';
+import { toPrintable, toPrintableJson } from '../../core/safety/text.ts';
 import { toExitCode, exitCodes } from './exit-codes.ts';
-import type { JsonOutput, OutputName } from './json/index.ts';
+import type { JsonOutput, OutputName } from '../json/index.ts';
 
 /**
  * What a command returns: `lines` for the terminal, and `json` for `--json`.

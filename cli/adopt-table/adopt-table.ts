@@ -17,14 +17,18 @@ import {
 import { durationMs } from '../../core/safety/time.ts';
 import { dutyOf } from '../../core/safety/watermark.ts';
 import { readPlacedReports } from '../../functions/queries/table-identity.ts';
-import { checkAdmission, requireSilentKeys, type AdmissionRequest } from '../admission/admit.ts';
+import {
+  checkAdmission,
+  requireSilentKeys,
+  type AdmissionRequest,
+} from '../shared/admission/admit.ts';
 import { requireIdentity } from '../shared/adopted-table.ts';
 import { readArbiter } from '../shared/arbiter-lanes.ts';
-import { nodeLabel, type Context } from '../context.ts';
-import { exitCodes } from '../exit-codes.ts';
-import type { CommandResult } from '../output.ts';
+import { nodeLabel, type Context } from '../shared/context.ts';
+import { exitCodes } from '../shared/exit-codes.ts';
+import type { CommandResult } from '../shared/output.ts';
 import { diffFile } from '../plan/changes.ts';
-import { raiseArbiter } from '../adopt-table/raise-arbiter.ts';
+import { raiseArbiter } from './raise-arbiter.ts';
 import { readFreeText } from '../shared/free-text.ts';
 
 /**

@@ -1,42 +1,46 @@
 import { z } from 'zod';
-import { AlertTests } from '../adapters/aws/alert-test.ts';
-import { Approvals } from '../adapters/aws/approvals.ts';
-import { ApprovalsEndpoint, RouteMissing } from '../adapters/aws/approvals-endpoint.ts';
-import { ArbiterStore } from '../adapters/aws/arbiter.ts';
-import { executeRequest } from '../adapters/aws/execute-request.ts';
-import { dynamo, ec2, kms, sfn, sns, ssm, sts } from '../adapters/aws/clients.ts';
-import { FenceTester } from '../adapters/aws/fence-tester.ts';
-import { FenceTests } from '../adapters/aws/fence-tests.ts';
-import { StartsSeen } from '../adapters/aws/hourly-limit.ts';
-import { getCallerArn } from '../adapters/aws/identity.ts';
-import type { Table } from '../adapters/aws/items.ts';
-import { Keys } from '../adapters/aws/keys.ts';
-import { KmsKeys } from '../adapters/aws/kms-key.ts';
-import { LeaseStore } from '../adapters/aws/lease.ts';
-import { MemberStore } from '../adapters/aws/members.ts';
-import { Notify } from '../adapters/aws/notify.ts';
-import { createRemoteClients, type Home, parseHome } from '../adapters/aws/reach.ts';
-import { createRecords, type Records } from '../adapters/aws/records.ts';
-import { StackSecrets } from '../adapters/aws/secrets.ts';
-import { TableCheck } from '../adapters/aws/table.ts';
-import { Workflow } from '../adapters/aws/workflow.ts';
-import { chains, type Chains } from '../chains/index.ts';
-import type { ValidatorConfig } from '../core/config/config.ts';
-import { BatonError } from '../core/errors.ts';
-import type { OperatorRequest, RequestResponse, RequestClient } from '../core/failover/request.ts';
-import { parseWith } from '../core/parse.ts';
-import type { DecisionClient } from '../core/approvals/answer.ts';
-import { validatorId, type ValidatorId } from '../core/safety/ids.ts';
-import { oneLine } from '../core/safety/text.ts';
-import type { Clock } from '../core/safety/time.ts';
-import { systemClock, randomHex } from '../adapters/os/clock.ts';
-import { cloudwatch, lambda, scheduler } from './doctor/clients.ts';
-import type { StackReader } from './doctor/stack-reader.ts';
-import { createStackReader } from './doctor/stack-reader-aws.ts';
-import type { GlobalOptions } from './shared/global-options.ts';
+import { AlertTests } from '../../adapters/aws/alert-test.ts';
+import { Approvals } from '../../adapters/aws/approvals.ts';
+import { ApprovalsEndpoint, RouteMissing } from '../../adapters/aws/approvals-endpoint.ts';
+import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
+import { executeRequest } from '../../adapters/aws/execute-request.ts';
+import { dynamo, ec2, kms, sfn, sns, ssm, sts } from '../../adapters/aws/clients.ts';
+import { FenceTester } from '../../adapters/aws/fence-tester.ts';
+import { FenceTests } from '../../adapters/aws/fence-tests.ts';
+import { StartsSeen } from '../../adapters/aws/hourly-limit.ts';
+import { getCallerArn } from '../../adapters/aws/identity.ts';
+import type { Table } from '../../adapters/aws/items.ts';
+import { Keys } from '../../adapters/aws/keys.ts';
+import { KmsKeys } from '../../adapters/aws/kms-key.ts';
+import { LeaseStore } from '../../adapters/aws/lease.ts';
+import { MemberStore } from '../../adapters/aws/members.ts';
+import { Notify } from '../../adapters/aws/notify.ts';
+import { createRemoteClients, type Home, parseHome } from '../../adapters/aws/reach.ts';
+import { createRecords, type Records } from '../../adapters/aws/records.ts';
+import { StackSecrets } from '../../adapters/aws/secrets.ts';
+import { TableCheck } from '../../adapters/aws/table.ts';
+import { Workflow } from '../../adapters/aws/workflow.ts';
+import { chains, type Chains } from '../../chains/index.ts';
+import type { ValidatorConfig } from '../../core/config/config.ts';
+import { BatonError } from '../../core/errors.ts';
+import type {
+  OperatorRequest,
+  RequestResponse,
+  RequestClient,
+} from '../../core/failover/request.ts';
+import { parseWith } from '../../core/parse.ts';
+import type { DecisionClient } from '../../core/approvals/answer.ts';
+import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
+import { oneLine } from '../../core/safety/text.ts';
+import type { Clock } from '../../core/safety/time.ts';
+import { systemClock, randomHex } from '../../adapters/os/clock.ts';
+import { cloudwatch, lambda, scheduler } from '../doctor/clients.ts';
+import type { StackReader } from '../doctor/stack-reader.ts';
+import { createStackReader } from '../doctor/stack-reader-aws.ts';
+import type { GlobalOptions } from './global-options.ts';
 import type { Output } from './output.ts';
-import { loadSettings, readStackVariables } from './shared/settings.ts';
-import { promptAtTerminal, confirmAtTerminal } from './shared/terminal.ts';
+import { loadSettings, readStackVariables } from './settings.ts';
+import { promptAtTerminal, confirmAtTerminal } from './terminal.ts';
 
 /** The dependencies of every command. Tests build their own. */
 export interface Context {
@@ -300,4 +304,4 @@ export const requireReleaseCustody = ({ id, custody }: ValidatorConfig): void =>
   );
 };
 
-export { nodeLabel } from '../core/config/config.ts';
+export { nodeLabel } from '../../core/config/config.ts';

@@ -1,20 +1,20 @@
-import { BatonError } from '../../core/errors.ts';
+import { BatonError } from '../core/errors.ts';
 import {
   isPending,
   planPrefixPattern,
   shownDigits,
   type DecisionResponse,
   type DecisionRequest,
-} from '../../core/approvals/answer.ts';
-import { chainNotSeenPhrase, prefixNodeName } from '../../core/approvals/statement.ts';
-import { parseAttestedNode } from '../../core/legacy-text.ts';
-import type { ApprovalRecord, WaitingRecord } from '../../core/safety/approval.ts';
-import type { ValidatorId } from '../../core/safety/ids.ts';
-import { durationMs } from '../../core/safety/time.ts';
-import { atStake } from '../../core/watch/still-signing.ts';
-import { loadConfig, parseValidator, parseFreeText, type Context } from '../context.ts';
-import type { CommandResult } from '../output.ts';
-import { isYes } from '../shared/terminal.ts';
+} from '../core/approvals/answer.ts';
+import { chainNotSeenPhrase, prefixNodeName } from '../core/approvals/statement.ts';
+import { parseAttestedNode } from '../core/legacy-text.ts';
+import type { ApprovalRecord, WaitingRecord } from '../core/safety/approval.ts';
+import type { ValidatorId } from '../core/safety/ids.ts';
+import { durationMs } from '../core/safety/time.ts';
+import { atStake } from '../core/watch/still-signing.ts';
+import { loadConfig, parseValidator, parseFreeText, type Context } from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
+import { isYes } from './shared/terminal.ts';
 
 export interface DecisionOptions {
   readonly answer: 'approve' | 'deny';

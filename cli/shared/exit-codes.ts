@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../core/errors.ts';
+import type { ErrorCode } from '../../core/errors.ts';
 
 /** Exit codes of `baton`, stable across versions. */
 export const exitCodes = {

@@ -1,7 +1,7 @@
-import { BatonError } from '../../core/errors.ts';
-import { failoverName } from '../../core/failover/execution-names.ts';
-import { dutyOf } from '../../core/safety/watermark.ts';
-import { randomHex } from '../../adapters/os/clock.ts';
+import { BatonError } from '../core/errors.ts';
+import { failoverName } from '../core/failover/execution-names.ts';
+import { dutyOf } from '../core/safety/watermark.ts';
+import { randomHex } from '../adapters/os/clock.ts';
 import {
   loadConfig,
   requireReleaseCustody,
@@ -9,9 +9,9 @@ import {
   parseValidator,
   parseFreeText,
   type Context,
-} from '../context.ts';
-import type { CommandResult } from '../output.ts';
-import { toMoveResult, followExecution } from './failover.ts';
+} from './shared/context.ts';
+import type { CommandResult } from './shared/output.ts';
+import { toMoveResult, followExecution } from './failover/failover.ts';
 
 export interface LowerFloorOptions {
   readonly reason: string;
