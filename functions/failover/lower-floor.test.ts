@@ -18,6 +18,7 @@ import {
   at,
   byOperator,
   estimate,
+  prevote,
   remaining,
   requestLowering,
   createHaltedWorld,
@@ -174,7 +175,7 @@ describe('Reinstate', () => {
   test('keeps the watermark when another node has since reported that vote', async () => {
     const relinquished = {
       term: t(2),
-      watermark: awaited,
+      watermark: prevote,
       handover: { term: t(1), bytes: 'eA==' },
     };
     const found = await runReinstate({
