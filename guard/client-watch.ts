@@ -5,7 +5,7 @@ import type { ChainConfig } from '../core/config/config.ts';
 import { clientInfo, noProofPrefix, type ClientInfo } from '../core/guard/client.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import type { Systemctl } from '../adapters/os/commands.ts';
-import type { LogFailure } from './failure-log.ts';
+import type { LogFailure } from '../adapters/os/failure-log.ts';
 
 /** Reports to `baton doctor` which client this node runs, and whether its stop can be proven. */
 

@@ -24,7 +24,7 @@ import { runInstallerCommand } from './check.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { createCredentials } from './credentials.ts';
-import { createFailureLog, type LogFailure } from './failure-log.ts';
+import { createFailureLog, type LogFailure } from '../adapters/os/failure-log.ts';
 import { Guard } from './guard.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';

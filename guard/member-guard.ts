@@ -7,7 +7,7 @@ import { getReportIntervalMs } from '../core/guard/pace.ts';
 import { durationMs, elapsedMs, type Clock } from '../core/safety/time.ts';
 import { ActionQueue } from './action-queue.ts';
 import type { GuardConfig } from './config.ts';
-import type { LogFailure } from './failure-log.ts';
+import type { LogFailure } from '../adapters/os/failure-log.ts';
 import { isAcknowledged, type Reporter } from './reporter.ts';
 import type { Loop } from './watchdog.ts';
 

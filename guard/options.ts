@@ -4,7 +4,7 @@ import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
-import type { LogFailure } from './failure-log.ts';
+import type { LogFailure } from '../adapters/os/failure-log.ts';
 import type { Peers } from './peers/peers.ts';
 import type { Reporter, ReportFields } from './reporter.ts';
 import type { ValidatorUnit } from './validator-unit.ts';

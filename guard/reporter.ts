@@ -33,7 +33,7 @@ import {
 import { findAbandonedTerm } from '../core/safety/table-identity.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import type { GuardConfig } from './config.ts';
-import type { LogFailure } from './failure-log.ts';
+import type { LogFailure } from '../adapters/os/failure-log.ts';
 import type { HomeTable } from './table-file.ts';
 import type { WriterStore } from './writer-file.ts';
 

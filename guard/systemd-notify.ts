@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import type { LogFailure } from './failure-log.ts';
+import type { LogFailure } from '../adapters/os/failure-log.ts';
 
 type NotifyMessage = 'READY=1' | 'WATCHDOG=1' | 'STOPPING=1';
 

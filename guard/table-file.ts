@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
-import type { LogFailure } from './failure-log.ts';
+import type { LogFailure } from '../adapters/os/failure-log.ts';
 
 /**
  * Which table this node uses. Each guard queries DynamoDB once at start, and records the result on

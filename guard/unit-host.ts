@@ -6,7 +6,7 @@ import type { RunOnHost } from '../adapters/os/containers.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 import { maxScriptBytes } from '../adapters/os/workload.ts';
 import type { GuardConfig } from './config.ts';
-import type { LogFailure } from './failure-log.ts';
+import type { LogFailure } from '../adapters/os/failure-log.ts';
 import { ValidatorUnit, type UnitHost } from './validator-unit.ts';
 
 /** The real machine behind `ValidatorUnit`. */

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { realDisk, type Disk } from '../chains/watermark-file.ts';
 import type { WriterRecord } from '../core/safety/sole-writer.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
-import type { LogFailure } from './failure-log.ts';
+import type { LogFailure } from '../adapters/os/failure-log.ts';
 
 /**
  * This machine's record of the last guard that reported from it. It is on the same disk as the

@@ -12,7 +12,7 @@ import { durationMs, elapsedMs, type Clock } from '../../core/safety/time.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
 import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import type { GuardConfig } from '../config.ts';
-import type { LogFailure } from '../failure-log.ts';
+import type { LogFailure } from '../../adapters/os/failure-log.ts';
 import type { Reporter } from '../reporter.ts';
 import { requestPromise, type Peer } from './client.ts';
 import { parseAddress, type PeersConfig } from './config.ts';

@@ -1,4 +1,4 @@
-import { elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
+import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 
 /** Logs a failure that the guard survives. `action` is a phrase such as "Writing the report". */
 export type LogFailure = (action: string, error: unknown) => void;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { steadyMs } from '../core/safety/time.ts';
+import { steadyMs } from '../../core/safety/time.ts';
 import { createFailureLog } from './failure-log.ts';
 
 test('a failure is logged with its cause, at most once a minute for each action', () => {
