@@ -40,6 +40,7 @@ const git = (...args: readonly string[]): string | null => {
       stdio: ['ignore', 'pipe', 'ignore'],
     }).trim();
   } catch {
+    // Not a git checkout, or git is not installed: the version then has no commit.
     return null;
   }
 };

@@ -110,7 +110,7 @@ const notificationsIn = (
     [...listAlarms(stack).values()],
     toFeed(stack, healthyFeed(minutes, over)),
     minutes,
-  ).told;
+  ).notifications;
   // The stack's own alarms send an OK notification when they are created.
   return notifications
     .filter(({ minute, state }) => minute > 0 || state !== 'OK')

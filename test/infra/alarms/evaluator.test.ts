@@ -182,12 +182,12 @@ describe('a metric alarm over time', () => {
   });
   test('missing DynamoDB data is ignored, unless the alarm specifies otherwise', () => {
     const table = { Namespace: 'AWS/DynamoDB', TreatMissingData: undefined };
-    expect(metricAlarm(table)).toMatchObject({ judge: { missing: 'ignore' } });
+    expect(metricAlarm(table)).toMatchObject({ criteria: { missing: 'ignore' } });
     expect(metricAlarm({ ...table, TreatMissingData: 'notBreaching' })).toMatchObject({
-      judge: { missing: 'notBreaching' },
+      criteria: { missing: 'notBreaching' },
     });
     expect(metricAlarm({ TreatMissingData: undefined })).toMatchObject({
-      judge: { missing: 'missing' },
+      criteria: { missing: 'missing' },
     });
   });
   test('a metric with other dimensions is another metric', () => {
@@ -302,8 +302,12 @@ describe('composites over time', () => {
     });
   const child = metricAlarm({ EvaluationPeriods: 1, AlarmActions: [] });
   test('a composite follows its children in the same minute and notifies each change once', () => {
-    const { told } = play([composite({ AlarmRule: 'ALARM(a)' }), child], toFeed([0, 1, 1, 0]), 4);
-    expect(told.map(({ minute, state }) => `${minute} ${state}`)).toEqual([
+    const { notifications } = play(
+      [composite({ AlarmRule: 'ALARM(a)' }), child],
+      toFeed([0, 1, 1, 0]),
+      4,
+    );
+    expect(notifications.map(({ minute, state }) => `${minute} ${state}`)).toEqual([
       '0 OK',
       '1 ALARM',
       '3 OK',
@@ -312,7 +316,7 @@ describe('composites over time', () => {
   test('disabled actions are not taken', () => {
     expect(
       play([composite({ AlarmRule: 'ALARM(a)', ActionsEnabled: false }), child], toFeed([1]), 1)
-        .told,
+        .notifications,
     ).toEqual([]);
   });
   test('an unknown alarm, a cycle, and a wait period without a suppressor are rejected', () => {

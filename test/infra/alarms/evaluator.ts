@@ -33,7 +33,7 @@ export interface Notification {
 
 export interface Playback {
   readonly states: ReadonlyMap<string, readonly State[]>;
-  readonly told: readonly Notification[];
+  readonly notifications: readonly Notification[];
 }
 
 /** A metric is identified by its namespace, its name and its exact set of dimensions. */
@@ -154,5 +154,5 @@ export const play = (
       if (actions.length > 0) notifications.push({ minute, alarm: alarm.name, state, actions });
     }
   }
-  return { states, told: notifications };
+  return { states, notifications };
 };

@@ -61,6 +61,6 @@ export const stateAfter = (criteria: Criteria, range: TimeSeries, before: State)
   // spike does not fire the alarm.
   if ((used[0]?.age ?? 0) >= datapointsToAlarm) return 'ALARM';
   throw new UnknownToEvaluator(
-    'a young breaching point among missing ones: AWS does not say which state follows',
+    'a recent breaching point among missing ones: AWS does not say which state follows',
   );
 };

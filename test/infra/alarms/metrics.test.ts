@@ -46,7 +46,7 @@ const findMetricErrors = (
         ]
       : [`${namespace} ${name} is not known`];
   }
-  if (!Object.hasOwn(metricTable, name)) return [`Baton ${name} is written by nobody`];
+  if (!Object.hasOwn(metricTable, name)) return [`Baton ${name} is never published`];
   const dimension = (metricTable[name as MetricName] as { by?: string }).by;
   const value = dimension === undefined ? undefined : dimensions[dimension];
   const foreign =
@@ -94,7 +94,7 @@ describe('the metrics of the alarms', () => {
     const service = { service: 'baton' };
     expect(
       findMetricErrors(home, { namespace: 'Baton', name: 'WatchRound', dimensions: service }),
-    ).toEqual(['Baton WatchRound is written by nobody']);
+    ).toEqual(['Baton WatchRound is never published']);
     expect(
       findMetricErrors(home, { namespace: 'Baton', name: 'WatchRounds', dimensions: {} }),
     ).toHaveLength(2);

@@ -57,7 +57,7 @@ export const checkAlarms = (): AlarmCounts => {
       evaluations += other.length;
       if (other.indexOf('A') !== one.states.indexOf('A')) {
         wrong.push(
-          `${one.alarm}, ${one.about}, ${assumptions.extraPoints} points more, FILL ${assumptions.emptyFill}: ${other} rings otherwise than ${one.states}`,
+          `${one.alarm}, ${one.about}, ${assumptions.extraPoints} points more, FILL ${assumptions.emptyFill}: ${other} fires differently from ${one.states}`,
         );
       }
     }

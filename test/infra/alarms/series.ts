@@ -22,7 +22,7 @@ const heartbeat = (alarm: string, metric: string, beat: number): Series[] => [
   { alarm, about: 'one beat a minute suffices', feed: { [metric]: times(6, 1) }, states: 'OOOOOO' },
   {
     alarm,
-    about: 'it dies: the third empty minute rings',
+    about: 'it dies: the alarm fires in the third empty minute',
     feed: { [metric]: times(3, beat) },
     states: 'OOOOOAAAA',
   },
@@ -54,13 +54,13 @@ const executions = (alarm: string, metric: string): Series[] => [
   { alarm, about: 'none of them', feed: { [metric]: [0, 0, 0] }, states: 'OOO' },
   {
     alarm,
-    about: 'one: it rings at once and goes out by itself',
+    about: 'one: the alarm fires immediately and clears automatically',
     feed: { [metric]: [null, 1] },
     states: 'OAAAOO',
   },
   {
     alarm,
-    about: 'a second one rings anew',
+    about: 'a second one fires it again',
     feed: { [metric]: [1, null, null, null, 1] },
     states: 'AAAOA',
   },
@@ -74,7 +74,7 @@ const sustained = (alarm: string, metric: string, minutes: number): Series[] => 
     { alarm, about: 'none', feed: { [metric]: times(minutes + 2, 0) }, states: `OO${ok}` },
     {
       alarm,
-      about: 'a minute less than it takes',
+      about: 'one minute too short to fire',
       feed: { [metric]: [0, ...times(minutes - 1, 1), 0, 0] },
       states: `OO${ok}`,
     },
@@ -86,7 +86,7 @@ const sustained = (alarm: string, metric: string, minutes: number): Series[] => 
     },
     {
       alarm,
-      about: 'several at once',
+      about: 'several at the same time',
       feed: { [metric]: [0, ...times(minutes, 3)] },
       states: `${ok}A`,
     },
@@ -124,7 +124,7 @@ const watched = (alarm: string, metric: string, minutes: number): Series[] => {
     },
     {
       alarm,
-      about: 'half of each minute rings',
+      about: 'half of each minute fires it',
       feed: { [metric]: [rounds(0), ...times(minutes, rounds(6)), rounds(0)] },
       states: `${ok}AO`,
     },
@@ -136,7 +136,7 @@ const watched = (alarm: string, metric: string, minutes: number): Series[] => {
     },
     {
       alarm,
-      about: 'a minute less than it takes',
+      about: 'one minute too short to fire',
       feed: { [metric]: [rounds(0), ...times(minutes - 1, rounds(12)), rounds(0)] },
       states: `O${ok}`,
     },
@@ -155,7 +155,7 @@ const overdue = (alarm: string, metric: string, days: number): Series[] => [
   { alarm, about: 'the day itself', feed: { [metric]: [0, ...times(6, days)] }, states: 'OOOOOAA' },
   {
     alarm,
-    about: 'never: rings within five minutes of the first survey',
+    about: 'never: fires within five minutes of the first survey',
     feed: { [metric]: times(6, 9999) },
     states: 'IIIIAA',
   },
@@ -201,13 +201,13 @@ export const series: readonly Series[] = [
   { alarm: 'TwoSignersSuspected', about: 'none', feed: { TwoSigners: [0, 0, 0] }, states: 'OOO' },
   {
     alarm: 'TwoSignersSuspected',
-    about: 'one data point rings',
+    about: 'one data point fires it',
     feed: { TwoSigners: [0, 1, 0] },
     states: 'OAO',
   },
   {
     alarm: 'TwoSignersSuspected',
-    about: 'the very first one rings',
+    about: 'the very first one fires it',
     feed: { TwoSigners: [1] },
     states: 'A',
   },
@@ -248,7 +248,7 @@ export const series: readonly Series[] = [
   ...overdue('AlertDeliveryUntested', 'AlertTestUnansweredHours', 72),
   {
     alarm: 'AlertDeliveryUntested',
-    about: 'a test is sent and nobody answers: the older answer does not help',
+    about: 'a test goes unacknowledged, and an older acknowledgement does not count',
     feed: { AlertTestAgeDays: times(8, 3), AlertTestUnansweredHours: [0, 71, ...times(6, 72)] },
     states: 'OOOOOOAA',
   },
@@ -290,7 +290,7 @@ export const series: readonly Series[] = [
   { alarm: 'DeadLetters', about: 'a queue that sleeps reports nothing', feed: {}, states: 'OOO' },
   {
     alarm: 'DeadLetters',
-    about: 'one message, until it is taken out',
+    about: 'one message, until it is removed',
     feed: { [messages]: [0, 1, 1, 0] },
     states: 'OAAO',
   },
@@ -415,7 +415,7 @@ export const series: readonly Series[] = [
     states: 'OOOAAAOO',
   })),
   { alarm: 'SlackFailing', about: 'never', feed: { 'Errors:announce': quiet }, states: 'OOOOOOOO' },
-  { alarm: 'SlackFailing', about: 'nobody presses and nothing happens', feed: {}, states: 'OOO' },
+  { alarm: 'SlackFailing', about: 'no button presses and no events', feed: {}, states: 'OOO' },
   {
     alarm: 'SlackFailing',
     about: 'an event that was tried three times',

@@ -94,7 +94,7 @@ describe('faults are detected', () => {
       ['RetryDelayUnbounded Fence.Retry[0]'],
     ],
     [
-      'a task whose errors nobody catches',
+      'a task that catches no errors',
       (d) => (state(d, 'Fence').Catch = []),
       ['TaskWithoutCatch Fence'],
     ],
@@ -116,7 +116,7 @@ describe('faults are detected', () => {
       ['FailWithoutError Denied'],
     ],
     [
-      'a failure without words',
+      'a failure without a cause',
       (d) => (state(d, 'Denied')['Cause'] = ''),
       ['AslInvalid definition', 'FailWithoutCause Denied'],
     ],
@@ -131,17 +131,17 @@ describe('faults are detected', () => {
       ['AslInvalid definition', 'JsonataInvalid Quarantine.Seconds'],
     ],
     [
-      'an expression with words around it',
+      'an expression with text around it',
       (d) => (state(d, 'Denied')['Cause'] = 'No: {% $validator %}'),
       ['JsonataNotWhole Denied.Cause'],
     ],
     [
-      'a variable nobody assigns',
+      'a variable that is never assigned',
       (d) => (state(d, 'Denied')['Cause'] = '{% $reason %}'),
       ['JsonataUnknownVariable Denied.Cause'],
     ],
     [
-      'a function that is not there',
+      'an unknown function',
       (d) => (state(d, 'Denied')['Cause'] = "{% $eval('1') %}"),
       ['JsonataUnknownFunction Denied.Cause'],
     ],
@@ -152,7 +152,7 @@ describe('faults are detected', () => {
       [],
     ],
     [
-      'a next that is not there',
+      'an unknown next state',
       (d) => (state(d, 'Quarantine')['Next'] = 'Nowhere'),
       ['AslInvalid definition'],
     ],

@@ -152,7 +152,7 @@ const failFindings = (name: string, state: Tree): Finding[] =>
   ['Error', 'Cause']
     .filter((key) => typeof state[key] !== 'string' || state[key] === '')
     .map((key) =>
-      finding(`FailWithout${key}`, name, `give it ${key}: the person on call reads nothing else`),
+      finding(`FailWithout${key}`, name, `give it ${key}: the operator on call reads nothing else`),
     );
 
 const substitution = /\$\{([^}]*)\}/g;

@@ -103,7 +103,7 @@ export const bundleFindings = (
   ...built.flatMap((one) => functionFindings(one, budget, development)),
   ...Object.keys(budget)
     .filter((name) => !built.some((one) => one.name === name))
-    .map((name) => finding('BundleMissing', name, 'sam build made no such function')),
+    .map((name) => finding('BundleMissing', name, 'sam build did not build this function')),
 ];
 
 /**
@@ -111,12 +111,12 @@ export const bundleFindings = (
  * has no handler.
  */
 const loader = `
-const told = {};
+const arities = {};
 for (const file of process.argv.slice(1)) {
   const { handler } = await import('file://' + file);
-  told[file] = typeof handler === 'function' ? handler.length : null;
+  arities[file] = typeof handler === 'function' ? handler.length : null;
 }
-process.stdout.write(JSON.stringify(told));
+process.stdout.write(JSON.stringify(arities));
 `;
 
 /** Lambda's Node 24 runtime rejects a handler that takes a callback. */

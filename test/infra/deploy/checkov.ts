@@ -46,7 +46,7 @@ export const checkovFindings = (
       ? [finding('CheckovUnread', 'template', `${summary.parsing_errors} parsing errors`)]
       : []),
     ...(summary.passed === 0
-      ? [finding('CheckovUnread', 'template', 'checkov looked at nothing')]
+      ? [finding('CheckovUnread', 'template', 'checkov checked nothing')]
       : []),
     ...(summary.skipped > 0
       ? [
@@ -72,13 +72,13 @@ export const checkovFindings = (
           finding(
             'SkipNotNeeded',
             `${skip.check} ${one}`,
-            'checkov no longer finds it: take it out of test/infra/deploy/skips.ts',
+            'checkov no longer reports it: remove it from test/infra/deploy/skips.ts',
           ),
         ),
     ),
     ...skips
       .filter(({ reason }) => reason.length < 40)
-      .map((skip) => finding('SkipWithoutReason', skip.check, 'say why, in a sentence')),
+      .map((skip) => finding('SkipWithoutReason', skip.check, 'give a reason')),
   ];
 };
 
@@ -96,7 +96,9 @@ export const lintIgnoreFindings = (template: Tree, ignores: readonly Skip[]): Fi
   return [
     ...written
       .filter((one) => !explained.includes(one))
-      .map((one) => finding('IgnoreUnexplained', one, 'say why in test/infra/deploy/skips.ts')),
+      .map((one) =>
+        finding('IgnoreUnexplained', one, 'give a reason in test/infra/deploy/skips.ts'),
+      ),
     ...explained
       .filter((one) => !written.includes(one))
       .map((one) => finding('IgnoreGone', one, 'the template no longer has it')),

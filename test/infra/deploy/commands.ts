@@ -57,17 +57,13 @@ export const commandFindings = async (
 ): Promise<{ findings: Finding[]; commands: number }> => {
   const commands = findDocumentedCommands();
   const lines = [...commands.keys(), ...planted.map((words) => toKey({ words, mentioned: false }))];
-  const {
-    code,
-    stdout,
-    output: said,
-  } = await tools.runWith(
+  const { code, stdout, output } = await tools.runWith(
     `${lines.join('\n')}\n`,
     'python',
     join(import.meta.dirname, 'typed_commands.py'),
   );
   if (code !== 0) {
-    return { findings: [finding('CheckBroken', 'typed_commands.py', said)], commands: 0 };
+    return { findings: [finding('CheckBroken', 'typed_commands.py', output)], commands: 0 };
   }
   const wrong = stdout
     .split('\n')

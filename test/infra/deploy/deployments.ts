@@ -15,7 +15,7 @@ const key = (region: string): string =>
 export const deployments: readonly Deployment[] = [
   { name: 'home', region: 'us-east-1', parameters: {} },
   {
-    name: 'home that acts, with people elsewhere, in Slack and on call',
+    name: 'home with failovers enabled, external operator roles, Slack and the relay',
     region: 'eu-west-1',
     parameters: {
       SlackEnabled: 'true',

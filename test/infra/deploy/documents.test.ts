@@ -53,12 +53,12 @@ describe('faults are detected', () => {
       ['PatternNotAnchored fence.Term'],
     ],
     [
-      'a pattern that takes a semicolon',
+      'a pattern that accepts a semicolon',
       withPattern('Validator', '^[a-z0-9][a-z0-9;-]{0,39}$'),
       ['PatternAllowsMetacharacter fence.Validator', 'ExampleTaken fence.Validator'],
     ],
     [
-      'a pattern that takes the newline',
+      'a pattern that accepts a newline',
       withPattern('Term', '^[1-9][^;]{0,15}$'),
       ['PatternAllowsMetacharacter fence.Term', 'ExampleTaken fence.Term'],
     ],
@@ -69,12 +69,12 @@ describe('faults are detected', () => {
       ['ParameterSpliced fence'],
     ],
     [
-      'a parameter nobody declared',
+      'an undeclared parameter',
       withScript((text) => text.replace('set -eu', 'set -eu\necho "$SSM_Other"')),
       ['ParameterUndefined fence.Other'],
     ],
     [
-      'a parameter nobody reads',
+      'an unused parameter',
       withScript((text) => text.replaceAll('SSM_Nonce', 'X')),
       ['ParameterUnused fence.Nonce', 'ParameterNotRequired fence.Nonce'],
     ],
@@ -149,7 +149,7 @@ describe('the reader rejects', () => {
     ['a parameter that is put into the shell', '    interpolationType: ENV_VAR\n', ''],
     ['a parameter without a pattern', "    allowedPattern: '^[1-9][0-9]{0,15}$'\n", ''],
     [
-      'allowed values, which the agent does not look at',
+      'allowed values, which the agent does not enforce',
       "    allowedPattern: '^[1-9][0-9]{0,15}$'\n",
       "    allowedValues: ['1']\n",
     ],

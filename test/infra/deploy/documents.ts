@@ -134,7 +134,7 @@ const proofFindings = (name: string, commands: readonly string[]): Finding[] => 
     found.push(finding('ProofNotLast', name, `end with one line: ${start} … "ok":true}`));
   }
   if (!commands.slice(0, Math.max(only, 0)).some((line) => line.includes('|| refuse '))) {
-    found.push(finding('ProofUnverified', name, 'verify before it says yes'));
+    found.push(finding('ProofUnverified', name, 'verify before reporting success'));
   }
   return found;
 };

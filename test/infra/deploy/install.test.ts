@@ -172,7 +172,7 @@ test.each<[string, () => void, readonly string[], string, number]>([
     2,
   ],
   [
-    'a socket that anybody could make',
+    'a socket that any user could create',
     () => writeGuard({ ...good, socket: '/tmp/privval.sock' }),
     [],
     "--socket is '/tmp/privval.sock'",
@@ -195,7 +195,7 @@ test.each<[string, () => void, readonly string[], string, number]>([
     2,
   ],
   [
-    'a systemd that tells no version',
+    'a systemd that reports no version',
     () => systemctl('loaded', 'x'),
     [],
     'systemd is of no version that systemctl tells: expected 239',

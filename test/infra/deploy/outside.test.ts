@@ -29,7 +29,7 @@ describe('checkov', () => {
     {
       check: 'CKV_AWS_33',
       resources: ['TableKey'],
-      reason: 'Everybody of this account, through three services alone.',
+      reason: 'Any principal of this account, only through three services.',
     },
   ];
   const failed = [
@@ -55,7 +55,12 @@ describe('checkov', () => {
     expect(checkovFindings(report({}), skips)).toEqual([]);
   });
   test.each<[string, CheckovReport, Skip[], string[]]>([
-    ['what nobody explained', report({}), skips.slice(0, 1), ['CheckovFailed CKV_AWS_33 TableKey']],
+    [
+      'a finding without a skip',
+      report({}),
+      skips.slice(0, 1),
+      ['CheckovFailed CKV_AWS_33 TableKey'],
+    ],
     [
       'the same of another resource',
       report({}, [
@@ -79,7 +84,7 @@ describe('checkov', () => {
       ['CheckovUnread template'],
     ],
     [
-      'a template in which nothing was looked at',
+      'a template in which nothing was checked',
       report({ passed: 0 }),
       skips,
       ['CheckovUnread template'],

@@ -53,7 +53,7 @@ const noAuth: Rule = (template) => {
         finding(
           'AuthNotIam',
           id,
-          'DefaultAuthorizer must be AWS_IAM: the approver is who IAM says',
+          'DefaultAuthorizer must be AWS_IAM, so that IAM identifies the approver',
         ),
       );
     }
@@ -227,7 +227,7 @@ const safeDefaults: Rule = (template) => [
       finding(
         'UnsafeDefault',
         `Parameters.${name}`,
-        "its default is 'true': a fresh stack moves nothing and asks a person",
+        "its default is 'true': a new stack moves nothing and requires approval",
       ),
     ),
   ...(treeAt(template, 'Parameters', 'SlackEnabled')['Default'] === 'false'
@@ -245,7 +245,7 @@ const safeDefaults: Rule = (template) => [
         finding(
           'UnsafeDefault',
           'Parameters.RelayEnabled',
-          "its default is 'false': a fresh stack tells nobody outside the account but the topic",
+          "its default is 'false': a new stack sends nothing outside the account except through the topic",
         ),
       ]),
   ...(treeAt(template, 'Parameters', 'DrillsEnabled')['Default'] === 'false'

@@ -103,8 +103,8 @@ const documents =
         ...headerFindings(name, readFileSync(path, 'utf8')),
       );
       const script = scriptOf(document);
-      const { code, output: said } = await tools.runWith(script, 'shellcheck', '-s', 'sh', '-');
-      if (code !== 0) found.push(finding('Shellcheck', name, said));
+      const { code, output } = await tools.runWith(script, 'shellcheck', '-s', 'sh', '-');
+      if (code !== 0) found.push(finding('Shellcheck', name, output));
     }
     return found;
   };
@@ -204,9 +204,7 @@ const main = async (): Promise<void> => {
   await beyondLinters(tools, template);
   await step('SSM documents', documents(tools));
   await step('units of the guard', units);
-  await step('permissions, by every call that is made', async () =>
-    collect(await countPermissions()),
-  );
+  await step('permissions, for every recorded call', async () => collect(await countPermissions()));
   await step('alarms, through recorded series', () => collect(countAlarms()));
   await step('sam validate --lint', () => validateFindings(tools));
   await step('cfn-lint', () => lintFindings(tools, template, cache));

@@ -1,4 +1,4 @@
-"""Prints what CloudFormation's schemas, as cfn-lint carries them, say of the resource types in the arguments."""
+"""Prints the CloudFormation schemas that cfn-lint bundles for the resource types in the arguments."""
 
 import json
 import sys

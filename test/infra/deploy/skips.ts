@@ -17,49 +17,49 @@ export const checkovSkips: readonly Skip[] = [
     check: 'CKV_AWS_115',
     resources: functions,
     reason:
-      'Reserved concurrency is taken from the whole account, and new accounts have too little to reserve. The workflow runs one step of a failover at a ' +
-      'time, the schedules one call a minute and seven short ones every five, and the endpoint is throttled; FunctionThrottled rings when it is not enough.',
+      "Reserved concurrency comes out of the account's limit, and new accounts have too little to reserve. A failover runs one step at a " +
+      'time, the schedules make one call a minute and seven short ones every five, and the endpoint is throttled. FunctionThrottled reports a shortage.',
   },
   {
     check: 'CKV_AWS_116',
     resources: functions,
     reason:
-      'The workflow and the endpoint wait for the answer of their functions. What a schedule or the alarm rule cannot deliver goes to DeadLetterQueue by ' +
-      'their own configuration. A watch or survey that fails is worth nothing a minute later; a start-on-alarm or drill that fails is tried twice more by ' +
-      'Lambda, and then goes to DeadLetterQueue too. FunctionFailing rings for each of them. A warm-up never fails, and one that is not delivered is nothing.',
+      'The workflow and the endpoint invoke their functions synchronously. Schedules and the alarm rule send undelivered events to DeadLetterQueue through ' +
+      'their own configuration. A failed watch or survey is obsolete a minute later. A failed start-on-alarm or drill is retried twice by ' +
+      'Lambda, and then also goes to DeadLetterQueue. FunctionFailing reports persistent errors. A warm-up never fails, and a lost one is harmless.',
   },
   {
     check: 'CKV_AWS_117',
     resources: functions,
     reason:
-      'They call AWS and the public RPC of the vantages. In a VPC they would need a NAT gateway, which is one more thing that can fail while a validator ' +
-      'is down, and they serve nobody inside one.',
+      "They call AWS and the vantages' public RPC endpoints. In a VPC they would need a NAT gateway, which is one more thing that can fail while a validator " +
+      'is down, and they serve no client inside a VPC.',
   },
   {
     check: 'CKV_AWS_173',
     resources: functions,
     reason:
-      'The environment holds names and switches, and no secret; Lambda encrypts it with its own key. Own rule SecretInline looks for secrets.',
+      'The environment contains names and flags but no secret, and Lambda encrypts it with its own key. The rule SecretInline checks for secrets.',
   },
   ...['CKV_AWS_18', 'CKV_AWS_21'].map((check) => ({
     check,
     resources: ['InstallBucket'],
     reason:
-      'It holds no secret, and only for a week. A file is named by its sum, which the node checks, so it has no versions.',
+      'It contains no secret, and files expire after a week. A file is named after its checksum, which the node verifies, so it needs no versions.',
   })),
   {
     check: 'CKV_AWS_111',
     resources: ['DeployerServicesPolicy'],
     reason:
-      'CloudWatch takes PutCompositeAlarm on * and on nothing narrower; every other write there is held to names of the stack.',
+      "CloudWatch allows PutCompositeAlarm only on *. Every other write in this policy is limited to the stack's names.",
   },
   {
     check: 'CKV_AWS_33',
     resources: ['TableKey', 'SecretsKey'],
     reason:
       'SecretsKey names the roles in a condition (aws:PrincipalArn). ' +
-      'TableKey lets everybody of this account use it through DynamoDB, SNS, SQS and Logs alone (kms:CallerAccount, kms:ViaService), as the keys that AWS ' +
-      'manages do. The custody key has no such statement.',
+      'TableKey lets any principal of this account use it, but only through DynamoDB, SNS, SQS and Logs (kms:CallerAccount, kms:ViaService), as AWS ' +
+      'managed keys do. The custody key has no such statement.',
   },
 ];
 
@@ -71,6 +71,6 @@ export const lintIgnores: readonly Skip[] = [
   {
     check: 'W1031',
     resources: ['WatchRole'],
-    reason: 'The ARNs of a vantage are empty at home, where nothing refers to them.',
+    reason: 'The Home… ARNs are empty in the home stack, which does not use them.',
   },
 ];

@@ -79,7 +79,7 @@ describe('dashboards', () => {
     expect(found(metric, text, alarms, withMetrics(lines))).toEqual([]);
   });
   test.each<[string, unknown, string]>([
-    ['a type that is not there', { ...metric, type: 'graph' }, 'WidgetUnknown D.widgets[0]'],
+    ['an unknown type', { ...metric, type: 'graph' }, 'WidgetUnknown D.widgets[0]'],
     ['no type', { properties: {} }, 'WidgetUnknown D.widgets[0]'],
     ['beside the page', { ...metric, x: 13 }, 'WidgetPlace D.widgets[0]'],
     ['wider than the page', { ...metric, width: 25 }, 'WidgetPlace D.widgets[0]'],
@@ -102,7 +102,7 @@ describe('dashboards', () => {
     ],
     ['options alone', withMetrics([[{ stat: 'Sum' }]]), 'WidgetMetrics D.widgets[0]'],
     [
-      'a view that is not there',
+      'an unknown view',
       { ...metric, properties: { ...metric.properties, view: 'lines' } },
       'WidgetView D.widgets[0]',
     ],

@@ -1,4 +1,4 @@
-"""Reads commands of aws and sam as JSON, {words, mentioned}, one a line; prints what is wrong with each, by the models of botocore and by sam itself."""
+"""Reads aws and sam commands as JSON lines of {words, mentioned}, and prints the errors that botocore and sam find in each."""
 
 import json
 import sys
@@ -7,7 +7,7 @@ import botocore.session
 from botocore import xform_name
 from samcli.cli.main import cli
 
-# What the AWS CLI takes beside the members of an operation, and what it does by itself.
+# Options that the AWS CLI accepts besides the members of an operation, and commands that it implements itself.
 GLOBAL = {"region", "query", "output", "profile", "no-cli-pager", "endpoint-url", "cli-binary-format"}
 OWN = {("logs", "tail"): {"since", "follow", "filter-pattern", "format"}}
 
@@ -17,7 +17,7 @@ def options_of(words):
 
 
 def is_flag(shape):
-    """The CLI makes a flag also of a structure that holds one boolean."""
+    """The CLI also turns a structure with a single boolean into a flag."""
     inner = list(getattr(shape, "members", {}).values())
     return shape.type_name == "boolean" or (len(inner) == 1 and inner[0].type_name == "boolean")
 

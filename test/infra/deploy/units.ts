@@ -88,7 +88,8 @@ export const measureExposure = (file: string): Exposure => {
     return stdout;
   };
   const [, overall] = /Overall exposure level for \S+: ([0-9.]+)/.exec(run()) ?? [];
-  if (overall === undefined) throw new Error('systemd-analyze security tells no overall exposure');
+  if (overall === undefined)
+    throw new Error('systemd-analyze security reported no overall exposure');
   const rows = JSON.parse(run('--json=short')) as unknown[];
   const points = rows.map((row) => treeAt(row)).filter(({ exposure }) => Number(exposure ?? 0) > 0);
   return { overall: Number(overall), points: points.map(({ json_field: name }) => String(name)) };
@@ -102,11 +103,11 @@ export const exposureFindings = ({ overall, points }: Exposure): Finding[] => [
   ...points
     .filter((name) => !(name in acceptedExposure))
     .map((name) =>
-      finding('ExposureUnexplained', name, 'close it, or say why not in unit-exposure.ts'),
+      finding('ExposureUnexplained', name, 'fix it, or give a reason in unit-exposure.ts'),
     ),
   ...Object.keys(acceptedExposure)
     .filter((name) => !points.includes(name))
     .map((name) =>
-      finding('ExposureGone', name, 'it is no longer found: take it out of unit-exposure.ts'),
+      finding('ExposureGone', name, 'it is no longer reported: remove it from unit-exposure.ts'),
     ),
 ];

@@ -21,12 +21,12 @@ export const loadSchemas = async (tools: Tools, { resources }: Resolved): Promis
   const types = new Set(
     Object.values(resources).flatMap(({ Type }) => samGeneratedTypes[Type] ?? [Type]),
   );
-  const {
-    code,
-    stdout,
-    output: said,
-  } = await tools.run('python', join(import.meta.dirname, 'schemas.py'), ...types);
-  if (code !== 0) throw new Error(said);
+  const { code, stdout, output } = await tools.run(
+    'python',
+    join(import.meta.dirname, 'schemas.py'),
+    ...types,
+  );
+  if (code !== 0) throw new Error(output);
   return JSON.parse(stdout) as Schemas;
 };
 
@@ -75,7 +75,7 @@ export const handlerFindings = (stack: Resolved, schemas: Schemas): Finding[] =>
           finding(
             'DeployerRefused',
             `${type} ${action}`,
-            'allow it to the deployer, or say in updates.ts why it is not needed',
+            'allow it for the deployer, or explain in updates.ts why it is not needed',
           ),
         ),
     );

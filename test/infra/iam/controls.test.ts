@@ -48,15 +48,19 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
     "a node reads another validator's lease",
     without('dynamodb:LeadingKeys'),
   ],
-  ['dynamodb:LeadingKeys', "watch takes another vantage's watch", without('dynamodb:LeadingKeys')],
+  [
+    'dynamodb:LeadingKeys',
+    "watch takes over another vantage's watcher",
+    without('dynamodb:LeadingKeys'),
+  ],
   [
     'Null of dynamodb:LeadingKeys',
-    'a read whose key is not told',
+    'a read without a key in its context',
     withoutNull('dynamodb:LeadingKeys'),
   ],
   [
     'Null of dynamodb:LeadingKeys',
-    'assess reads an item whose key is not told',
+    'assess reads an item without a key in the context',
     withoutNull('dynamodb:LeadingKeys'),
   ],
   [
@@ -65,15 +69,15 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
     withoutDenial('OnlyGuardFields'),
   ],
   ['dynamodb:Attributes', 'take-term names a holder', without('dynamodb:Attributes')],
-  ['dynamodb:Attributes', 'who asks reads the task token', without('dynamodb:Attributes')],
+  ['dynamodb:Attributes', 'a requester reads the task token', without('dynamodb:Attributes')],
   [
     'Null of dynamodb:Attributes',
-    'a write whose attributes are not told',
+    'a write without attributes in its context',
     withoutNull('dynamodb:Attributes'),
   ],
   [
     'dynamodb:Select',
-    'who asks reads all attributes and tells of some',
+    'a requester reads all attributes while listing only some',
     without('dynamodb:Select'),
   ],
   [
@@ -86,7 +90,7 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
     'fence stops a machine without the tag',
     without('ec2:ResourceTag/baton'),
   ],
-  ['kms:GranteePrincipal', 'a grant to a role that is no node', without('kms:GranteePrincipal')],
+  ['kms:GranteePrincipal', 'a grant to a role that is not a node', without('kms:GranteePrincipal')],
   ['kms:GranteePrincipal', 'a grant into another account', without('kms:GranteePrincipal')],
   ['kms:GrantOperations', 'a grant for more than Decrypt', without('kms:GrantOperations')],
   [
@@ -122,7 +126,7 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
   ['aws:PrincipalArn', 'an administrator gives a grant', without('aws:PrincipalArn', 'CustodyKey')],
   [
     'kms:EncryptionContext:term',
-    'who has the key gives a grant in a later term',
+    'a custodian gives a grant in a later term',
     without('kms:EncryptionContext:term'),
   ],
   [
@@ -137,7 +141,7 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
   ],
   [
     'kms:GrantIsForAWSResource',
-    "somebody gives a grant on the table's key that is not DynamoDB's own",
+    "a user creates a grant on the table's key that is not for DynamoDB",
     without('kms:GrantIsForAWSResource'),
   ],
   [
@@ -147,7 +151,7 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
   ],
   [
     'aws:SourceAccount',
-    "another account's alarm writes to people",
+    "another account's alarm publishes to the topic",
     without('aws:SourceAccount', 'TopicPolicy'),
   ],
   [
@@ -157,7 +161,7 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
   ],
   [
     'aws:SourceArn',
-    "another workflow takes the workflow's role",
+    "another workflow assumes the workflow's role",
     without('aws:SourceArn', 'FailoverRole'),
   ],
   [
@@ -170,11 +174,11 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
     'a role without a second factor',
     without('aws:MultiFactorAuthPresent'),
   ],
-  ['sts:RoleSessionName', "a session under somebody else's name", without('sts:RoleSessionName')],
-  ['iam:PassedToService', 'who deploys gives a role to a machine', without('iam:PassedToService')],
+  ['sts:RoleSessionName', "a session under another user's name", without('sts:RoleSessionName')],
+  ['iam:PassedToService', 'a deployer passes a role to a machine', without('iam:PassedToService')],
   [
     'iam:PermissionsBoundary',
-    'who deploys makes a role with a wider boundary',
+    'a deployer creates a role with a wider boundary',
     without('iam:PermissionsBoundary'),
   ],
   [
@@ -195,18 +199,22 @@ const controls: readonly (readonly [key: string, why: string, change: Change])[]
     withoutDenial('OnlyTheNodesSign'),
   ],
   ['aws:SecureTransport', 'a message over plain HTTP', withoutDenial('OnlyEncrypted')],
-  ['the denial of starting', 'who has both policies starts', withoutDenial('NeverRequest')],
+  [
+    'the denial of starting',
+    'a user with both policies starts a failover',
+    withoutDenial('NeverRequest'),
+  ],
   ['aws:PrincipalIsAWSService', 'an administrator closes a page', withoutDenial('OnlyBaton')],
   ['cloudwatch:namespace', 'a node quiets an alarm', withoutDenial('NeverMeasure')],
   [
     'aws:ResourceTag/baton',
-    "who deploys changes a neighbour's function",
+    "a deployer changes a neighbour's function",
     without('aws:ResourceTag/baton'),
   ],
-  ['the denial of approving', 'who has both policies approves', withoutDenial('NeverApprove')],
+  ['the denial of approving', 'a user with both policies approves', withoutDenial('NeverApprove')],
   [
-    'the denial of nodes and people',
-    'who deploys and may change roles becomes a node',
+    'the denial on node and operator roles',
+    'a deployer who may change roles becomes a node',
     withoutDenial('NeverPeopleOrNodes'),
   ],
 ];

@@ -42,7 +42,7 @@ export const countPolicies = async (seeds: number): Promise<PolicyCounts> => {
           `${who} is denied ${request.action} on ${request.resource}, which it calls`,
       ),
       ...open.map((why) => `allowed: ${why}`),
-      ...idle.map((one) => `nobody needs ${one}`),
+      ...idle.map((one) => `no call needs ${one}`),
       ...keys.map(() => 'a node decrypts otherwise than by a grant of its own term'),
     ],
   };

@@ -23,13 +23,9 @@ describe('the simulator rejects a meaningless request', () => {
   const who = { role: 'AssessRole' };
   const table = stacks.home.resolved.attribute('LeaseTable', 'Arn');
   test.each([
+    ['an unknown action', { who, action: 'dynamodb:GetItems', resource: table }, 'invalid.action'],
     [
-      'an action that is not there',
-      { who, action: 'dynamodb:GetItems', resource: table },
-      'invalid.action',
-    ],
-    [
-      'a key that the action does not take',
+      'a context key that the action does not support',
       { who, action: 'dynamodb:Scan', resource: table, context: { 'dynamodb:LeadingKeys': ['a'] } },
       'means nothing',
     ],
@@ -49,12 +45,12 @@ describe('the simulator rejects a meaningless request', () => {
       'takes no encryption context',
     ],
     [
-      'a role that is not there',
+      'an unknown role',
       { who: { role: 'NoRole' }, action: 'dynamodb:GetItem', resource: table },
       'there is no role NoRole',
     ],
     [
-      'a policy that is not there',
+      'an unknown policy',
       { who: { policy: 'NoPolicy', name: 'a' }, action: 'dynamodb:GetItem', resource: table },
       'there is no policy NoPolicy',
     ],

@@ -82,13 +82,13 @@ const calls: readonly (readonly [string, Identity, string, object])[] = [
       get(`member#${v}#${amber}#table`),
     ],
     [
-      `a node looks at the arbiter (baton-validator${suffix})`,
+      `a node reads the arbiter (baton-validator${suffix})`,
       tagged(suffix),
       'GetItem',
       get(`arbiter#${v}`),
     ],
     [
-      `a node looks at a lane (baton-validator${suffix})`,
+      `a node reads a lane (baton-validator${suffix})`,
       tagged(suffix),
       'GetItem',
       get(`arbiter#${v}#0xabvote`),
@@ -155,11 +155,11 @@ const inKms: readonly (readonly [string, Identity, string, Readonly<Record<strin
     (suffix) =>
       [`a node signs (baton-validator${suffix})`, tagged(suffix), 'kms:Sign', signs()] as const,
   ),
-  ['a node looks whether the key is its validator’s', tagged(''), 'kms:GetPublicKey', {}],
-  ['a custodian looks, before the arbiter is opened', custodian, 'kms:GetPublicKey', {}],
-  ['doctor looks', { policy: 'DoctorPolicy', name: 'kim' }, 'kms:GetPublicKey', {}],
+  ['a node checks that the key is its validator’s', tagged(''), 'kms:GetPublicKey', {}],
+  ['a custodian checks the key before opening the arbiter', custodian, 'kms:GetPublicKey', {}],
+  ['doctor reads the public key', { policy: 'DoctorPolicy', name: 'kim' }, 'kms:GetPublicKey', {}],
   [
-    'doctor looks who else may sign',
+    'doctor checks who else may sign',
     { policy: 'DoctorPolicy', name: 'kim' },
     'kms:GetKeyPolicy',
     {},

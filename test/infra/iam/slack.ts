@@ -171,6 +171,6 @@ export const recordSlackCalls = async (onCall: OnCall): Promise<void> => {
   }
   const { messages, said } = await announcing.slackThreads.read(plan.execution);
   if (messages[0]?.ts !== ts || said.length !== 1 || !shown.includes(`${validator}: failed over`)) {
-    throw new Error('Announce told nothing');
+    throw new Error('Announce posted nothing');
   }
 };

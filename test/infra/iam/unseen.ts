@@ -3,13 +3,14 @@
  * permission's name in permissions.ts.
  */
 
-const cloudFormation = 'made by CloudFormation while it deploys, which nothing here can watch';
+const cloudFormation =
+  'CloudFormation makes these calls during a deployment, which cannot be recorded offline';
 
 const freezes =
-  'in the simulator the survey freezes the fleet; functions/failover/breaker.test.ts shows the watch';
+  'in the simulator the survey freezes the fleet; functions/failover/breaker.test.ts covers the watch';
 
 const noClient =
-  'the simulator runs no client; test/infra/iam/allowed.test.ts asks for this write by itself';
+  'the simulator runs no client; test/infra/iam/allowed.test.ts evaluates this write separately';
 const clientItems = ['', '2', '3', '4'].flatMap((place) => {
   const statement = `NodePolicy Report${place} dynamodb:PutItem`;
   const validator = `\${aws:PrincipalTag/baton-validator${place && `-${place}`}}`;
@@ -17,20 +18,20 @@ const clientItems = ['', '2', '3', '4'].flatMap((place) => {
 });
 
 const shards =
-  'the simulator has one watcher; functions/watch/shards.integration.test.ts shows several';
+  'the simulator has one watcher; functions/watch/shards.integration.test.ts covers several';
 const gate =
-  'no validator of the simulator has custody gate; test/infra/iam/gate.test.ts asks each of these with its real input';
+  'no simulated validator is active-active; test/infra/iam/gate.test.ts evaluates each of these with its real input';
 const heldByFloor =
-  'read where a floor keeps the holder silent; functions/failover/recorded-votes.test.ts does';
+  'read when the starting watermark keeps the holder from signing; see functions/failover/recorded-votes.test.ts';
 const attesting =
-  'an approval is pressed here; functions/operators/slack-form.test.ts sends an attestation, and Answer makes the same calls for one';
+  'only an approval is recorded here; functions/operators/slack-form.test.ts sends an attestation, for which Answer makes the same calls';
 
 export const unseen: Readonly<Record<string, string>> = {
   'DeployerPolicy ': cloudFormation,
   'DeployerServicesPolicy ': cloudFormation,
   ...(Object.fromEntries(clientItems) as Record<string, string>),
   'DoctorPolicy FindStack ':
-    'asked before a command has its context; test/integration/cli/settings.test.ts makes the call',
+    'called before a command has its context; test/integration/cli/settings.test.ts makes the call',
   ...Object.fromEntries(
     ['FenceRole', 'RejoinRole', 'FenceTestRole', 'DoctorPolicy'].map((holder) => [
       `${holder} Reach `,
@@ -47,7 +48,7 @@ export const unseen: Readonly<Record<string, string>> = {
   'RequesterPolicy ReadItems dynamodb:GetItem arbiter#*': gate,
   'FailoverRole DeliverLog ': 'Step Functions checks and uses these when a state machine has a log',
   'AssessRole ReadItems dynamodb:GetItem planned#*':
-    'read for a planned move; the simulator asks for none, functions/failover/assess-planned.test.ts does',
+    'read for a planned move, which the simulator never requests; see functions/failover/assess-planned.test.ts',
   'SlackRole ReadItems dynamodb:GetItem config#*': attesting,
   'SlackRole ReadItems dynamodb:GetItem looks#*': attesting,
   'SlackRole CountAnswer dynamodb:PutItem looks#*': attesting,
@@ -57,11 +58,11 @@ export const unseen: Readonly<Record<string, string>> = {
   'VerifyRole ReadItems dynamodb:GetItem signed#*': heldByFloor,
   'VerifyRole ReadImportedVote ': heldByFloor,
   'ReinstateRole ReadItems dynamodb:GetItem approval#*':
-    'read where two people lower a floor; functions/failover/lower-floor.test.ts does',
+    'read when two operators lower the starting watermark; see functions/failover/lower-floor.test.ts',
 
   'WatchRole Freeze ': freezes,
   'StartOnAlarmRole TellPeople ':
-    'the simulator has one validator, of which no limit holds anything back; functions/watch/hourly-limit.integration.test.ts shows it',
+    'the simulator has one validator, so the hourly limit never applies; see functions/watch/hourly-limit.integration.test.ts',
   'WatchRole ReadItems dynamodb:BatchGetItem watcher#': shards,
   'WatchRole HandOver dynamodb:UpdateItem watcher#': shards,
 };

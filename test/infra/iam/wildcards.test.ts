@@ -14,9 +14,9 @@ import {
  * call would reveal.
  */
 
-const noResources = 'the service knows no resources for it';
+const noResources = 'the action has no resource-level permissions';
 const thisKey = 'in a key policy this is the key itself';
-const whole = 'a denial names it whole';
+const whole = 'a denial covers every resource';
 
 /** By policy and Sid. `*` as the policy means every function's role. */
 const wholeResource: Readonly<Record<string, string>> = {
@@ -28,10 +28,11 @@ const wholeResource: Readonly<Record<string, string>> = {
   'FenceRole SeePower': noResources,
   'RejoinRole SeePower': noResources,
   'AnswerRole WakeExecution':
-    'Step Functions knows no resources for it; the token, which only the record holds, names the execution',
+    'the action has no resource-level permissions; the task token, stored only in the approval, identifies the execution',
   'FailoverRole DeliverLog': noResources,
   'DeployerServicesPolicy WithoutResources': noResources,
-  'DeployerServicesPolicy CompositeAlarms': 'CloudWatch takes them for composite alarms on * only',
+  'DeployerServicesPolicy CompositeAlarms':
+    'for composite alarms, CloudWatch allows these only on *',
   'RequestApprovalRole EndReplaced': 'as AnswerRole',
   'SlackRole WakeExecution': 'as AnswerRole',
   'DoctorPolicy SeeMachinesAndAlarms': noResources,
@@ -56,9 +57,9 @@ const partResource: Readonly<Record<string, string>> = {
   'arn:aws:states:us-east-1:123456789012:execution:baton-failover:':
     'the executions of one state machine',
   'arn:aws:ec2:us-east-1:123456789012:instance/':
-    'machines that carry the tag: the condition says so',
+    'limited by a condition to machines that carry the tag',
   'arn:aws:ssm:us-east-1:123456789012:managed-instance/':
-    'machines that carry the tag: the condition says so',
+    'limited by a condition to machines that carry the tag',
   'arn:aws:execute-api:us-east-1:123456789012:': 'the whole of one API, denied',
   'arn:aws:dynamodb:us-east-1:123456789012:table/baton-':
     'the table and its backups, denied, or tables of this stack',
@@ -66,15 +67,14 @@ const partResource: Readonly<Record<string, string>> = {
   'arn:aws:iam::*:role/baton-reach-':
     'one role at any site, whose own trust policy names the caller',
   'arn:aws:iam::123456789012:policy/baton-': 'policies of this stack',
-  'arn:aws:cloudformation:us-east-1:123456789012:stack/':
-    'one stack, whose id ends in letters of chance',
+  'arn:aws:cloudformation:us-east-1:123456789012:stack/': 'one stack, whose id has a random suffix',
   'arn:aws:cloudformation:us-east-1:aws:transform/': 'the two transforms of the template',
   'arn:aws:s3:::aws-sam-cli-managed-default-':
-    'the bucket of sam deploy, whose name ends in letters of chance',
+    'the bucket of sam deploy, whose name has a random suffix',
   'arn:aws:apigateway:us-east-1::/': 'the stages and tags of one API',
   'arn:aws:lambda:us-east-1:123456789012:function:baton-': 'functions of this stack',
   'arn:aws:ssm:us-east-1:123456789012:parameter/baton/':
-    'the secrets of power, each named by its node; or all secrets, denied',
+    'the power secrets, each named after its node; or all secrets, denied',
   'arn:aws:ssm:*:*:parameter/': 'the secrets, denied; stars keep the policy within its size limit',
   'arn:aws:execute-api:*:*:': 'the whole of one API, denied',
   'arn:aws:scheduler:us-east-1:123456789012:schedule/default/baton-': 'schedules of this stack',
@@ -104,14 +104,12 @@ const wholeAction: Readonly<Record<string, string>> = {
 };
 
 const anyPrincipal: Readonly<Record<string, string>> = {
-  'TopicPolicy OnlyBaton': 'denied to everybody but the roles that the condition names',
+  'TopicPolicy OnlyBaton': 'denied to all principals except the roles that the condition names',
   'SecretsKey FunctionsRead': 'the roles that the condition names',
-  'TopicPolicy OnlyEncrypted': 'denied to everybody over plain HTTP',
-  'DeadLetterQueuePolicy OnlyEncrypted': 'denied to everybody over plain HTTP',
-  'TableKey ThroughServices':
-    'everybody of this account, through the service alone: the condition says so',
-  'TableKey TableGrants':
-    'everybody of this account, through DynamoDB alone: the condition says so',
+  'TopicPolicy OnlyEncrypted': 'denied to all principals over plain HTTP',
+  'DeadLetterQueuePolicy OnlyEncrypted': 'denied to all principals over plain HTTP',
+  'TableKey ThroughServices': 'limited by a condition to this account, through the service',
+  'TableKey TableGrants': 'limited by a condition to this account, through DynamoDB',
 };
 
 const home = resolveStack({ SlackEnabled: 'true', DrillsEnabled: 'true' });

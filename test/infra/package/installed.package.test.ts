@@ -57,8 +57,8 @@ describe('from the tarball, globally, on Node 22', () => {
     expect(await user.runOrThrow('baton --version')).toBe(`${version()}\n`);
   });
   test('an older Node gets a clear error message', async () => {
-    const { code, output: said } = await user.run(`'${await installNode(18)}' bin/baton status`);
-    expect(said).toContain('Baton needs Node 22 or later');
+    const { code, output } = await user.run(`'${await installNode(18)}' bin/baton status`);
+    expect(output).toContain('Baton needs Node 22 or later');
     expect(code).toBe(2);
   });
   test.each([
@@ -71,16 +71,16 @@ describe('from the tarball, globally, on Node 22', () => {
     'cost none.yaml',
     'local status',
   ])('baton %s is bad input, in JSON too', async (words) => {
-    const { code, output: said } = await user.run(`baton ${words} --json`);
-    expect(cliJson.error.safeParse(JSON.parse(said)).success).toBe(true);
+    const { code, output } = await user.run(`baton ${words} --json`);
+    expect(cliJson.error.safeParse(JSON.parse(output)).success).toBe(true);
     expect(code).toBe(2);
   });
   test('Ctrl-C at a prompt exits quietly', async () => {
     const typing = `(until grep -qs 'Id of' screen; do sleep 0.2; done; printf '\\003')`;
-    const { code, output: said } = await user.run(
+    const { code, output } = await user.run(
       `${typing} | script -qfec 'baton init --out none.yaml' screen`,
     );
-    expect(said).not.toMatch(/Error|Unexpected|Warning/);
+    expect(output).not.toMatch(/Error|Unexpected|Warning/);
     expect(code).toBe(130);
   });
   test("eject writes the same stack, prebuilt, and an update keeps sam's saved settings", async () => {

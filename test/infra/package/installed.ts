@@ -55,9 +55,9 @@ export const createShell = (name: string, node = process.execPath): Shell => {
       ).stdin?.end();
     });
   const must = async (line: string): Promise<string> => {
-    const { code, output: said } = await type(line);
-    if (code !== 0) throw new Error(`${line} ended with ${code}:\n${said.slice(-4_000)}`);
-    return said;
+    const { code, output } = await type(line);
+    if (code !== 0) throw new Error(`${line} ended with ${code}:\n${output.slice(-4_000)}`);
+    return output;
   };
   return { cwd, env, run: type, runOrThrow: must };
 };

@@ -26,7 +26,7 @@ export const functionItems: readonly Denied[] = [
     who: role('Assess'),
     action: 'dynamodb:GetItem',
     resource: table,
-    why: 'assess reads an item whose key is not told',
+    why: 'assess reads an item without a key in the context',
   },
   {
     who: role('Assess'),
@@ -40,14 +40,14 @@ export const functionItems: readonly Denied[] = [
     action: update,
     resource: table,
     context: attributes('lease#hub-1', 'pk', 'call', 'term'),
-    why: 'watch takes a term beside its call',
+    why: 'watch takes a term along with its wake-up signal',
   },
   {
     who: role('Watch'),
     action: update,
     resource: table,
     context: item('lease#hub-1'),
-    why: 'watch writes attributes that are not told',
+    why: 'watch writes without attributes in the context',
   },
   {
     who: role('Assess'),
@@ -68,7 +68,7 @@ export const functionItems: readonly Denied[] = [
     action: update,
     resource: table,
     context: item('lease#hub-1'),
-    why: 'take-term writes attributes that are not told',
+    why: 'take-term writes without attributes in the context',
   },
   {
     who: role('TakeTerm'),
@@ -110,7 +110,7 @@ export const functionItems: readonly Denied[] = [
     action: 'dynamodb:PutItem',
     resource: table,
     context: item('node#hub-1#i-1'),
-    why: "fence writes the node's own word",
+    why: "fence writes the node's own report",
   },
   {
     who: role('Fence'),
@@ -194,7 +194,7 @@ export const functionItems: readonly Denied[] = [
     action: 'dynamodb:PutItem',
     resource: table,
     context: item('config#hub-1'),
-    why: 'answer makes somebody an approver',
+    why: 'answer adds an approver',
   },
   {
     who: role('Survey'),
@@ -228,7 +228,7 @@ export const functionItems: readonly Denied[] = [
     who: role('Survey'),
     action: 'dynamodb:UpdateTable',
     resource: table,
-    why: 'survey changes the table that it looks at',
+    why: 'survey reconfigures the table',
   },
   {
     who: role('Relay'),
@@ -263,7 +263,7 @@ export const functionItems: readonly Denied[] = [
     action: update,
     resource: table,
     context: item('alert-test'),
-    why: 'the relay writes attributes that are not told',
+    why: 'the relay writes without attributes in the context',
   },
   {
     who: role('FenceTest'),
@@ -416,7 +416,7 @@ export const functionItems: readonly Denied[] = [
     action: 'dynamodb:PutItem',
     resource: table,
     context: item('breaker#clearance'),
-    why: 'take-term ends the freeze that it is held by',
+    why: 'take-term clears the freeze that blocks it',
   },
   {
     who: role('Assess'),
@@ -451,7 +451,7 @@ export const functionItems: readonly Denied[] = [
     action: update,
     resource: table,
     context: item('watcher#far'),
-    why: "watch takes another vantage's watch",
+    why: "watch takes over another vantage's watcher",
   },
   {
     who: role('Watch'),
@@ -466,7 +466,7 @@ export const functionItems: readonly Denied[] = [
     action: update,
     resource: table,
     context: item('watcher#home'),
-    why: "a vantage takes the home's watch",
+    why: 'a vantage takes over the home watcher',
     in: 'vantage',
   },
   {

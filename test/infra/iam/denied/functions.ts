@@ -153,7 +153,7 @@ const calls: readonly Denied[] = [
     who: role('Answer'),
     action: 'states:StartExecution',
     resource: stateMachine,
-    why: 'who counts answers starts failovers',
+    why: 'answer starts a failover',
   },
   {
     who: role('Answer'),
@@ -165,7 +165,7 @@ const calls: readonly Denied[] = [
     who: role('Slack'),
     action: 'states:StartExecution',
     resource: stateMachine,
-    why: 'who counts presses starts failovers',
+    why: 'slack starts a failover',
   },
   {
     who: role('Slack'),
@@ -179,7 +179,7 @@ const calls: readonly Denied[] = [
     action: 'dynamodb:PutItem',
     resource: table,
     context: item('config#hub-1'),
-    why: 'slack makes itself approvers',
+    why: 'slack adds approvers',
   },
   {
     who: role('Slack'),
@@ -199,14 +199,14 @@ const calls: readonly Denied[] = [
     action: 'dynamodb:PutItem',
     resource: table,
     context: item('slack#hub-1.t1.e'),
-    why: 'slack writes what was said',
+    why: 'slack writes the record of posted messages',
   },
   {
     who: role('Announce'),
     action: 'dynamodb:PutItem',
     resource: table,
     context: item('approval#a'),
-    why: 'who tells also answers',
+    why: 'announce approves',
   },
   {
     who: role('Announce'),
@@ -237,7 +237,7 @@ const calls: readonly Denied[] = [
       ...attributes('approval#a', 'id', 'token'),
       'dynamodb:Select': 'SPECIFIC_ATTRIBUTES',
     },
-    why: 'announce asks for the task token by name',
+    why: 'announce requests the task token by name',
   },
   {
     who: role('Announce'),
@@ -264,7 +264,12 @@ const calls: readonly Denied[] = [
     resource: execution,
     why: 'announce ends failovers',
   },
-  { who: role('Announce'), action: 'sns:Publish', resource: topic, why: 'announce tells itself' },
+  {
+    who: role('Announce'),
+    action: 'sns:Publish',
+    resource: topic,
+    why: 'announce publishes to its own topic',
+  },
   {
     who: role('Announce'),
     action: 'ssm:GetParameter',
@@ -360,7 +365,7 @@ const calls: readonly Denied[] = [
     who: role('Relay'),
     action: 'sns:Publish',
     resource: topic,
-    why: 'the relay tells itself, for ever',
+    why: 'the relay publishes to its own topic, in an endless loop',
   },
   {
     who: role('Relay'),
@@ -396,7 +401,7 @@ const calls: readonly Denied[] = [
     who: role('Answer'),
     action: 'lambda:InvokeFunction',
     resource: functionArn('take-term'),
-    why: 'answer calls take-term past the workflow',
+    why: 'answer invokes take-term, bypassing the workflow',
   },
   {
     who: role('Watch'),
@@ -408,7 +413,7 @@ const calls: readonly Denied[] = [
     who: role('Assess'),
     action: 'sns:Publish',
     resource: topic,
-    why: 'assess writes to people in the name of Baton',
+    why: 'assess publishes an alert',
   },
   {
     who: role('Assess'),
@@ -469,7 +474,7 @@ const calls: readonly Denied[] = [
     who: role('Warm'),
     action: 'lambda:InvokeFunction',
     resource: functionArn('answer'),
-    why: 'a warm-up answers as somebody else',
+    why: 'a warm-up approves under another name',
   },
   {
     who: role('Warm'),

@@ -61,7 +61,7 @@ export const keys: readonly Denied[] = [
     action: 'kms:CreateGrant',
     resource: custody,
     context: grant({ 'kms:GranteePrincipal': roleArn('baton-assess') }),
-    why: 'a grant to a role that is no node',
+    why: 'a grant to a role that is not a node',
   },
   {
     who: role('ReleaseKey'),
@@ -75,7 +75,7 @@ export const keys: readonly Denied[] = [
     action: 'kms:CreateGrant',
     resource: custody,
     context: grant({ 'kms:GranteePrincipal': `arn:aws:iam::${account}:user/robin` }),
-    why: 'a grant to a person',
+    why: 'a grant to an operator',
   },
   {
     who: role('ReleaseKey'),
@@ -158,7 +158,7 @@ export const keys: readonly Denied[] = [
     who: role('ReleaseKey'),
     action: 'kms:RevokeGrant',
     resource: custody,
-    why: 'release-key takes a grant back',
+    why: 'release-key revokes a grant',
   },
   {
     who: role('Assess'),

@@ -29,7 +29,7 @@ export const nodes: readonly Denied[] = [
     action: 'dynamodb:PutItem',
     resource: table,
     context: report('watch#hub-1#silent#home'),
-    why: 'a node says that the holder is silent, so that its power is cut at once',
+    why: 'a node marks the holder as silent, so that its power is cut immediately',
   },
   {
     who: own,
@@ -95,16 +95,21 @@ export const nodes: readonly Denied[] = [
     action: 'dynamodb:PutItem',
     resource: table,
     context: item(ownReport),
-    why: 'a write whose attributes are not told',
+    why: 'a write without attributes in its context',
   },
   {
     who: own,
     action: 'dynamodb:PutItem',
     resource: table,
     context: { 'dynamodb:Attributes': guardItem },
-    why: 'a write whose key is not told',
+    why: 'a write without a key in its context',
   },
-  { who: own, action: 'dynamodb:GetItem', resource: table, why: 'a read whose key is not told' },
+  {
+    who: own,
+    action: 'dynamodb:GetItem',
+    resource: table,
+    why: 'a read without a key in its context',
+  },
   {
     who: own,
     action: 'dynamodb:UpdateItem',
@@ -117,7 +122,7 @@ export const nodes: readonly Denied[] = [
     action: 'dynamodb:DeleteItem',
     resource: table,
     context: item(ownReport),
-    why: 'a node deletes its report, and with it its floor',
+    why: 'a node deletes its report, and with it its highest term seen',
   },
   {
     who: own,
@@ -182,21 +187,21 @@ export const nodes: readonly Denied[] = [
     action: 'dynamodb:GetItem',
     resource: table,
     context: item('lease#hub-1'),
-    why: 'a role without tags is no node',
+    why: 'a role without tags is not a node',
   },
   {
     who: node({ tags: { 'baton-validator': 'hub-1' } }),
     action: 'dynamodb:PutItem',
     resource: table,
     context: report('node#hub-1#'),
-    why: 'a role that does not say which node it is reports nothing',
+    why: 'a role without a node tag cannot report',
   },
   {
     who: node({ tags: { 'baton-validator': '*', 'baton-node': '*' } }),
     action: 'dynamodb:GetItem',
     resource: table,
     context: item('lease#hub-2'),
-    why: 'a star in a tag is no pattern',
+    why: 'a star in a tag is not a wildcard',
   },
   {
     who: node({
@@ -237,7 +242,7 @@ export const nodes: readonly Denied[] = [
     action: 'kms:ReEncryptFrom',
     resource: custody,
     context: sealedFor('2'),
-    why: 'a node seals a key for somebody else',
+    why: 'a node seals a key for another node',
   },
   {
     who: own,

@@ -118,7 +118,7 @@ export const others: readonly Denied[] = [
       'kms:ViaService': 'dynamodb.us-east-1.amazonaws.com',
       'kms:GrantIsForAWSResource': 'false',
     },
-    why: "somebody gives a grant on the table's key that is not DynamoDB's own",
+    why: "a user creates a grant on the table's key that is not for DynamoDB",
   },
   {
     who: { service: 'cloudwatch.amazonaws.com' },
@@ -132,7 +132,7 @@ export const others: readonly Denied[] = [
     action: 'sns:Publish',
     resource: topic,
     context: { 'aws:SourceAccount': '999999999999' },
-    why: "another account's alarm writes to people",
+    why: "another account's alarm publishes to the topic",
   },
   {
     who: { service: 'events.amazonaws.com' },
@@ -178,7 +178,7 @@ export const others: readonly Denied[] = [
   {
     who: { user: 'robin' },
     ...assume('baton-approver', { ...withMfa, 'sts:RoleSessionName': 'alex' }),
-    why: "a session under somebody else's name",
+    why: "a session under another user's name",
   },
   {
     who: admin,
@@ -190,7 +190,7 @@ export const others: readonly Denied[] = [
     action: 'sts:AssumeRole',
     resource: 'FailoverRole',
     context: { 'aws:SourceAccount': account, 'aws:SourceArn': `${stateMachine}-other` },
-    why: "another workflow takes the workflow's role",
+    why: "another workflow assumes the workflow's role",
   },
   {
     who: { service: 'scheduler.amazonaws.com' },
@@ -200,12 +200,12 @@ export const others: readonly Denied[] = [
       'aws:SourceAccount': '999999999999',
       'aws:SourceArn': 'arn:aws:scheduler:us-east-1:999999999999:schedule-group/default',
     },
-    why: "another account's schedule takes the schedule's role",
+    why: "another account's schedule assumes the schedule's role",
   },
   {
     who: { service: 'ec2.amazonaws.com' },
     action: 'sts:AssumeRole',
     resource: 'ReleaseKeyRole',
-    why: 'a machine takes the role of a function',
+    why: "a machine assumes a function's role",
   },
 ];
