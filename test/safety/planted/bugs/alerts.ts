@@ -8,8 +8,8 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/alerts/send.ts',
-        'how = refusedBy(answer.status);',
-        'how = `${refusedBy(answer.status)}: ${answer.body}`;',
+        'reason = describeRefusal(response.status);',
+        'reason = `${describeRefusal(response.status)}: ${response.body}`;',
       ),
     ],
     catchers: [test('adapters/alerts/send.test.ts')],
@@ -20,18 +20,18 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/alerts/post.ts',
-        "knownError.test(code) ? code : 'the connection failed'",
-        "knownError.test(code) ? `${code} ${request.url}` : 'the connection failed'",
+        "errorCodePattern.test(code) ? code : 'the connection failed'",
+        "errorCodePattern.test(code) ? `${code} ${request.url}` : 'the connection failed'",
       ),
       edit(
         'adapters/alerts/post.ts',
-        'const whyOf = (error: unknown, signal: AbortSignal)',
-        'const whyOf = (error: unknown, signal: AbortSignal, request: Request)',
+        'const toNoResponseError = (error: unknown, signal: AbortSignal)',
+        'const toNoResponseError = (error: unknown, signal: AbortSignal, request: DestinationRequest)',
       ),
       edit(
         'adapters/alerts/post.ts',
-        'throw whyOf(error, signal);',
-        'throw whyOf(error, signal, request);',
+        'throw toNoResponseError(error, signal);',
+        'throw toNoResponseError(error, signal, request);',
       ),
     ],
     catchers: [test('adapters/alerts/send.test.ts')],
@@ -54,7 +54,7 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/alerts/post.ts',
-        '      else if (!found.every(({ address }) => mayCallAddress(address))) callback(inside(), []);\n',
+        'else if (!addresses.every(({ address }) => isAllowed(address)))\n        callback(forbiddenAddress(), []);',
         '',
       ),
     ],
@@ -67,8 +67,8 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/alerts/alert.ts',
-        "key: keyOf(stack, 'alarm', alarm)",
-        "key: keyOf(stack, 'alarm', `${alarm}:${sns.MessageId}`)",
+        "key: buildKey(stack, 'alarm', alarm)",
+        "key: buildKey(stack, 'alarm', `${alarm}:${sns.MessageId}`)",
       ),
     ],
     catchers: [test('adapters/alerts/alert.test.ts')],
@@ -79,8 +79,8 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/relay.ts',
-        'if (before.includes(name))',
-        "if (before.includes(''))",
+        'if (alreadyDelivered.includes(name))',
+        "if (alreadyDelivered.includes(''))",
       ),
     ],
     catchers: [test('functions/operators/relay.test.ts')],
@@ -91,8 +91,8 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/relay.ts',
-        'if (missed.length === 0) { return',
-        'if (missed.length <= outcomes.length) { return',
+        'if (failures.length === 0) {\n    return',
+        'if (failures.length <= outcomes.length) { return',
       ),
     ],
     catchers: [test('functions/operators/relay.test.ts')],
@@ -100,7 +100,13 @@ export const alertBugs: readonly Bug[] = [
   {
     name: 'relay-signs-only-the-body',
     story: 'The signature omits the id and timestamp, so a captured request can be replayed.',
-    edits: [edit('adapters/alerts/webhook.ts', '`${of.id}.${of.seconds}.${of.body}`', 'of.body')],
+    edits: [
+      edit(
+        'adapters/alerts/webhook.ts',
+        '`${message.id}.${message.seconds}.${message.body}`',
+        'message.body',
+      ),
+    ],
     catchers: [test('adapters/alerts/destinations.test.ts')],
   },
   {
@@ -109,8 +115,8 @@ export const alertBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/alerts/telegram.ts',
-        'escaped(cut(alert.text, longestText))',
-        'cut(alert.text, longestText)',
+        'escapeHtml(truncate(alert.text, maxTextLength))',
+        'truncate(alert.text, maxTextLength)',
       ),
     ],
     catchers: [test('adapters/alerts/destinations.test.ts')],

@@ -9,7 +9,7 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/approval.ts',
-        "  if (record.planHash !== planHash) return no('it was given to another plan');\n",
+        "if (record.planHash !== planHash) return reject('it was given to another plan');",
         '',
       ),
     ],
@@ -21,12 +21,12 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/approval.ts',
-        "  if (record.planHash !== planHash) return no('it was given to another plan');\n",
+        "if (record.planHash !== planHash) return reject('it was given to another plan');",
         '',
       ),
       edit(
         'core/safety/approval.ts',
-        "if (record.validator !== plan.validator || record.execution !== plan.execution) { return no('it was given to another execution'); }",
+        "if (record.validator !== plan.validator || record.execution !== plan.execution) {\n    return reject('it was given to another execution');\n  }",
         '',
       ),
     ],
@@ -38,7 +38,7 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/approvals/count-answer.ts',
-        "if (given.atMs >= record.expiresAtMs) { return refused('ApprovalExpired', 'the time to answer has passed'); }",
+        "if (decision.atMs >= record.expiresAtMs) {\n    return refuse('ApprovalExpired', 'the time to answer has passed');\n  }",
         '',
       ),
     ],
@@ -51,12 +51,12 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/approvals/count-answer.ts',
-        'personOf(given.by) === personOf(record.requester)',
-        'given.by === record.requester',
+        'getPrincipalName(decision.by) === getPrincipalName(record.requester)',
+        'decision.by === record.requester',
       ),
       edit(
         'core/safety/approval.ts',
-        'personOf(by) !== personOf(plan.cause.by)',
+        'getPrincipalName(by) !== getPrincipalName(plan.cause.by)',
         'by !== plan.cause.by',
       ),
     ],
@@ -68,10 +68,14 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/approvals/count-answer.ts',
-        'record.decisions.some(({ by }) => personOf(by) === personOf(given.by))',
-        'record.decisions.some(({ by }) => by === given.by)',
+        'record.decisions.some(({ by }) => getPrincipalName(by) === getPrincipalName(decision.by))',
+        'record.decisions.some(({ by }) => by === decision.by)',
       ),
-      edit('core/safety/approval.ts', '.map(({ by }) => personOf(by)),', '.map(({ by }) => by),'),
+      edit(
+        'core/safety/approval.ts',
+        '.map(({ by }) => getPrincipalName(by)),',
+        '.map(({ by }) => by),',
+      ),
     ],
     catchers: [full('approval-of-two', 30_000)],
   },
@@ -81,7 +85,7 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/approvals/count-answer.ts',
-        "given.answer === 'deny' ? 'denied' : byQuorum",
+        "decision.answer === 'deny' ? 'denied' : byQuorum",
         'byQuorum',
       ),
     ],
@@ -93,8 +97,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/answer.ts',
-        '({ by: callerOf(event), request: bodyOf(event, answerRequest) });',
-        '{\n  const { by = callerOf(event), ...request } = bodyOf(event, answerRequest.extend({ by: answerRequest.shape.statement }));\n  return { by, request };\n};',
+        '({\n  by: getCaller(event),\n  request: parseBody(event, decisionRequest),\n});',
+        '{\n  const { by = getCaller(event), ...request } = parseBody(event, decisionRequest.extend({ by: decisionRequest.shape.statement }));\n  return { by, request };\n};',
       ),
     ],
     catchers: [test('functions/operators/answer.test.ts')],
@@ -105,8 +109,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/answer.ts',
-        'by: callerOf(event)',
-        "by: (event as any)?.headers?.['x-user-arn'] ?? callerOf(event)",
+        'by: getCaller(event)',
+        "by: (event as any)?.headers?.['x-user-arn'] ?? getCaller(event)",
       ),
     ],
     catchers: [test('functions/operators/answer.test.ts')],
@@ -118,8 +122,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/record-decision.ts',
-        'if (!record.planHash.startsWith(asked.plan)) {',
-        'if (asked.plan.length < 8) {',
+        'if (!record.planHash.startsWith(request.plan)) {',
+        'if (request.plan.length < 8) {',
       ),
     ],
     catchers: [test('functions/operators/record-decision.test.ts')],
@@ -131,8 +135,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/record-decision.ts',
-        '  const before = alreadyGiven',
-        "  const eager = { ...record, state: given.answer === 'deny' ? 'denied' : 'approved', decisions: [...record.decisions, given] } as const;\n  await tellExecution(deps, eager, signal);\n  const before = alreadyGiven",
+        'const duplicate =\n    findClosingDuplicate',
+        "const eager = { ...record, state: decision.answer === 'deny' ? 'denied' : 'approved', decisions: [...record.decisions, decision] } as const;\n  await resumeExecution(deps, eager, signal);\n  const duplicate = findClosingDuplicate",
       ),
     ],
     catchers: [test('functions/operators/record-decision.test.ts')],
@@ -143,13 +147,13 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/approvals/answer.ts',
-        'answerReply = z.strictObject({',
-        'answerReply = z.looseObject({',
+        'decisionResponse = z.strictObject({',
+        'decisionResponse = z.looseObject({',
       ),
       edit(
         'functions/operators/record-decision.ts',
-        '    state: stored.state,\n    counted,',
-        '    ...stored,\n    counted,',
+        'state: stored.state,\n    counted,',
+        '...stored,\n    counted,',
       ),
     ],
     catchers: [test('functions/operators/answer.test.ts')],
@@ -161,8 +165,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/record-decision.ts',
-        'alreadyGiven(record, given) ?? stillCounted(record, given)',
-        'stillCounted(record, given)',
+        'findClosingDuplicate(record, decision) ?? findPendingDuplicate(record, decision)',
+        'findPendingDuplicate(record, decision)',
       ),
     ],
     catchers: [test('functions/operators/record-decision.test.ts')],
@@ -173,10 +177,15 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/slack.ts',
-        '  const settings = await deps.slackSettings.read(signal);',
-        '  const asked = requestOf(input.body);\n  const settings = await deps.slackSettings.read(signal);',
+        'const settings = await deps.slackSettings.read(signal);',
+        'const request = parseSlackRequest(input.body);\n  const settings = await deps.slackSettings.read(signal);',
       ),
-      edit('functions/operators/slack.ts', '  const asked = requestOf(input.body);\n', '', [2, 2]),
+      edit(
+        'functions/operators/slack.ts',
+        'const request = parseSlackRequest(input.body);',
+        '',
+        [2, 2],
+      ),
     ],
     catchers: [test('functions/operators/slack.test.ts')],
   },
@@ -184,7 +193,9 @@ export const approvalBugs: readonly Bug[] = [
     name: 'slack-old-button-approves-a-new-plan',
     story:
       'A button press applies to whichever plan is waiting, so an old button approves a new plan.',
-    edits: [edit('functions/operators/slack-click.ts', ', id: click.approvalId }', ' }')],
+    edits: [
+      edit('functions/operators/slack-click.ts', ',\n      id: click.approvalId,\n    }', '}'),
+    ],
     catchers: [test('functions/operators/slack.test.ts')],
   },
   {
@@ -216,8 +227,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/slack-approver.ts',
-        'asked.guest || asked.team !== settings.team ?',
-        'asked.team !== settings.team ?',
+        'request.guest || request.team !== settings.team\n      ?',
+        'request.team !== settings.team ?',
       ),
     ],
     catchers: [test('functions/operators/slack-form.test.ts')],
@@ -229,7 +240,7 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/announce-thread.ts',
-        "  if (!(await slackThreads.claim(of.execution, of.mark, signal))) return 'before';\n",
+        "if (!(await slackThreads.claim(post.execution, post.dedupeKey, signal))) return 'before';",
         '',
       ),
     ],
@@ -250,8 +261,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/record-decision.ts',
-        '  if (before === null) { await requireSound(',
-        '  if (before !== null) { await requireSound(',
+        'if (duplicate === null) {\n    await validateAttestation(',
+        'if (duplicate !== null) { await validateAttestation(',
       ),
     ],
     catchers: [test('functions/operators/record-decision.test.ts')],
@@ -263,8 +274,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/operators/require-stopped.ts',
-        'if (saysUnseen(of.statement) && !isHurried)',
-        'if (!isHurried)',
+        'if (acknowledgesChainNotSeen(options.statement) && !ranOutOfTime)',
+        'if (!ranOutOfTime)',
       ),
     ],
     catchers: [test('functions/operators/record-decision.test.ts')],
@@ -287,11 +298,15 @@ export const approvalBugs: readonly Bug[] = [
     story:
       'The starting watermark is read before the old signer has stopped, so its last blocks are signed again.',
     edits: [
-      edit('cli/apply/apply.ts', '  const floors = await readFloors(context, newKeys);\n', ''),
       edit(
         'cli/apply/apply.ts',
-        '  const silence = await confirmSilence(',
-        '  const floors = await readFloors(context, newKeys);\n  const silence = await confirmSilence(',
+        'const watermarks = await readStartingWatermarks(context, newKeys);',
+        '',
+      ),
+      edit(
+        'cli/apply/apply.ts',
+        'const silence = await confirmSilence(',
+        'const watermarks = await readStartingWatermarks(context, newKeys);\n  const silence = await confirmSilence(',
       ),
     ],
     catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
@@ -302,8 +317,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'cli/recover/recover.ts',
-        "  if (next.step === 'start') { await requireLost(",
-        "  if (next.step === 'done') { await requireLost(",
+        "if (next.step === 'start') {\n    await requireLost(",
+        'if (false as boolean) {\n    await requireLost(',
       ),
     ],
     catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
@@ -315,8 +330,8 @@ export const approvalBugs: readonly Bug[] = [
     edits: [
       edit(
         'cli/plan/watermarks.ts',
-        '  if (height <= head + farAhead) return null;',
-        '  if (height >= 0) return null;',
+        'if (height <= head + maxLeadOverHead) return null;',
+        'if (height >= 0) return null;',
       ),
     ],
     catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
@@ -325,7 +340,7 @@ export const approvalBugs: readonly Bug[] = [
     name: 'relaunch-keeps-the-old-watermark',
     story:
       "A changed chain id is applied like any other change, and keeps the old chain's watermark.",
-    edits: [edit('cli/plan/watermarks.ts', '(await ofAnotherChain(context, change)) ?? ', '')],
+    edits: [edit('cli/plan/watermarks.ts', '(await checkChainChange(context, change)) ??', '')],
     catchers: [test('test/integration/cli/enrolment-checks.test.ts')],
   },
 ];

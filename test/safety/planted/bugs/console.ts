@@ -8,8 +8,8 @@ export const consoleBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/cache/heartbeat.ts',
-        'known.roseMs !== null && elapsedMs(known.roseMs, atMs) < this.#withinMs',
-        'known.roseMs !== null',
+        'previous.increasedMs !== null && elapsedMs(previous.increasedMs, atMs) < this.#withinMs',
+        'previous.increasedMs !== null',
       ),
     ],
     catchers: [test('functions/cache/heartbeat.test.ts')],
@@ -20,8 +20,8 @@ export const consoleBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/view/steps.ts',
-        "startedMs: event.atMs, sentence: '' };",
-        'startedMs: event.atMs, sentence: JSON.stringify(event) };',
+        "startedMs: event.atMs, sentence: ''",
+        'startedMs: event.atMs, sentence: JSON.stringify(event)',
       ),
     ],
     catchers: [test('functions/operators/console.test.ts')],
@@ -30,7 +30,11 @@ export const consoleBugs: readonly Bug[] = [
     name: 'console-reason-as-markup',
     story: 'Values are not escaped, although a pause reason is free text.',
     edits: [
-      edit('functions/console/html.ts', 'return escaped(String(value));', 'return String(value);'),
+      edit(
+        'functions/console/html.ts',
+        'return escapeText(String(value));',
+        'return String(value);',
+      ),
     ],
     catchers: [test('functions/console/page.test.ts')],
   },
@@ -38,7 +42,7 @@ export const consoleBugs: readonly Bug[] = [
     name: 'console-accepts-any-host',
     story: 'The local console ignores the Host header, which allows DNS rebinding.',
     edits: [
-      edit('cli/local/web/server.ts', 'return host === own && ', 'return host !== undefined && '),
+      edit('cli/local/web/server.ts', 'return host === own &&', 'return host !== undefined &&'),
     ],
     catchers: [test('cli/local/web/server.slow.test.ts')],
   },

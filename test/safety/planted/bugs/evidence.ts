@@ -33,12 +33,12 @@ export const evidenceBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/proofs.ts',
-        "if (of.nonce !== nonceOf(lease, of.attempt)) { return none('the command was not sent for this term of this execution'); }",
+        "if (command.nonce !== deriveNonce(lease, command.attempt)) {\n    return noProof('the command was not sent for this term of this execution');\n  }",
         '',
       ),
       edit(
         'core/safety/proofs.ts',
-        'data.validator !== lease.validator || data.term !== lease.term || data.nonce !== of.nonce',
+        'data.validator !== lease.validator ||\n    data.term !== lease.term ||\n    data.nonce !== command.nonce',
         'data.validator !== lease.validator',
       ),
     ],
@@ -50,8 +50,8 @@ export const evidenceBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/proofs.ts',
-        'if (of.instance !== lease.holder)',
-        'if (!/^m?i-/.test(of.instance))',
+        'if (command.instance !== lease.holder)',
+        'if (!/^m?i-/.test(command.instance))',
       ),
     ],
     catchers: [quick('stop')],
@@ -77,7 +77,7 @@ export const evidenceBugs: readonly Bug[] = [
   {
     name: 'lapse-without-drift',
     story: 'The wait for a lapse does not allow for clock drift.',
-    edits: [edit('core/safety/timing.ts', 'leaseMs * (1 + of.drift)', 'leaseMs')],
+    edits: [edit('core/safety/timing.ts', 'leaseMs * (1 + tolerances.drift)', 'leaseMs')],
     catchers: [quick('lapse')],
   },
   {
@@ -87,8 +87,8 @@ export const evidenceBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/timing.ts',
-        '(leaseMs * (1 + of.drift)) / (1 - of.drift)',
-        'leaseMs * (1 + of.drift)',
+        '(leaseMs * (1 + tolerances.drift)) / (1 - tolerances.drift)',
+        'leaseMs * (1 + tolerances.drift)',
       ),
     ],
     catchers: [quick('lapse')],
@@ -96,7 +96,7 @@ export const evidenceBugs: readonly Bug[] = [
   {
     name: 'lapse-armed-in-any-term',
     story: 'A guard that was armed in an earlier term counts as armed.',
-    edits: [edit('core/safety/proofs.ts', ' || report.armedTerm !== lease.releasedTerm', '')],
+    edits: [edit('core/safety/proofs.ts', '|| report.armedTerm !== lease.releasedTerm', '')],
     catchers: [quick('lapse')],
   },
   {
@@ -109,7 +109,11 @@ export const evidenceBugs: readonly Bug[] = [
     name: 'attestation-by-the-requester',
     story: 'The proof does not check that the attester differs from the requester.',
     edits: [
-      edit('core/safety/proofs.ts', ' && personOf(by) !== personOf(record.requester) &&', ' &&'),
+      edit(
+        'core/safety/proofs.ts',
+        '&&\n    getPrincipalName(by) !== getPrincipalName(record.requester) &&',
+        '&&',
+      ),
     ],
     catchers: [quick('attest')],
   },
@@ -119,7 +123,7 @@ export const evidenceBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/proofs.ts',
-        'personOf(by) !== personOf(record.requester)',
+        'getPrincipalName(by) !== getPrincipalName(record.requester)',
         'by !== record.requester',
       ),
     ],
@@ -129,10 +133,10 @@ export const evidenceBugs: readonly Bug[] = [
     name: 'attestation-of-another-term',
     story: 'The newest attestation about the node counts, whichever execution requested it.',
     edits: [
-      edit('core/safety/proofs.ts', 'record.term !== lease.term || ', ''),
+      edit('core/safety/proofs.ts', 'record.term !== lease.term ||', ''),
       edit(
         'core/safety/proofs.ts',
-        "if (record.execution !== lease.claim) { return none('the attestation was given to another execution'); }",
+        "if (record.execution !== lease.claim) {\n    return noProof('the attestation was given to another execution');\n  }",
         '',
       ),
     ],
@@ -144,8 +148,8 @@ export const evidenceBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/proofs.ts',
-        'new Set(stated.map(({ by }) => personOf(by)))',
-        'new Set(stated.map(({ by }) => by))',
+        'new Set(statements.map(({ by }) => getPrincipalName(by)))',
+        'new Set(statements.map(({ by }) => by))',
       ),
     ],
     catchers: [quick('attest')],
@@ -157,8 +161,8 @@ export const evidenceBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/seek-proof.ts',
-        "found.outcome === 'proof' ? found : whole",
-        'found && whole',
+        "result.outcome === 'proof' ? result : allResults",
+        'result && allResults',
       ),
     ],
     catchers: [test('functions/failover/fence.test.ts')],
@@ -167,11 +171,11 @@ export const evidenceBugs: readonly Bug[] = [
     name: 'unreadable-fence-test-is-ignored',
     story: 'An unreadable record is left out of the fence test metrics, so no alarm fires.',
     edits: [
-      edit('functions/watch/survey-tests.ts', '  if (unseen) return;\n', ''),
+      edit('functions/watch/survey-tests.ts', 'if (readFailed) return;', ''),
       edit(
         'functions/watch/survey-tests.ts',
-        'ageHours } = fenceTotals(seen',
-        'ageHours } = fenceTotals(unseen ? [] : seen',
+        'ageHours } = fenceTotals(records',
+        'ageHours } = fenceTotals(readFailed ? [] : records',
       ),
     ],
     catchers: [test('functions/watch/survey.test.ts')],

@@ -8,18 +8,18 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/fence-command.ts',
-        'const none = (reason: string)',
-        'const activeOf = ({ config, lease }) => config.nodes.find(({ name }) => name === config.holder)?.id ?? lease.holder;\nconst none = (reason: string)',
+        'const noProof = (reason: string)',
+        'const activeOf = ({ config, lease }: FenceCommandContext) => config.nodes.find(({ name }) => name === config.holder)?.id ?? lease.holder;\nconst noProof = (reason: string)',
       ),
       edit(
         'functions/failover/fence-command.ts',
-        'sendOnce({ node: lease.holder, site',
-        'sendOnce({ node: activeOf(look), site',
+        'sendOnce(\n    {\n      node: lease.holder,\n      site',
+        'sendOnce({ node: activeOf(context), site',
       ),
       edit(
         'functions/failover/fence-command.ts',
-        'result({ commandId, node: lease.holder, site',
-        'result({ commandId, node: activeOf(look), site',
+        'result(\n    { commandId, node: lease.holder, site',
+        'result({ commandId, node: activeOf(context), site',
       ),
     ],
     catchers: [sim('--seeds', '80'), test('functions/failover/fence.test.ts')],
@@ -30,8 +30,9 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/fence-command.ts',
-        '  const proof =\n',
-        "  if (result.outcome === 'unknown') {\n    const how = 'SSM cannot reach the node any more: it is down.';\n    const at = { term: lease.term, atMs: deps.clock.epochMs(), how };\n    return { outcome: 'proof', evidence: { kind: 'stopped', node: lease.holder, by: `SSM command ${commandId}`, ...at } };\n  }\n  const proof =\n",
+        'const proof =',
+        "if (result.outcome === 'unknown') {\n    const how = 'SSM cannot reach the node any more: it is down.';\n    const at = { term: lease.term, atMs: deps.clock.epochMs(), how };\n    return { outcome: 'proof', evidence: { kind: 'stopped', node: lease.holder, by: `SSM command ${commandId}`, ...at } };\n  }\n  const proof =",
+        [1, 2],
       ),
     ],
     catchers: [sim('--seeds', '20'), test('functions/failover/fence.test.ts')],
@@ -42,7 +43,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/seek-proof.ts',
-        'kinds.filter((kind) => accepts(search.config.policy, kind))',
+        'kinds.filter((kind) => acceptsEvidence(search.config.policy, kind))',
         '(Object.keys(seekers) as EvidenceKind[])',
       ),
     ],
@@ -54,7 +55,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/release-key.ts',
-        "if (lease.phase !== 'FENCED' || !evidence || evidence.term !== lease.term || evidence.node !== lease.holder) {",
+        "if (\n    lease.phase !== 'FENCED' ||\n    !evidence ||\n    evidence.term !== lease.term ||\n    evidence.node !== lease.holder\n  ) {",
         'if (!evidence) {',
       ),
     ],
@@ -79,7 +80,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/release-key.ts',
-        'const head = await deps.chains.headOf(config, signal);',
+        'const head = await deps.chains.getHead(config, signal);',
         'const head = report?.height ?? null;',
       ),
     ],
@@ -96,8 +97,8 @@ export const functionBugs: readonly Bug[] = [
       ),
       edit(
         'functions/failover/release-key.ts',
-        '  const head = await deps.chains.headOf(config, signal);\n',
-        '  const head = heads.get(config.id) ?? (await deps.chains.headOf(config, signal));\n  heads.set(config.id, head);\n',
+        'const head = await deps.chains.getHead(config, signal);',
+        'const head = heads.get(config.id) ?? (await deps.chains.getHead(config, signal));\n  heads.set(config.id, head);',
       ),
     ],
     catchers: [test('functions/failover/release-key.test.ts')],
@@ -121,8 +122,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/take-term.ts',
-        '{ ...seen, term: plan.term, phase: plan.phase }',
-        'seen',
+        '{ ...lease, term: plan.term, phase: plan.phase }',
+        'lease',
       ),
     ],
     catchers: [sim('--seeds', '150'), test('functions/failover/take-term.test.ts')],
@@ -133,8 +134,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/take-term.ts',
-        'const verdict = approves({ record, plan, planHash });',
-        "const verdict = record?.state === 'approved' ? ({ ok: true } as const) : approves({ record, plan, planHash });",
+        'const verdict = checkApproval({ record, plan, planHash });',
+        "const verdict = record?.state === 'approved' ? ({ ok: true } as const) : checkApproval({ record, plan, planHash });",
       ),
     ],
     catchers: [test('functions/failover/take-term.test.ts')],
@@ -154,7 +155,7 @@ export const functionBugs: readonly Bug[] = [
   {
     name: 'stack-approval-setting-is-ignored',
     story: 'TakeTerm ignores the parameter ApprovalRequired.',
-    edits: [edit('functions/failover/take-term.ts', '|| deps.settings.approvalRequired ', '')],
+    edits: [edit('functions/failover/take-term.ts', '|| deps.settings.approvalRequired', '')],
     catchers: [test('functions/failover/take-term.test.ts')],
   },
   {
@@ -189,7 +190,7 @@ export const functionBugs: readonly Bug[] = [
       ),
       edit(
         'functions/failover/reinstate.ts',
-        '{ holder: lease.holder, sealed',
+        '{\n      holder: lease.holder,\n      sealed',
         '{ holder: input.holder, sealed',
       ),
     ],
@@ -200,7 +201,11 @@ export const functionBugs: readonly Bug[] = [
     story:
       "A signature that lands after the release counts as the new holder's, although the old holder's may have been in flight.",
     edits: [
-      edit('functions/failover/verify.ts', 'seen === null ? null : Math.max(seen, floor)', 'seen'),
+      edit(
+        'functions/failover/verify.ts',
+        'head === null ? null : Math.max(head, watermarkHeight)',
+        'head',
+      ),
     ],
     catchers: [sim('--seeds', '20'), test('functions/failover/verify.test.ts')],
   },
@@ -261,7 +266,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/release-key.ts',
-        '  // As late as can be: a grant alone is worth nothing.\n  await needClosedBreaker(deps, {}, signal);\n',
+        'await requireClosedBreaker(deps, {}, signal);',
         '',
       ),
     ],
@@ -271,7 +276,7 @@ export const functionBugs: readonly Bug[] = [
     name: 'breaker-not-read-before-a-reinstatement',
     story: 'Reinstate does not read the breaker, although it also releases a key.',
     edits: [
-      edit('functions/failover/reinstate.ts', '  await needClosedBreaker(deps, {}, signal);\n', ''),
+      edit('functions/failover/reinstate.ts', 'await requireClosedBreaker(deps, {}, signal);', ''),
     ],
     catchers: [test('functions/failover/breaker.test.ts')],
   },
@@ -282,8 +287,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/take-term.ts',
-        'may: (frozen) => fenceOnly(frozen, {',
-        'may: (frozen) => frozen.last !== 0 || fenceOnly(frozen, {',
+        'allow: (frozen) =>\n        mayFenceWhileFrozen(frozen, {',
+        'allow: (frozen) => frozen.last !== 0 || mayFenceWhileFrozen(frozen, {',
       ),
     ],
     catchers: [test('functions/failover/breaker.test.ts')],
@@ -291,14 +296,18 @@ export const functionBugs: readonly Bug[] = [
   {
     name: 'unreachable-breaker-is-closed',
     story: 'A failed read of the breaker counts as closed.',
-    edits: [edit('functions/queries/breaker.ts', '    throw error;\n', '    return null;\n')],
+    edits: [edit('functions/queries/breaker.ts', 'throw error;', 'return null;')],
     catchers: [test('functions/failover/breaker.test.ts')],
   },
   {
     name: 'corrupt-breaker-is-closed',
     story: 'A corrupt breaker item counts as closed.',
     edits: [
-      edit('functions/queries/breaker.ts', 'return unreadable(error.message);', 'return null;'),
+      edit(
+        'functions/queries/breaker.ts',
+        'return freezeAsUnreadable(error.message);',
+        'return null;',
+      ),
     ],
     catchers: [test('functions/failover/breaker.test.ts')],
   },
@@ -308,8 +317,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/assess.ts',
-        'frozenNow(deps, signal),',
-        'frozenNow(deps, signal).then((one) => (one?.open.every(({ atMs }) => deps.clock.epochMs() - atMs > 86_400_000) ? null : one)),',
+        'readFreeze(deps, signal),',
+        'readFreeze(deps, signal).then((one) => (one?.open.every(({ atMs }) => deps.clock.epochMs() - atMs > 86_400_000) ? null : one)),',
       ),
     ],
     catchers: [test('functions/failover/breaker.test.ts')],
@@ -320,8 +329,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/release-key.ts',
-        'atMs: deps.clock.epochMs() }, signal),\n  ]);\n  // As late',
-        'atMs: deps.clock.epochMs() }, signal).catch(() => false),\n  ]);\n  // As late',
+        'atMs: deps.clock.epochMs() },\n      signal,\n    ),\n  ]);',
+        'atMs: deps.clock.epochMs() }, signal).catch(() => false),\n  ]);',
       ),
     ],
     catchers: [test('functions/failover/quarantine.test.ts')],
@@ -332,7 +341,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/aws/keys.ts',
-        '({ validator, node, term: String(term) })',
+        '({\n  validator,\n  node,\n  term: String(term),\n})',
         '({ validator, node, ...(term > 0 ? {} : { term: String(term) }) })',
       ),
     ],
@@ -344,7 +353,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/fence-command.ts',
-        'sent.length < mostTries && waitedMs >= dueMs',
+        'sent.length < maxFenceCommands && waitedMs >= dueMs',
         'sent.length === 0 && waitedMs >= dueMs',
       ),
     ],
@@ -353,7 +362,7 @@ export const functionBugs: readonly Bug[] = [
   {
     name: 'command-on-every-poll',
     story: 'A failed fence command is sent again on every poll, without back-off.',
-    edits: [edit('functions/failover/fence-command.ts', 'againMs * 2 ** last', '0')],
+    edits: [edit('functions/failover/fence-command.ts', 'retryDelayMs * 2 ** last', '0')],
     catchers: [test('functions/failover/fence-command.test.ts')],
   },
   {
@@ -375,8 +384,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/watch/hourly-limit.ts',
-        "  if (place === null) return { by: 'limit', sentence: '' };\n",
-        '  if (place === null) return start();\n',
+        "if (slot === null) return { by: 'limit', sentence: '' };",
+        'if (slot === null) return start();',
       ),
     ],
     catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
@@ -387,8 +396,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/watch/hourly-limit.ts',
-        'await limits.count(chain, { execution: name, nowMs }, signal);\n  if (place',
-        'await limits.count(chain, { execution: name, nowMs }, signal).catch(() => ({ isNew: true, atMs: 0 }));\n  if (place',
+        'await limits.count(chain, { execution: name, nowMs }, signal);\n  if (slot',
+        'await limits.count(chain, { execution: name, nowMs }, signal).catch(() => ({ isNew: true, atMs: 0 }));\n  if (slot',
       ),
     ],
     catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
@@ -399,8 +408,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/assess.ts',
-        'const held = await overLimit(deps, asked, signal);',
-        'const held = null as string | null;',
+        'const limitReason = await checkHourlyLimit(deps, startRequest, signal);',
+        'const limitReason = null as string | null;',
       ),
     ],
     catchers: [test('functions/watch/hourly-limit.integration.test.ts')],
@@ -423,7 +432,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/assess.ts',
-        '    await giveBack(deps, asked, assessment.code, signal);\n',
+        'await releaseLimitSlot(deps, startRequest, assessment.code, signal);',
         '',
       ),
     ],
@@ -435,7 +444,7 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/watch/hourly-limit.ts',
-        "  if (frozen) return { by: 'freeze', sentence: frozen.sentence };\n",
+        "if (frozen) return { by: 'freeze', sentence: frozen.sentence };",
         '',
       ),
     ],
@@ -445,7 +454,7 @@ export const functionBugs: readonly Bug[] = [
     name: 'cut-off-vantage-blames-the-validator',
     story:
       'A missing vote counts against the validator, even if the vantage sees no other votes either.',
-    edits: [edit('chains/cometbft/probe.ts', '!waiting.othersVote || ', '')],
+    edits: [edit('chains/cometbft/probe.ts', '!round.othersVote ||', '')],
     catchers: [test('chains/cometbft/stalled-head.test.ts')],
   },
   {
@@ -455,8 +464,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/watch/watch-round.ts',
-        'before.lookedMs === null ? deps.lastHeads.carriedOn(heads, seen.memories, lookedMs) : seen.memories',
-        'seen.memories',
+        'before.probedMs === null\n      ? deps.lastHeads.restore(headsKey, result.memories, probedMs)\n      : result.memories',
+        'result.memories',
       ),
     ],
     catchers: [test('functions/watch/standstill.test.ts')],
@@ -467,8 +476,8 @@ export const functionBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/lower-floor.ts',
-        "'lower' in now && hashOf(now.lower) === hashOf(plan.lower) ? now.lower : null",
-        'now && plan.lower',
+        "'lower' in current && hashOf(current.lower) === hashOf(plan.lower) ? current.lower : null",
+        'current && plan.lower',
       ),
     ],
     catchers: [test('functions/failover/lower-floor.test.ts')],

@@ -6,7 +6,11 @@ export const gateBugs: readonly Bug[] = [
     name: 'arbiter-accepts-the-same-duty',
     story: 'The arbiter accepts a claim for a duty that is already claimed.',
     edits: [
-      edit('core/safety/arbiter.ts', 'compare(duty, mark) > 0;', 'compare(duty, mark) >= 0;'),
+      edit(
+        'core/safety/arbiter.ts',
+        'compareWatermarks(duty, current) > 0;',
+        'compareWatermarks(duty, current) >= 0;',
+      ),
     ],
     catchers: [quick('gate')],
   },
@@ -15,7 +19,7 @@ export const gateBugs: readonly Bug[] = [
     story:
       'The arbiter returns the stored signature for a claimed duty, even if the content differs.',
     edits: [
-      edit('core/safety/arbiter.ts', ' && found.claimed.content === claim.claimed.content', ''),
+      edit('core/safety/arbiter.ts', '&&\n  stored.claimed.content === claim.claimed.content', ''),
     ],
     catchers: [quick('gate')],
   },
@@ -26,7 +30,7 @@ export const gateBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/arbiter.ts',
-        "{ outcome: 'repeat', claimed: found.claimed }",
+        "{ outcome: 'repeat', claimed: stored.claimed }",
         "{ outcome: 'repeat', claimed: claim.claimed }",
       ),
     ],
@@ -38,8 +42,8 @@ export const gateBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/arbiter.ts',
-        'isAbove(claim.duty, found.watermark);',
-        '(found.claimed === null || isAbove(claim.duty, found.watermark));',
+        'isAbove(claim.duty, stored.watermark);',
+        '(stored.claimed === null || isAbove(claim.duty, stored.watermark));',
       ),
     ],
     catchers: [quick('gate')],
@@ -50,13 +54,13 @@ export const gateBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/privval/member-signer.ts',
-        "if (outcome.outcome === 'refused') return toldBy(outcome, prepared.claim.duty);",
+        "if (outcome.outcome === 'refused') return explainRefusal(outcome, prepared.claim.duty);",
         "const claimed = outcome.outcome === 'refused' ? prepared.claim.claimed : outcome.claimed;",
       ),
       edit(
         'chains/cometbft/privval/member-signer.ts',
-        'return this.#leave(duty, outcome.claimed, { key, extensionSignature: prepared.extensionSignature });',
-        'return this.#leave(duty, claimed, { key, extensionSignature: prepared.extensionSignature });',
+        'return this.#release(duty, outcome.claimed, {\n      key,\n      extensionSignature: prepared.extensionSignature,\n    });',
+        'return this.#release(duty, claimed, { key, extensionSignature: prepared.extensionSignature });',
       ),
     ],
     catchers: [sim('--gate', '--seeds', '10')],
@@ -68,7 +72,7 @@ export const gateBugs: readonly Bug[] = [
       edit(
         'chains/cometbft/privval/member-signer.ts',
         "if (outcome === null) return refuse(refusalCodes.arbiter, 'the arbiter does not answer');",
-        'if (outcome === null) return this.#leave(duty, prepared.claim.claimed, { key, extensionSignature: prepared.extensionSignature });',
+        'if (outcome === null) return this.#release(duty, prepared.claim.claimed, { key, extensionSignature: prepared.extensionSignature });',
       ),
     ],
     catchers: [sim('--gate', '--seeds', '10')],
@@ -79,7 +83,7 @@ export const gateBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/privval/member-signer.ts',
-        "if (this.#key !== key || !isOpen()) { return refuse(refusalCodes.notHolder, 'this node ceased to be a member while it signed'); }",
+        "if (this.#key !== key || !isOpen()) {\n        return refuse(refusalCodes.notHolder, 'this node ceased to be a member while it signed');\n      }",
         '',
       ),
     ],

@@ -6,7 +6,7 @@ export const guardBugs: readonly Bug[] = [
     name: 'deadline-from-the-reply',
     story: 'The deadline counts from the response to a read instead of its request.',
     edits: [
-      edit('guard/guard.ts', '    const sentMs = clock.steadyMs();\n', ''),
+      edit('guard/guard.ts', 'const sentMs = clock.steadyMs();', ''),
       edit(
         'guard/guard.ts',
         'const step = onRead(this.#hold, { sentMs, lease }',
@@ -19,7 +19,7 @@ export const guardBugs: readonly Bug[] = [
     name: 'start-without-a-stop',
     story:
       'A starting guard does not stop the validator, which may still be signing from before the restart.',
-    edits: [edit('guard/guard.ts', '    await this.#driver.demote(signal);\n', '')],
+    edits: [edit('guard/guard.ts', 'await this.#driver.demote(signal);', '')],
     catchers: [test('guard/guard.test.ts')],
   },
   {
@@ -28,8 +28,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'guard/guard.ts',
-        '{ relinquished: known?.relinquished?.term ?? 0, floor: known?.floor ?? 0 }',
-        '{ relinquished: 0, floor: known?.floor ?? 0 }',
+        '{\n      relinquished: lastReport?.relinquished?.term ?? 0,\n      highestTermSeen: lastReport?.floor ?? 0,\n    }',
+        '{ relinquished: 0, highestTermSeen: lastReport?.floor ?? 0 }',
       ),
       edit('guard/guard.ts', 'this.#hold = onRelinquished(this.#hold, relinquished.term);', ''),
     ],
@@ -39,11 +39,11 @@ export const guardBugs: readonly Bug[] = [
     name: 'armed-is-reported-after-opening',
     story: 'The guard reports that it is armed only after opening the gate.',
     edits: [
-      edit('guard/guard.ts', '        await this.#report({ ...word, signing: false });\n', ''),
+      edit('guard/guard.ts', 'await this.#report({ ...declaration, signing: false });', ''),
       edit(
         'guard/guard.ts',
-        '      this.#say(`The gate is open in term ${term}.`);\n      await this.#report({})',
-        '      this.#say(`The gate is open in term ${term}.`);\n      await this.#report({ ...word })',
+        'this.#log(`The gate is open in term ${term}.`);\n      await this.#tryReport()',
+        'this.#log(`The gate is open in term ${term}.`);\n      await this.#report({ ...declaration })',
       ),
     ],
     catchers: [test('guard/guard.test.ts')],
@@ -63,7 +63,7 @@ export const guardBugs: readonly Bug[] = [
       edit(
         'guard/guard.ts',
         'if (this.#driver.lostWatermark())',
-        'if (this.#driver.lostWatermark() && this.#active)',
+        'if (this.#driver.lostWatermark() && this.#isOpen)',
       ),
     ],
     catchers: [test('guard/guard.test.ts')],
@@ -74,8 +74,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'guard/guard.ts',
-        '      await this.#driver.demote(this.#stopSignal());\n      this.#active = false;\n      if (this.#options.unit)',
-        '      if (this.#options.unit)',
+        'await this.#driver.demote(this.#stopSignal());\n      this.#isOpen = false;\n      if (this.#options.unit)',
+        'if (this.#options.unit)',
       ),
     ],
     catchers: [test('guard/guard.test.ts')],
@@ -86,8 +86,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'guard/guard.ts',
-        'own === null ? null : highest(own, lease?.watermark?.kind === own.kind ? lease.watermark : null)',
-        'own',
+        'localWatermark === null\n          ? null\n          : maxWatermark(\n              localWatermark,\n              lease?.watermark?.kind === localWatermark.kind ? lease.watermark : null,\n            )',
+        'localWatermark',
       ),
     ],
     catchers: [test('guard/guard.test.ts')],
@@ -98,10 +98,10 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/privval/signer.ts',
-        '      this.#state.save(next);\n',
-        '      queueMicrotask(() => {\n        this.#last = next;\n        try {\n          this.#state.save(next);\n        } catch {\n          this.#key = null;\n        }\n      });\n',
+        'this.#state.save(next);',
+        'queueMicrotask(() => {\n        this.#last = next;\n        try {\n          this.#state.save(next);\n        } catch {\n          this.#key = null;\n        }\n      });',
       ),
-      edit('chains/cometbft/privval/signer.ts', '    this.#last = next;\n    return', '    return'),
+      edit('chains/cometbft/privval/signer.ts', 'this.#last = next;\n    return', 'return'),
     ],
     catchers: [test('chains/cometbft/privval/signer.test.ts')],
   },
@@ -111,7 +111,7 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/privval/signer.ts',
-        "      this.#key = null;\n      return { ok: false, code: refusalCodes.state, reason: 'the watermark could not be written' };\n",
+        "this.#key = null;\n      return { ok: false, code: refusalCodes.state, reason: 'the watermark could not be written' };",
         '',
       ),
     ],
@@ -122,11 +122,7 @@ export const guardBugs: readonly Bug[] = [
     story:
       "The signer keeps its key after a failed write, although the file's content is now unknown.",
     edits: [
-      edit(
-        'chains/cometbft/privval/signer.ts',
-        '      this.#key = null;\n      return {',
-        '      return {',
-      ),
+      edit('chains/cometbft/privval/signer.ts', 'this.#key = null;\n      return {', 'return {'),
     ],
     catchers: [test('chains/cometbft/privval/signer.test.ts')],
   },
@@ -137,7 +133,7 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/privval/signer.ts',
-        'return this.#isOpen() ? { ok: true',
+        'return this.#isOpen()\n      ? { ok: true',
         'return this.#key !== null ? { ok: true',
       ),
     ],
@@ -146,7 +142,7 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'watermark-without-a-sync',
     story: 'The watermark is written without fsync, for speed.',
-    edits: [edit('adapters/os/durable.ts', '    disk.fsyncSync(fd);\n', '', [1, 2])],
+    edits: [edit('adapters/os/durable.ts', 'disk.fsyncSync(fd);', '', [1, 2])],
     catchers: [test('chains/watermark-file-disk.test.ts')],
   },
   {
@@ -164,7 +160,7 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'key-kept-on-demote',
     story: 'The key stays on the node after its daemon has stopped.',
-    edits: [edit('chains/systemd/driver.ts', '    wipe(config.paths.keyDir);\n', '')],
+    edits: [edit('chains/systemd/driver.ts', 'wipe(config.paths.keyDir);', '')],
     catchers: [test('test/integration/node/systemd-driver.slow.test.ts')],
   },
   {
@@ -173,8 +169,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/os/commands.ts',
-        "if (!['loaded', 'masked'].includes(told.get('LoadState') ?? '')) return false;",
-        'if (told.size === 0) return true;',
+        "if (!['loaded', 'masked'].includes(properties.get('LoadState') ?? '')) return false;",
+        'if (properties.size === 0) return true;',
       ),
     ],
     catchers: [test('test/integration/node/systemd-driver.slow.test.ts')],
@@ -186,8 +182,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/os/commands.ts',
-        "tasks === '0' || empty(",
-        'noTasks.includes(tasks) || empty(',
+        "tasks === '0' ||\n    areEmpty(",
+        'noTasks.includes(tasks) || areEmpty(',
       ),
     ],
     catchers: [test('adapters/os/commands.test.ts')],
@@ -205,8 +201,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'guard/guard.ts',
-        '    } finally {\n      // A loop that throws',
-        '      await Promise.all([]);\n    } catch (error) {\n      throw error;\n    }\n    {\n      // A loop that throws',
+        'loopSignal),\n      ]);\n    } finally {',
+        'loopSignal),\n      ]);\n    } catch (error) {\n      throw error;\n    }\n    {',
       ),
     ],
     catchers: [test('guard/guard.test.ts')],
@@ -214,16 +210,14 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'other-loops-outlive-a-crash',
     story: 'The other loops continue after one has thrown, and can open the gate again.',
-    edits: [edit('guard/guard.ts', '      ending.abort();\n', '')],
+    edits: [edit('guard/guard.ts', 'stopLoops.abort();', '')],
     catchers: [test('guard/guard.test.ts')],
   },
   {
     name: 'one-loop-feeds-the-watchdog-for-all',
     story:
       'Any loop feeds the watchdog, so a guard that no longer reads the lease counts as alive.',
-    edits: [
-      edit('guard/watchdog.ts', '    if (late === undefined) this.feed();', '    this.feed();'),
-    ],
+    edits: [edit('guard/watchdog.ts', 'if (late === undefined) this.feed();', 'this.feed();')],
     catchers: [test('guard/watchdog.test.ts')],
   },
   {
@@ -250,8 +244,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'guard/preflight.ts',
-        '  if (filesStay && processStays(asked)) return [];',
-        '  if (mount !== null) return [];',
+        'if (areFilesExempt && isProcessExemptFromSwap(input)) return [];',
+        'if (mount !== null) return [];',
       ),
     ],
     catchers: [test('guard/preflight.test.ts')],
@@ -267,13 +261,15 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'surround-vote-is-signed',
     story: 'Only the target epoch is checked, so a surround vote is signed.',
-    edits: [edit('chains/ethereum/eip3076.ts', ' && vote.source >= before.source', '')],
+    edits: [edit('chains/ethereum/eip3076.ts', '&& vote.source >= previous.source', '')],
     catchers: [test('chains/ethereum/eip3076.test.ts')],
   },
   {
     name: 'vote-repeated-with-another-root',
     story: 'A vote for the same epochs is signed again, although its signing root differs.',
-    edits: [edit('chains/ethereum/eip3076.ts', ' && before.signingRoot === vote.signingRoot', '')],
+    edits: [
+      edit('chains/ethereum/eip3076.ts', '&&\n    previous.signingRoot === vote.signingRoot', ''),
+    ],
     catchers: [test('chains/ethereum/eip3076.test.ts')],
   },
   {
@@ -284,7 +280,7 @@ export const guardBugs: readonly Bug[] = [
       edit(
         'chains/ethereum/signer/ceiling.ts',
         'this.#reports += 1;',
-        'this.#reports += 1;\n    this.#standing.clear();',
+        'this.#reports += 1;\n    this.#possiblyStored.clear();',
       ),
     ],
     catchers: [test('chains/ethereum/signer/ceiling.test.ts')],
@@ -296,8 +292,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/ethereum/signer/signer.ts',
-        'given === undefined || given.toLowerCase() === hexOf(root) ? root',
-        "true ? Buffer.from((given ?? hexOf(root)).slice(2), 'hex')",
+        'claimedRoot === undefined || claimedRoot.toLowerCase() === toHex(root)\n      ? root',
+        "true ? Buffer.from((claimedRoot ?? toHex(root)).slice(2), 'hex')",
       ),
     ],
     catchers: [test('chains/ethereum/signer/signer.test.ts')],
@@ -308,8 +304,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/ethereum/signer/signer.ts',
-        'if (!isOpen() || mark === null)',
-        'if (mark === null)',
+        'if (!isOpen() || position === null)',
+        'if (position === null)',
       ),
     ],
     catchers: [test('chains/ethereum/signer/signer.test.ts')],
@@ -317,7 +313,7 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'record-without-a-sync',
     story: 'The slashing record is written without fsync, for speed.',
-    edits: [edit('chains/ethereum/signer/store.ts', '    this.#disk.fsyncSync(fd);\n', '')],
+    edits: [edit('chains/ethereum/signer/store.ts', 'this.#disk.fsyncSync(fd);', '')],
     catchers: [test('chains/ethereum/signer/store.test.ts')],
   },
   {
@@ -327,8 +323,9 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/ethereum/keymanager.ts',
-        '      reply = await this.#delete(publicKeys);\n',
-        '      await this.#delete(publicKeys);\n',
+        'reply = await this.#delete(publicKeys);',
+        'await this.#delete(publicKeys);',
+        [2, 2],
       ),
     ],
     catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
@@ -339,8 +336,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/ethereum/keymanager.ts',
-        'if (still.length > 0)',
-        'if (still.length > publicKeys.length)',
+        'if (remaining.length > 0)',
+        'if (remaining.length > publicKeys.length)',
       ),
     ],
     catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
@@ -351,8 +348,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'guard/peers/client.ts',
-        "if (!isSigned('answer', challenge, line, peer.publicKey)) { throw new Error('the answer is not signed by the guard that was asked'); }",
-        'void isSigned;',
+        "if (!hasValidSignature('answer', challenge, line, peer.publicKey)) {\n      throw new Error('the answer is not signed by the guard that was asked');\n    }",
+        'void hasValidSignature;',
       ),
     ],
     catchers: [test('guard/peers/peers.slow.test.ts')],
@@ -364,8 +361,8 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'guard/peers/wire.ts',
-        'signedText(purpose, challenge, line.heard as PeerQuestion | PeerAnswer)',
-        'signedText(purpose, challenge, (line as unknown as { said: PeerQuestion }).said)',
+        'signedText(purpose, challenge, line.heard as PromiseRequest | PromiseResponse)',
+        'signedText(purpose, challenge, (line as unknown as { said: PromiseRequest }).said)',
       ),
     ],
     catchers: [test('guard/peers/wire.test.ts')],
@@ -373,14 +370,20 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'opens-below-a-term-that-fenced-it',
     story: 'The guard opens a term below the one that fenced it, as a restored table may offer.',
-    edits: [edit('guard/term-file.ts', 'if (seen > term)', 'if (seen > term + 1_000_000)')],
+    edits: [
+      edit(
+        'guard/term-file.ts',
+        'if (highestTermSeen > term)',
+        'if (highestTermSeen > term + 1_000_000)',
+      ),
+    ],
     catchers: [test('guard/term-file.test.ts')],
   },
   {
     name: 'hibernation-is-not-checked',
     story: 'The guard starts on a machine that can hibernate, which writes the key to disk.',
     edits: [
-      edit('guard/preflight.ts', "  ...told('HibernationUnsafe', hibernationFaults, asked),\n", ''),
+      edit('guard/preflight.ts', "...runCheck('HibernationUnsafe', checkHibernation, input),", ''),
     ],
     catchers: [test('guard/preflight.test.ts')],
   },
@@ -418,7 +421,9 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'starting-neard-is-restarted',
     story: 'A neard that is still starting is restarted, so it never finishes starting.',
-    edits: [edit('chains/near/driver.ts', 'if (this.#keyless && ', 'if (false && ')],
+    edits: [
+      edit('chains/near/driver.ts', 'if (\n      this.#startedWithoutKey &&', 'if (false &&'),
+    ],
     catchers: [test('chains/near/driver.test.ts')],
   },
   {
@@ -455,7 +460,7 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/last-vote.ts',
-        'else if (own.detail.content !== last.detail.content) { state.save({ watermark: floor, detail: null }); }',
+        'else if (own.detail.content !== last.detail.content) {\n    state.save({ watermark: floor, detail: null });\n  }',
         '',
       ),
     ],
@@ -464,7 +469,7 @@ export const guardBugs: readonly Bug[] = [
   {
     name: 'lease-alone-lowers-the-watermark',
     story: 'The watermark follows the lease downward, even if the table was merely restored.',
-    edits: [edit('chains/cometbft/own-vote.ts', '!isSameMark(state.watermark, from) || ', '')],
+    edits: [edit('chains/cometbft/own-vote.ts', '!isSameWatermark(state.watermark, from) ||', '')],
     catchers: [test('chains/cometbft/own-vote.test.ts')],
   },
   {
@@ -473,7 +478,7 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/own-vote.ts',
-        'signed !== null && covers(signed.watermark, to) ? signed : ',
+        'signed !== null && covers(signed.watermark, to) ? signed :',
         '',
       ),
     ],
@@ -485,7 +490,7 @@ export const guardBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/own-vote.ts',
-        "return kept === 'none' ? null : 'unknown';",
+        "return stored === 'none' ? null : 'unknown';",
         'return null;',
       ),
     ],

@@ -6,7 +6,11 @@ export const holdBugs: readonly Bug[] = [
     name: 'older-term-is-accepted',
     story: 'The check against the highest term seen is removed, because reads are consistent.',
     edits: [
-      edit('core/safety/right-to-sign.ts', 'if (lease.term < state.floor)', 'if (lease.term < 0)'),
+      edit(
+        'core/safety/right-to-sign.ts',
+        'if (lease.term < state.highestTermSeen)',
+        'if (lease.term < 0)',
+      ),
     ],
     catchers: [quick('late-reads')],
   },
@@ -17,8 +21,8 @@ export const holdBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/right-to-sign.ts',
-        "state: letGo(state, lease.term), action: held ? 'close' : 'stay-closed', relinquish, sentence",
-        "state: letGo(state, state.floor), action: held ? 'close' : 'stay-closed', relinquish, sentence",
+        "state: dropTerm(state, lease.term),\n      action: wasHolding ? 'close' : 'stay-closed',\n      relinquish,\n      message",
+        "state: dropTerm(state, state.highestTermSeen), action: wasHolding ? 'close' : 'stay-closed', relinquish, message",
       ),
     ],
     catchers: [quick('late-reads')],
@@ -51,7 +55,13 @@ export const holdBugs: readonly Bug[] = [
   {
     name: 'opens-in-fencing',
     story: 'The holder opens its gate in any phase.',
-    edits: [edit('core/safety/right-to-sign.ts', 'if (!active || !settled) {', 'if (!active) {')],
+    edits: [
+      edit(
+        'core/safety/right-to-sign.ts',
+        'if (!namesThisNode || !isSettled) {',
+        'if (!namesThisNode) {',
+      ),
+    ],
     catchers: [sim('--seeds', '150'), test('core/safety/right-to-sign.test.ts')],
   },
   {
@@ -61,8 +71,8 @@ export const holdBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/sole-writer.ts',
-        'if (elapsedMs(sinceMs, nowMs) < neededMs)',
-        'if (neededMs < 0)',
+        'if (elapsedMs(sinceMs, nowMs) < requiredMs)',
+        'if (requiredMs < 0)',
       ),
     ],
     catchers: [quick('clone'), test('core/safety/sole-writer.test.ts')],
@@ -99,8 +109,8 @@ export const holdBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/sole-writer.ts',
-        'const lost = Math.max(declared, past);',
-        'const lost = declared < 0 ? declared : past;',
+        'const lost = Math.max(declared, abandonedTerm);',
+        'const lost = declared < 0 ? declared : abandonedTerm;',
       ),
     ],
     catchers: [quick('clone'), test('guard/clone.slow.test.ts')],
@@ -112,8 +122,8 @@ export const holdBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/sole-writer.ts',
-        'if (!mayHoldOn(report, lease)) return null;',
-        'if (!mayHoldOn(report, lease) || !ended) return null;',
+        'if (!maySignWithoutTable(report, lease)) return null;',
+        'if (!maySignWithoutTable(report, lease) || !ended) return null;',
       ),
     ],
     catchers: [quick('clone-unarmed'), test('guard/clone.slow.test.ts')],

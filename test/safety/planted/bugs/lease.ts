@@ -6,11 +6,11 @@ export const leaseBugs: readonly Bug[] = [
     name: 'take-term-without-the-term',
     story: 'The term is compared only together with the claim, but TakeTerm has no claim.',
     edits: [
-      edit('core/safety/lease.ts', 'found.term === expect.term &&\n', ''),
+      edit('core/safety/lease.ts', 'stored.term === expect.term &&', ''),
       edit(
         'core/safety/lease.ts',
-        '(expect.claim === undefined || found.claim === expect.claim)',
-        '(expect.claim === undefined || (found.term === expect.term && found.claim === expect.claim))',
+        '(expect.claim === undefined || stored.claim === expect.claim)',
+        '(expect.claim === undefined || (stored.term === expect.term && stored.claim === expect.claim))',
       ),
     ],
     catchers: [quick('two-executions')],
@@ -18,7 +18,7 @@ export const leaseBugs: readonly Bug[] = [
   {
     name: 'take-term-in-any-phase',
     story: 'TakeTerm accepts every phase instead of the one that the approvers saw.',
-    edits: [edit('core/safety/lease.ts', 'phases: [seen.phase] }', 'phases }')],
+    edits: [edit('core/safety/lease.ts', 'phases: [current.phase] }', 'phases }')],
     catchers: [full('relinquish', 400_000)],
   },
   {
@@ -27,8 +27,8 @@ export const leaseBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/lease.ts',
-        "phase: 'FENCING', claim: by.claim, candidate",
-        "holder: by.candidate, phase: 'FENCING', claim: by.claim, candidate",
+        "phase: 'FENCING',\n    claim: options.claim,\n    candidate",
+        "holder: options.candidate, phase: 'FENCING', claim: options.claim, candidate",
       ),
     ],
     catchers: [quick('relinquish')],
@@ -64,8 +64,8 @@ export const leaseBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/lease.ts',
-        'term: nextTerm(of.term),\n    phase',
-        'term: of.term,\n    phase',
+        'term: nextTerm(owner.term),\n    phase',
+        'term: owner.term,\n    phase',
       ),
     ],
     catchers: [quick('relinquish-calm')],
@@ -77,7 +77,7 @@ export const leaseBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/lease.ts',
-        "  if (found?.attempt === write.attempt) return { outcome: 'done', lease: found, earlier: true };\n",
+        "if (stored?.attempt === write.attempt) return { outcome: 'done', lease: stored, earlier: true };",
         '',
       ),
     ],
@@ -89,8 +89,8 @@ export const leaseBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/lease.ts',
-        'if (found?.attempt === write.attempt)',
-        'if (found && write.attempt.startsWith(`${found.claim}/`))',
+        'if (stored?.attempt === write.attempt)',
+        'if (stored && write.attempt.startsWith(`${stored.claim}/`))',
       ),
     ],
     catchers: [quick('blind'), full('blind', 300_000)],
@@ -114,8 +114,8 @@ export const leaseBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/table-identity.ts',
-        "relinquishes && id === lease?.holder && report !== undefined && place === 'unknown'",
-        'id === lease.holder',
+        "relinquishes && id === lease?.holder && report !== undefined && location === 'unknown'",
+        'id === lease?.holder',
       ),
     ],
     catchers: [quick('table'), test('core/safety/table-identity.test.ts')],
@@ -126,7 +126,7 @@ export const leaseBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/table-identity.ts',
-        'if (!moved && (lease === undefined || lease.term >= seen)) return 0;',
+        'if (!moved && (lease === undefined || lease.term >= highestTermSeen)) return 0;',
         'if (!moved || lease !== undefined) return 0;',
       ),
     ],
@@ -136,7 +136,7 @@ export const leaseBugs: readonly Bug[] = [
     name: 'new-table-is-never-saved',
     story:
       'The guard does not save which table it uses, so it relinquishes its term after every restart.',
-    edits: [edit('guard/reporter.ts', '    void this.#home?.settle();\n', '')],
+    edits: [edit('guard/reporter.ts', 'void this.#home?.commit();', '')],
     catchers: [test('guard/table-file.test.ts')],
   },
   {
@@ -144,7 +144,11 @@ export const leaseBugs: readonly Bug[] = [
     story:
       'ReleaseKey relies on the table check of Assess, although a restore can happen in between.',
     edits: [
-      edit('functions/failover/release-key.ts', '  await needHere(', '  void (() => needHere)('),
+      edit(
+        'functions/failover/release-key.ts',
+        'await requireSameTable(',
+        'void ((..._: unknown[]) => requireSameTable)(',
+      ),
     ],
     catchers: [test('functions/failover/table-identity.test.ts')],
   },

@@ -8,7 +8,7 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/power/redfish.ts',
-        "system.PowerState === 'Off' && this.#orders.taken(ask)",
+        "system.PowerState === 'Off' && this.#orders.wasAccepted(request)",
         "system.PowerState === 'Off'",
       ),
     ],
@@ -38,8 +38,8 @@ export const powerBugs: readonly Bug[] = [
       ),
       edit(
         'core/safety/power-proof.ts',
-        'if (said.uuid !== uuid) return',
-        'if (said.uuid === undefined) return',
+        'if (reading.uuid !== uuid)\n      return',
+        'if (reading.uuid === undefined) return',
       ),
     ],
     catchers: [test('adapters/power/redfish.slow.test.ts')],
@@ -51,7 +51,7 @@ export const powerBugs: readonly Bug[] = [
       edit(
         'adapters/power/webhook.ts',
         'if (!isSigned(',
-        "if (one(reply.headers['webhook-signature']) !== '' && !isSigned(",
+        "if (singleHeader(reply.headers['webhook-signature']) !== '' && !isSigned(",
       ),
     ],
     catchers: [test('adapters/power/webhook.test.ts')],
@@ -62,8 +62,8 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/power/webhook.ts',
-        "this.#ask('fence.state', ask, signal)",
-        "this.#ask('fence.off', ask, signal)",
+        "this.#send(\n        'fence.state',\n        target,\n        signal,\n      )",
+        "this.#send('fence.off', target, signal)",
       ),
     ],
     catchers: [test('adapters/power/webhook.test.ts')],
@@ -71,7 +71,7 @@ export const powerBugs: readonly Bug[] = [
   {
     name: 'reply-limit-is-not-enforced',
     story: "A controller's reply is read without a size limit.",
-    edits: [edit('adapters/power/call.ts', 'if (size > mostBytes)', 'if (size < 0)')],
+    edits: [edit('adapters/power/call.ts', 'if (size > maxBytes)', 'if (size < 0)')],
     catchers: [test('adapters/power/webhook.test.ts')],
   },
   {
@@ -81,8 +81,8 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/power/call.ts',
-        'fingerprint === undefined || fingerprintOf(socket) === fingerprint',
-        'fingerprintOf(socket) !== undefined',
+        'fingerprint === undefined || getFingerprint(socket) === fingerprint',
+        'getFingerprint(socket) !== undefined',
       ),
     ],
     catchers: [test('adapters/power/redfish.slow.test.ts')],
@@ -93,8 +93,8 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/power-proof.ts',
-        "if (state === 'terminated') return told;",
-        "if (['terminated', 'unknown'].includes(state)) return told;",
+        "if (state === 'terminated') return observed;",
+        "if (['terminated', 'unknown'].includes(state)) return observed;",
       ),
     ],
     catchers: [quick('power'), test('core/safety/power-proof.test.ts')],
@@ -106,8 +106,8 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/power-proof.ts',
-        "  if (answered !== 'stopped') { return `EC2 shows",
-        "  if (answered === '') { return `EC2 shows",
+        "if (stopResponse !== 'stopped') {\n    return `EC2 shows the instance as stopped, but answered the order with ${",
+        "if (stopResponse === '') { return `EC2 shows the instance as stopped, but answered the order with ${",
       ),
     ],
     catchers: [quick('power'), test('core/safety/power-proof.test.ts')],
@@ -118,7 +118,7 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/power-proof.ts',
-        "  if (hibernates) return 'it is set up to hibernate, and its memory may have been kept';\n",
+        "if (hibernates) return 'it is set up to hibernate, and its memory may have been kept';",
         '',
       ),
     ],
@@ -156,8 +156,8 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/power-proof.ts',
-        '  if (said.wasOn) return null;\n',
-        '  if (said.wasOn || said.host !== "") return null;\n',
+        'if (reading.wasOn) return null;',
+        'if (reading.wasOn || reading.host !== "") return null;',
       ),
     ],
     catchers: [quick('power'), test('core/safety/power-proof.test.ts')],
@@ -181,8 +181,8 @@ export const powerBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/power/redfish-session.ts',
-        '      await session.leave();\n      if (error instanceof Forgotten)',
-        '      if (error instanceof Forgotten)',
+        'await session.logOut();\n      if (error instanceof SessionExpired)',
+        'if (error instanceof SessionExpired)',
       ),
     ],
     catchers: [test('adapters/power/redfish.slow.test.ts')],

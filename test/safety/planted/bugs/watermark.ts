@@ -5,13 +5,13 @@ export const watermarkBugs: readonly Bug[] = [
   {
     name: 'previous-watermark-is-forgotten',
     story: 'The new watermark ignores a higher one in the lease.',
-    edits: [edit('core/safety/watermark.ts', 'highest(of.before, reached)', 'reached')],
+    edits: [edit('core/safety/watermark.ts', 'maxWatermark(options.before, reached)', 'reached')],
     catchers: [quick('watermark')],
   },
   {
     name: 'margin-dropped',
     story: 'No margin is added to the head, although the vantages may lag behind the holder.',
-    edits: [edit('core/safety/watermark.ts', ' + of.margin;', ';')],
+    edits: [edit('core/safety/watermark.ts', '+ options.margin;', ';')],
     catchers: [quick('watermark')],
   },
   {
@@ -20,7 +20,7 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/watermark.ts',
-        'height: reached, round: highestRound, step: lastStep',
+        'height: reached, round: maxRound, step: lastStep',
         'height: reached, round: 0, step: 0',
       ),
     ],
@@ -44,8 +44,8 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/watermark.ts',
-        'reached === null ? null : highest(of.before, reached)',
-        'highest(of.before, reached)',
+        'reached === null ? null : maxWatermark(options.before, reached)',
+        'maxWatermark(options.before, reached)',
       ),
     ],
     catchers: [quick('watermark')],
@@ -56,13 +56,13 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/watermark-file.ts',
-        'highest(state?.watermark ?? null, highestOf(words))',
-        'state?.watermark ?? highestOf(words)',
+        'maxWatermark(state?.watermark ?? null, highestTagged(labels))',
+        'state?.watermark ?? highestTagged(labels)',
       ),
       edit(
         'chains/watermark-file.ts',
-        'if (!covers(mark, told.watermark)) return false;',
-        'if (!covers(mark, told.watermark)) return true;',
+        'if (!covers(position, parsed.watermark)) return false;',
+        'if (!covers(position, parsed.watermark)) return true;',
       ),
     ],
     catchers: [test('guard/restored-files.test.ts')],
@@ -74,7 +74,7 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/watermark-file.ts',
-        'return !covers(told.watermark, mark) || word === tagOf(mark, detail?.content ?? null);',
+        'return (\n      !covers(parsed.watermark, position) || label === formatTag(position, detail?.content ?? null)\n    );',
         'return true;',
       ),
     ],
@@ -87,7 +87,7 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/os/tag.ts',
-        'birth === unknownBirth || birth === this.#disk.birthOf(path)',
+        'birth === unknownBirth || birth === this.#disk.getBirthTime(path)',
         "birth !== ''",
       ),
     ],
@@ -100,13 +100,13 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'adapters/os/durable.ts',
-        '    tag.of.write(tag.word);\n    syncFolder(dirname(file), disk);\n',
+        'tag.writer.write(tag.label);\n    syncFolder(dirname(file), disk);',
         '',
       ),
       edit(
         'adapters/os/durable.ts',
-        '  if (!isFirst) tag?.of.write(tag.word);',
-        '  tag?.of.write(tag.word);',
+        'if (!isFirstTag) tag?.writer.write(tag.label);',
+        'tag?.writer.write(tag.label);',
       ),
     ],
     catchers: [test('chains/watermark-file-disk.test.ts')],
@@ -117,8 +117,8 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/ethereum/signer/store.ts',
-        'const isKnown = isLast && kept.has(key);',
-        'const isKnown = (isLast || text !== null) && kept.has(key);',
+        'const isKnown = isCurrent && histories.has(key);',
+        'const isKnown = (isCurrent || text !== null) && histories.has(key);',
       ),
     ],
     catchers: [test('chains/ethereum/signer/restore.test.ts')],
@@ -139,7 +139,7 @@ export const watermarkBugs: readonly Bug[] = [
     name: 'one-block-is-the-whole-import',
     story:
       'Only the highest block is imported, as EIP-3076 allows, but Prysm compares with the lowest that it knows.',
-    edits: [edit('chains/ethereum/backfill.ts', 'between(own.slot, slot, slots)', '[slot]')],
+    edits: [edit('chains/ethereum/backfill.ts', 'rangeAbove(history.slot, slot, slots)', '[slot]')],
     catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
   },
   {
@@ -149,7 +149,7 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/ethereum/backfill.ts',
-        'return own.source >= floor.source ? [] : [{ source, target: own.target + 1, signingRoot }];',
+        'return history.source >= floor.source\n      ? []\n      : [{ source, target: history.target + 1, signingRoot }];',
         'return [{ source, target: floor.target, signingRoot }];',
       ),
     ],
@@ -162,8 +162,8 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/ethereum/driver-keymanager.ts',
-        'if (this.#exported !== null) return join(floor, this.#exported);',
-        'return join(floor, this.#exported ?? floor);',
+        'if (this.#exported !== null) return joinWatermarks(floor, this.#exported);',
+        'return joinWatermarks(floor, this.#exported ?? floor);',
       ),
     ],
     catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
@@ -174,8 +174,8 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/ethereum/driver-keymanager.ts',
-        "const end = isDown ? 'it was stopped'",
-        "const end = isDown || !isDown ? 'it was stopped'",
+        "const outcome = isDown\n          ? 'it was stopped'",
+        "const outcome = isDown || !isDown ? 'it was stopped'",
       ),
     ],
     catchers: [test('chains/ethereum/driver-keymanager.slow.test.ts')],
@@ -187,8 +187,8 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'guard/guard.ts',
-        'before?.armedTerm === term && this.#declared !== term',
-        'before?.armedTerm === term && this.#declared === term',
+        'lastReport?.armedTerm === term && this.#declaredTerm !== term',
+        'lastReport?.armedTerm === term && this.#declaredTerm === term',
       ),
     ],
     catchers: [test('guard/reopen.test.ts')],
@@ -197,7 +197,7 @@ export const watermarkBugs: readonly Bug[] = [
     name: 'head-moves-with-each-try',
     story:
       'Each retry reads the head again and waits for a later one, so the validator never signs.',
-    edits: [edit('chains/node.ts', 'if (this.#found === null || this.#found.term !== term) ', '')],
+    edits: [edit('chains/node.ts', 'if (this.#cached === null || this.#cached.term !== term)', '')],
     catchers: [test('chains/restart-watermark.test.ts')],
   },
   {
@@ -207,8 +207,8 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/cometbft/privval/member-signer.ts',
-        "outcome.found?.phase === 'open') { this.#keep",
-        "outcome.found?.phase === 'closed') { this.#keep",
+        "outcome.found?.phase === 'open') {\n      this.#save",
+        "outcome.found?.phase === 'closed') { this.#save",
       ),
     ],
     catchers: [test('chains/arbiter-restore.test.ts')],
@@ -232,7 +232,7 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/polkadot/driver.ts',
-        'this.#keepDown ||= !(await this.#isUnnamedWhileDown(ending));',
+        'this.#keepDown ||= !(await this.#isUnregisteredWhileDown(deadline));',
         '',
       ),
     ],
@@ -244,8 +244,8 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'chains/polkadot/driver.ts',
-        'of.again === true && this.#wasDown !== false',
-        'of.again === true && this.#wasDown === false',
+        'activation.isResumed === true && this.#wasDown !== false',
+        'activation.isResumed === true && this.#wasDown === false',
       ),
     ],
     catchers: [test('chains/polkadot/driver.test.ts')],
@@ -253,7 +253,7 @@ export const watermarkBugs: readonly Bug[] = [
   {
     name: 'new-term-starts-below-its-watermark',
     story: 'A new term starts the node before the chain has finalized the starting watermark.',
-    edits: [edit('chains/polkadot/driver.ts', ' || this.#finalized < of.floor.slot', '')],
+    edits: [edit('chains/polkadot/driver.ts', '|| this.#finalized < activation.floor.slot', '')],
     catchers: [test('chains/polkadot/driver.test.ts')],
   },
   {
@@ -263,8 +263,8 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'functions/failover/starting-watermark.ts',
-        'held && (highest(held, markUpTo(head, duty)) ?? undefined)',
-        'held',
+        'confirmed && (maxWatermark(confirmed, estimateWatermark(head, duty)) ?? undefined)',
+        'confirmed',
       ),
     ],
     catchers: [test('functions/failover/starting-watermark.test.ts')],
@@ -287,7 +287,7 @@ export const watermarkBugs: readonly Bug[] = [
     edits: [
       edit(
         'core/safety/recorded-votes.ts',
-        '...(evidence ? votesAt(evidence.node, evidence.watermark) : []),',
+        '...(evidence ? toRecordedVotes(evidence.node, evidence.watermark) : []),',
         '',
       ),
     ],

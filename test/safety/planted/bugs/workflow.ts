@@ -100,8 +100,8 @@ export const workflowBugs: readonly Bug[] = [
     edits: [
       edit(
         'statemachines/failover.asl.json',
-        '\')\') : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Conclude"',
-        '\')\') : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Settle"',
+        '$advice : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Conclude"',
+        '$advice : \'baton failover \' & $validator %}"\n        }\n      },\n      "Default": "Settle"',
       ),
     ],
     catchers: [sim('--seeds', '20'), test('test/infra/asl/failover.test.ts')],
