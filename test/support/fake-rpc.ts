@@ -11,23 +11,23 @@ export const badResponses: readonly (readonly [string, (response: ServerResponse
   ['answering 500', (response) => response.writeHead(500).end()],
   ['answering nonsense', (response) => response.end('<html>')],
   ['answering null', (response) => response.end('null')],
-  ['answering without a result', (response) => response.end('{"jsonrpc":"2.0","id":"baton"}')],
+  ['responding without a result', (response) => response.end('{"jsonrpc":"2.0","id":"baton"}')],
   [
-    'answering another question',
+    'responding to another request',
     (response) => response.end('{"jsonrpc":"2.0","id":"other","result":1}'),
   ],
-  ['answering an older protocol', (response) => response.end('{"id":"baton","result":1}')],
+  ['responding in an older protocol', (response) => response.end('{"id":"baton","result":1}')],
   [
-    'answering an error that is none',
+    'responding with a malformed error',
     (response) => response.end('{"jsonrpc":"2.0","id":"baton","error":"x"}'),
   ],
   [
-    'answering a result of another shape',
+    'responding with a result of another shape',
     (response) => response.end('{"jsonrpc":"2.0","id":"baton","result":{"a":[]}}'),
   ],
   ['redirecting', (response) => response.writeHead(302, { location: 'http://127.0.0.1:9/' }).end()],
   [
-    'answering without end',
+    'responding without end',
     (response) => {
       for (let count = 0; count < 40; count += 1) response.write('x'.repeat(100_000));
     },

@@ -20,7 +20,7 @@ export const scriptedTerminal = (
     ask: async (question) => {
       questions.push(question);
       const next = left.shift();
-      if (next === undefined) throw new Error(`nobody answers ${question}`);
+      if (next === undefined) throw new Error(`no scripted line for ${question}`);
       return next;
     },
     print: (line) => void said.push(line),

@@ -5,11 +5,11 @@ const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
 
 export const savedForms = Object.entries<(text: string) => Buffer>({
   'UTF-8': (text) => Buffer.from(text),
-  'UTF-8 with a mark': (text) => Buffer.from(`\uFEFF${text}`),
+  'UTF-8 with a byte order mark': (text) => Buffer.from(`\uFEFF${text}`),
   CRLF: (text) => Buffer.from(crlf(`${text}\n`)),
   CR: (text) => Buffer.from(text.replaceAll('\n', '\r')),
   'UTF-16 of PowerShell': (text) => utf16(crlf(`\uFEFF${text}\n`)),
-  'UTF-16 without a mark': utf16,
+  'UTF-16 without a byte order mark': utf16,
   'UTF-16BE': (text) => utf16(`\uFEFF${text}`).swap16(),
-  'UTF-16BE without a mark': (text) => utf16(text).swap16(),
+  'UTF-16BE without a byte order mark': (text) => utf16(text).swap16(),
 });

@@ -53,7 +53,7 @@ const toBody = (respond: Exclude<Answer, Error>, json: boolean): string => {
   if (typeof respond === 'string') return respond;
   if (!(respond instanceof Refusal)) return JSON.stringify(respond);
   return json
-    ? JSON.stringify({ __type: respond.code, message: 'as told', ...respond.more })
+    ? JSON.stringify({ __type: respond.code, message: 'a scripted error', ...respond.more })
     : xmlError(respond.code);
 };
 

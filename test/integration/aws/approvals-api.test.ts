@@ -204,12 +204,12 @@ describe('a request without a valid signature never reaches the function', () =>
   test.each<[string, Parameters<typeof post>[0]]>([
     ['a body that was changed', { body: forged }],
     [
-      'a body that was changed, with the hash of the first',
+      'a modified body with the original hash',
       { signed: { 'x-amz-content-sha256': sha256Hex(JSON.stringify(request)) }, body: forged },
     ],
     ['no signature', { sent: { authorization: null } }],
     [
-      'a signature that is none',
+      'a malformed signature',
       { sent: { authorization: 'AWS4-HMAC-SHA256 Credential=AKALEX/20260101/x/y/aws4_request' } },
     ],
     ['no date', { sent: { 'x-amz-date': null } }],
@@ -269,7 +269,7 @@ describe('the gateway', () => {
       'a function that fails',
       { ok: false, errorType: 'Runtime.ExitError', errorMessage: 'secret' },
     ],
-    ['a function that answers something else', { ok: true, payload: { sentence: 'Done.' } }],
+    ['a function with a malformed response', { ok: true, payload: { sentence: 'Done.' } }],
   ])('reveals no details of %s', async (_, result) => {
     await api.close();
     await open({ invoke: async () => result });

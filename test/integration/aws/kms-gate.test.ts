@@ -271,7 +271,7 @@ test('three members with the key in KMS produce one signature per duty, and none
 
 test('a member without kms:Sign, or with the wrong public key, signs nothing and reports why', async () => {
   const [{ arn, publicKey }, other] = [await createKey(), await createKey()];
-  const arbiter = { claim: () => Promise.reject(new Error('it must not be asked')) };
+  const arbiter = { claim: () => Promise.reject(new Error('it must not be called')) };
   const denied = await startMember(amber, { arn, publicKey, arbiter, as: nodeArn('other') });
   expect(await denied.sign(vote())).toMatchObject({ ok: false, code: 6 });
   const { distress } = await denied.driver.health(true, new AbortController().signal);

@@ -94,8 +94,8 @@ test.each([
     { ...request, execution: 'hub-1.t1.drill-real-1' },
     'InputInvalid',
   ],
-  ['words of its own', { want: 'alert-test', message: 'All is well.' }, 'InputInvalid'],
-  ['a stop that nobody made', { want: 'tell-stop' }, 'BreakerChanged'],
+  ['a custom message', { want: 'alert-test', message: 'All is well.' }, 'InputInvalid'],
+  ['a notice of a stop that never happened', { want: 'tell-stop' }, 'BreakerChanged'],
 ])('a request with %s starts nothing and sends no notice', async (_, forged, code) => {
   await expect(createContext().requests.request(forged as never)).rejects.toMatchObject({ code });
   expect([start.mock.calls, send.mock.calls]).toEqual([[], []]);

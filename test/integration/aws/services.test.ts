@@ -68,7 +68,7 @@ const eventually = async <T>(read: () => Promise<T>, done: (value: T) => boolean
     if (done(value)) return value;
     await systemClock.sleep(durationMs(10));
   }
-  throw new Error('it did not come');
+  throw new Error('timed out waiting for the condition');
 };
 
 /** An instance stays in `stopping` until the test resolves this, however slow the machine is. */

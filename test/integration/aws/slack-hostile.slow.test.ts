@@ -135,7 +135,7 @@ describe('a request that the gateway rejects', () => {
     ['a path with more after it', { body: good, path: '/slack/' }, 404],
     ['a path in capitals', { body: good, path: '/SLACK' }, 404],
     ['a path that goes up', { body: good, path: '/x/%2e%2e/slackx' }, 404],
-    ['the route of answers, signed by Slack', { body: good, path: '/answers' }, 403],
+    ['the approvals route, signed by Slack', { body: good, path: '/answers' }, 403],
     ['more than ten megabytes', { body: 'x'.repeat(10_485_761) }, 413],
   ])('%s', async (_, request, status) => {
     expect((await sendExpectingNoChange(request)).status).toBe(status);
@@ -212,10 +212,10 @@ describe('a request that Slack did not sign: 401', () => {
       () => ({ body: good.replace('baton_approve', 'baton_approvf'), signed: good }),
     ],
     [
-      'the same fields, written otherwise',
+      'the same fields, encoded differently',
       () => ({ body: good.replaceAll('%7B', '%7b'), signed: good }),
     ],
-    ['a signature of nothing', () => ({ body: good, signed: '' })],
+    ['a signature of an empty body', () => ({ body: good, signed: '' })],
     [
       'gzip of what was signed',
       () => ({ body: gzipSync(good), signed: good, headers: { 'content-encoding': 'gzip' } }),
@@ -231,7 +231,7 @@ describe('a request that Slack did not sign: 401', () => {
 describe('a signed but unexpected request: 400', () => {
   test.each<[string, RawRequest, string]>([
     ['nothing', { body: '' }, 'body'],
-    ['more than a press can be', { body: `payload=${'x'.repeat(131_072)}` }, 'body'],
+    ['a body too large for a click', { body: `payload=${'x'.repeat(131_072)}` }, 'body'],
     ['gzip', { body: gzipSync(good), headers: { 'content-encoding': 'gzip' } }, 'body'],
     ['UTF-16', { body: Buffer.from(good, 'utf16le') }, 'body'],
     [
@@ -272,18 +272,18 @@ describe('a signed but unexpected request: 400', () => {
       'type',
     ],
     [
-      'a press in a dialog',
+      'a click in a dialog',
       click({ more: { container: { type: 'view', view_id: 'V0' } } }),
       'container.type',
     ],
     ['a type of the prototype', raw('{"__proto__":{"type":"block_actions"}}'), 'type'],
     [
-      'a press that the prototype hides',
+      'a click hidden in the prototype',
       raw(JSON.stringify(payload()).replace('"actions"', '"__proto__"')),
       'actions',
     ],
     [
-      'two presses at once',
+      'two clicks in one payload',
       click({
         more: {
           actions: [
@@ -315,19 +315,19 @@ describe('a signed but unexpected request: 400', () => {
       'response_url',
     ],
     [
-      'a reply with somebody before the host',
+      'a reply URL with user info before the host',
       click({ more: { response_url: 'https://hooks.slack.com@evil.example/x' } }),
       'response_url',
     ],
     ['a team that is a list', click({ more: { team: { id: [team] } } }), 'team.id'],
     ['a user with a path', click({ user: 'U0ALEX/alex' }), 'user.id'],
     [
-      'a dialog of somebody else’s',
+      'a foreign dialog',
       dialog({ view: { callback_id: 'other', private_metadata: '' } }),
       'view.callback_id',
     ],
     [
-      'a dialog that keeps nothing',
+      'a dialog without metadata',
       dialog({ view: { private_metadata: '' } }),
       'view.private_metadata',
     ],
@@ -360,7 +360,7 @@ describe('a click that does not count: 200, with the reason for the user', () =>
       notApproverReply('T0BATON/U0ALEX'),
     ],
     [
-      'who asked for it',
+      'the requester',
       click({ user: 'U0ROBIN' }),
       'Not counted: the requester may not approve their own request. baton status hub-1',
     ],
@@ -375,22 +375,22 @@ describe('a click that does not count: 200, with the reason for the user', () =>
       `Not counted: plan ${'0'.repeat(64)} is not the pending plan, which is ffffffffffff. `,
     ],
     [
-      'an approval that never was',
+      'an unknown approval',
       click({ value: value('9') }),
       'Not counted: there is no such approval. baton status',
     ],
     [
-      'what has expired',
+      'an expired request',
       click({ value: value('c') }),
       'Not counted: the time to answer has passed. baton status hub-3',
     ],
     [
-      'what is approved',
+      'an approved request',
       click({ value: value('d') }),
       'Not counted: it is approved already. baton status hub-4',
     ],
     [
-      'a denial of what is approved',
+      'a denial of an approved request',
       click({ value: value('d'), action: 'baton_deny' }),
       'Not counted: it is approved already. baton status hub-4',
     ],
@@ -410,7 +410,7 @@ describe('a click that does not count: 200, with the reason for the user', () =>
       notApproverReply('T0BATON/U0EVE'),
     ],
     [
-      'Attest by who asked for it',
+      'Attest by the requester',
       click({ action: 'baton_attest', value: value('b', 'e'), user: 'U0ROBIN' }),
       'Not counted: the requester may not approve their own request. baton status hub-2',
     ],
@@ -443,21 +443,21 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
   };
   test.each<[string, RawRequest, Record<string, string>]>([
     ['another node', dialog({ node: 'birch' }), name],
-    ['the node in letters that look like it', dialog({ node: 'аmber' }), name],
+    ['the node’s name in homoglyphs', dialog({ node: 'аmber' }), name],
     ['the validator', dialog({ node: 'hub-2' }), name],
     ['no node', dialog({ node: null }), name],
     [
-      'too few words',
+      'a statement that is too short',
       dialog({ statement: 'Off.' }),
       {
         statement:
           'Not counted: the statement has 8 letters, at least 10 are needed: say what you did.',
       },
     ],
-    ['spaces for words', dialog({ statement: ' '.repeat(500) }), example],
-    ['the example for words', dialog({ statement: '“What you did…”' }), example],
+    ['a statement of spaces', dialog({ statement: ' '.repeat(500) }), example],
+    ['the example as the statement', dialog({ statement: '“What you did…”' }), example],
     [
-      'too many words',
+      'a statement that is too long',
       dialog({ statement: 'x'.repeat(1_001) }),
       { statement: 'Not counted: it has more than 1000 letters.' },
     ],
@@ -478,7 +478,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
       notApproverReply('T0BATON/U0ALEX'),
     ],
     [
-      'who asked for it',
+      'the requester',
       dialog({ user: 'U0ROBIN' }),
       'Not counted: the requester may not approve their own request. baton status hub-2',
     ],
@@ -488,7 +488,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
       'Not counted: hub-1 is not waiting for an attestation. baton status hub-1',
     ],
     [
-      'an approval that never was',
+      'an unknown approval',
       dialog(metadata('9', 'e')),
       'Not counted: there is no such approval. baton status',
     ],
@@ -498,7 +498,7 @@ describe('a dialog that does not count: 200, with the reason in the dialog', () 
       `Not counted: plan ${'f'.repeat(64)} is not the pending plan, which is eeeeeeeeeeee.`,
     ],
     [
-      'what has expired',
+      'an expired request',
       dialog(metadata('2', 'f')),
       'Not counted: the time to answer has passed. baton status hub-6',
     ],

@@ -202,7 +202,7 @@ describe('the gateway passes only a POST to the route, and the function accepts 
     ['a read', 404, { method: 'GET' }],
     ['another method', 404, { method: 'PUT' }],
     ['another path', 404, { path: '/slack/' }],
-    ['the route of answers', 403, { path: '/answers' }],
+    ['the approvals route', 403, { path: '/answers' }],
   ])('%s returns %i', async (_, status, of) => {
     const before = getMessagesJson();
     expect(await click('U0ALEX', buttons()[0], of)).toBe(status);

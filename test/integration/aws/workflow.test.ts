@@ -116,7 +116,7 @@ const until = async (isDone: () => Promise<boolean>): Promise<void> => {
     if (await isDone()) return;
     await systemClock.sleep(durationMs(20));
   }
-  throw new Error('it did not come about');
+  throw new Error('timed out waiting for the condition');
 };
 const startAndRespond = async (name: string, result: Record<string, unknown>): Promise<void> => {
   const before = given.length;

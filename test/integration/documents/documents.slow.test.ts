@@ -158,7 +158,7 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       'the validator still runs',
     ],
     [
-      'tasks that cannot be told',
+      'an unknown task count',
       () => {
         state('x.service.tasks', '');
       },
@@ -218,14 +218,14 @@ describe.each(systemdVersions)('the scripts on a node with systemd %i', (version
       'no facts about this validator',
     ],
     [
-      'half the facts',
+      'an incomplete .env file',
       () => {
         writeFileSync(join(root, 'etc/baton/hub-1.env'), 'VALIDATOR_UNIT=x.service\n');
       },
       'the facts are not complete',
     ],
     [
-      'facts with a shell word',
+      'a .env file with shell syntax',
       () => {
         writeFileSync(
           join(root, 'etc/baton/hub-1.env'),

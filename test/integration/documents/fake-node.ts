@@ -42,7 +42,7 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-tell() {
+print_properties() {
   while read -r line || [ -n "$line" ]; do
     if [ "$value" = yes ]; then printf '%s\\n' "$line"; else printf '%s=%s\\n' "$1" "$line"; fi
   done
@@ -70,7 +70,7 @@ case "$verb" in
       Job | ControlGroup | Slice) echo ;;
       *) [ -e "$state/$unit.masked" ] || [ ! -e "$state/$unit.properties" ] ||
         while IFS='=' read -r name text; do [ "$name" != "$one" ] || echo "$text"; done < "$state/$unit.properties" ;;
-    esac > "$state/shown.$$"; tell "$one" < "$state/shown.$$"; done ;;
+    esac > "$state/shown.$$"; print_properties "$one" < "$state/shown.$$"; done ;;
   *) refuse "Unknown operation $verb." ;;
 esac
 `;

@@ -169,7 +169,7 @@ describe("a process with access to the key's folder", () => {
       'has the folder of the key open: kill 4711',
     ],
     [
-      'the folder it works in',
+      'its working directory',
       { ...signer, cwd: '/run/baton/hub-1' },
       'works in the folder of the key: kill 4711',
     ],
@@ -195,19 +195,22 @@ describe("a process with access to the key's folder", () => {
       { ...signer, mounts: ['30 25 0:24 / /run/user rw - tmpfs tmpfs rw'] },
     ],
     [
-      'a container of monitoring, which has the whole tree',
+      'a monitoring container, which mounts the whole tree',
       {
         ...signer,
         mounts: [...mount('/', '/host', '8:1'), '92 91 0:23 / /host/run rw - tmpfs tmpfs rw'],
       },
     ],
     [
-      'the guard of a validator whose name goes on',
+      'the guard of a validator with a longer name',
       { ...signer, cmdline: 'x\0/run/baton/hub-10/key\0', mounts: mount('/baton/hub-10', '/keys') },
     ],
-    ['a shell in which somebody stands there', { exe: '/bin/bash', cwd: '/run/baton/hub-1' }],
     [
-      'somebody who looks',
+      'a shell whose working directory is the folder',
+      { exe: '/bin/bash', cwd: '/run/baton/hub-1' },
+    ],
+    [
+      'a tail whose arguments name the key file',
       {
         exe: '/usr/bin/tail',
         cmdline: 'tail\0-f\0/run/baton/hub-1/key\0',

@@ -113,7 +113,7 @@ describe('the watermark of a rejoining node', () => {
   test.each([
     ['as its fence proved it', 90, 0, 3],
     ['between', 95, 1, 1],
-    ['at the floor', 102, 2_147_483_647, 3],
+    ['at the starting watermark', 102, 2_147_483_647, 3],
   ])('%s', (_, height, round, step) => {
     writeWatermark(height, round, step);
     expect(run('rejoin', 4, bounds)).toMatchObject({ code: 0 });
@@ -122,7 +122,7 @@ describe('the watermark of a rejoining node', () => {
     ['of a snapshot', 'WatermarkBehind', () => writeWatermark(89, 7, 3)],
     ['one step behind', 'WatermarkBehind', () => writeWatermark(90, 0, 2)],
     [
-      'above the floor: it signed after its fence',
+      'above the starting watermark: it signed after its fence',
       'WatermarkAhead',
       () => writeWatermark(103, 0, 1),
     ],

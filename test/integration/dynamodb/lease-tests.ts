@@ -286,11 +286,11 @@ const unreachableTests = (getHarness: () => TableHarness): void => {
 const invalidTests = (getHarness: () => TableHarness): void => {
   test.each([
     ['a phase that does not exist', { phase: 'OPEN' }],
-    ['a term in words', { term: 'two' }],
+    ['a term as text', { term: 'two' }],
     ['a term too large to be exact', { term: 90_071_992_547_409_930_000n }],
     ['a term that JavaScript cannot hold', { term: NumberValueImpl.from('9007199254740993.5') }],
     ['no holder', { holder: undefined }],
-    ['a holder that is no machine', { holder: 'amber' }],
+    ['a holder that is not a machine id', { holder: 'amber' }],
     ['the lease of another validator', { validator: 'v-other' }],
   ])('%s is rejected by reads and writes', async (_, changed) => {
     const validator = newValidatorId();

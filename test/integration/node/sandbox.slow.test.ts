@@ -42,7 +42,7 @@ const until = async (isDone: () => Promise<boolean>): Promise<void> => {
     if (await isDone()) return;
     await systemClock.sleep(durationMs(30));
   }
-  throw new Error('it did not come about');
+  throw new Error('timed out waiting for the condition');
 };
 const pids = (): number[] =>
   JSON.parse(readFileSync(join(root, 'run', 'pids.json'), 'utf8')) as number[];

@@ -56,17 +56,17 @@ describe('accepts and refuses what the parser does', () => {
     expect(published.safeParse(parse(example)).success).toBe(true);
   });
   test.each<[string, (one: ValidatorEntry) => void, boolean]>([
-    ['the least that is needed', () => undefined, true],
-    ['a field that nobody knows', (one) => (one['colour'] = 'red'), false],
-    ['a chain that nobody knows', (one) => (one['chain'] = { kind: 'doge' }), false],
+    ['a minimal file', () => undefined, true],
+    ['an unknown field', (one) => (one['colour'] = 'red'), false],
+    ['an unknown chain', (one) => (one['chain'] = { kind: 'doge' }), false],
     ['no chain', (one) => delete one['chain'], false],
     ['a node without an identity', (one) => delete nodes(one)[0]?.['id'], false],
     [
-      'a principal that is none',
+      'an invalid principal',
       (one) => nodes(one).forEach((node) => (node['principal'] = 'robin')),
       false,
     ],
-    ['a mode that nobody knows', (one) => (one['policy'] = { mode: 'yolo' }), false],
+    ['an unknown mode', (one) => (one['policy'] = { mode: 'yolo' }), false],
     [
       'a policy and a timing',
       (one) =>
@@ -76,7 +76,7 @@ describe('accepts and refuses what the parser does', () => {
         }),
       true,
     ],
-    ['a length of time below nothing', (one) => (one['timing'] = { leaseMs: -1 }), false],
+    ['a negative duration', (one) => (one['timing'] = { leaseMs: -1 }), false],
     ['a fraction', (one) => (one['policy'] = { quorum: 1.5 }), false],
     ['no node', (one) => (one['nodes'] = []), false],
     [

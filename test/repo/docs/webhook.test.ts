@@ -79,12 +79,12 @@ describe('a receiver', () => {
     ['with another body', headers, `${body} `, hookSecret],
     ['with another id', { ...headers, 'webhook-id': 'msg_other' }, body, hookSecret],
     [
-      'at another second',
+      'with another timestamp',
       { ...headers, 'webhook-timestamp': String(nowSeconds + 1) },
       body,
       hookSecret,
     ],
-    ['at no second', { ...headers, 'webhook-timestamp': 'now' }, body, hookSecret],
+    ['with an invalid timestamp', { ...headers, 'webhook-timestamp': 'now' }, body, hookSecret],
     [
       'by another scheme',
       { ...headers, 'webhook-signature': (headers['webhook-signature'] ?? '').replace('v1', 'v2') },

@@ -76,7 +76,7 @@ describe('the harness', () => {
       () => refuse(),
     ],
     [
-      'a message without end',
+      'an oversized message',
       'wrong',
       /3001 characters/,
       (text) => (text.startsWith('a') ? refuse('x'.repeat(3_001)) : good(text)),
@@ -94,7 +94,7 @@ describe('the harness', () => {
       (text) => (text.startsWith('a1') ? new Promise(() => undefined) : good(text)),
     ],
     [
-      'work without end',
+      'excessive CPU time',
       'hang',
       /more than 50 ms, twice/,
       (text) => {

@@ -27,7 +27,7 @@ export const findViolations = async (page: Page): Promise<string[]> => {
     readonly passes: readonly unknown[];
     readonly violations: readonly Violation[];
   }>('axe.run(document)');
-  if (found.passes.length === 0) throw new Error('axe has looked at nothing');
+  if (found.passes.length === 0) throw new Error('axe checked nothing');
   return found.violations
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
     .flatMap(({ id, impact, nodes }) =>

@@ -64,7 +64,7 @@ const event = target<{ event: unknown }>({
     if (execution === null) {
       ensure(
         detail.state.value !== 'ALARM' && world.inputs.length === 0,
-        'an alarm that rings was ignored',
+        'an alarm in state ALARM was ignored',
       );
       return 'refused';
     }
@@ -86,7 +86,7 @@ const event = target<{ event: unknown }>({
     check.assertValid(isCause, cause, 'a cause');
     const { by, reason } = cause as { by: string; reason: string };
     ensureEqual(by, detail.alarmName, 'who asked');
-    ensure(reason.isWellFormed(), 'half a character');
+    ensure(reason.isWellFormed(), 'a lone surrogate');
     return 'accepted';
   },
 });
@@ -131,7 +131,7 @@ const table = target<{ answer: unknown }>({
       const alone = Array.isArray(replicas) && replicas.length === 0 && version !== '2017.11.29';
       ensure(
         typeof found?.['TableName'] === 'string' && (consistency === 'STRONG' || alone),
-        'a table that is no lock was called safe',
+        'an unsafe table was reported as safe',
       );
       return 'accepted';
     }

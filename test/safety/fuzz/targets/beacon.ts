@@ -72,9 +72,9 @@ export const beacon = target<{
         },
     );
     const { result, memory } = await chains.probe(beaconConfig, 'east', input.before, never);
-    ensure(result.sentence.length <= 300, 'the sentence is too long');
+    ensure(result.sentence.length <= 300, 'the message is too long');
     ensureEqual(memory.observation, result.observation, 'what is remembered');
-    ensure(result.head === null || Number.isSafeInteger(result.head), 'a head that is none');
+    ensure(result.head === null || Number.isSafeInteger(result.head), 'an invalid head');
     const blocks = Object.entries(input.replies).filter(
       ([path, { status }]) => path.includes('/blocks/') && status === 200,
     );

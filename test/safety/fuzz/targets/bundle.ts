@@ -69,7 +69,7 @@ export const bundle = target<{ text: string }>({
   run: ({ text }) => {
     const found = checkBundle(text);
     if (!found.ok) {
-      ensure(found.why.length > 0 && found.why.length < 200, 'it does not say why');
+      ensure(found.why.length > 0 && found.why.length < 200, 'the reason is empty or too long');
       return 'refused';
     }
     ensureEqual(formatBundle(found.records).text, text, 'the text of what was accepted');
@@ -77,7 +77,7 @@ export const bundle = target<{ text: string }>({
     const claims = checkClaims(found.records);
     ensure(
       claims.length === 7 && claims.every(({ sentence }) => sentence.length > 0),
-      'a claim is not told',
+      'a claim has no result',
     );
     return 'accepted';
   },

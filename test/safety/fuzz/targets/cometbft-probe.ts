@@ -138,7 +138,7 @@ const never = new AbortController().signal;
 
 export const cometbftProbe = target<Input>({
   name: 'cometbft-probe',
-  about: 'chains/cometbft/probe.ts look, landed and head, chains/index.ts headOf',
+  about: 'chains/cometbft/probe.ts, chains/index.ts',
   // Up to eight responses of up to two million bytes each.
   budgetMs: ({ status, commit, validators }) =>
     Math.max(250, (status.length + commit.length + validators.length) / 2_000),
@@ -206,10 +206,10 @@ export const cometbftProbe = target<Input>({
       expected(input),
       'what was seen',
     );
-    ensure(result.sentence.length <= 300, 'the sentence is too long');
+    ensure(result.sentence.length <= 300, 'the message is too long');
     ensure(
       memory.observation === result.observation && memory.stillMs >= 0,
-      'the memory says something else',
+      'the probe’s memory disagrees with its result',
     );
     return result.observation === 'unobservable' ? 'refused' : 'accepted';
   },

@@ -9,7 +9,7 @@ const own = 'CC33CC33CC33CC33CC33CC33CC33CC33CC33CC33';
 
 export const cometbftRound = target<{ readonly text: string }>({
   name: 'cometbft-round',
-  about: 'chains/cometbft/round.ts waitingIn and lacksVoteOf',
+  about: 'chains/cometbft/round.ts parseAwaitedRound and lacksVoteFrom',
   make: (random, valid) => {
     const prevotes = random.pick([[], voterAddresses, [...voterAddresses, own]] as const);
     const shown = {
@@ -36,7 +36,7 @@ export const cometbftRound = target<{ readonly text: string }>({
     ensure(step === 2 || step === 3, 'a prevote or a precommit');
     ensure(
       lacksVoteFrom(waiting, own) || text.includes(`:${own.slice(0, 12)} `),
-      'a vote that stands in the answer',
+      'a vote that the response already contains',
     );
     return 'accepted';
   },

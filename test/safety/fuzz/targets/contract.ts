@@ -223,7 +223,7 @@ const tasks: readonly TaskSpec[] = [
 const taskInput = target<Input>({
   name: 'task-input',
   about:
-    'functions/contract.ts through functions/middleware/handler.ts, and the answer of SendTaskSuccess',
+    'functions/contract.ts through functions/middleware/handler.ts, and the output of SendTaskSuccess',
   make: (random, valid) => {
     const task = random.below(tasks.length);
     const value = (tasks[task] as TaskSpec).make(random);

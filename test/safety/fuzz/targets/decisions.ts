@@ -111,9 +111,9 @@ const event = target<Event>({
     ensure(statuses.includes(response.statusCode), `status ${response.statusCode}`);
     ensure(
       !response.body.includes(canary) && !/\bat .*\.ts:/.test(response.body),
-      'the response tells what is nobody’s business',
+      'the response leaks private data',
     );
-    ensure(response.body.length < 8_000, `a response of ${response.body.length} letters`);
+    ensure(response.body.length < 8_000, `a response of ${response.body.length} characters`);
     const responseBody: unknown = JSON.parse(response.body);
     const decisions = world.approvals.get(id)?.decisions ?? [];
     if (response.statusCode !== 200) {
@@ -134,7 +134,11 @@ const event = target<Event>({
       isBase64Encoded === true ? Buffer.from(body, 'base64').toString('utf8') : body,
     ) as Plain;
     check.assertValid(isRequest, requestBody, 'a body');
-    ensureEqual([world.handed.length, world.handed[0]?.token], [1, canary], 'what was handed over');
+    ensureEqual(
+      [world.handed.length, world.handed[0]?.token],
+      [1, canary],
+      'the decisions sent to the workflow',
+    );
     return 'accepted';
   },
 });
@@ -155,8 +159,7 @@ const client = new ApprovalsEndpoint({
 
 const reply = target<{ status: number; body: string }>({
   name: 'answer-reply',
-  about:
-    'adapters/aws/approvals-endpoint.ts: whatever stands at the address of the approvals endpoint',
+  about: 'adapters/aws/approvals-endpoint.ts: any response from the approvals endpoint',
   make: (random, valid) => {
     const good: Plain = {
       state: random.pick(['pending', 'approved', 'denied']),

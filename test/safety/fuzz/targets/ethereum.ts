@@ -76,18 +76,19 @@ const findHighest = (text: string): EthereumWatermark => {
 
 const interchange = target<string>({
   name: 'eip3076',
-  about: 'chains/ethereum/interchange.ts readInterchange, markOfInterchange, markOfExport',
+  about:
+    'chains/ethereum/interchange.ts readInterchange, getInterchangeWatermark, getExportWatermark',
   make: (random, valid) => jsonText(random, exported(random), valid),
   run: (text) => {
     const watermark = getInterchangeWatermark(text);
-    ensure(isInterchange(JSON.parse(text)), 'a mark of what is no export');
+    ensure(isInterchange(JSON.parse(text)), 'a watermark from an invalid export');
     // A key may be listed twice, with votes in only one entry. The watermark may then be higher.
     const lowerBound = findHighest(text);
     ensure(
       watermark.slot >= lowerBound.slot &&
         watermark.source >= lowerBound.source &&
         watermark.target >= lowerBound.target,
-      `the mark ${JSON.stringify(watermark)} is too low`,
+      `the watermark ${JSON.stringify(watermark)} is too low`,
     );
     for (const history of readInterchange(
       text,
@@ -99,7 +100,7 @@ const interchange = target<string>({
       ensure(
         (history.vote?.source ?? 0) <= watermark.source &&
           (history.vote?.target ?? 0) <= watermark.target,
-        'a key is above the mark of all',
+        'a key is above the combined watermark',
       );
     }
     return 'accepted';
@@ -108,7 +109,7 @@ const interchange = target<string>({
 
 const keyExport = target<string>({
   name: 'eip3076-export',
-  about: 'chains/ethereum/interchange.ts markOfExport',
+  about: 'chains/ethereum/interchange.ts getExportWatermark',
   make: (random, valid) => jsonText(random, exported(random), valid),
   run: (text) => {
     const watermark = getExportWatermark({
@@ -121,10 +122,10 @@ const keyExport = target<string>({
       watermark.slot >= startingWatermark.slot &&
         watermark.source >= startingWatermark.source &&
         watermark.target >= startingWatermark.target,
-      'a mark below the floor that was given',
+      'a watermark below the given starting watermark',
     );
     for (const key of keys) {
-      ensure(text.toLowerCase().includes(key.slice(2)), `nothing is said of ${key}`);
+      ensure(text.toLowerCase().includes(key.slice(2)), `the export does not mention ${key}`);
     }
     return 'accepted';
   },
@@ -138,7 +139,7 @@ interface Replies {
 
 const keymanager = target<Replies>({
   name: 'keymanager',
-  about: 'chains/ethereum/keymanager.ts holds and give',
+  about: 'chains/ethereum/keymanager.ts',
   make: (random, valid) => ({
     list: jsonText(
       random,
@@ -185,7 +186,7 @@ const keymanager = target<Replies>({
       ensure(
         given.watermark.slot >= startingWatermark.slot &&
           given.watermark.target >= startingWatermark.target,
-        'a mark below the floor',
+        'a watermark below the starting watermark',
       );
     }
     return 'accepted' as const;
@@ -318,7 +319,7 @@ const web3signer = target<string[]>({
         kind === 'block'
           ? own.slot > startingWatermark.slot
           : own.target > startingWatermark.target && own.source >= startingWatermark.source,
-        'a signature at or below the floor',
+        'a signature at or below the starting watermark',
       );
       ensure(
         !signed.some((one) => conflict(one, { kind, mark: own, signingRoot })),
@@ -331,7 +332,7 @@ const web3signer = target<string[]>({
           held.slot >= own.slot &&
           held.source >= own.source &&
           held.target >= own.target,
-        'signed above the mark on the disk',
+        'signed above the stored watermark',
       );
     }
     return outcome;
@@ -357,7 +358,7 @@ const keystore = target<{ text: string; password: string }>({
     if (Number(crypto.kdf.params.c) > 50_000 || crypto.kdf.params.n !== undefined) return 'refused';
     const opened = await openKeystore(text, password);
     ensureEqual(password, good.password, 'the password that opens it');
-    ensure(/^0x[0-9a-f]{96}$/.test(opened.publicKey), 'a public key that is none');
+    ensure(/^0x[0-9a-f]{96}$/.test(opened.publicKey), 'an invalid public key');
     return 'accepted';
   },
   // It is documented to throw plain errors. Check that they do not contain the secret.

@@ -127,7 +127,7 @@ const isGuardConfig = check.isShape({
 
 const guardConfig = target<Input>({
   name: 'guard-config',
-  about: 'guard/config.ts guardConfigOf',
+  about: 'guard/config.ts parseGuardConfig',
   make: (random, valid) => {
     const usesPeers = random.once(4);
     const isActiveActive = !usesPeers && random.once(4);
@@ -176,15 +176,12 @@ const guardConfig = target<Input>({
   run: ({ text }) => {
     const found = parseGuardConfig(text, 'guard.json');
     check.assertValid(isGuardConfig, found, 'a configuration');
-    ensure(hasValidPeers(found), 'a guard that asks where it must not or cannot');
+    ensure(hasValidPeers(found), 'a guard with invalid peers');
     ensure(
       mayBeActiveActive(found),
       'a guard of custody gate that could sign without the arbiter, or not at all',
     );
-    ensure(
-      preserves(found, JSON.parse(text)),
-      'the configuration says something else than its file',
-    );
+    ensure(preserves(found, JSON.parse(text)), 'the configuration differs from its file');
     return 'accepted';
   },
 });
@@ -207,7 +204,7 @@ const isState = check.isShape({
 
 const stateFile = target<Input>({
   name: 'guard-state',
-  about: 'chains/watermark-file.ts stateOf, and the answer that is given again from it',
+  about: 'chains/watermark-file.ts parseSignState, and the response that is replayed from it',
   make: (random, valid) => {
     const detail = {
       content: random.hex(64),
@@ -229,7 +226,7 @@ const stateFile = target<Input>({
       .map((line) => JSON.parse(line) as unknown);
     ensure(
       preserves(found, { watermark: first, detail: second }),
-      'the state says something else than its file',
+      'the state differs from its file',
     );
     if (found.detail) {
       const { seconds, nanos, signature } = found.detail;
@@ -359,7 +356,7 @@ const keyFile = target<Input>({
 
 const health = target<Input>({
   name: 'health-output',
-  about: 'chains/systemd/driver.ts readHealth and readSlot',
+  about: 'chains/systemd/driver.ts parseHealth and parseSlot',
   make: (random, valid) => {
     if (random.once(2)) {
       return {

@@ -121,9 +121,9 @@ export const http = target<Input>({
     ensure(
       ['no', 'plain', 'gzip'].includes(wire) &&
         (wire !== 'no' || (trick !== 'endless' && trick !== 'large')),
-      `an answer was taken: ${wire} ${trick}`,
+      `a response was accepted: ${wire} ${trick}`,
     );
-    ensure(wire !== 'no' || (status >= 200 && status < 300), 'an answer with an error was taken');
+    ensure(wire !== 'no' || (status >= 200 && status < 300), 'an error response was accepted');
     ensureEqual(found, JSON.parse(bytes.toString('utf8')), 'the answer');
     return 'accepted';
   },

@@ -69,7 +69,7 @@ const run =
       check.assertValid(kind.check, structuredClone(actual), 'an item');
       return 'accepted';
     }
-    ensure(all !== undefined, 'an item was accepted that means nothing');
+    ensure(all !== undefined, 'an item without a valid meaning was accepted');
     // If the adapter returns only part of the item, compare only that part.
     const expected = kind.stored
       ? Object.fromEntries(
@@ -158,7 +158,7 @@ const lease = itemTarget(
           fakeTable(() => ({ Attributes: { ...item, pk: { S: 'key' } as AttributeValue } })),
         ).write(transition);
         if (written.outcome === 'unknown') throw written.cause;
-        ensure(written.outcome === 'done', 'an accepted write was told as refused');
+        ensure(written.outcome === 'done', 'a successful write was reported as refused');
         return written.outcome === 'done' ? written.lease : undefined;
       },
     },

@@ -101,7 +101,7 @@ const event = target<{ event: unknown }>({
         });
         ensure(
           url.startsWith('https://') && body.isWellFormed() && Buffer.byteLength(body) < 40_000,
-          'a request that nobody takes',
+          'a request that no service would accept',
         );
         const value = JSON.parse(body) as unknown;
         if (destination.kind === 'webhook') {
@@ -163,7 +163,7 @@ const parameter = target<{ text: string }>({
       const { message, stack = '' } = error as Error;
       ensure(
         ![...everySecret, canary].some((secret) => (message + stack).includes(secret)),
-        'it tells what is nobody’s business',
+        'the output leaks private data',
       );
       throw error;
     }

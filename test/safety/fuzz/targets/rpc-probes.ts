@@ -150,10 +150,10 @@ export const rpcProbes = target<Input>({
     });
     const config = configs[input.kind];
     const { result, memory } = await chains.probe(config, 'east', input.before, never);
-    ensure(result.sentence.length <= 300, 'the sentence is too long');
+    ensure(result.sentence.length <= 300, 'the message is too long');
     ensure(
       memory.observation === result.observation && memory.stillMs >= 0,
-      'the memory says something else',
+      'the probe’s memory disagrees with its result',
     );
     // Between two blocks, the previous observation is kept.
     const still =
@@ -164,11 +164,11 @@ export const rpcProbes = target<Input>({
       result.observation !== 'signing' || still || mayBeSigning(input),
       'signing that nothing shows',
     );
-    ensure(result.head === null || Number.isSafeInteger(result.head), 'a head that is none');
+    ensure(result.head === null || Number.isSafeInteger(result.head), 'an invalid head');
     const landed = await chains.findSignature(config, 'east', 3, never);
     ensure(!landed.signed || landed.head !== null, 'a signature without a head');
     const head = await chains.getHead(config, never);
-    ensure(head === null || Number.isSafeInteger(head), 'a head that is none');
+    ensure(head === null || Number.isSafeInteger(head), 'an invalid head');
     const quietMs = await chains.getQuietDelay(config, durationMs(600_000), never);
     ensure(
       quietMs === null || (quietMs >= 0 && quietMs <= 600_000),

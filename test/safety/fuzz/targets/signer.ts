@@ -61,7 +61,7 @@ const formatContent = (duty: Vote | Proposal): string =>
 export const signer = target<Input>({
   name: 'privval-signer',
   about:
-    'chains/cometbft/privval/signer.ts on what read.ts read, and the answer frames of write.ts',
+    'chains/cometbft/privval/signer.ts on what read.ts read, and the response frames of write.ts',
   refuses: isFrameRefusal,
   make: (random, valid) => ({
     floorHeight: random.pick([0, 4, 5]),
@@ -119,7 +119,7 @@ export const signer = target<Input>({
             publicKey,
             outcome.signed.signature,
           ),
-          'the signature is not of the duty that was asked',
+          'the signature is not for the requested duty',
         );
       }
       ensure(
@@ -127,7 +127,7 @@ export const signer = target<Input>({
           JSON.stringify(memory.state.watermark).includes(`"height":${highest[0]},`),
         'the advance is not in the state',
       );
-      ensure(signedFrame(duty, outcome.signed).length > 64, 'the answer holds no signature');
+      ensure(signedFrame(duty, outcome.signed).length > 64, 'the response has no signature');
     }
     return 'accepted';
   },

@@ -68,7 +68,7 @@ const isSigned = (event: unknown): boolean => {
 const event = target<SlackInput>({
   name: 'slack-event',
   about:
-    'functions/operators/slack.ts: the HTTP event, from the signature over its bytes to the answer',
+    'functions/operators/slack.ts: the HTTP event, from the signature over its bytes to the response',
   make: (random, valid) => {
     const [button] = makeClickPayload()['actions'] as [Record<string, unknown>];
     const payload = makeClickPayload({
@@ -114,9 +114,9 @@ const event = target<SlackInput>({
       !output.includes(canary) &&
         !output.includes(signingSecret) &&
         !/\bat .*\.ts:/.test(response.body),
-      'it tells what is nobody’s business',
+      'the output leaks private data',
     );
-    ensure(response.body.length < 8_000, `a response of ${response.body.length} letters`);
+    ensure(response.body.length < 8_000, `a response of ${response.body.length} characters`);
     const decisions = world.approvals.get(id)?.decisions ?? [];
     // An event without a signable body is refused as malformed.
     const { message: reason = '' } = (response.body === '' ? {} : JSON.parse(response.body)) as {
@@ -133,7 +133,7 @@ const event = target<SlackInput>({
       );
     }
     if (decisions.length === 0) {
-      ensureEqual(world.handed, [], 'what was handed over');
+      ensureEqual(world.handed, [], 'the decisions sent to the workflow');
       return 'refused';
     }
     ensureEqual(
@@ -150,7 +150,7 @@ const event = target<SlackInput>({
     ensureEqual(
       actions.map(({ value }) => value),
       [`${id}.${plan}`],
-      'what was pressed',
+      'the button that was clicked',
     );
     return 'accepted';
   },
@@ -166,7 +166,7 @@ const never = new AbortController().signal;
 
 const reply = target<{ status: number; body: string }>({
   name: 'slack-reply',
-  about: 'adapters/aws/slack.ts: whatever Slack answers to a message',
+  about: 'adapters/aws/slack.ts: any response from Slack to a message',
   make: (random, valid) => {
     const good: Plain = {
       ok: true,
@@ -191,9 +191,12 @@ const reply = target<{ status: number; body: string }>({
       return 'refused';
     }
     const parsed = JSON.parse(body) as { ok: unknown; channel: unknown; ts: unknown };
-    ensureEqual([status, parsed.ok, updated], [200, true, true], 'an answer that was taken');
-    ensureEqual(at, { channel: parsed.channel, ts: parsed.ts }, 'where it is');
-    ensure(/^[CDG][A-Z0-9]+$/.test(at.channel) && /^\d+\.\d+$/.test(at.ts), 'a place that is none');
+    ensureEqual([status, parsed.ok, updated], [200, true, true], 'an accepted response');
+    ensureEqual(at, { channel: parsed.channel, ts: parsed.ts }, 'the message’s location');
+    ensure(
+      /^[CDG][A-Z0-9]+$/.test(at.channel) && /^\d+\.\d+$/.test(at.ts),
+      'an invalid message location',
+    );
     return 'accepted';
   },
   close: restoreFetch,
@@ -254,7 +257,7 @@ const dialog = target<SlackInput>({
     ensure([200, 400].includes(response.statusCode), `status ${response.statusCode}`);
     ensure(
       !JSON.stringify([response, world.slack]).includes(canary),
-      'it tells what is nobody’s business',
+      'the output leaks private data',
     );
     const parsed = JSON.parse(response.body) as {
       response_action?: string;
@@ -265,11 +268,11 @@ const dialog = target<SlackInput>({
       ensure(asSlackTakesView.safeParse(parsed.view).success, 'a dialog that Slack would not take');
     }
     for (const text of Object.values(parsed.errors ?? {})) {
-      ensure(text.length > 0 && text.length <= 2_000, 'an error that nobody can read');
+      ensure(text.length > 0 && text.length <= 2_000, 'an empty or oversized error');
     }
     const decisions = world.approvals.get(id)?.decisions ?? [];
     if (decisions.length === 0) {
-      ensureEqual(world.handed, [], 'what was handed over');
+      ensureEqual(world.handed, [], 'the decisions sent to the workflow');
       ensure(parsed.response_action !== 'clear', 'a dialog that closes and counts nothing');
       return 'refused';
     }
@@ -286,7 +289,7 @@ const dialog = target<SlackInput>({
     const { statement = '' } = decisions[0] ?? {};
     ensure(
       statement.length >= 10 && statement.length <= 1_000 && statement === statement.trim(),
-      'words that are none',
+      'an invalid statement',
     );
     return 'accepted';
   },

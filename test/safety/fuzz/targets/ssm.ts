@@ -46,7 +46,7 @@ const isStop = check.isShape({
 
 export const ssm = target<Input>({
   name: 'ssm-output',
-  about: 'adapters/aws/ssm-command.ts result, core/safety/proofs.ts fenceOutput and proofOfStop',
+  about: 'adapters/aws/ssm-command.ts result, core/safety/proofs.ts fenceOutput and proveStopped',
   make: (random, valid) => {
     const line: Plain = {
       baton: 'fence',
@@ -114,7 +114,7 @@ export const ssm = target<Input>({
       response['Status'] === 'Success' &&
         response['InstanceId'] === amber &&
         response['CommandId'] === commandId,
-      'done, though SSM does not say so',
+      'done, although SSM does not report success',
     );
     ensureEqual(result.output, JSON.parse(line), 'the output');
     const proof = proveStopped(

@@ -65,7 +65,7 @@ const buildDocument = (pointer: number, value: number): unknown =>
 
 export const systemdProbe = target<Input>({
   name: 'systemd-probe',
-  about: 'chains/systemd/probe.ts, core/safety/watermark.ts watermarkAfter',
+  about: 'chains/systemd/probe.ts, core/safety/watermark.ts findLastPossibleDuty',
   make: (random, valid) => {
     const pointer = random.below(pointers.length);
     const head = random.pick([random.below(100), Number.MAX_SAFE_INTEGER, random.below(1e9)]);
@@ -89,7 +89,7 @@ export const systemdProbe = target<Input>({
     const seen =
       duty === null || top === null ? 'unobservable' : top - duty <= 2 ? 'signing' : 'failing';
     ensureEqual(result.observation, seen, 'what was seen');
-    ensure(result.sentence.length <= 300, 'the sentence is too long');
+    ensure(result.sentence.length <= 300, 'the message is too long');
     ensureEqual(
       await chains.findSignature(config, 'east', 3, never),
       duty === null || top === null
@@ -106,7 +106,7 @@ export const systemdProbe = target<Input>({
       margin: 2,
     });
     if (lastPossibleDuty !== null)
-      check.assertValid(check.isWatermark, lastPossibleDuty, 'a floor');
+      check.assertValid(check.isWatermark, lastPossibleDuty, 'a starting watermark');
     return seen === 'unobservable' ? 'refused' : 'accepted';
   },
   close: restoreFetch,

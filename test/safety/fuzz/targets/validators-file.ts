@@ -229,7 +229,7 @@ const isConsistent = ({
     return 'power on a machine that EC2 does not know';
   }
   if (!distinct(vantages.map(({ name }) => name)) || !distinct(vantages.map(({ url }) => url))) {
-    return 'two vantages are one';
+    return 'two vantages are the same';
   }
   if (policy.verdict.vantages < 2 || vantages.length < policy.verdict.vantages) {
     return 'a verdict of too few vantages';
@@ -247,13 +247,13 @@ const isConsistent = ({
     policy.onControlPlaneLoss === 'ask' &&
     (chain.kind === 'systemd' || nodes.length < 2 || !supportsPeerPromises(timing))
   ) {
-    return 'nobody that can be asked in time';
+    return 'no peer can respond in time';
   }
   if (attested && (policy.assumptions['attested'] === undefined || policy.approvers.length === 0)) {
     return 'attested';
   }
   if (policy.mode === 'approve' && policy.approvers.length < policy.quorum) {
-    return 'nobody can approve';
+    return 'no approver can approve';
   }
   if (
     policy.drill !== undefined &&
@@ -261,7 +261,7 @@ const isConsistent = ({
       nodes.length < 2 ||
       openMinutes(policy.drill.window) * 60_000 < policy.approvalMs + 1_800_000)
   ) {
-    return 'a drill that cannot be';
+    return 'an impossible drill';
   }
   if (
     custody === 'gate' &&
@@ -282,9 +282,9 @@ export const checkFleet = (found: unknown, given: unknown): void => {
     found,
     'a file',
   );
-  ensure(preserves(found, given), 'the file says something else than what was read');
+  ensure(preserves(found, given), 'the parsed value differs from the file');
   const { validators } = found as { validators: readonly Config[] };
-  ensure(distinct(validators.map(({ id }) => id)), 'one validator stands twice');
+  ensure(distinct(validators.map(({ id }) => id)), 'a validator is listed twice');
   const keys = validators.flatMap(({ chain }) =>
     chain.kind === 'cometbft' ? [`${chain.chainId}/${chain.publicKey}`] : [],
   );
