@@ -27,18 +27,18 @@ const setUp = (
   } = {},
 ) => {
   const sent: DecisionRequest[] = [];
-  const counts = { waiting: 0, shown: [] as string[] };
+  const observed = { waiting: 0, shown: [] as string[] };
   const config = configOf();
   const context = {
     records: { readConfig: async () => ({ config, hash: hashOf(config) }) },
     approvals: {
       waiting: async () => {
-        counts.waiting += 1;
+        observed.waiting += 1;
         return of.waiting === null ? undefined : (of.waiting ?? recordOf());
       },
     },
     ask: async () => of.typed ?? null,
-    output: { progress: (line: string) => counts.shown.push(line) },
+    output: { progress: (line: string) => observed.shown.push(line) },
     answers: {
       submit: async (request: DecisionRequest) => {
         sent.push(request);
@@ -47,7 +47,7 @@ const setUp = (
       },
     },
   } as unknown as Context;
-  return { context, sent, seen: counts };
+  return { context, sent, observed };
 };
 
 describe('a decision', () => {
@@ -79,30 +79,27 @@ describe('a decision', () => {
   ])(
     '%j is sent as typed, and the endpoint’s response is printed',
     async (options, response, lines, json) => {
-      const { context, sent, seen: counts } = setUp({ reply: response });
+      const { context, sent, observed } = setUp({ reply: response });
       expect(await answer(context, 'hub-1', options)).toEqual({ lines, json });
       expect(sent).toEqual([{ validator: v, ...options }]);
-      expect(counts.waiting).toBe(0);
+      expect(observed.waiting).toBe(0);
     },
   );
   test('without --plan applies only to the pending plan, which is shown', async () => {
-    const {
-      context,
-      sent,
-      seen: counts,
-    } = setUp({ waiting: recordOf({ planHash: 'ab'.repeat(32) }) });
+    const { context, sent, observed } = setUp({ waiting: recordOf({ planHash: 'ab'.repeat(32) }) });
     await answer(context, 'hub-1', { answer: 'approve', purpose: 'approval' });
     expect(sent).toEqual([
       { validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) },
     ]);
-    expect(counts.shown).toEqual([
+    expect(observed.shown).toEqual([
       `Plan ${'ab'.repeat(6)} of hub-1: Fence amber.`,
       `Execution: ${recordOf().execution}`,
     ]);
   });
   test('without --plan needs confirmation at a terminal', async () => {
     const unnamed = { answer: 'approve', purpose: 'approval' } as const;
-    const [no, yes] = [setUp({ typed: '' }), setUp({ typed: 'y' })];
+    const no = setUp({ typed: '' });
+    const yes = setUp({ typed: 'y' });
     await expect(answer(no.context, 'hub-1', unnamed)).rejects.toThrow('you did not approve');
     await answer(yes.context, 'hub-1', unnamed);
     expect([no.sent.length, yes.sent.length]).toEqual([0, 1]);

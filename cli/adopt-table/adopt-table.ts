@@ -124,11 +124,14 @@ const findMachine = (
   validators: readonly ValidatorInTable[],
   name: string,
   table: TableFacts,
-): { readonly node: string; readonly of: readonly Pick<ExcludedNode, 'validator' | 'node'>[] } => {
+): {
+  readonly node: string;
+  readonly entries: readonly Pick<ExcludedNode, 'validator' | 'node'>[];
+} => {
   const matches = validators.flatMap((validator) =>
     validator.config.nodes
       .filter((node) => node.id === name || node.name === name)
-      .map(({ id }) => ({ one: validator, id })),
+      .map(({ id }) => ({ validator, id })),
   );
   const [first] = matches;
   if (!first) {
@@ -143,20 +146,22 @@ const findMachine = (
       fix: `Give the id, for example ${first.id}.`,
     });
   }
-  const reporting = matches.find(({ one, id }) => one.reports[id]?.rest?.table === table.id);
+  const reporting = matches.find(
+    ({ validator, id }) => validator.reports[id]?.rest?.table === table.id,
+  );
   if (reporting) {
     throw new BatonError(
       'InputInvalid',
       `${name} reports to this table, so it needs no statement`,
       {
         field: '--without',
-        fix: `baton status ${reporting.one.config.id}`,
+        fix: `baton status ${reporting.validator.config.id}`,
       },
     );
   }
   return {
     node: first.id,
-    of: matches.map(({ one, id }) => ({ validator: one.config.id, node: id })),
+    entries: matches.map(({ validator, id }) => ({ validator: validator.config.id, node: id })),
   };
 };
 
@@ -166,7 +171,7 @@ const findMachine = (
  */
 const confirmExclusion = async (
   context: Context,
-  input: { seen: readonly ValidatorInTable[]; table: TableFacts; by: string },
+  input: { entries: readonly ValidatorInTable[]; table: TableFacts; by: string },
   options: AdoptOptions,
 ): Promise<ExcludedNode[]> => {
   const { without, statement } = options;
@@ -183,7 +188,7 @@ const confirmExclusion = async (
       },
     );
   }
-  const machine = findMachine(input.seen, without, input.table);
+  const machine = findMachine(input.entries, without, input.table);
   const warning = `If ${without} can sign after all, two nodes sign and the stake is lost. Type ${machine.node} to state that it never can:`;
   if (!(await context.confirm(warning, machine.node))) {
     throw new BatonError('InputInvalid', `${machine.node} was not typed: nothing was written`, {
@@ -192,7 +197,7 @@ const confirmExclusion = async (
       fix: 'Run it again at a terminal.',
     });
   }
-  return machine.of.map((entry) => ({
+  return machine.entries.map((entry) => ({
     ...entry,
     statement: text,
     by: input.by,
@@ -314,7 +319,7 @@ export const adoptTable = async (
   const before = getAdoption(table, adoption);
   const by = await context.whoAmI();
   const tableLine = `This table is ${table.id}, ${table.restored ? restoredText(table.restored) : 'and was never restored'}.`;
-  const added = await confirmExclusion(context, { seen: entries, table, by }, options);
+  const added = await confirmExclusion(context, { entries, table, by }, options);
   const without = [
     ...(before?.without ?? []).filter(
       (earlier) =>

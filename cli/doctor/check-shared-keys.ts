@@ -22,7 +22,7 @@ const findSharedKey = (configs: readonly ValidatorConfig[]): Diagnosis => {
 
 /**
  * Earlier releases enrolled one key under two ids.
- * @param configs of the fleet. A validator with custody gate counts until it is retired.
+ * @param configs the whole fleet. An active-active validator counts until it is retired.
  */
 export const checkSharedKeys = (configs: readonly ValidatorConfig[]): Finding => ({
   check: 'shared-keys',

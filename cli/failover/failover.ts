@@ -25,7 +25,7 @@ import {
 } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import { parseAt, parseWindow, type MoveWindow } from './move-window.ts';
-import type { CommandResult } from '../shared/output.ts';
+import { logAndReturn, type CommandResult } from '../shared/output.ts';
 import { formatStep } from '../explain/explain.ts';
 import { planMove, resolveTarget } from './planned-move.ts';
 
@@ -58,12 +58,12 @@ const maxPolls = 7_200;
 
 /** The approval or attestation that this execution is waiting for, if any. */
 const findOpenQuestion = async (
-  { approvals, clock }: Context,
+  { approvals, clock, output }: Context,
   execution: ExecutionName,
 ): Promise<PendingRequest | null> => {
   const open = await approvals
     .waiting(validatorId.parse(parseValidatorFromExecution(execution)))
-    .catch(() => undefined);
+    .catch(logAndReturn(output, 'read the pending approval', undefined));
   const nowMs = clock.epochMs();
   return open?.execution === execution && isPending(open, nowMs)
     ? describePendingRequest({ config: undefined }, open, nowMs)
@@ -226,7 +226,9 @@ export const failover = async (
     });
   }
   // If this read fails or comes too early, the workflow finds the pending approval itself.
-  const pending = await findSamePendingMove(context, { lease, hash, to }).catch(() => undefined);
+  const pending = await findSamePendingMove(context, { lease, hash, to }).catch(
+    logAndReturn(context.output, 'check for a pending move', undefined),
+  );
 
   if (pending) return joinExecution(context, config.id, pending, options.wait);
 

@@ -3,7 +3,7 @@ import { nodeId } from '../../core/safety/ids.ts';
 import { watermark } from '../../core/safety/watermark.ts';
 import { text, validator } from './fields.ts';
 
-/** What `gate --json` prints, by its verb. */
+/** What `gate --json` prints, by subcommand. */
 
 const shown = z.object({
   validator,

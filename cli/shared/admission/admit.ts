@@ -151,7 +151,7 @@ const hasMatchingKey = async (context: Context, config: ValidatorConfig): Promis
 
 const planAllKeys = async (
   context: Context,
-  { config, purpose, stored, maySignHere: signsHere }: AdmissionRequest,
+  { config, purpose, stored, maySignHere }: AdmissionRequest,
   reclaim: readonly string[],
 ): Promise<AdmissionPlan> => {
   const mayPromote =
@@ -165,7 +165,7 @@ const planAllKeys = async (
     purpose,
     query: { validator: config.id, keys, isInService, reclaim },
     removed: stored ? withoutKeys(listKeys(stored), keys) : [],
-    mustBeSilent: signsHere === true && !selected.staged ? null : config,
+    mustBeSilent: maySignHere === true && !selected.staged ? null : config,
   };
 };
 

@@ -276,7 +276,7 @@ const call = (context: Context, { command, name, words, plan, to }: Input): Prom
 export const cli = target<Input>({
   name: 'cli-arguments',
   about:
-    'cli/commands: names, reasons, statements and plan digits, up to what is written and started',
+    'the commands in cli/: names, reasons, statements and plan digits, up to what is written and started',
   open: () => {
     folder = mkdtempSync(join(tmpdir(), 'fuzz-'));
     file = join(folder, 'validators.yaml');

@@ -83,7 +83,7 @@ const styles = [
 
 export const yamlText = target<Input>({
   name: 'validators-yaml',
-  about: 'cli/shared/yaml.ts valueOf (the YAML library and its limits), then parseValidatorsFile',
+  about: 'cli/shared/yaml.ts parseYaml (the YAML library and its limits), then parseValidatorsFile',
   // The library reads about a megabyte in a second.
   budgetMs: ({ text }) => Math.max(250, text.length / 200),
   make: (random, valid) => {
