@@ -103,7 +103,7 @@ export default {
     ),
     forbid(
       'real-commands-avoid-the-simulation',
-      { path: '^cli/', pathNot: [tests, '^cli/(drill|local|cost|eject)/'] },
+      { path: '^cli/', pathNot: [tests, '^cli/(local|cost|eject)/', '^cli/drill/(?!real[.]ts)'] },
       { path: '^(local|infra)/' },
     ),
     // The IAM simulator is under the AGPL, so nothing that ships may depend on it.
