@@ -99,7 +99,10 @@ test("the guard writes each change once, retries after a refusal, and keeps an u
 });
 
 test('doctor fails with the fix when the node cannot prove a stop, and passes once it can', async () => {
-  const obstacles = ['x.service runs tmux, which may start anything: set launches', null];
+  const obstacles = [
+    { cause: 'x.service runs tmux, which may start anything', fix: 'set launches' },
+    null,
+  ];
   const findings: unknown[] = [];
   const stop = new AbortController();
   const config = { ...configOf(), chain: { kind: 'systemd' } };

@@ -2,7 +2,13 @@ import { readFileSync, statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import type { ClientCheck, Launch } from '../chains/client-check.ts';
 import type { ChainConfig } from '../core/config/config.ts';
-import { clientInfo, noProofPrefix, type ClientInfo } from '../core/guard/client.ts';
+import {
+  clientInfo,
+  noProofPrefix,
+  formatObstacle,
+  type ClientInfo,
+  type StopObstacle,
+} from '../core/guard/client.ts';
 import { durationMs, type Clock } from '../core/safety/time.ts';
 import type { Systemctl } from '../adapters/os/commands.ts';
 import type { LogFailure } from '../adapters/os/failure-log.ts';
@@ -46,8 +52,7 @@ export const inspectLaunch = async (
 
 interface ClientWatch {
   readonly check: ClientCheck | undefined;
-  /** What would prevent a proof, as `cause: fix`. */
-  readonly audit?: (() => Promise<string | null>) | undefined;
+  readonly audit?: (() => Promise<StopObstacle | null>) | undefined;
   readonly log?: (message: string) => void;
   readonly logFailure?: LogFailure;
   readonly chain: ChainConfig;
@@ -56,14 +61,11 @@ interface ClientWatch {
   readonly clock: Pick<Clock, 'sleep'>;
 }
 
-const toSetting = (obstacle: string): ClientInfo['setting'] => {
-  const split = obstacle.lastIndexOf(': ');
-  return {
-    state: 'on',
-    sentence: `${noProofPrefix}${obstacle.slice(0, split).slice(0, 400)}.`,
-    fix: `On that machine, ${obstacle.slice(split + 2)} (docs/fences.md).`,
-  };
-};
+const toSetting = ({ cause, fix = 'check the unit' }: StopObstacle): ClientInfo['setting'] => ({
+  state: 'on',
+  sentence: `${noProofPrefix}${cause.slice(0, 400)}.`,
+  fix: `On that machine, ${fix} (docs/fences.md).`,
+});
 
 /** Runs until the signal aborts, and writes only when something has changed. It never throws. */
 export const watchClient = async (
@@ -75,8 +77,9 @@ export const watchClient = async (
   while (!signal.aborted) {
     try {
       const obstacle = (await audit?.()) ?? null;
-      if (obstacle !== null && obstacle !== logged) log?.(`${noProofPrefix}${obstacle}.`);
-      logged = obstacle;
+      const message = obstacle && `${noProofPrefix}${formatObstacle(obstacle)}.`;
+      if (message !== null && message !== logged) log?.(message);
+      logged = message;
       const release = await check?.release(chain, signal).catch((error: unknown) => {
         if (!signal.aborted) logFailure?.("Reading the client's version", error);
         return written?.release;

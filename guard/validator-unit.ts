@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { ensureStopped } from '../chains/node.ts';
-import { noProofPrefix } from '../core/guard/client.ts';
+import { noProofPrefix, formatObstacle, type StopObstacle } from '../core/guard/client.ts';
 import type { Clock, DurationMs } from '../core/safety/time.ts';
 import { Systemctl } from '../adapters/os/commands.ts';
 import {
@@ -47,7 +47,7 @@ export class ValidatorUnit extends Systemctl {
   readonly #options: ValidatorUnitOptions;
   #workload: Workload | null = null;
   /** Why the last true result of `isDown` is not a proof. */
-  #unconfirmed: string | null = null;
+  #unconfirmed: StopObstacle | null = null;
 
   constructor(options: ValidatorUnitOptions) {
     super(options);
@@ -111,7 +111,7 @@ export class ValidatorUnit extends Systemctl {
     if (!(await super.isDown(unit))) return false;
     const runtime = await this.#containers();
     if (runtime === null) {
-      this.#unconfirmed = this.#workload === null ? `${unit} cannot be read` : null;
+      this.#unconfirmed = this.#workload === null ? { cause: `${unit} cannot be read` } : null;
       return true;
     }
     const containers = await runtime.settle();
@@ -120,28 +120,39 @@ export class ValidatorUnit extends Systemctl {
     return true;
   }
 
-  #runtimeObstacle(containers: readonly Container[] | null): string | null {
+  #runtimeObstacle(containers: readonly Container[] | null): StopObstacle | null {
     if (this.#workload?.kind !== 'container') return null;
     const { runtime, selector } = this.#workload;
     if (containers === null) {
-      return `${basename(runtime)} does not report the state of container ${selector}: check that it works for the unit's user`;
+      return {
+        cause: `${basename(runtime)} does not report the state of container ${selector}`,
+        fix: "check that it works for the unit's user",
+      };
     }
     return containers.some(({ restarts }) => restarts)
-      ? `container ${selector} has a restart policy, which may start it after a reboot: create it without one`
+      ? {
+          cause: `container ${selector} has a restart policy, which may start it after a reboot`,
+          fix: 'create it without one',
+        }
       : null;
   }
 
-  #launchObstacle(workload: Workload): string | null {
+  #launchObstacle(workload: Workload): StopObstacle | null {
     const { unit, host } = this.#options;
-    if (workload.kind === 'unknown') return `${unit} ${workload.reason}`;
+    if (workload.kind === 'unknown') {
+      return { cause: `${unit} ${workload.reason}`, fix: workload.fix };
+    }
     const line = host.observation.read();
     if (workload.kind === 'processes') {
       return line === 'wrong :processes'
-        ? `${unit} ran a container runtime: ${declareContainer}`
+        ? { cause: `${unit} ran a container runtime`, fix: declareContainer }
         : null;
     }
     return line === `wrong ${workload.selector}`
-      ? `${unit} was active without a container ${workload.selector}: ${declareContainer}`
+      ? {
+          cause: `${unit} was active without a container ${workload.selector}`,
+          fix: declareContainer,
+        }
       : null;
   }
 
@@ -177,7 +188,7 @@ export class ValidatorUnit extends Systemctl {
    * a signing container.
    * @returns what would prevent a proof, with the fix, or null.
    */
-  async audit(): Promise<string | null> {
+  async audit(): Promise<StopObstacle | null> {
     const workload = await this.resolve();
     const runtime = await this.#containers();
     const listed = runtime && (await runtime.list());
@@ -191,7 +202,7 @@ export class ValidatorUnit extends Systemctl {
     const workload = await this.resolve();
     const containers = (await (await this.#containers())?.list()) ?? null;
     const obstacle = this.#launchObstacle(workload) ?? this.#runtimeObstacle(containers && []);
-    return { kind: workload.kind, obstacle };
+    return { kind: workload.kind, obstacle: obstacle && formatObstacle(obstacle) };
   }
 
   /** See `DriverOptions.containerUid`. */
@@ -229,6 +240,6 @@ export class ValidatorUnit extends Systemctl {
       await ensureStopped({ unit, units: this, stopMs, clock });
     }
     const obstacle = this.#launchObstacle(workload) ?? this.#unconfirmed;
-    if (obstacle !== null) throw new StopUnproven(`${noProofPrefix}${obstacle}.`);
+    if (obstacle !== null) throw new StopUnproven(`${noProofPrefix}${formatObstacle(obstacle)}.`);
   }
 }

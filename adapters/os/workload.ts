@@ -39,7 +39,12 @@ export interface ContainerTarget {
 export type Workload =
   | { readonly kind: 'processes'; readonly program: string }
   | ({ readonly kind: 'container' } & ContainerTarget)
-  | { readonly kind: 'unknown'; readonly reason: string; readonly usesRuntime: boolean };
+  | {
+      readonly kind: 'unknown';
+      readonly reason: string;
+      readonly fix?: string;
+      readonly usesRuntime: boolean;
+    };
 
 export const declareContainer = "name its container in launches in the guard's file";
 const declareEither = "set launches in the guard's file to its container, or to processes";
@@ -344,7 +349,8 @@ export const resolveWorkload = async (
   const scan = await scanUnit(output, readHead);
   const unknown = (reason: string, usesRuntime: boolean): Workload => ({
     kind: 'unknown',
-    reason: `${reason}: ${usesRuntime ? declareContainer : declareEither}`,
+    reason,
+    fix: usesRuntime ? declareContainer : declareEither,
     usesRuntime,
   });
   if (typeof declared === 'object') {

@@ -25,6 +25,15 @@ export type ClientInfo = z.infer<typeof clientInfo>;
  */
 export const noProofPrefix = 'No stop can be proven: ';
 
+/** What prevents a node from proving that its validator has stopped. */
+export interface StopObstacle {
+  readonly cause: string;
+  readonly fix?: string | undefined;
+}
+
+export const formatObstacle = ({ cause, fix }: StopObstacle): string =>
+  fix === undefined ? cause : `${cause}: ${fix}`;
+
 /** A client release that Baton was tested with. */
 export interface TestedClient {
   readonly name: string;

@@ -5,7 +5,7 @@ import type { Task } from '../middleware/handler.ts';
 import { readBodyBytes, createHttpHandler, unauthenticated } from '../middleware/http.ts';
 import * as make from '../middleware/make.ts';
 import { handleSubmit } from './slack-form.ts';
-import { handleClick } from './slack-click.ts';
+import { handleClick, type SlackActionDeps } from './slack-click.ts';
 
 /** A click includes Baton's original message, which is far smaller than this. */
 const maxBodyBytes = 131_072;
@@ -20,20 +20,11 @@ const invalidSignature = () =>
  * Records the decision of a user who clicked a button or submitted the dialog in Slack. Slack's
  * signature is the only authentication, so nothing is parsed before it is verified.
  */
-export const slack: Task<
-  typeof contract,
-  | 'clock'
-  | 'records'
-  | 'chains'
-  | 'approvals'
-  | 'answers'
-  | 'measure'
-  | 'notify'
-  | 'slack'
-  | 'slackSettings'
-  | 'slackThreads'
-  | 'stateMachine'
-> = async (input, deps, signal) => {
+export const slack: Task<typeof contract, keyof SlackActionDeps | 'slackSettings'> = async (
+  input,
+  deps,
+  signal,
+) => {
   const settings = await deps.slackSettings.read(signal);
   const verification = { secrets: settings?.signingSecrets ?? [], nowMs: deps.clock.epochMs() };
   if (settings === null || !isFromSlack(input, verification)) throw invalidSignature();

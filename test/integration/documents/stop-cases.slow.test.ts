@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { ensureStopped } from '../../../chains/node.ts';
+import { formatObstacle } from '../../../core/guard/client.ts';
 import { timing } from '../../../core/safety/timing.ts';
 import { createValidatorUnit } from '../../../guard/unit-host.ts';
 import type { ValidatorUnit } from '../../../guard/validator-unit.ts';
@@ -104,7 +105,7 @@ describe.each(stopCases)('%s', (_, stopCase) => {
     arrange(stopCase);
     const obstacle = await openUnit(stopCase).audit();
     expect(obstacle !== null).toBe(warns);
-    expect(node.run('inspect').last['obstacle']).toBe(obstacle);
+    expect(node.run('inspect').last['obstacle']).toBe(obstacle && formatObstacle(obstacle));
   });
 });
 
