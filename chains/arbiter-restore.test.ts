@@ -10,7 +10,7 @@ import {
 import type { NodeId } from '../core/safety/ids.ts';
 import { systemClock } from '../adapters/os/clock.ts';
 import { amber, attempt, birch, v } from '../test/support/core.ts';
-import { chainRoot, keyFile, publicKeys, voteOf } from '../test/support/ethereum.ts';
+import { chainRoot, keyFile, publicKeys, makeVoteRequest } from '../test/support/ethereum.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';
 import { ArbiterVersions } from './arbiter-versions.ts';
 import { MemberSigner } from './cometbft/privval/member-signer.ts';
@@ -150,7 +150,7 @@ test('on Ethereum, a vote that lost for an epoch cannot win there after a restor
       claim,
     });
     await driver.activate(keyFile());
-    const { ok } = await driver.sign(publicKeys[0], voteOf(2, 3, fill));
+    const { ok } = await driver.sign(publicKeys[0], makeVoteRequest(2, 3, fill));
     await driver.demote();
     return ok;
   };

@@ -9,7 +9,7 @@ import { validatorId } from '../core/safety/ids.ts';
 import { maxLoggedVotes } from '../core/safety/recorded-votes.ts';
 import { durationMs } from '../core/safety/time.ts';
 import {
-  heightOf,
+  getHeight,
   watermark as watermarkSchema,
   type Watermark,
 } from '../core/safety/watermark.ts';
@@ -84,7 +84,7 @@ const readPendingVotes = async (
   if (!lease) return [];
   const head = (await context.chains.getHead(config, context.clock.timeout(readMs))) ?? -1;
   const votes = await readAllVotes(context, { config, lease }, context.clock.timeout(readMs));
-  return votes.filter((vote) => heightOf(vote) > head).slice(-maxLoggedVotes);
+  return votes.filter((vote) => getHeight(vote) > head).slice(-maxLoggedVotes);
 };
 
 const alreadyExported = (validator: string, to = 'somebody else'): BatonError =>

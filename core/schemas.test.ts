@@ -3,7 +3,7 @@ import {
   amber,
   birch,
   makeFenceOutput,
-  leaseOf,
+  makeLease,
   proof,
   recordOf,
   reportOf,
@@ -160,7 +160,7 @@ describe('node report', () => {
 const seal = { node: birch, term: 2, box: 'Ym94', dataKey: 'a2V5', grantToken: 'g' };
 
 describe('lease', () => {
-  testSchemaRows(lease, () => ({ ...leaseOf(), sealed: seal }), [
+  testSchemaRows(lease, () => ({ ...makeLease(), sealed: seal }), [
     ['validator', ['hub-2'], ['']],
     ['term', [1], [0]],
     ['holder', [birch], ['']],
@@ -180,8 +180,8 @@ describe('lease', () => {
     ['attempt', ['x'], ['']],
   ]);
   test('an unknown field is refused', () => {
-    expect(lease.safeParse({ ...leaseOf(), ttl: 1 }).success).toBe(false);
-    expect(lease.safeParse({ ...leaseOf(), sealed: { ...seal, key: 'x' } }).success).toBe(false);
+    expect(lease.safeParse({ ...makeLease(), ttl: 1 }).success).toBe(false);
+    expect(lease.safeParse({ ...makeLease(), sealed: { ...seal, key: 'x' } }).success).toBe(false);
   });
 });
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
-import { birch, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
+import { birch, fencing, makeLease, reportOf, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 
 /** Two guards with one node identity, on two machines. */
@@ -63,7 +63,7 @@ describe('a starting guard', () => {
     const standby = stored({ signing: false, armedTerm: undefined });
     await withGuard(
       async (harness) => {
-        harness.lease = leaseOf({ holder: birch });
+        harness.lease = makeLease({ holder: birch });
         for (let round = 0; round < 10; round += 1) {
           await harness.during(30_000);
           expect(harness.stored).toMatchObject({ writer: other, sequence: 7 + round });
@@ -100,7 +100,7 @@ describe('a starting guard', () => {
         await harness.during(3_000);
         expect(harness.stored?.relinquished).toEqual({ term: 2, watermark: null });
         harness.driver.lost = false;
-        harness.lease = leaseOf({ term: t(3), phase: 'RELEASED', releasedTerm: t(3) });
+        harness.lease = makeLease({ term: t(3), phase: 'RELEASED', releasedTerm: t(3) });
         await harness.during(3_000);
         expect(signs(harness)).toBe(true);
       },

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeReport } from '../core/safety/report.ts';
-import { amber, birch, fencing, leaseOf, run, t, v } from '../test/support/core.ts';
+import { amber, birch, fencing, makeLease, run, t, v } from '../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 
 /** The guard's cycle on a virtual clock. */
@@ -52,7 +52,7 @@ describe('opening', () => {
   );
   test('a standby never opens a key', async () => {
     await withGuard(async (harness) => {
-      harness.lease = leaseOf({ holder: birch });
+      harness.lease = makeLease({ holder: birch });
       await harness.during(5_000);
       expect(harness.opens).toBe(0);
       expect(signs(harness)).toBe(false);
@@ -135,7 +135,7 @@ describe('opening', () => {
         expect(harness.stored?.distress).toContain(
           'GuardRefused: term 1 was declared with other timing',
         );
-        harness.lease = leaseOf({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
+        harness.lease = makeLease({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
         await harness.during(3_000);
         expect(signs(harness)).toBe(true);
       },
@@ -157,7 +157,7 @@ describe('opening', () => {
   });
   test('a lease without a watermark does not open', async () => {
     await withGuard(async (harness) => {
-      const { watermark: _, ...rest } = leaseOf();
+      const { watermark: _, ...rest } = makeLease();
       harness.lease = rest;
       await harness.during(3_000);
       expect(signs(harness)).toBe(false);
@@ -214,7 +214,7 @@ describe('closing', () => {
         await harness.during(60_000);
         expect(signs(harness)).toBe(true);
         harness.reachable = true;
-        harness.lease = leaseOf({
+        harness.lease = makeLease({
           term: t(2),
           holder: birch,
           phase: 'RELEASED',
@@ -279,7 +279,7 @@ describe('closing', () => {
     const sealed = { node: amber, term: t(1), box: 'x', dataKey: 'x', grantToken: 'x' };
     const activations = async (of: object): Promise<unknown> => {
       const finished = await withGuard(async (running) => {
-        running.lease = leaseOf({ sealed: { ...sealed, ...of } });
+        running.lease = makeLease({ sealed: { ...sealed, ...of } });
         await running.during(3_000);
       });
       return finished.driver.activations.map(({ term, handover }) => ({
@@ -300,10 +300,10 @@ describe('closing', () => {
     expect(stored.relinquished?.term).toBe(2);
     await withGuard(
       async (harness) => {
-        harness.lease = leaseOf({ term: t(2), phase: 'HELD' });
+        harness.lease = makeLease({ term: t(2), phase: 'HELD' });
         await harness.during(3_000);
         expect(signs(harness)).toBe(false);
-        harness.lease = leaseOf({ term: t(3), phase: 'RELEASED', releasedTerm: t(3) });
+        harness.lease = makeLease({ term: t(3), phase: 'RELEASED', releasedTerm: t(3) });
         await harness.during(3_000);
         expect(signs(harness)).toBe(true);
       },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { birch, leaseOf } from '../test/support/core.ts';
+import { birch, makeLease } from '../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 
 /** How often the whole guard reads and reports, on a virtual clock. */
@@ -9,14 +9,14 @@ const signs = ({ driver, maySign }: GuardHarness): boolean => driver.open && may
 describe('pace', () => {
   test('a quiet standby peeks, and confirms any change with a consistent read', async () => {
     await withGuard(async (harness) => {
-      harness.lease = leaseOf({ holder: birch });
+      harness.lease = makeLease({ holder: birch });
       await harness.during(31_000);
       const { reads, peeks } = harness;
       await harness.during(30_000);
       expect([harness.reads - reads, harness.peeks - peeks]).toEqual([1, 9]);
       // A lagging replica shows the key as released to this node.
       harness.peeked = harness.lease;
-      harness.lease = leaseOf({ phase: 'RELEASED', version: 9 });
+      harness.lease = makeLease({ phase: 'RELEASED', version: 9 });
       await harness.during(6_000);
       expect(signs(harness)).toBe(false);
       harness.peeked = undefined;
@@ -26,19 +26,19 @@ describe('pace', () => {
   });
   test('a peek never takes away or grants a right to sign', async () => {
     await withGuard(async (harness) => {
-      harness.lease = leaseOf({ holder: birch });
+      harness.lease = makeLease({ holder: birch });
       await harness.during(31_000);
-      harness.peeked = leaseOf({ version: 9 });
+      harness.peeked = makeLease({ version: 9 });
       await harness.during(60_000);
       expect(harness.opens).toBe(0);
     }, {});
   });
   test('a wake-up signal makes it read and report immediately, and then often', async () => {
     await withGuard(async (harness) => {
-      harness.lease = leaseOf({ holder: birch });
+      harness.lease = makeLease({ holder: birch });
       await harness.during(40_500);
       const before = [harness.reads, harness.stored?.sequence ?? 0];
-      harness.lease = leaseOf({ holder: birch, call: '0123456789abcdef' });
+      harness.lease = makeLease({ holder: birch, call: '0123456789abcdef' });
       await harness.during(3_500);
       expect(harness.stored?.sequence).toBeGreaterThan(before[1] ?? 0);
       const called = [harness.reads, harness.stored?.sequence ?? 0];
@@ -63,10 +63,10 @@ describe('pace', () => {
     };
     await withGuard(
       async (harness) => {
-        harness.lease = leaseOf({ holder: birch });
+        harness.lease = makeLease({ holder: birch });
         await harness.during(40_010);
         const before = harness.stored?.sequence ?? 0;
-        harness.lease = leaseOf({ holder: birch, call: '0123456789abcdef' });
+        harness.lease = makeLease({ holder: birch, call: '0123456789abcdef' });
         await harness.during(250);
         expect(harness.stored?.sequence).toBe(before + 1);
         // The second report shows that no other guard wrote in between.
@@ -75,7 +75,7 @@ describe('pace', () => {
           await harness.during(100);
           expect(harness.reporter?.explainUnproven()).toBe(null);
         }
-        harness.lease = leaseOf({ phase: 'RELEASED', version: 9 });
+        harness.lease = makeLease({ phase: 'RELEASED', version: 9 });
         await harness.during(60);
         expect(signs(harness)).toBe(true);
       },
@@ -99,7 +99,7 @@ describe('pace', () => {
 describe('waking Watch', () => {
   test('a suspicious standby speeds up immediately, and signals three times if Watch does not respond', async () => {
     await withGuard(async (harness) => {
-      harness.lease = leaseOf({ holder: birch });
+      harness.lease = makeLease({ holder: birch });
       await harness.during(40_000);
       const { reads } = harness;
       harness.driver.worry = { doubts: true };
@@ -114,7 +114,7 @@ describe('waking Watch', () => {
       await harness.during(40_000);
       harness.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
       await harness.during(600);
-      harness.lease = leaseOf({ call: '0123456789abcdef' });
+      harness.lease = makeLease({ call: '0123456789abcdef' });
       harness.driver.worry = { distress: { code: 'ValidatorDown', message: '5 s' } };
       await harness.during(10_000);
       expect([harness.rings, signs(harness)]).toEqual([['ValidatorDown: 4 s'], true]);
@@ -122,7 +122,7 @@ describe('waking Watch', () => {
   });
   test("a standby's distress does not wake Watch", async () => {
     await withGuard(async (harness) => {
-      harness.lease = leaseOf({ holder: birch });
+      harness.lease = makeLease({ holder: birch });
       harness.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
       await harness.during(10_000);
       expect(harness.rings).toEqual([]);

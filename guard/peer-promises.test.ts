@@ -5,7 +5,7 @@ import type { PromiseRound } from '../core/safety/peer-promises.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs, steadyMs } from '../core/safety/time.ts';
 import { rawPublicKeyOf } from '../adapters/os/ed25519.ts';
-import { birch, cedar, fencing, leaseOf, reportOf, t } from '../test/support/core.ts';
+import { birch, cedar, fencing, makeLease, reportOf, t } from '../test/support/core.ts';
 import { TestMemory, withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 import type { GuardView } from './peers/peers.ts';
 
@@ -144,7 +144,7 @@ describe('a holder', () => {
 });
 
 describe('a standby', () => {
-  const lease = leaseOf({ holder: birch, candidate: birch });
+  const lease = makeLease({ holder: birch, candidate: birch });
   const standby = (
     act: (harness: GuardHarness, peers: TestPeers) => Promise<void>,
     of: { before?: NodeReport; ended?: boolean } = {},
@@ -192,7 +192,7 @@ describe('a standby', () => {
   test('opens when it receives the key, despite any promises', async () => {
     await standby(async (harness) => {
       await harness.during(1_000);
-      harness.lease = leaseOf({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
+      harness.lease = makeLease({ term: t(2), phase: 'RELEASED', releasedTerm: t(2) });
       await harness.during(2_000);
       expect(signs(harness)).toBe(true);
       expect(harness.stored).toMatchObject({ promised: true, armedTerm: 2 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { leaseOf, reportOf, t } from '../test/support/core.ts';
+import { makeLease, reportOf, t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard-harness.ts';
 
 /**
@@ -19,7 +19,7 @@ const recordAgainFlags = async (
         flags.push(of.isResumed);
         await activate(of);
       };
-      harness.lease = leaseOf({ term: t(4) });
+      harness.lease = makeLease({ term: t(4) });
       await harness.during(3_000);
       if (reopens) harness.driver.stalled = true;
       await harness.during(10_000);

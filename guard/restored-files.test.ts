@@ -9,7 +9,7 @@ import type { Lease } from '../core/safety/lease.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { meetsReportCondition } from '../core/safety/sole-writer.ts';
 import { durationMs } from '../core/safety/time.ts';
-import { amber, leaseOf, v } from '../test/support/core.ts';
+import { amber, makeLease, v } from '../test/support/core.ts';
 import { block, dir, publicKey, seed, useFolder, vote } from '../test/support/privval.ts';
 import { VirtualClock } from '../test/support/virtual-clock.ts';
 import { guardConfig } from './config.ts';
@@ -81,7 +81,9 @@ const runGuard = async (
     },
   });
   const node: { signer: Signer | null } = { signer: null };
-  const lease: Lease = leaseOf({ watermark: { kind: 'consensus', height: 3, round: 0, step: 3 } });
+  const lease: Lease = makeLease({
+    watermark: { kind: 'consensus', height: 3, round: 0, step: 3 },
+  });
   const guard = new Guard({
     config,
     clock,

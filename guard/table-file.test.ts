@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { realDisk } from '../chains/watermark-file.ts';
 import type { TableFacts } from '../core/safety/table-identity.ts';
-import { birch, leaseOf, reportOf, t } from '../test/support/core.ts';
+import { birch, makeLease, reportOf, t } from '../test/support/core.ts';
 import { withGuard, type GuardHarness } from '../test/support/guard-harness.ts';
 import { identifyHomeTable, type HomeTable } from './table-file.ts';
 
@@ -113,7 +113,7 @@ describe('a guard in a table that its disk has not used', () => {
         expect(harness.driver.log).not.toContain('forget');
         // It publishes its table only after it has given up the restored term.
         expect(settled[0]).toBe(1);
-        harness.lease = leaseOf({ term: t(5), releasedTerm: t(5) });
+        harness.lease = makeLease({ term: t(5), releasedTerm: t(5) });
         await harness.during(3_000);
         expect(signs(harness)).toBe(true);
       },
@@ -149,7 +149,7 @@ test('a guard that starts under a lease older than what it has seen gives up its
     async (harness) => {
       await harness.during(3_000);
       expect(harness.stored?.relinquished).toEqual({ term: 3, watermark: null });
-      harness.lease = leaseOf({ term: t(4), holder: birch });
+      harness.lease = makeLease({ term: t(4), holder: birch });
       await harness.during(3_000);
       expect(signs(harness)).toBe(false);
     },

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { steadyMs } from '../core/safety/time.ts';
-import { birch, leaseOf, t } from '../test/support/core.ts';
+import { birch, makeLease, t } from '../test/support/core.ts';
 import { withGuard } from '../test/support/guard-harness.ts';
 import { loopLimits, Watchdog, type Loop } from './watchdog.ts';
 
@@ -112,7 +112,7 @@ describe('the guard sends a heartbeat', () => {
   test('for every loop but `gate` if an action hangs', async () => {
     const stuck: Change = (harness, until) => {
       harness.driver.demote = () => until;
-      harness.lease = leaseOf({ holder: birch, term: t(2) });
+      harness.lease = makeLease({ holder: birch, term: t(2) });
     };
     expect(await loopsAfter(stuck, 80_000)).toEqual(['read', 'report']);
   });

@@ -2,7 +2,7 @@ import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { lease } from '../../core/safety/lease.ts';
 import { nodeReport } from '../../core/safety/report.ts';
-import { leaseOf, reportOf } from '../../test/support/core.ts';
+import { makeLease, reportOf } from '../../test/support/core.ts';
 import { fromItem, toItem } from './items.ts';
 
 /**
@@ -10,7 +10,7 @@ import { fromItem, toItem } from './items.ts';
  */
 
 const leaseItem = (field: string, value: AttributeValue) => ({
-  ...toItem({ ...leaseOf() }),
+  ...toItem({ ...makeLease() }),
   [field]: value,
 });
 

@@ -15,7 +15,7 @@ import {
   attempt,
   birch,
   fencing,
-  leaseOf,
+  makeLease,
   proof,
   run,
   t,
@@ -33,7 +33,7 @@ interface Sent {
 }
 
 const takeFrom = (phase: Phase): LeaseWrite =>
-  takeTerm(leaseOf({ phase }), { claim: run('one'), candidate: birch, attempt: attempt('a') });
+  takeTerm(makeLease({ phase }), { claim: run('one'), candidate: birch, attempt: attempt('a') });
 
 /** Records every request, and responds like an empty table. */
 const recordingClient = (): { client: DynamoDBClient; sent: Sent[] } => {
@@ -96,7 +96,7 @@ describe('one transition', () => {
   });
   test('that takes a term requires no claim, and removes the old proof and key', () => {
     const compiled = compileWrite(
-      takeTerm(leaseOf(), { claim: run('one'), candidate: birch, attempt: attempt('a') }),
+      takeTerm(makeLease(), { claim: run('one'), candidate: birch, attempt: attempt('a') }),
       'baton',
     );
     expect(compiled).toMatchObject({
@@ -131,7 +131,7 @@ describe('one transition', () => {
   });
   test('is sent once, and a response without an item is unknown', async () => {
     const { client, sent } = recordingClient();
-    const write = takeTerm(leaseOf(), {
+    const write = takeTerm(makeLease(), {
       claim: run('one'),
       candidate: birch,
       attempt: attempt('a'),

@@ -6,7 +6,7 @@ import { nodeReport, type NodeReport } from '../../core/safety/report.ts';
 import type { ReportCondition, WriteReply } from '../../core/safety/sole-writer.ts';
 import {
   tableClaim,
-  type PlacedReport,
+  type ReportWithTable,
   type TableClaim,
 } from '../../core/safety/table-identity.ts';
 import { keyOf, putIf, putItem, readParsed, type Table } from './items.ts';
@@ -41,7 +41,7 @@ export const nodeRecords = (table: Table) => ({
     validator: ValidatorId,
     node: NodeId,
     signal?: AbortSignal,
-  ): Promise<PlacedReport | undefined> {
+  ): Promise<ReportWithTable | undefined> {
     const claim = await readParsed(table, keyOf.rest(validator, node), tableClaim, signal);
     const report = await readReport(table, { validator, node }, signal);
     return report && claim ? { ...report, rest: claim } : report;

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
-import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
+import { getHeight, type Watermark } from '../../core/safety/watermark.ts';
 import type { Health } from '../driver.ts';
 import { Horizon } from '../horizon.ts';
 import type { getJson } from '../http.ts';
@@ -43,7 +43,7 @@ export class NodeHealth {
         ),
       signed: () => {
         const watermark = options.signed();
-        return watermark === null ? 0 : heightOf(watermark);
+        return watermark === null ? 0 : getHeight(watermark);
       },
     });
   }

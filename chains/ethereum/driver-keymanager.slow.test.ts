@@ -7,7 +7,7 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { makeBeaconState, serveBeacon } from '../../test/support/beacon.ts';
 import {
   chainRoot,
-  floor,
+  startingWatermark,
   folder,
   keyFile,
   publicKeys,
@@ -77,8 +77,8 @@ const activatedDriver = async (
   of: Parameters<typeof createDriver>[0] = {},
 ): Promise<KeymanagerDriver> => {
   const driver = createDriver(of);
-  driver.prepare(floor);
-  await driver.activate({ key: keyFile(), floor }, signal);
+  driver.prepare(startingWatermark);
+  await driver.activate({ key: keyFile(), floor: startingWatermark }, signal);
   return driver;
 };
 
@@ -137,9 +137,12 @@ describe('a switchover', () => {
   test('can return to the same client', async () => {
     const driver = await activatedDriver();
     await driver.demote();
-    driver.prepare({ ...floor, target: 9, source: 8 });
+    driver.prepare({ ...startingWatermark, target: 9, source: 8 });
     expect(await driver.watermark()).toBe(null);
-    await driver.activate({ key: keyFile(), floor: { ...floor, target: 9, source: 8 } }, signal);
+    await driver.activate(
+      { key: keyFile(), floor: { ...startingWatermark, target: 9, source: 8 } },
+      signal,
+    );
     await driver.demote();
     expect(await driver.watermark()).toEqual({ kind: 'eip3076', slot: 10, source: 8, target: 9 });
   });
@@ -238,13 +241,13 @@ describe('a starting watermark in a client that held the keys before', () => {
     expect(client.wouldVote(first, high.source, high.target)).toBe(false);
   });
   test('in a resumed term is what the client had signed when its guard restarted', async () => {
-    await taken(floor);
+    await taken(startingWatermark);
     client.sign(first, { slot: 33, source: 3, target: 4 });
     const after = createDriver();
     await after.demote();
     client.forget();
-    after.prepare(floor);
-    await after.activate({ key: keyFile(), floor, isResumed: true }, signal);
+    after.prepare(startingWatermark);
+    await after.activate({ key: keyFile(), floor: startingWatermark, isResumed: true }, signal);
     for (const key of publicKeys) {
       expect([
         client.wouldPropose(key, 33),
@@ -255,20 +258,20 @@ describe('a starting watermark in a client that held the keys before', () => {
   });
   test('in a resumed term is at the head after a power cut, because the client may have lost its last signatures', async () => {
     const { url, close } = await serveBeacon({ ...makeBeaconState(), head: 40 });
-    await taken(floor);
+    await taken(startingWatermark);
     client.sign(first, { slot: 33, source: 3, target: 4 });
     await client.unit.kill();
     client.forget();
     const silent = createDriver();
     await silent.demote();
-    silent.prepare(floor);
+    silent.prepare(startingWatermark);
     await expect(
-      silent.activate({ key: keyFile(), floor, isResumed: true }, signal),
+      silent.activate({ key: keyFile(), floor: startingWatermark, isResumed: true }, signal),
     ).rejects.toThrow('nobody knows what the client signed in this term');
     const after = createDriver({ beacon: url });
     await after.demote();
-    after.prepare(floor);
-    await after.activate({ key: keyFile(), floor, isResumed: true }, signal);
+    after.prepare(startingWatermark);
+    await after.activate({ key: keyFile(), floor: startingWatermark, isResumed: true }, signal);
     await close();
     // Slot 40 plus two, in epoch 5.
     expect([client.wouldPropose(first, 42), client.wouldPropose(first, 43)]).toEqual([false, true]);
@@ -352,9 +355,11 @@ describe('an unconfirmed import', () => {
     ['ends in silence', { diesAtImport: true }, ''],
   ] as const)('%s: nothing signs after the demotion that follows', async (_, faults, message) => {
     const driver = createDriver();
-    driver.prepare(floor);
+    driver.prepare(startingWatermark);
     Object.assign(client.faults, faults);
-    await expect(driver.activate({ key: keyFile(), floor }, signal)).rejects.toThrow(message);
+    await expect(
+      driver.activate({ key: keyFile(), floor: startingWatermark }, signal),
+    ).rejects.toThrow(message);
     Object.assign(client.faults, { status: null, diesAtImport: false });
     await driver.demote();
     await client.unit.start();
@@ -364,21 +369,23 @@ describe('an unconfirmed import', () => {
     await client.unit.start();
     client.plant(first);
     const driver = createDriver();
-    driver.prepare(floor);
-    await expect(driver.activate({ key: keyFile(), floor }, signal)).rejects.toThrow('already');
+    driver.prepare(startingWatermark);
+    await expect(
+      driver.activate({ key: keyFile(), floor: startingWatermark }, signal),
+    ).rejects.toThrow('already');
   });
   test('does not import another validator’s keys', async () => {
     const driver = createDriver();
-    driver.prepare(floor);
-    await expect(driver.activate({ key: Buffer.from(secrets[0]), floor }, signal)).rejects.toThrow(
-      'not those of this validator',
-    );
+    driver.prepare(startingWatermark);
+    await expect(
+      driver.activate({ key: Buffer.from(secrets[0]), floor: startingWatermark }, signal),
+    ).rejects.toThrow('not those of this validator');
     expect(client.log).toEqual([]);
   });
   test('is aborted by closing the gate, which kills the client', async () => {
     const driver = createDriver();
-    driver.prepare(floor);
-    const opening = driver.activate({ key: keyFile(), floor }, signal);
+    driver.prepare(startingWatermark);
+    const opening = driver.activate({ key: keyFile(), floor: startingWatermark }, signal);
     driver.closeGate();
     await expect(opening).rejects.toThrow();
     await driver.demote();
@@ -388,10 +395,10 @@ describe('an unconfirmed import', () => {
   test('fails if the client does not use the configured folder', async () => {
     mkdirSync(join(folder, 'elsewhere'));
     const driver = createDriver({ keystoreDirs: [client.keystoreDir, join(folder, 'elsewhere')] });
-    driver.prepare(floor);
-    await expect(driver.activate({ key: keyFile(), floor }, signal)).rejects.toThrow(
-      'not where the client keeps its keys',
-    );
+    driver.prepare(startingWatermark);
+    await expect(
+      driver.activate({ key: keyFile(), floor: startingWatermark }, signal),
+    ).rejects.toThrow('not where the client keeps its keys');
     await driver.demote();
     expect(client.signsWith).toEqual([]);
   });

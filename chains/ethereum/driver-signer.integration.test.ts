@@ -7,15 +7,15 @@ import { systemClock } from '../../adapters/os/clock.ts';
 import { makeBeaconState, serveBeacon } from '../../test/support/beacon.ts';
 import { t } from '../../test/support/core.ts';
 import {
-  blockOf,
+  makeBlockRequest,
   chainRoot,
-  floor,
+  startingWatermark,
   folder,
   keyFile,
   publicKeys,
-  selectionOf,
+  makeSelectionRequest,
   useEthereumFolder,
-  voteOf,
+  makeVoteRequest,
 } from '../../test/support/ethereum.ts';
 import type { Driver } from '../driver.ts';
 import { registry } from '../registry.ts';
@@ -88,7 +88,7 @@ const sign = async (body: unknown): Promise<number> =>
       body: JSON.stringify(body),
     })
   ).status;
-const open = async (of = floor): Promise<void> => {
+const open = async (of = startingWatermark): Promise<void> => {
   driver.prepare(of, t(1));
   await driver.activate({ key: keyFile(), floor: of }, never);
 };
@@ -98,40 +98,40 @@ describe('the gate', () => {
     expect(await (await fetch(`http://127.0.0.1:${port}/api/v1/eth2/publicKeys`)).json()).toEqual(
       publicKeys,
     );
-    for (const body of [voteOf(1, 3), blockOf(20), selectionOf(20)]) {
+    for (const body of [makeVoteRequest(1, 3), makeBlockRequest(20), makeSelectionRequest(20)]) {
       expect(await sign(body)).toBe(412);
     }
     expect(await driver.watermark()).toBe(null);
   });
   test('opens, closes immediately, and reports the exact watermark', async () => {
     await open();
-    expect(await sign(voteOf(1, 3))).toBe(200);
-    expect(await sign(blockOf(27))).toBe(200);
+    expect(await sign(makeVoteRequest(1, 3))).toBe(200);
+    expect(await sign(makeBlockRequest(27))).toBe(200);
     driver.closeGate();
-    expect(await sign(voteOf(1, 4))).toBe(412);
-    expect(await sign(selectionOf(30))).toBe(200);
+    expect(await sign(makeVoteRequest(1, 4))).toBe(412);
+    expect(await sign(makeSelectionRequest(30))).toBe(200);
     await driver.demote(never);
-    expect(await sign(selectionOf(30))).toBe(412);
+    expect(await sign(makeSelectionRequest(30))).toBe(412);
     expect(await driver.watermark()).toEqual({ kind: 'eip3076', slot: 27, source: 1, target: 3 });
   });
   test('is closed while the lease may have expired', async () => {
     await open();
     maySign = false;
-    expect(await sign(voteOf(1, 3))).toBe(412);
+    expect(await sign(makeVoteRequest(1, 3))).toBe(412);
   });
   test('a later term’s starting watermark holds, even after a restart of the guard', async () => {
     await open();
-    expect(await sign(voteOf(1, 3))).toBe(200);
+    expect(await sign(makeVoteRequest(1, 3))).toBe(200);
     await driver.demote(never);
-    await open({ ...floor, source: 4, target: 6 });
-    expect(await sign(voteOf(4, 6))).toBe(412);
+    await open({ ...startingWatermark, source: 4, target: 6 });
+    expect(await sign(makeVoteRequest(4, 6))).toBe(412);
     stop.abort();
     await running;
     await start();
     await open();
-    expect(await sign(voteOf(4, 6))).toBe(412);
+    expect(await sign(makeVoteRequest(4, 6))).toBe(412);
     world.head = 56;
-    expect(await sign(voteOf(4, 7))).toBe(200);
+    expect(await sign(makeVoteRequest(4, 7))).toBe(200);
   });
 });
 
@@ -141,26 +141,28 @@ describe('while the chain justifies no epoch', () => {
     await running;
     await start({ declareSource: true });
     await open();
-    expect(await sign(voteOf(1, 4))).toBe(200);
+    expect(await sign(makeVoteRequest(1, 4))).toBe(200);
   };
   const wantsReport = async (): Promise<unknown> => (await driver.health(true, never)).wantsReport;
 
   test('nothing is declared unless configured', async () => {
     await open();
-    expect(await sign(voteOf(1, 4))).toBe(200);
+    expect(await sign(makeVoteRequest(1, 4))).toBe(200);
     expect(driver.declare?.(t(1)).reportFields).toEqual({});
   });
   test('a higher source is refused as soon as the ceiling is put in a report', async () => {
     await declaring();
     expect(driver.declare?.(t(1)).reportFields).toEqual({ ceiling: { term: 1, source: 1 } });
-    expect([await sign(voteOf(1, 5)), await sign(blockOf(41))]).toEqual([200, 200]);
-    expect(await sign(voteOf(5, 6))).toBe(412);
+    expect([await sign(makeVoteRequest(1, 5)), await sign(makeBlockRequest(41))]).toEqual([
+      200, 200,
+    ]);
+    expect(await sign(makeVoteRequest(5, 6))).toBe(412);
   });
   test('the waiting vote is signed once the withdrawal is acknowledged', async () => {
     await declaring();
     driver.declare?.(t(1)).acknowledged();
     expect(await wantsReport()).toBeUndefined();
-    const waiting = sign(voteOf(4, 5));
+    const waiting = sign(makeVoteRequest(4, 5));
     await vi.waitUntil(wantsReport, 30_000);
     driver.declare?.(t(1)).acknowledged();
     expect(await waiting).toBe(200);

@@ -14,15 +14,15 @@ import { nodeId, type NodeId } from '../../core/safety/ids.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
 import { amber, attempt, birch, v } from '../../test/support/core.ts';
 import {
-  blockOf,
+  makeBlockRequest,
   chainRoot,
-  conflictsAmong,
+  findConflicts,
   folder,
   keyFile,
   publicKeys,
-  selectionOf,
+  makeSelectionRequest,
   useEthereumFolder,
-  voteOf,
+  makeVoteRequest,
   type TestVote,
 } from '../../test/support/ethereum.ts';
 import { StateFile } from '../watermark-file.ts';
@@ -121,11 +121,11 @@ const requestSignature = async (
 
 describe('two signers with the same keys', () => {
   test.each([
-    ['a double vote', voteOf(1, 3), voteOf(1, 3, '09')],
-    ['a vote that surrounds', voteOf(3, 4), voteOf(2, 5)],
-    ['a vote that is surrounded', voteOf(1, 6), voteOf(2, 5)],
-    ['a second block of a slot', blockOf(20), blockOf(20, '09')],
-    ['a lower block', blockOf(20), blockOf(19)],
+    ['a double vote', makeVoteRequest(1, 3), makeVoteRequest(1, 3, '09')],
+    ['a vote that surrounds', makeVoteRequest(3, 4), makeVoteRequest(2, 5)],
+    ['a vote that is surrounded', makeVoteRequest(1, 6), makeVoteRequest(2, 5)],
+    ['a second block of a slot', makeBlockRequest(20), makeBlockRequest(20, '09')],
+    ['a lower block', makeBlockRequest(20), makeBlockRequest(19)],
   ])('%s from the other signer is refused', async (_, mine, theirs) => {
     const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
     expect(await requestSignature(one, mine)).toBe(200);
@@ -136,21 +136,21 @@ describe('two signers with the same keys', () => {
   });
   test('each key has separate lanes for blocks and votes', async () => {
     const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
-    expect(await requestSignature(one, voteOf(5, 9))).toBe(200);
-    expect(await requestSignature(other, voteOf(1, 4), second)).toBe(200);
-    expect(await requestSignature(other, blockOf(11))).toBe(200);
+    expect(await requestSignature(one, makeVoteRequest(5, 9))).toBe(200);
+    expect(await requestSignature(other, makeVoteRequest(1, 4), second)).toBe(200);
+    expect(await requestSignature(other, makeBlockRequest(11))).toBe(200);
   });
   test('the arbiter’s starting watermarks hold, regardless of the disk', async () => {
     const one = await activatedDriver(amber);
-    expect(await requestSignature(one, blockOf(10))).toBe(412);
-    expect(await requestSignature(one, voteOf(1, 2))).toBe(412);
-    expect(await requestSignature(one, voteOf(0, 3))).toBe(412);
-    expect(await requestSignature(one, blockOf(11))).toBe(200);
+    expect(await requestSignature(one, makeBlockRequest(10))).toBe(412);
+    expect(await requestSignature(one, makeVoteRequest(1, 2))).toBe(412);
+    expect(await requestSignature(one, makeVoteRequest(0, 3))).toBe(412);
+    expect(await requestSignature(one, makeBlockRequest(11))).toBe(200);
   });
   test('a message that cannot be slashed is signed without a claim, even if the arbiter is down', async () => {
     const one = await activatedDriver(amber);
     arbiter.next.push('silent', 'silent');
-    expect(await requestSignature(one, selectionOf(20))).toBe(200);
+    expect(await requestSignature(one, makeSelectionRequest(20))).toBe(200);
     expect(arbiter.next).toHaveLength(2);
   });
 });
@@ -159,26 +159,26 @@ describe('a failing arbiter', () => {
   test('releases nothing, and the guard reports that until it responds again', async () => {
     const one = await activatedDriver(amber);
     arbiter.next.push('silent', 'silent');
-    expect(await one.sign(first, voteOf(1, 3))).toEqual({
+    expect(await one.sign(first, makeVoteRequest(1, 3))).toEqual({
       ok: false,
       status: 500,
       reason: 'the arbiter does not answer',
     });
     expect((await one.health(true, never)).distress?.code).toBe('SignerDown');
-    expect(await requestSignature(one, voteOf(1, 3))).toBe(200);
+    expect(await requestSignature(one, makeVoteRequest(1, 3))).toBe(200);
   });
   test('a lost response is recovered by the same claim', async () => {
     const one = await activatedDriver(amber);
     arbiter.next.push('lost');
-    expect(await requestSignature(one, voteOf(1, 3))).toBe(200);
+    expect(await requestSignature(one, makeVoteRequest(1, 3))).toBe(200);
     expect(arbiter.items.get(`${first}vote`)?.version).toBe(2);
   });
   test('a claim whose response was lost twice can be repeated by the other signer, but not changed', async () => {
     const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
     arbiter.next.push('lost', 'lost');
-    expect(await requestSignature(one, voteOf(1, 3))).toBe(500);
-    expect(await requestSignature(other, voteOf(1, 3, '09'))).toBe(412);
-    expect(await requestSignature(await activatedDriver(cedar), voteOf(1, 3))).toBe(200);
+    expect(await requestSignature(one, makeVoteRequest(1, 3))).toBe(500);
+    expect(await requestSignature(other, makeVoteRequest(1, 3, '09'))).toBe(412);
+    expect(await requestSignature(await activatedDriver(cedar), makeVoteRequest(1, 3))).toBe(200);
   });
   test('a closed arbiter stops all signers', async () => {
     const one = await activatedDriver(amber);
@@ -186,16 +186,16 @@ describe('a failing arbiter', () => {
       const closed = applyClose(item, { validator: v, lane, attempt: attempt('close') });
       if (closed.outcome === 'done') arbiter.items.set(lane, closed.item);
     }
-    expect(await requestSignature(one, blockOf(20))).toBe(412);
-    expect(await requestSignature(one, selectionOf(20))).toBe(200);
+    expect(await requestSignature(one, makeBlockRequest(20))).toBe(412);
+    expect(await requestSignature(one, makeSelectionRequest(20))).toBe(200);
   });
   test('a key without an arbiter signs nothing', async () => {
     arbiter.items.clear();
-    expect(await requestSignature(await activatedDriver(amber), blockOf(20))).toBe(412);
+    expect(await requestSignature(await activatedDriver(amber), makeBlockRequest(20))).toBe(412);
   });
   test('a signature that does not match the message is not released', async () => {
     const [one, other] = [await activatedDriver(amber), await activatedDriver(birch)];
-    expect(await requestSignature(one, blockOf(20))).toBe(200);
+    expect(await requestSignature(one, makeBlockRequest(20))).toBe(200);
     const item = arbiter.items.get(`${first}block`);
     if (item?.claimed) {
       arbiter.items.set(`${first}block`, {
@@ -203,33 +203,35 @@ describe('a failing arbiter', () => {
         claimed: { ...item.claimed, signature: 'QQ==' },
       });
     }
-    expect(await requestSignature(other, blockOf(20))).toBe(500);
+    expect(await requestSignature(other, makeBlockRequest(20))).toBe(500);
   });
 });
 
 describe('membership', () => {
   test('without keys nothing is signed', async () => {
     const one = createDriver(amber);
-    expect(await requestSignature(one, selectionOf(20))).toBe(412);
+    expect(await requestSignature(one, makeSelectionRequest(20))).toBe(412);
     await one.activate(keyFile());
     await one.demote();
-    expect(await requestSignature(one, blockOf(20))).toBe(412);
+    expect(await requestSignature(one, makeBlockRequest(20))).toBe(412);
   });
   test('a non-member claims nothing', async () => {
     const one = await activatedDriver(amber, { maySign: () => false });
-    expect(await requestSignature(one, blockOf(20))).toBe(412);
+    expect(await requestSignature(one, makeBlockRequest(20))).toBe(412);
     expect(arbiter.items.get(`${first}block`)?.version).toBe(1);
   });
   test('a signature is not released if the node lost its membership during the claim', async () => {
     const one = await activatedDriver(amber);
-    const pending = one.sign(first, blockOf(20));
+    const pending = one.sign(first, makeBlockRequest(20));
     one.closeGate();
     expect(await pending).toEqual({
       ok: false,
       status: 412,
       reason: 'this node ceased to be a member while the arbiter was asked',
     });
-    expect(await requestSignature(await activatedDriver(birch), blockOf(20, '09'))).toBe(412);
+    expect(await requestSignature(await activatedDriver(birch), makeBlockRequest(20, '09'))).toBe(
+      412,
+    );
   });
 });
 
@@ -258,7 +260,7 @@ test('three signers release no conflicting signatures, under any requests and lo
       for (const { by: signerIndex, key, fate, source, ahead, block, fill } of steps) {
         if (fate !== 'well') arbiter.next.push(fate, fate);
         const [target, slot] = [source + ahead, 8 + source + ahead];
-        const body = block ? blockOf(slot, fill) : voteOf(source, target, fill);
+        const body = block ? makeBlockRequest(slot, fill) : makeVoteRequest(source, target, fill);
         const left = (await signers[signerIndex]?.sign(key, body))?.ok === true;
         arbiter.next.length = 0;
         if (left && block) {
@@ -266,7 +268,7 @@ test('three signers release no conflicting signatures, under any requests and lo
           blocks.set(`${key}/${slot}`, fill);
         } else if (left) votes.push({ key, source, target, fill });
       }
-      expect(conflictsAmong(votes)).toEqual([]);
+      expect(findConflicts(votes)).toEqual([]);
       await Promise.all(signers.map((driver) => driver.demote()));
     }),
     { numRuns: 40 },

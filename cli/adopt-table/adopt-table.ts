@@ -11,7 +11,7 @@ import {
   locateGuard,
   type Adoption,
   type GuardLocation,
-  type PlacedReport,
+  type ReportWithTable,
   type TableFacts,
 } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
@@ -48,7 +48,7 @@ type ExcludedNode = Adoption['without'][number];
 interface ValidatorInTable {
   readonly config: ValidatorConfig;
   readonly lease: Lease | undefined;
-  readonly reports: Readonly<Record<string, PlacedReport | undefined>>;
+  readonly reports: Readonly<Record<string, ReportWithTable | undefined>>;
   /** Active-active: the nodes whose membership is void in this table. */
   readonly voidMembers: readonly ValidatorConfig['nodes'][number][];
 }

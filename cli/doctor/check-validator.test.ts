@@ -6,7 +6,7 @@ import {
   amber,
   birch,
   configOf,
-  leaseOf,
+  makeLease,
   reportOf,
   robin,
   run,
@@ -56,7 +56,7 @@ const validatorReading = (of: Partial<ValidatorReading> = {}): ValidatorReading 
   validator: v,
   caller: { value: robin },
   config: { value: configOf() },
-  lease: { value: leaseOf() },
+  lease: { value: makeLease() },
   claimRunning: { value: true },
   pause: { value: undefined },
   history: { value: [{ atMs: ago(20) }, { atMs: ago(10) }] },
@@ -287,7 +287,7 @@ describe('a validator', () => {
 });
 
 describe('the lease', () => {
-  const moving = { value: leaseOf({ phase: 'FENCED', term: t(2), claim: run('one') }) };
+  const moving = { value: makeLease({ phase: 'FENCED', term: t(2), claim: run('one') }) };
   test.each<[string, Partial<ValidatorReading>, unknown[]]>([
     [
       'is not there',
@@ -296,7 +296,7 @@ describe('the lease', () => {
     ],
     [
       'names another machine',
-      { lease: { value: leaseOf({ holder: 'i-0ceda00000000003' as typeof amber }) } },
+      { lease: { value: makeLease({ holder: 'i-0ceda00000000003' as typeof amber }) } },
       [
         'fail',
         'The recorded active i-0ceda00000000003 is not among the nodes.',
@@ -485,7 +485,7 @@ describe('a guard', () => {
     ],
     [
       'is armed for a term that moves',
-      { lease: { value: leaseOf({ phase: 'FENCING', term: t(2) }) } },
+      { lease: { value: makeLease({ phase: 'FENCING', term: t(2) }) } },
       ['unknown', 'Nobody holds term 2 yet.', 'baton status hub-1'],
     ],
     [
@@ -508,11 +508,11 @@ describe('a guard', () => {
     expect(others.length).toBe(checks({}).length - 1);
     expect(checks({ lease: { value: undefined } })).toEqual(others);
     expect(
-      checks({ lease: { value: leaseOf({ holder: 'i-0ceda00000000003' as typeof amber }) } }),
+      checks({ lease: { value: makeLease({ holder: 'i-0ceda00000000003' as typeof amber }) } }),
     ).toEqual(others);
   });
   test('must be armed only on the holder', () => {
-    const birchHolds = { value: leaseOf({ holder: birch }) };
+    const birchHolds = { value: makeLease({ holder: birch }) };
     expect(diagnosisFor({ lease: birchHolds }, 'armed', 'birch')[0]).toBe('ok');
     expect(diagnosisFor({ lease: birchHolds }, 'lease')[1]).toBe(
       'Who may sign now: birch, in term 1.',

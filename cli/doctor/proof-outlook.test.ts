@@ -6,7 +6,7 @@ import {
   cedar,
   configOf,
   fencing,
-  leaseOf,
+  makeLease,
   reportOf,
   robin,
   sam,
@@ -49,7 +49,7 @@ const buildInput = ({ holder = {}, change, more = {} }: Overrides = {}): Outlook
   if (!node) throw new Error('no node');
   return {
     config,
-    lease: leaseOf(),
+    lease: makeLease(),
     node,
     holder: holderFacts(holder),
     to: cedar,
@@ -136,7 +136,7 @@ describe('relinquished', () => {
       predict('relinquished', { holder: gave, more: { lease: fencing({ term: t(3) }) } })[0],
     ).toBe('returns');
     expect(
-      predict('relinquished', { holder: gave, more: { lease: leaseOf({ term: t(2) }) } })[0],
+      predict('relinquished', { holder: gave, more: { lease: makeLease({ term: t(2) }) } })[0],
     ).toBe('returns');
     expect(
       predict('relinquished', { holder: { report: reportOf() }, more: { lease: fencing() } })[0],

@@ -5,7 +5,7 @@ import { listOperatorSteps } from '../../core/view/steps.ts';
 import { BatonError } from '../../core/errors.ts';
 import { executionName, validatorId, type ExecutionName } from '../../core/safety/ids.ts';
 import { elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
-import { heightOf } from '../../core/safety/watermark.ts';
+import { getHeight } from '../../core/safety/watermark.ts';
 import { findEnding } from '../../core/view/standing.ts';
 import { stack } from '../../local/deployment.ts';
 import { consoleDeps } from '../local/web/deps.ts';
@@ -196,7 +196,7 @@ class Drill {
         await answerIfAsked();
         const now = await lease.read(id);
         // A floor may fall, in a term of its own.
-        if (now?.holder === birch.id) releasedAt = now.watermark ? heightOf(now.watermark) : 0;
+        if (now?.holder === birch.id) releasedAt = now.watermark ? getHeight(now.watermark) : 0;
         if (releasedAt !== null) firstNew ??= await chain.firstSignedAbove(releasedAt);
         await this.#comeBackOnce(back);
         const described = await workflow.describe(execution);

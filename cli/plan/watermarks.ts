@@ -4,7 +4,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { maxLeadOverHead, getBlockedUntilHeight } from '../../core/failover/far-watermark.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { heightOf, type Watermark } from '../../core/safety/watermark.ts';
+import { getHeight, type Watermark } from '../../core/safety/watermark.ts';
 import { readLastLane } from '../shared/arbiter-lanes.ts';
 import type { Context } from '../shared/context.ts';
 import type { Change } from './changes.ts';
@@ -133,7 +133,7 @@ const checkChainChange = async (
   const fix = `The same key on a relaunched chain is a validator of its own, with a floor of its own: docs/new-chain.md.`;
   if (watermark.kind !== getDutyNumbering(config).kind) {
     return {
-      height: heightOf(watermark),
+      height: getHeight(watermark),
       sentence: `${config.id} has a floor of another kind of chain: its key could never be released again.`,
       fix,
     };

@@ -4,7 +4,7 @@ import {
   birch,
   cedar,
   configOf,
-  leaseOf,
+  makeLease,
   robin,
   run,
   t,
@@ -25,7 +25,7 @@ import {
 const recoveryState = (of: Partial<RecoveryState> = {}): RecoveryState => ({
   validator: v,
   to: { name: 'birch', id: birch },
-  lease: leaseOf(),
+  lease: makeLease(),
   running: null,
   paused: null,
   prospects: [
@@ -123,7 +123,7 @@ describe('the next step', () => {
     });
   });
   test('is done if the node is the holder and the lease is HELD', () => {
-    const lease = leaseOf({ holder: birch, term: t(2) });
+    const lease = makeLease({ holder: birch, term: t(2) });
     expect(
       decideNextStep(recoveryState({ lease, paused: { by: 'robin', reason: 'looking' } })),
     ).toEqual({
@@ -137,7 +137,7 @@ describe('the next step', () => {
       expect(
         decideNextStep(
           recoveryState({
-            lease: leaseOf({ holder: birch, term: t(2), phase, claim: run('one') }),
+            lease: makeLease({ holder: birch, term: t(2), phase, claim: run('one') }),
           }),
         ),
       ).toEqual({
@@ -150,7 +150,7 @@ describe('the next step', () => {
   );
   test('takes over an abandoned term', () => {
     expect(
-      decideNextStep(recoveryState({ lease: leaseOf({ phase: 'FENCING', term: t(2) }) })),
+      decideNextStep(recoveryState({ lease: makeLease({ phase: 'FENCING', term: t(2) }) })),
     ).toEqual({
       step: 'start',
     });
@@ -164,7 +164,7 @@ describe('the next step', () => {
     });
   });
   test('follows its own execution to the end', () => {
-    const lease = leaseOf({ holder: birch, term: t(2), phase: 'RELEASED' });
+    const lease = makeLease({ holder: birch, term: t(2), phase: 'RELEASED' });
     expect(
       decideNextStep(recoveryState({ lease, running: { execution: run('one'), to: birch } })),
     ).toEqual({
@@ -180,7 +180,7 @@ describe('the next step', () => {
     (holder, to, where) => {
       expect(
         decideNextStep(
-          recoveryState({ lease: leaseOf({ holder }), running: { execution: run('one'), to } }),
+          recoveryState({ lease: makeLease({ holder }), running: { execution: run('one'), to } }),
         ),
       ).toEqual({
         step: 'refuse',
@@ -220,7 +220,7 @@ describe('the starting watermark', () => {
   const nodes = { heights: [101, 90, null], maxLag: 5 };
   test('is the head plus the margin, or higher if a node is further ahead', () => {
     const watermark = estimateWatermark({
-      lease: leaseOf(),
+      lease: makeLease(),
       duty: { kind: 'consensus' },
       head: 100,
       margin: 2,
@@ -232,7 +232,7 @@ describe('the starting watermark', () => {
     const before = { kind: 'consensus', height: 500, round: 0, step: 3 } as const;
     expect(
       estimateWatermark({
-        lease: leaseOf({ watermark: before }),
+        lease: makeLease({ watermark: before }),
         duty: { kind: 'consensus' },
         head: 100,
         margin: 2,
@@ -241,7 +241,7 @@ describe('the starting watermark', () => {
     ).toEqual(before);
   });
   test('is also estimated for a lease that had none', () => {
-    const { watermark: _none, ...lease } = leaseOf();
+    const { watermark: _none, ...lease } = makeLease();
     expect(
       estimateWatermark({ lease, duty: { kind: 'slot' }, head: 100, margin: 2, nodes }),
     ).toEqual({
@@ -252,7 +252,7 @@ describe('the starting watermark', () => {
   test('is unknown without a head', () => {
     expect(
       estimateWatermark({
-        lease: leaseOf(),
+        lease: makeLease(),
         duty: { kind: 'consensus' },
         head: null,
         margin: 2,

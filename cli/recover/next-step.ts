@@ -4,7 +4,7 @@ import type { ExecutionName, NodeId, ValidatorId } from '../../core/safety/ids.t
 import type { Lease } from '../../core/safety/lease.ts';
 import {
   computeStartingWatermark,
-  heightOf,
+  getHeight,
   type DutyNumbering,
   type NodeHeights,
   type Watermark,
@@ -166,7 +166,7 @@ export const describeWatermark = (
   }
   const unit = watermark.kind === 'consensus' ? 'height' : 'slot';
   return [
-    `${nodes.to} will sign nothing at or below ${unit} ${heightOf(watermark)}, because ${nodes.from} may have signed that far. That rises until the fence is proven.`,
+    `${nodes.to} will sign nothing at or below ${unit} ${getHeight(watermark)}, because ${nodes.from} may have signed that far. That rises until the fence is proven.`,
     `Those duties are missed on purpose. Only a proof that carries the exact last duty of ${nodes.from} lowers the floor.`,
   ].join(' ');
 };

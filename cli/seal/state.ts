@@ -6,7 +6,7 @@ import { importState } from '../../chains/sign-states.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { maxLeadOverHead } from '../../core/failover/far-watermark.ts';
-import { dutyOf, heightOf, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
+import { dutyOf, getHeight, maxWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import { streamTextFile } from '../../adapters/os/text-file.ts';
 
 /** The previous signer's state (`--state`), and whether it belongs to a key and a network. */
@@ -96,11 +96,11 @@ interface MergeOptions {
 const contradicts = (earlier: SealedState, next: SealedState, head: number | null): boolean => {
   if (earlier.watermark === undefined || next.watermark === undefined) return false;
   const networks = new Set([earlier, next].flatMap(({ imported }) => imported?.network ?? []));
-  const reached = Math.max(head ?? 0, heightOf(next.watermark));
+  const reached = Math.max(head ?? 0, getHeight(next.watermark));
   return (
     earlier.watermark.kind !== next.watermark.kind ||
     networks.size > 1 ||
-    heightOf(earlier.watermark) > reached + maxLeadOverHead
+    getHeight(earlier.watermark) > reached + maxLeadOverHead
   );
 };
 

@@ -5,7 +5,7 @@ import {
   amber,
   birch,
   configOf,
-  leaseOf,
+  makeLease,
   reportOf,
   robin,
   run,
@@ -117,7 +117,7 @@ describe('the configuration', () => {
 });
 
 test('there is nothing to move, whatever is in the table', () => {
-  for (const lease of [undefined, leaseOf()]) {
+  for (const lease of [undefined, makeLease()]) {
     expect(
       assessRequest({
         config: activeActive(),

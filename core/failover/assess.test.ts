@@ -5,7 +5,7 @@ import {
   cedar,
   configOf,
   fencing,
-  leaseOf,
+  makeLease,
   reportOf,
   robin,
   run,
@@ -32,7 +32,7 @@ const byDrill = {
 const base = (of: Partial<AssessInput> = {}): AssessInput => ({
   config: configOf(),
   configHash: 'c'.repeat(64),
-  lease: leaseOf(),
+  lease: makeLease(),
   verdict: 'failing',
   head: 101,
   paused: null,
@@ -370,7 +370,7 @@ test('the complete plan', () => {
     }),
   );
   const found = assess(
-    base({ config, lease: leaseOf({ term: t(4), holder: birch }), reports: withBirchReport({}) }),
+    base({ config, lease: makeLease({ term: t(4), holder: birch }), reports: withBirchReport({}) }),
   );
   expect(found).toStrictEqual({
     decision: 'proceed',
@@ -434,14 +434,14 @@ test('mode auto needs no approval', () => {
 
 test('a holder that is no longer in the file is named by its id', () => {
   const found = assessRequest(
-    base({ lease: leaseOf({ holder: cedar }), reports: { [birch]: reportOf({ node: birch }) } }),
+    base({ lease: makeLease({ holder: cedar }), reports: { [birch]: reportOf({ node: birch }) } }),
   );
   expect(found.sentence).toBe(
     `Plan: fence ${cedar} (${cedar}), then let birch (${birch}) sign for hub-1 in term 2. Reason: Failing.`,
   );
   const dry = assessRequest(
     base({
-      lease: leaseOf({ holder: cedar }),
+      lease: makeLease({ holder: cedar }),
       reports: { [birch]: reportOf({ node: birch }) },
       dryRun: true,
     }),
@@ -472,7 +472,7 @@ describe('lowering the starting watermark', () => {
   ];
   const falls = base({
     config: configOf(configured({ policy: { mode: 'auto' } })),
-    lease: leaseOf({ watermark: from }),
+    lease: makeLease({ watermark: from }),
     verdict: 'halted',
     waitsFor: 'validator',
     awaited,

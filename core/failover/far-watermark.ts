@@ -1,4 +1,4 @@
-import { heightOf, type DutyNumbering, type Watermark } from '../safety/watermark.ts';
+import { getHeight, type DutyNumbering, type Watermark } from '../safety/watermark.ts';
 
 /**
  * A starting watermark never falls, so one that is far above the head would keep the validator from
@@ -15,4 +15,4 @@ export const getBlockedUntilHeight = (watermark: Watermark, numbering: DutyNumbe
         watermark.slot,
         (Math.max(watermark.source, watermark.target) - 1) * numbering.slotsPerEpoch,
       )
-    : heightOf(watermark);
+    : getHeight(watermark);

@@ -4,7 +4,7 @@ import {
   birch,
   cedar,
   configOf,
-  leaseOf,
+  makeLease,
   proof,
   reportOf,
   t,
@@ -28,7 +28,7 @@ const at = (height: number, round: number, step: number): Watermark => ({
 });
 const high = at(102, 2_147_483_647, 3);
 const awaited = at(101, 0, 2);
-const held = leaseOf({ watermark: high });
+const held = makeLease({ watermark: high });
 /** A lease that was released with the previous holder's handover. */
 const releasedLease = (known: Watermark, handover: boolean): Lease => ({
   ...held,
@@ -64,7 +64,7 @@ describe('a starting watermark above the duty that the chain waits for', () => {
     ],
     [
       'of slots where heights are due',
-      { lease: leaseOf({ watermark: { kind: 'slot', slot: 5 } }), awaited, head: 100 },
+      { lease: makeLease({ watermark: { kind: 'slot', slot: 5 } }), awaited, head: 100 },
       'of another kind',
     ],
     [
@@ -74,7 +74,7 @@ describe('a starting watermark above the duty that the chain waits for', () => {
     ],
     [
       'that does not forbid it',
-      { lease: leaseOf({ watermark: at(101, 0, 1) }), awaited, head: 100 },
+      { lease: makeLease({ watermark: at(101, 0, 1) }), awaited, head: 100 },
       'does not forbid height 101, round 0, step 2',
     ],
     [
@@ -136,7 +136,7 @@ describe('a term that was given without a proof', () => {
 describe('votes of earlier terms', () => {
   type Vote = [NodeId | null, Watermark];
   const input = (votes: Vote[], startingWatermark = high): LoweringInput => ({
-    lease: leaseOf({ watermark: startingWatermark }),
+    lease: makeLease({ watermark: startingWatermark }),
     awaited,
     head: 100,
     reports: {},
@@ -195,7 +195,7 @@ describe('votes of earlier terms', () => {
     ['no awaited duty', { ...input([[birch, awaited]]), awaited: null }],
     [
       'a lease without a starting watermark',
-      { ...input([[birch, awaited]]), lease: leaseOf({ watermark: undefined }) },
+      { ...input([[birch, awaited]]), lease: makeLease({ watermark: undefined }) },
     ],
   ])('there is no node to fail back to with %s', (_, loweringInput) => {
     expect(adviseFailBack(configOf(), loweringInput)).toBe(null);

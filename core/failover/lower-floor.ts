@@ -11,7 +11,7 @@ import type { NodeReport } from '../safety/report.ts';
 import {
   covers,
   dutyOf,
-  heightOf,
+  getHeight,
   isSameWatermark,
   getWatermarkBelow,
   watermark,
@@ -58,15 +58,17 @@ const findBlockingVote = (input: LoweringInput): RecordedVote | null => {
   const votes = [
     ...earlierVotes,
     ...findVotes(lease, Object.values(reports)),
-    ...(heightOf(startingWatermark) === heightOf(awaited) ? findVotesInLeaseWatermark(lease) : []),
+    ...(getHeight(startingWatermark) === getHeight(awaited)
+      ? findVotesInLeaseWatermark(lease)
+      : []),
   ];
   // A record far above the head does not count if the watermark omits it: an operator has set it
   // aside (docs/far-record.md).
-  const maxHeight = Math.max(heightOf(startingWatermark), heightOf(awaited) + maxLeadOverHead);
+  const maxHeight = Math.max(getHeight(startingWatermark), getHeight(awaited) + maxLeadOverHead);
   let highest: RecordedVote | null = null;
   for (const vote of votes) {
     const duty = vote.watermark;
-    if (duty.kind !== awaited.kind || !covers(duty, awaited) || heightOf(duty) > maxHeight)
+    if (duty.kind !== awaited.kind || !covers(duty, awaited) || getHeight(duty) > maxHeight)
       continue;
     if (highest === null || !covers(highest.watermark, duty)) highest = vote;
   }

@@ -5,7 +5,7 @@ import {
   birch,
   cedar,
   configOf,
-  leaseOf,
+  makeLease,
   reportOf,
   run,
   t,
@@ -25,7 +25,7 @@ const assess = (change: Partial<AssessInput> = {}, request: Partial<AssessInput[
     ...makeSnapshot(),
     config,
     configHash: 'c',
-    lease: leaseOf({ holder: birch, term: t(2), phase: 'RELEASED' }),
+    lease: makeLease({ holder: birch, term: t(2), phase: 'RELEASED' }),
     reports: {
       [amber]: reportOf(),
       [birch]: reportOf({ node: birch, build: 'b2 (protocols 2-3)' }),

@@ -5,7 +5,7 @@ import {
   cedar,
   configOf,
   fencing,
-  leaseOf,
+  makeLease,
   reportOf,
   robin,
   run,
@@ -28,7 +28,7 @@ const byHand = { ...request, cause: { kind: 'operator' as const, by: robin, reas
 const base = (of: Partial<AssessInput> = {}): AssessInput => ({
   config: configOf(),
   configHash: 'c'.repeat(64),
-  lease: leaseOf(),
+  lease: makeLease(),
   verdict: 'failing',
   head: 101,
   paused: null,
@@ -366,7 +366,7 @@ describe('a holder that has relinquished its term', () => {
   test('must have relinquished the current term', () => {
     const of = {
       ...gaveUp(null),
-      lease: leaseOf({ term: t(2) }),
+      lease: makeLease({ term: t(2) }),
       request: { ...byHand, to: amber },
     };
     expect(findRow('candidate', of)).toBe(
@@ -384,7 +384,7 @@ describe('lowering the starting watermark', () => {
   });
   const falls = (of: Partial<AssessInput> = {}): AssessInput =>
     base({
-      lease: leaseOf({ watermark: at(102, 3) }),
+      lease: makeLease({ watermark: at(102, 3) }),
       verdict: 'halted',
       waitsFor: 'validator',
       awaited: at(101, 2),
@@ -395,7 +395,7 @@ describe('lowering the starting watermark', () => {
   test.each(['HELD', 'RELEASED'] as const)(
     'keeps the same holder, in a term that is %s',
     (phase) => {
-      const found = assessRequest(falls({ lease: leaseOf({ phase, watermark: at(102, 3) }) }));
+      const found = assessRequest(falls({ lease: makeLease({ phase, watermark: at(102, 3) }) }));
       expect(found).toMatchObject({
         decision: 'proceed',
         plan: {

@@ -1,6 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, configOf, leaseOf, proof, run, t } from '../../test/support/core.ts';
+import {
+  amber,
+  birch,
+  cedar,
+  configOf,
+  makeLease,
+  proof,
+  run,
+  t,
+} from '../../test/support/core.ts';
 import { makeSurveyResult } from '../../test/support/survey-reports.ts';
 import { failoverName } from '../failover/execution-names.ts';
 import { validatorId, type ValidatorId } from '../safety/ids.ts';
@@ -30,7 +39,7 @@ const subject = (name = 'hub-1', of: Overrides = {}): DrillSubject => {
   });
   return {
     config,
-    lease: leaseOf({ validator: id(name) }),
+    lease: makeLease({ validator: id(name) }),
     verdict: 'healthy',
     history: [],
     judgement: makeSurveyResult({ validator: id(name), ...judgement }),
@@ -48,7 +57,7 @@ const ago = (days: number, nowMs: number = inWindow): DrillSubject['history'] =>
 /** After a drill's first leg: birch is the holder, and amber was fenced. */
 const away = (of: Overrides = {}, name = 'hub-1'): DrillSubject =>
   subject(name, {
-    lease: leaseOf({
+    lease: makeLease({
       validator: id(name),
       term: t(4),
       holder: birch,
@@ -188,7 +197,7 @@ describe('no drill starts', () => {
     ],
     [
       'one that is being moved',
-      { lease: leaseOf({ term: t(2), phase: 'FENCING' }) },
+      { lease: makeLease({ term: t(2), phase: 'FENCING' }) },
       'is being moved: term 2 is FENCING',
     ],
     [

@@ -1,5 +1,5 @@
 import { expect, describe, test } from 'vitest';
-import { amber, birch, configOf, leaseOf } from '../../test/support/core.ts';
+import { amber, birch, configOf, makeLease } from '../../test/support/core.ts';
 import {
   makeBothSigning,
   makeSurveyResult,
@@ -20,7 +20,7 @@ const evaluate = (of: ReportSnapshots) =>
   evaluateValidator(
     {
       config: configOf(),
-      lease: leaseOf(),
+      lease: makeLease(),
       claimRunning: true,
       quarantined: [],
       open: undefined,

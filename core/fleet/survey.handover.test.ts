@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, birch, configOf, leaseOf, reportOf } from '../../test/support/core.ts';
+import { amber, birch, configOf, makeLease, reportOf } from '../../test/support/core.ts';
 import type { NodeId } from '../safety/ids.ts';
 import { epochMs } from '../safety/time.ts';
 import {
@@ -151,7 +151,7 @@ const signersIn = (polls: readonly ReportSnapshot[]): readonly NodeId[] =>
   evaluateValidator(
     {
       config: configOf(),
-      lease: leaseOf(),
+      lease: makeLease(),
       claimRunning: true,
       polls,
       quarantined: [],

@@ -5,7 +5,7 @@ import {
   cedar,
   configOf,
   fencing,
-  leaseOf,
+  makeLease,
   recordOf,
   run,
   t,
@@ -41,7 +41,7 @@ const nodes = [amber, birch];
 
 const surveyed = (of: Partial<SurveyedValidator> = {}): SurveyedValidator => ({
   config: configOf(),
-  lease: leaseOf(),
+  lease: makeLease(),
   claimRunning: true,
   polls: [makeReports(1), makeReports(2)],
   quarantined: [],
@@ -246,7 +246,7 @@ describe('an unarmed guard', () => {
     expect(unarmed({ armedTerm: t(2) })).toBe(true);
     expect(unarmed({ armedTerm: undefined })).toBe(true);
     expect(
-      unarmed({ armedTerm: t(2) }, { lease: leaseOf({ term: t(2), releasedTerm: t(2) }) }),
+      unarmed({ armedTerm: t(2) }, { lease: makeLease({ term: t(2), releasedTerm: t(2) }) }),
     ).toBe(false);
   });
   test('is reported only for the holder', () => {
@@ -254,7 +254,7 @@ describe('an unarmed guard', () => {
       evaluate({ polls: [makeReports(1), makeReports(2, { birch: { armed: false } })] })
         .guardUnarmed,
     ).toBe(false);
-    const lease = leaseOf({ holder: birch });
+    const lease = makeLease({ holder: birch });
     expect(
       evaluate({ lease, polls: [makeReports(1), makeReports(2, { birch: { armed: false } })] })
         .guardUnarmed,
@@ -332,7 +332,7 @@ describe('a standby', () => {
   test('is never the holder itself', () => {
     expect(
       evaluate({
-        lease: leaseOf({ holder: birch }),
+        lease: makeLease({ holder: birch }),
         polls: [makeReports(1, { amber: null }), makeReports(2, { amber: null })],
       }).standbyNotReady,
     ).toBe(true);
@@ -360,7 +360,7 @@ describe('an operator', () => {
     );
     expect(evaluate({ lease: fencing() }).needsPerson).toBe(null);
     expect(
-      evaluate({ lease: leaseOf({ claim: run('one') }), claimRunning: false }).needsPerson,
+      evaluate({ lease: makeLease({ claim: run('one') }), claimRunning: false }).needsPerson,
     ).toBe(null);
   });
   test("is needed if the holder reports distress, while a standby's distress only disqualifies it", () => {
@@ -454,7 +454,7 @@ test('a pause silences every finding except two signers', () => {
     makeReports(1, { birch: null, amber: { armed: false } }),
   ];
   const open = recordOf({ expiresAtMs: now + 60_000 });
-  const loud = surveyed({ polls, open, history: [], lease: leaseOf() });
+  const loud = surveyed({ polls, open, history: [], lease: makeLease() });
   expect(evaluateValidator(loud, { paused: false, nowMs: now })).toStrictEqual({
     ...noFindings,
     guardsSilent: [amber, birch],

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, leaseOf } from '../../test/support/core.ts';
+import { amber, birch, makeLease } from '../../test/support/core.ts';
 import { durationMs, steadyMs } from '../safety/time.ts';
 import {
   alertMs,
@@ -18,26 +18,29 @@ const call = '0123456789abcdef';
 const other = 'fedcba9876543210';
 
 describe('a wake-up signal', () => {
-  const seen = onWakeSignal(initialPace, leaseOf({ call }), steadyMs(5));
+  const seen = onWakeSignal(initialPace, makeLease({ call }), steadyMs(5));
   test('makes the guard alert for thirty seconds, as does the first read of a lease', () => {
     expect(seen).toEqual({ call, alertUntilMs: 30_005 });
-    expect(onWakeSignal(initialPace, leaseOf(), steadyMs(1))).toEqual({
+    expect(onWakeSignal(initialPace, makeLease(), steadyMs(1))).toEqual({
       call: '',
       alertUntilMs: 30_001,
     });
     expect(alertMs).toBe(30_000);
   });
   test('counts once', () => {
-    expect(onWakeSignal(seen, leaseOf({ call }), steadyMs(9))).toBe(seen);
+    expect(onWakeSignal(seen, makeLease({ call }), steadyMs(9))).toBe(seen);
     const uncalled: Pace = { call: '', alertUntilMs: steadyMs(0) };
-    expect(onWakeSignal(uncalled, leaseOf(), steadyMs(9))).toBe(uncalled);
+    expect(onWakeSignal(uncalled, makeLease(), steadyMs(9))).toBe(uncalled);
   });
   test('counts again if it changes or is removed', () => {
-    expect(onWakeSignal(seen, leaseOf({ call: other }), steadyMs(9))).toEqual({
+    expect(onWakeSignal(seen, makeLease({ call: other }), steadyMs(9))).toEqual({
       call: other,
       alertUntilMs: 30_009,
     });
-    expect(onWakeSignal(seen, leaseOf(), steadyMs(9))).toEqual({ call: '', alertUntilMs: 30_009 });
+    expect(onWakeSignal(seen, makeLease(), steadyMs(9))).toEqual({
+      call: '',
+      alertUntilMs: 30_009,
+    });
   });
   test('is not implied by a missing lease', () => {
     expect(onWakeSignal(seen, undefined, steadyMs(9))).toBe(seen);
@@ -47,14 +50,14 @@ describe('a wake-up signal', () => {
 describe('alert', () => {
   const quiet: Pace = { call, alertUntilMs: steadyMs(0) };
   const called: Pace = { call, alertUntilMs: steadyMs(100) };
-  test.each<[string, Pace, ReturnType<typeof leaseOf> | undefined, number, boolean]>([
+  test.each<[string, Pace, ReturnType<typeof makeLease> | undefined, number, boolean]>([
     ['is off before the first lease', initialPace, undefined, 0, false],
-    ['is off in a quiet HELD', quiet, leaseOf(), 0, false],
-    ['is on after a wake-up signal', called, leaseOf(), 99, true],
+    ['is off in a quiet HELD', quiet, makeLease(), 0, false],
+    ['is on after a wake-up signal', called, makeLease(), 99, true],
     ['is on after a wake-up signal, even without a lease', called, undefined, 99, true],
-    ['is off once the signal is old', called, leaseOf(), 100, false],
-    ['is on in FENCING', quiet, leaseOf({ phase: 'FENCING' }), 0, true],
-    ['is on in RELEASED', quiet, leaseOf({ phase: 'RELEASED' }), 0, true],
+    ['is off once the signal is old', called, makeLease(), 100, false],
+    ['is on in FENCING', quiet, makeLease({ phase: 'FENCING' }), 0, true],
+    ['is on in RELEASED', quiet, makeLease({ phase: 'RELEASED' }), 0, true],
   ])('%s', (_, pace, lease, nowMs, alert) => {
     expect(isAlert(pace, lease, steadyMs(nowMs))).toBe(alert);
   });
@@ -83,7 +86,7 @@ describe('a peek', () => {
   const may = {
     alert: false,
     holds: false,
-    lease: leaseOf({ holder: amber }),
+    lease: makeLease({ holder: amber }),
     node: birch,
     peeks: 0,
   };
@@ -101,16 +104,16 @@ describe('a peek', () => {
     expect(mayPeek({ ...may, ...overrides })).toBe(false);
   });
   test('is unchanged unless the version or the wake-up signal changes', () => {
-    expect(isPeekUnchanged(leaseOf({ version: 3, call }), leaseOf({ version: 3, call }))).toBe(
+    expect(isPeekUnchanged(makeLease({ version: 3, call }), makeLease({ version: 3, call }))).toBe(
       true,
     );
-    expect(isPeekUnchanged(leaseOf({ version: 4, call }), leaseOf({ version: 3, call }))).toBe(
+    expect(isPeekUnchanged(makeLease({ version: 4, call }), makeLease({ version: 3, call }))).toBe(
       false,
     );
     expect(
-      isPeekUnchanged(leaseOf({ version: 3, call: other }), leaseOf({ version: 3, call })),
+      isPeekUnchanged(makeLease({ version: 3, call: other }), makeLease({ version: 3, call })),
     ).toBe(false);
-    expect(isPeekUnchanged(undefined, leaseOf())).toBe(false);
+    expect(isPeekUnchanged(undefined, makeLease())).toBe(false);
     expect(isPeekUnchanged(undefined, undefined)).toBe(true);
   });
 });

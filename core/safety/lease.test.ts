@@ -5,7 +5,7 @@ import {
   attempt,
   birch,
   fencing,
-  leaseOf,
+  makeLease,
   proof,
   run,
   t,
@@ -34,7 +34,7 @@ const writes: Record<string, LeaseWrite> = {
     evidence: proof({ kind: 'attested', term: t(1) }),
     attempt: attempt('e'),
   }),
-  TakeTerm: takeTerm(leaseOf({ term: t(2), phase: 'FENCING' }), {
+  TakeTerm: takeTerm(makeLease({ term: t(2), phase: 'FENCING' }), {
     claim: run('two'),
     candidate: birch,
     attempt: attempt('t'),
@@ -78,7 +78,7 @@ describe('each transition is conditional on term, phase and claim', () => {
 });
 
 test('TakeTerm raises the term, keeps the holder, and drops evidence and key', () => {
-  const found = leaseOf({ sealed: { ...seal, node: amber, term: t(1) }, evidence: proof() });
+  const found = makeLease({ sealed: { ...seal, node: amber, term: t(1) }, evidence: proof() });
   const result = applyWrite(
     found,
     takeTerm(found, { claim: run('one'), candidate: birch, attempt: attempt('x') }),
@@ -124,7 +124,7 @@ test('a refused write whose attempt id is already stored was done earlier', () =
 });
 
 test('an item with an unknown field is not a lease', () => {
-  expect(lease.safeParse({ ...leaseOf(), ttl: 1 }).success).toBe(false);
+  expect(lease.safeParse({ ...makeLease(), ttl: 1 }).success).toBe(false);
 });
 
 test('delayed and duplicated writes of two executions preserve the invariants', () => {
@@ -138,7 +138,7 @@ test('delayed and duplicated writes of two executions preserve the invariants', 
   );
   fc.assert(
     fc.property(moves, (list) => {
-      let now = leaseOf();
+      let now = makeLease();
       const sent: LeaseWrite[] = [];
       for (const { who: execution, what: transition, pick } of list) {
         const driven = { validator: v, term: now.term, claim: run(execution) };

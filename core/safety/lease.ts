@@ -13,7 +13,7 @@ import {
   type Term,
   type ValidatorId,
 } from './ids.ts';
-import { computeNextTerm, type PlacedReport } from './table-identity.ts';
+import { computeNextTerm, type ReportWithTable } from './table-identity.ts';
 import { maxWatermark, watermark, type Watermark } from './watermark.ts';
 
 /**
@@ -162,7 +162,7 @@ export const takeTerm = (
     claim: ExecutionName;
     candidate: NodeId;
     attempt: AttemptId;
-    reports?: readonly (PlacedReport | undefined)[];
+    reports?: readonly (ReportWithTable | undefined)[];
   },
 ): LeaseWrite => ({
   transition: 'TakeTerm',

@@ -5,7 +5,7 @@ import {
   birch,
   cedar,
   fencing,
-  leaseOf,
+  makeLease,
   proof,
   run,
   t,
@@ -55,7 +55,7 @@ test.each<[string, () => LeaseWrite, LeaseWrite]>([
   [
     'TakeTerm requires the term and phase as assessed, raises the term, leaves the holder and drops proof and key',
     () =>
-      takeTerm(leaseOf({ term: t(4), phase: 'RELEASED' }), {
+      takeTerm(makeLease({ term: t(4), phase: 'RELEASED' }), {
         claim: run('two'),
         candidate: birch,
         attempt: attempt('a'),

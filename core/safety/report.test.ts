@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, leaseOf, reportOf, t } from '../../test/support/core.ts';
+import { amber, birch, makeLease, reportOf, t } from '../../test/support/core.ts';
 import { getHandover, nodeReport, type NodeReport } from './report.ts';
 
 const reportWithHandover = (
@@ -13,7 +13,7 @@ const reportWithHandover = (
       handover: { term: t(of.signedIn ?? 3), bytes: 'dG93ZXI=' },
     },
   });
-const lease = leaseOf({ term: t(4), holder: amber, releasedTerm: t(3) });
+const lease = makeLease({ term: t(4), holder: amber, releasedTerm: t(3) });
 
 describe('getHandover', () => {
   test('returns the handover of the current term, for the term in which the holder last signed', () => {

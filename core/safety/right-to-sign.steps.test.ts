@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, fencing, leaseOf, t } from '../../test/support/core.ts';
+import { amber, birch, fencing, makeLease, t } from '../../test/support/core.ts';
 import type { Lease } from './lease.ts';
 import {
   maySign,
@@ -76,7 +76,7 @@ describe('onRead', () => {
     [
       'an older term: ignored',
       holding,
-      leaseOf({ term: t(1) }),
+      makeLease({ term: t(1) }),
       {
         state: holding,
         action: 'ignore',
@@ -87,7 +87,7 @@ describe('onRead', () => {
     [
       'the term it holds: continues, with a later deadline',
       holding,
-      leaseOf({ term: t(2) }),
+      makeLease({ term: t(2) }),
       {
         state: { ...holding, deadlineMs: steadyMs(17_000) },
         action: 'keep',
@@ -98,7 +98,7 @@ describe('onRead', () => {
     [
       'a later term of its own: closes first and opens at the next read',
       holding,
-      leaseOf({ term: t(3), phase: 'RELEASED' }),
+      makeLease({ term: t(3), phase: 'RELEASED' }),
       {
         state: { ...idle, highestTermSeen: 3 },
         action: 'close',
@@ -109,7 +109,7 @@ describe('onRead', () => {
     [
       'a term of its own, while holding nothing: opens',
       idle,
-      leaseOf({ term: t(3), phase: 'RELEASED' }),
+      makeLease({ term: t(3), phase: 'RELEASED' }),
       {
         state: { ...holding, highestTermSeen: 3, term: t(3), deadlineMs: steadyMs(17_000) },
         action: 'open',
@@ -164,7 +164,7 @@ describe('onRead', () => {
     [
       'another holder, while holding: closes',
       holding,
-      leaseOf({ term: t(2), holder: birch }),
+      makeLease({ term: t(2), holder: birch }),
       {
         state: idle,
         action: 'close',
@@ -175,7 +175,7 @@ describe('onRead', () => {
     [
       'its own term, given up: stays closed and relinquishes nothing',
       { ...idle, relinquished: 2 },
-      leaseOf({ term: t(2) }),
+      makeLease({ term: t(2) }),
       {
         state: { ...idle, relinquished: 2 },
         action: 'stay-closed',
@@ -187,7 +187,7 @@ describe('onRead', () => {
     expect(read(state, lease)).toStrictEqual(expected);
   });
   test('the deadline never moves backwards', () => {
-    expect(read(holding, leaseOf({ term: t(2) }), 500).state.deadlineMs).toBe(13_000);
+    expect(read(holding, makeLease({ term: t(2) }), 500).state.deadlineMs).toBe(13_000);
   });
 });
 

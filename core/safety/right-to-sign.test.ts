@@ -5,7 +5,7 @@ import {
   attempt,
   birch,
   fencing,
-  leaseOf,
+  makeLease,
   reportOf,
   run,
   t,
@@ -26,11 +26,11 @@ import { durationMs, steadyMs } from './time.ts';
 const timing = { leaseMs: durationMs(15_000), stopMs: durationMs(3_000) };
 const fresh = (): HoldState => createHoldState(amber, { relinquished: 0, highestTermSeen: 0 });
 const holding = (): HoldState =>
-  onRead(fresh(), { sentMs: steadyMs(1_000), lease: leaseOf() }, timing).state;
+  onRead(fresh(), { sentMs: steadyMs(1_000), lease: makeLease() }, timing).state;
 
 describe('a read of the lease', () => {
   test('lets the holder sign until the read was sent + lease − stop', () => {
-    const step = onRead(fresh(), { sentMs: steadyMs(1_000), lease: leaseOf() }, timing);
+    const step = onRead(fresh(), { sentMs: steadyMs(1_000), lease: makeLease() }, timing);
     expect(step).toMatchObject({
       action: 'open',
       relinquish: null,
@@ -43,7 +43,7 @@ describe('a read of the lease', () => {
     expect(
       onRead(
         createHoldState(birch, { relinquished: 0, highestTermSeen: 0 }),
-        { sentMs: steadyMs(0), lease: leaseOf() },
+        { sentMs: steadyMs(0), lease: makeLease() },
         timing,
       ),
     ).toMatchObject({
@@ -66,7 +66,7 @@ describe('a read of the lease', () => {
   });
   test('a read of a term below the highest seen is ignored', () => {
     const closed = onRead(holding(), { sentMs: steadyMs(2_000), lease: fencing() }, timing).state;
-    expect(onRead(closed, { sentMs: steadyMs(3_000), lease: leaseOf() }, timing)).toMatchObject({
+    expect(onRead(closed, { sentMs: steadyMs(3_000), lease: makeLease() }, timing)).toMatchObject({
       action: 'ignore',
       state: closed,
     });
@@ -79,7 +79,7 @@ describe('a read of the lease', () => {
     expect(
       onRead(
         gone,
-        { sentMs: steadyMs(0), lease: leaseOf({ term: t(3), phase: 'RELEASED' }) },
+        { sentMs: steadyMs(0), lease: makeLease({ term: t(3), phase: 'RELEASED' }) },
         timing,
       ).action,
     ).toBe('open');
@@ -94,15 +94,15 @@ describe('a read of the lease', () => {
     expect(
       onRead(
         holding(),
-        { sentMs: steadyMs(2_000), lease: leaseOf({ term: t(3), phase: 'RELEASED' }) },
+        { sentMs: steadyMs(2_000), lease: makeLease({ term: t(3), phase: 'RELEASED' }) },
         timing,
       ).action,
     ).toBe('close');
   });
   test('a late response to an earlier read does not move the deadline back', () => {
-    const later = onRead(holding(), { sentMs: steadyMs(5_000), lease: leaseOf() }, timing).state;
+    const later = onRead(holding(), { sentMs: steadyMs(5_000), lease: makeLease() }, timing).state;
     expect(
-      onRead(later, { sentMs: steadyMs(2_000), lease: leaseOf() }, timing).state.deadlineMs,
+      onRead(later, { sentMs: steadyMs(2_000), lease: makeLease() }, timing).state.deadlineMs,
     ).toBe(17_000);
   });
 });
@@ -148,7 +148,7 @@ test('two guards may never sign at the same time, with relinquished and lapsed a
     fc.property(fc.array(move, { maxLength: 120 }), (moves) => {
       const world = {
         nowMs: 0,
-        lease: leaseOf(),
+        lease: makeLease(),
         tookMs: 0,
         relinquished: new Map<NodeId, number>(),
         armed: new Map<NodeId, number>([[amber, 1]]),

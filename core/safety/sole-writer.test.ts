@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { amber, birch, leaseOf, reportOf, t } from '../../test/support/core.ts';
+import { amber, birch, makeLease, reportOf, t } from '../../test/support/core.ts';
 import type { NodeReport } from './report.ts';
 import {
   isFromThisDisk,
@@ -35,7 +35,7 @@ const nowAt = (ms: number, of: Partial<TakeoverInput> = {}): TakeoverInput => ({
   nowMs: at(ms),
   timing,
   idleReportMs: durationMs(30_000),
-  lease: leaseOf(),
+  lease: makeLease(),
   ended: false,
   ...of,
 });
@@ -114,9 +114,9 @@ describe('a starting guard', () => {
     const state = seenAt(0, stored({ armed: false, armedTerm: t(3) }));
     const checkWith = (lease: TakeoverInput['lease']) =>
       checkTakeover(state, nowAt(1e9, { lease }));
-    const later = leaseOf({ holder: birch, term: t(4) });
+    const later = makeLease({ holder: birch, term: t(4) });
     expect(checkWith(undefined)).toContain('NodeUnproven');
-    expect(checkWith(leaseOf({ holder: amber, term: t(4) }))).toContain(
+    expect(checkWith(makeLease({ holder: amber, term: t(4) }))).toContain(
       `until another node has held a term after 3, or a person states the end of ${other} here`,
     );
     expect(checkWith({ ...later, phase: 'FENCING' })).toContain('NodeUnproven');

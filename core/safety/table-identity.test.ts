@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, cedar, leaseOf, reportOf, t, v } from '../../test/support/core.ts';
+import { amber, birch, cedar, makeLease, reportOf, t, v } from '../../test/support/core.ts';
 import { createWriterState, onRefused, onReportRead } from './sole-writer.ts';
 import {
   findAbandonedTerm,
@@ -7,7 +7,7 @@ import {
   checkLapseAllowed,
   checkTableIdentity,
   type Adoption,
-  type PlacedReport,
+  type ReportWithTable,
   type TableStatus,
   type TableFacts,
 } from './table-identity.ts';
@@ -31,14 +31,18 @@ const nodes = [
   { id: birch, name: 'birch' },
   { id: cedar, name: 'cedar' },
 ];
-const reportOn = (node: typeof amber, id?: string, of: Partial<PlacedReport> = {}): PlacedReport =>
+const reportOn = (
+  node: typeof amber,
+  id?: string,
+  of: Partial<ReportWithTable> = {},
+): ReportWithTable =>
   reportOf({
     node,
     armedTerm: undefined,
     ...(id === undefined ? {} : { rest: { table: id, term: 1 } }),
     ...of,
   });
-const allReportsOn = (id?: string): Record<string, PlacedReport | undefined> => ({
+const allReportsOn = (id?: string): Record<string, ReportWithTable | undefined> => ({
   [amber]: reportOn(amber, id),
   [birch]: reportOn(birch, id),
   [cedar]: reportOn(cedar, id),
@@ -50,7 +54,7 @@ const findProblem = (of: Partial<TableStatus> = {}): ReturnType<typeof checkTabl
     table: copy,
     adoption: adoption(),
     reports: allReportsOn(copy.id),
-    lease: leaseOf(),
+    lease: makeLease(),
     relinquishes: true,
     ...of,
   });
@@ -83,7 +87,7 @@ describe('a restored table', () => {
     expect(findReason({ adoption: adoption({ validators: [] }) })).toBe(message);
     expect(findReason()).toBe(null);
   });
-  test.each<[string, PlacedReport | undefined, string]>([
+  test.each<[string, ReportWithTable | undefined, string]>([
     ['never reported', undefined, 'its guard has never reported into it'],
     ['names none', reportOn(birch), 'its guard does not say which table it rests on'],
     [
@@ -110,7 +114,7 @@ describe('a restored table', () => {
     }
   });
   test('exempts only a holder that relinquishes its term in this table from naming it', () => {
-    const where = (report: PlacedReport | undefined, relinquishes: boolean) =>
+    const where = (report: ReportWithTable | undefined, relinquishes: boolean) =>
       findReason({ reports: { ...allReportsOn(copy.id), [amber]: report }, relinquishes });
     expect(where(reportOn(amber), true)).toBe(null);
     for (const report of [
@@ -124,11 +128,11 @@ describe('a restored table', () => {
 });
 
 describe('a lease that was restored from a backup', () => {
-  const put = (of: Partial<PlacedReport>, node = birch): ReturnType<typeof checkTableIdentity> =>
+  const put = (of: Partial<ReportWithTable>, node = birch): ReturnType<typeof checkTableIdentity> =>
     findProblem({
       table: original,
       reports: { ...allReportsOn(original.id), [node]: reportOn(node, original.id, of) },
-      lease: leaseOf({ term: t(1) }),
+      lease: makeLease({ term: t(1) }),
     });
   test('releases no key while a node holds a term that the lease does not know', () => {
     expect(put({ armedTerm: t(2) })).toEqual({
@@ -147,18 +151,18 @@ describe('a lease that was restored from a backup', () => {
       undefined,
       reportOn(birch, 'a', { rest: { table: 'a', term: 7 } }),
     ];
-    expect(computeNextTerm(leaseOf(), seen)).toBe(8);
-    expect(computeNextTerm(leaseOf({ term: t(9) }), seen)).toBe(10);
-    expect(computeNextTerm(leaseOf(), [reportOn(amber, 'a', { armedTerm: t(4) })])).toBe(5);
+    expect(computeNextTerm(makeLease(), seen)).toBe(8);
+    expect(computeNextTerm(makeLease({ term: t(9) }), seen)).toBe(10);
+    expect(computeNextTerm(makeLease(), [reportOn(amber, 'a', { armedTerm: t(4) })])).toBe(5);
     expect(
-      computeNextTerm(leaseOf(), [
+      computeNextTerm(makeLease(), [
         reportOn(amber, 'a', { armedTerm: t(4), relinquished: { term: t(5), watermark: null } }),
       ]),
     ).toBe(6);
-    expect(computeNextTerm(leaseOf(), [reportOn(amber, 'a', { floor: 1_000_001 })])).toBe(
+    expect(computeNextTerm(makeLease(), [reportOn(amber, 'a', { floor: 1_000_001 })])).toBe(
       1_000_002,
     );
-    expect(computeNextTerm(leaseOf(), [reportOn(amber, 'a', { floor: 1_000_002 })])).toBe(2);
+    expect(computeNextTerm(makeLease(), [reportOn(amber, 'a', { floor: 1_000_002 })])).toBe(2);
   });
 });
 
@@ -202,7 +206,7 @@ describe('a starting guard gives up', () => {
       moved: false,
       highestTermSeen: 1,
       report: reportOf(),
-      lease: leaseOf(),
+      lease: makeLease(),
       ...more,
     });
   test('nothing in the table that it used before', () => {
@@ -211,9 +215,9 @@ describe('a starting guard gives up', () => {
   });
   test('every term that it was given, after a move from another table', () => {
     expect(of({ moved: true })).toBe(1);
-    expect(of({ moved: true, lease: leaseOf({ term: t(4) }) })).toBe(4);
-    expect(of({ moved: true, lease: leaseOf({ term: t(4), holder: birch }) })).toBe(1);
-    expect(of({ moved: true, report: undefined, lease: leaseOf({ holder: birch }) })).toBe(0);
+    expect(of({ moved: true, lease: makeLease({ term: t(4) }) })).toBe(4);
+    expect(of({ moved: true, lease: makeLease({ term: t(4), holder: birch }) })).toBe(1);
+    expect(of({ moved: true, report: undefined, lease: makeLease({ holder: birch }) })).toBe(0);
     expect(of({ moved: true, report: undefined, lease: undefined })).toBe(0);
   });
   test('every term that it was given, if the lease is older than a term that it has seen', () => {

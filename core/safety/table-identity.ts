@@ -23,7 +23,7 @@ export const tableClaim = z.object({ table: tableId, term: z.number().int().min(
 export type TableClaim = z.infer<typeof tableClaim>;
 
 /** A report together with its guard's table claim (`rest`), which was read before the report. */
-export type PlacedReport = NodeReport & { readonly rest?: TableClaim };
+export type ReportWithTable = NodeReport & { readonly rest?: TableClaim };
 
 export interface TableFacts {
   readonly id: string;
@@ -67,7 +67,7 @@ export type GuardLocation = 'here' | 'elsewhere' | 'unknown';
  * is assumed to use it.
  */
 export const locateGuard = (
-  report: Pick<PlacedReport, 'rest'> | undefined,
+  report: Pick<ReportWithTable, 'rest'> | undefined,
   { id, restored }: TableFacts,
 ): GuardLocation => {
   if (report?.rest) return report.rest.table === id ? 'here' : 'elsewhere';
@@ -79,7 +79,7 @@ export interface TableStatus {
   readonly nodes: readonly { readonly id: NodeId; readonly name: string }[];
   readonly table: TableFacts;
   readonly adoption: Adoption | undefined;
-  readonly reports: Readonly<Record<string, PlacedReport | undefined>>;
+  readonly reports: Readonly<Record<string, ReportWithTable | undefined>>;
   /** Undefined for active-active validators, which have no lease. */
   readonly lease: { readonly holder: NodeId; readonly releasedTerm: Term } | undefined;
   /**
@@ -98,7 +98,7 @@ export interface TableCheck {
   /** Why no key may be released, or null. */
   readonly problem: TableProblem | null;
   /** The reports of the nodes that `listCountedNodes` returns. */
-  readonly reports: readonly (PlacedReport | undefined)[];
+  readonly reports: readonly (ReportWithTable | undefined)[];
 }
 
 export const adoptCommand = 'baton adopt-table validators.yaml';
@@ -123,7 +123,7 @@ const findUnknownTerm = (
  * @param table null if its identity is unknown.
  */
 export const checkLapseAllowed = (
-  report: Pick<PlacedReport, 'rest'> | undefined,
+  report: Pick<ReportWithTable, 'rest'> | undefined,
   table: TableFacts | null,
 ): string | null => {
   if (table === null) {
@@ -194,7 +194,7 @@ const maxTermJump = 1_000_000;
 /** The next term: above the lease's, and above every term that a node has seen in any table. */
 export const computeNextTerm = (
   { term }: { readonly term: Term },
-  reports: readonly (PlacedReport | undefined)[],
+  reports: readonly (ReportWithTable | undefined)[],
 ): Term => {
   const reportedTerms = reports
     .filter((report) => report !== undefined)

@@ -6,7 +6,7 @@ import {
   dutyOf,
   getLastCoveredHeight,
   computeStartingWatermark,
-  heightOf,
+  getHeight,
   maxWatermark,
   isSameWatermark,
   checkDuty,
@@ -188,7 +188,7 @@ describe('the last duty that a fenced node may have signed', () => {
             });
             expect(startingWatermark === null).toBe(Math.max(one, other) > head + maxLag);
             if (startingWatermark)
-              expect(heightOf(startingWatermark)).toBe(Math.max(head, one, other) + margin);
+              expect(getHeight(startingWatermark)).toBe(Math.max(head, one, other) + margin);
           },
         ),
       );
@@ -265,7 +265,7 @@ describe('checkDuty', () => {
 });
 
 test('getHeight returns the height or the slot, depending on the kind', () => {
-  expect([heightOf(at(7, 1, 2)), heightOf(slot(9))]).toEqual([7, 9]);
+  expect([getHeight(at(7, 1, 2)), getHeight(slot(9))]).toEqual([7, 9]);
 });
 
 describe('the starting watermark of a new term', () => {
@@ -434,7 +434,7 @@ describe('Ethereum: slot, source and target are compared separately', () => {
   test('is formatted, encoded and reduced to its slot', () => {
     expect(dutyOf(ethereumWatermark(70, 1, 2))).toBe('slot 70, source 1, target 2');
     expect(encodeWatermark(ethereumWatermark(70, 1, 2))).toBe('eip3076-70-1-2');
-    expect(heightOf(ethereumWatermark(70, 1, 2))).toBe(70);
+    expect(getHeight(ethereumWatermark(70, 1, 2))).toBe(70);
   });
   test("a last duty with any part below its term's starting watermark is discarded", () => {
     const of = (before: Watermark) =>

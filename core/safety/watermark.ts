@@ -41,7 +41,7 @@ export const ceiling = z.strictObject({ term, source: counter });
 export type Ceiling = z.infer<typeof ceiling>;
 
 /** The height or slot: the part of a watermark that can be compared with the chain's head. */
-export const heightOf = (value: Watermark): number =>
+export const getHeight = (value: Watermark): number =>
   value.kind === 'consensus' ? value.height : value.slot;
 
 /** How a chain numbers its duties. */

@@ -7,7 +7,7 @@ import {
   makeSnapshot,
   states,
 } from '../../test/support/console.ts';
-import { amber, birch, configOf, leaseOf, reportOf, run, t } from '../../test/support/core.ts';
+import { amber, birch, configOf, makeLease, reportOf, run, t } from '../../test/support/core.ts';
 import type { Attempt } from '../failover/attempts.ts';
 import { buildCards, fleetHeadline } from './fleet.ts';
 import { buildValidatorStatus } from './status.ts';
@@ -132,7 +132,7 @@ describe('a validator that is down', () => {
     [{ restored: true }, 'baton adopt-table validators.yaml'],
     [
       {
-        lease: leaseOf({ phase: 'RELEASED' }),
+        lease: makeLease({ phase: 'RELEASED' }),
         claimRunning: false,
         attempts: [ended('NotSigning', 'Floor.', 'baton lower-floor hub-1')],
       },
@@ -140,7 +140,7 @@ describe('a validator that is down', () => {
     ],
     [
       {
-        lease: leaseOf({ phase: 'RELEASED' }),
+        lease: makeLease({ phase: 'RELEASED' }),
         claimRunning: false,
         attempts: [
           ended('Refused', 'FloorStays.', 'baton failover hub-1 --to birch'),
@@ -162,7 +162,7 @@ describe('a report', () => {
     [{ silent: [amber] }, 'no report for 1 min 2 s'],
     [{ notes: [] }, 'report of unknown age'],
     [{ atMs: nowMs + 100_000 }, 'report of unknown age'],
-    [{ lease: leaseOf({ holder: birch, term: t(2) }) }, 'its report is from before its fence'],
+    [{ lease: makeLease({ holder: birch, term: t(2) }) }, 'its report is from before its fence'],
   ])('that may be stale is not shown as current: %#', (change, expected) => {
     expect(viewWith(change).nodes[0]).toMatchObject({
       current: null,

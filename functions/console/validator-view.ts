@@ -1,6 +1,6 @@
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { utcOf } from '../../core/safety/time.ts';
-import { heightOf } from '../../core/safety/watermark.ts';
+import { getHeight } from '../../core/safety/watermark.ts';
 import { hypotheticalCause, simulateAssess } from '../../core/view/could-move.ts';
 import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { buildValidatorStatus, type ValidatorStatus } from '../../core/view/status.ts';
@@ -29,7 +29,7 @@ const leaseFacts = (snapshot: ValidatorSnapshot): Fact[] => {
     ...fact(
       'watermark',
       lease.watermark &&
-        `${lease.watermark.kind === 'consensus' ? 'height' : 'slot'} ${heightOf(lease.watermark)}`,
+        `${lease.watermark.kind === 'consensus' ? 'height' : 'slot'} ${getHeight(lease.watermark)}`,
     ),
     ...fact('version', lease.version),
   ];

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { epochMs } from '../../core/safety/time.ts';
-import { amber, birch, configOf, leaseOf, proof, run, t } from '../../test/support/core.ts';
+import { amber, birch, configOf, makeLease, proof, run, t } from '../../test/support/core.ts';
 import { toFactories, never, type FakeWorld } from '../../test/support/deps.ts';
 import { remaining, makeHealthyWorld } from '../../test/support/survey.ts';
 import * as contract from '../contract.ts';
@@ -43,7 +43,7 @@ describe('a drill', () => {
   });
   test('moves back to the node that was fenced', async () => {
     const world = dueWorld();
-    world.lease = leaseOf({
+    world.lease = makeLease({
       term: t(2),
       holder: birch,
       releasedTerm: t(2),

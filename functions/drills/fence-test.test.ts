@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { amber, birch, configOf, leaseOf, v } from '../../test/support/core.ts';
+import { amber, birch, configOf, makeLease, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { makeInspectOutput } from '../../test/support/remote-power.ts';
 import { fenceTest } from './fence-test.ts';
@@ -8,7 +8,7 @@ const call = (world: FakeWorld, input: Parameters<typeof fenceTest>[0] = {}) =>
   world.clock.run(fenceTest(input, world.deps(), never, () => 500_000));
 const createWorld = (): FakeWorld => {
   const world = new FakeWorld();
-  world.lease = leaseOf();
+  world.lease = makeLease();
   return world;
 };
 const codes = (world: FakeWorld): string[] =>
@@ -29,7 +29,7 @@ describe('fence-test', () => {
       `${birch} powered-off works`,
     ]);
     expect(world.fences.record).toMatchObject({ validator: v, by: 'the schedule' });
-    expect([world.powerOffs, world.sent, world.lease]).toEqual([0, [], leaseOf()]);
+    expect([world.powerOffs, world.sent, world.lease]).toEqual([0, [], makeLease()]);
     expect(world.fences.sent.map((one) => one.split('/')[0])).toEqual([amber, birch]);
     expect(new Set(world.fences.sent).size).toBe(2);
   });

@@ -6,7 +6,7 @@ import {
   cedar,
   configOf,
   fencing,
-  leaseOf,
+  makeLease,
   reportOf,
   robin,
   run,
@@ -86,7 +86,7 @@ describe('a planned move whose window has opened', () => {
   });
   test('after a failover to a third node moves from that node, in the new term', async () => {
     const moved = world((of) => {
-      of.lease = leaseOf({ term: t(4), holder: cedar, releasedTerm: t(4) });
+      of.lease = makeLease({ term: t(4), holder: cedar, releasedTerm: t(4) });
       of.reports.set(cedar, reportOf({ node: cedar }));
       of.history = [{ execution: 'watch', atMs: openMs - 1_000 }];
     });
@@ -98,7 +98,7 @@ describe('a planned move whose window has opened', () => {
   test.each<[string, (of: World) => void, string]>([
     [
       'after a failover to the very node that it was to',
-      (of) => (of.lease = leaseOf({ term: t(2), holder: birch })),
+      (of) => (of.lease = makeLease({ term: t(2), holder: birch })),
       'CandidateIsHolder',
     ],
     [

@@ -6,7 +6,7 @@ import {
   amber,
   birch,
   fencing,
-  leaseOf,
+  makeLease,
   proof,
   reportOf,
   robin,
@@ -120,7 +120,7 @@ describe('a frozen fleet: no term is taken', () => {
       code: 'FleetFrozen',
       fix: 'baton breaker',
     });
-    expect(world.lease).toEqual(leaseOf());
+    expect(world.lease).toEqual(makeLease());
     clear(world);
     await call(world, takeTerm, input);
     expect(world.lease?.phase).toBe('FENCING');
@@ -133,7 +133,7 @@ describe('a frozen fleet: no term is taken', () => {
     const input = await planned(world, manualTrip);
     world[how].add('breaker');
     await expect(call(world, takeTerm, input)).rejects.toMatchObject({ code });
-    expect(world.lease).toEqual(leaseOf());
+    expect(world.lease).toEqual(makeLease());
   });
   test('except to fence one of two signers, and the release still waits', async () => {
     const world = failing();

@@ -3,7 +3,7 @@ import {
   amber,
   birch,
   fencing,
-  leaseOf,
+  makeLease,
   recordOf,
   robin,
   run,
@@ -38,7 +38,7 @@ const end = (
 test.each([
   [
     'another execution has moved the key',
-    leaseOf({ holder: birch, term: t(2) }),
+    makeLease({ holder: birch, term: t(2) }),
     'birch, in term 2',
     'status',
   ],

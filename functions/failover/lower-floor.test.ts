@@ -6,7 +6,7 @@ import {
   amber,
   birch,
   configOf,
-  leaseOf,
+  makeLease,
   reportOf,
   robin,
   run,
@@ -37,7 +37,7 @@ import { takeTerm } from './take-term.ts';
  */
 const stuck = (change: (world: FakeWorld) => void = () => undefined): FakeWorld => {
   const world = createHaltedWorld();
-  world.lease = leaseOf({ term: t(3), phase: 'RELEASED', holder: amber, watermark: estimate });
+  world.lease = makeLease({ term: t(3), phase: 'RELEASED', holder: amber, watermark: estimate });
   change(world);
   return world;
 };
@@ -77,15 +77,15 @@ describe('Assess', () => {
     ['the vantages agree on no duty', (world) => (world.awaited = null)],
     [
       'the floor does not forbid the duty',
-      (world) => (world.lease = leaseOf({ term: t(3), watermark: at(101, 0, 1) })),
+      (world) => (world.lease = makeLease({ term: t(3), watermark: at(101, 0, 1) })),
     ],
     [
       'a term is moving',
-      (world) => (world.lease = leaseOf({ term: t(3), phase: 'FENCING', watermark: estimate })),
+      (world) => (world.lease = makeLease({ term: t(3), phase: 'FENCING', watermark: estimate })),
     ],
     [
       'no person asks',
-      (world) => (world.lease = leaseOf({ term: t(3), watermark: estimate })),
+      (world) => (world.lease = makeLease({ term: t(3), watermark: estimate })),
       { kind: 'verdict', by: 'watch', reason: 'It is silent.' },
     ],
   ])('refuses it when %s', async (_, change, cause = byOperator) => {

@@ -3,7 +3,7 @@ import {
   amber,
   birch,
   fencing,
-  leaseOf,
+  makeLease,
   proof,
   reportOf,
   robin,
@@ -52,7 +52,7 @@ describe('a node that was fenced', () => {
   test('is not a candidate, however healthy its guard is', async () => {
     const world = new FakeWorld();
     world.observe = () => 'failing';
-    world.lease = leaseOf({ holder: birch, candidate: birch });
+    world.lease = makeLease({ holder: birch, candidate: birch });
     world.silent = new Set([birch]);
     world.reports.set(amber, reportOf({ signing: false }));
     expect(await call(world, assess, verdictRequest)).toMatchObject({ decision: 'proceed' });

@@ -10,7 +10,7 @@ import {
   attempt,
   birch,
   cedar,
-  leaseOf,
+  makeLease,
   proof,
   reportOf,
   run,
@@ -191,20 +191,20 @@ describe('the watermark stays, with no node to fail back to,', () => {
     [
       'for the vote in an imported sign state',
       (world) => {
-        world.lease = leaseOf({ watermark: estimate });
+        world.lease = makeLease({ watermark: estimate });
         world.vault = { ...world.vault!, watermark: prevote };
       },
     ],
     [
       'for a vote that an earlier release left only in the floor',
-      (world) => (world.lease = leaseOf({ term: t(4), watermark: prevote })),
+      (world) => (world.lease = makeLease({ term: t(4), watermark: prevote })),
     ],
     [
       'for the report of a fenced node that has left the configuration',
       (world) => {
         const evidence = proof({ kind: 'lapsed', node: cedar });
         const relinquished = { term: t(2), watermark: prevote };
-        world.lease = leaseOf({ term: t(2), watermark: estimate, evidence });
+        world.lease = makeLease({ term: t(2), watermark: estimate, evidence });
         world.reports.set(cedar, reportOf({ node: cedar, relinquished }));
       },
     ],
@@ -220,7 +220,7 @@ describe('the watermark stays, with no node to fail back to,', () => {
 
 test('a vote recorded only in the starting watermark survives the next estimate', async () => {
   const world = haltedWorld();
-  world.lease = leaseOf({ term: t(4), watermark: prevote });
+  world.lease = makeLease({ term: t(4), watermark: prevote });
   await failOver(world, birch, 'powered-off');
   expect(world.lease.watermark).toEqual(estimate);
   expect(await requestLowering(world)).toMatchObject({ code: 'FloorStays' });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Lease } from '../../core/safety/lease.ts';
-import type { PlacedReport } from '../../core/safety/table-identity.ts';
-import { amber, configOf, leaseOf, proof, reportOf, t } from '../../test/support/core.ts';
+import type { ReportWithTable } from '../../core/safety/table-identity.ts';
+import { amber, configOf, makeLease, proof, reportOf, t } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
 
@@ -19,7 +19,7 @@ const mark = (slot: number, source: number, target: number) =>
   ({ kind: 'eip3076', slot, source, target }) as const;
 
 interface Case {
-  readonly report?: Partial<PlacedReport>;
+  readonly report?: Partial<ReportWithTable>;
   readonly lease?: Partial<Lease>;
   readonly isRestored?: boolean;
 }
@@ -35,7 +35,7 @@ const getStartingWatermark = (of: Case) => {
     id: 'here',
     restored: of.isRestored === true ? { from: null, atMs: 0 } : null,
   };
-  const lease = leaseOf({
+  const lease = makeLease({
     term: t(3),
     releasedTerm: t(2),
     phase: 'FENCED',

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Watermark } from '../../core/safety/watermark.ts';
-import { amber, leaseOf, proof, t } from '../../test/support/core.ts';
+import { amber, makeLease, proof, t } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { requireStartingWatermark } from './starting-watermark.ts';
 
@@ -27,7 +27,7 @@ const getStartingWatermark = (of: {
   before?: Watermark;
 }): Promise<Watermark> => {
   const world = new FakeWorld();
-  const lease = leaseOf({
+  const lease = makeLease({
     term: t(2),
     phase: 'FENCED',
     watermark: of.before ?? at(50),

@@ -9,7 +9,7 @@ import {
   birch,
   cedar,
   fencing,
-  leaseOf,
+  makeLease,
   proof,
   reportOf,
   run,
@@ -48,7 +48,7 @@ const restoredWorld = (missing: typeof amber = birch): FakeWorld => {
   }
   return world;
 };
-const fenced = leaseOf({ ...fencing(), phase: 'FENCED', evidence: proof({ kind: 'stopped' }) });
+const fenced = makeLease({ ...fencing(), phase: 'FENCED', evidence: proof({ kind: 'stopped' }) });
 
 const buildPlan = (world: FakeWorld): Plan => ({
   validator: v,

@@ -8,7 +8,7 @@ import {
   birch,
   configOf,
   fencing,
-  leaseOf,
+  makeLease,
   robin,
   run,
   t,
@@ -131,7 +131,7 @@ describe('a switchover', () => {
       sentence:
         'Waiting 20 s: hub-1 has a gap between duties in about 20 s. Baton takes the term then.',
     });
-    expect(world.lease).toEqual(leaseOf());
+    expect(world.lease).toEqual(makeLease());
     world.quietIn = [0];
     expect(await take({ waitedMs: 20_000 })).toMatchObject({
       state: 'taken',

@@ -10,7 +10,7 @@ import {
   cedar,
   configOf,
   fencing,
-  leaseOf,
+  makeLease,
   recordOf,
   robin,
   run,
@@ -260,7 +260,7 @@ describe('take-term', () => {
     [
       'a phase that moved on',
       (world) => {
-        world.lease = leaseOf({ phase: 'RELEASED' });
+        world.lease = makeLease({ phase: 'RELEASED' });
       },
       'StaleTerm',
     ],

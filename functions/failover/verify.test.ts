@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { birch, leaseOf, run, t, v } from '../../test/support/core.ts';
+import { birch, makeLease, run, t, v } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { verify } from './verify.ts';
 
@@ -16,7 +16,7 @@ const input = {
 /** The chain's newest commit with the validator's signature, from whichever node. */
 const verifyWith = (newest: number) => {
   const world = new FakeWorld();
-  world.lease = leaseOf({
+  world.lease = makeLease({
     term: t(2),
     phase: 'RELEASED',
     holder: birch,
@@ -46,7 +46,7 @@ test('a signature above the starting watermark counts', async () => {
 test('a holder blocked by its watermark is reported as such, with the remedy', async () => {
   const world = new FakeWorld();
   const watermark = { kind: 'consensus', height: 103, round: 0, step: 3 } as const;
-  world.lease = leaseOf({
+  world.lease = makeLease({
     term: t(2),
     phase: 'RELEASED',
     holder: birch,

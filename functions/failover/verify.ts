@@ -2,7 +2,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import { adviseFailBack, planLowering } from '../../core/failover/lower-floor.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
-import { covers, dutyOf, heightOf } from '../../core/safety/watermark.ts';
+import { covers, dutyOf, getHeight } from '../../core/safety/watermark.ts';
 import { getNodeName } from '../../core/view/format.ts';
 import { readLoweringInput } from '../queries/recorded-votes.ts';
 import { requireConfig, requireOwnedLease } from '../queries/validator.ts';
@@ -55,7 +55,7 @@ export const verify: Task<
   const { config } = await requireConfig(deps, input.validator, signal);
   const lease = await requireOwnedLease(deps, input, signal);
   const { watermark } = lease;
-  const watermarkHeight = watermark === undefined ? 0 : heightOf(watermark);
+  const watermarkHeight = watermark === undefined ? 0 : getHeight(watermark);
   const getThreshold = (head: number | null): number | null =>
     head === null ? null : Math.max(head, watermarkHeight);
   const waitedMs = (): number => input.waitedMs + elapsedMs(startedMs, clock.steadyMs());

@@ -1,7 +1,7 @@
 import type { Context } from 'aws-lambda';
 import { describe, expect, test } from 'vitest';
 import { makeFailoverEvents } from '../../test/support/console.ts';
-import { amber, leaseOf, proof, recordOf, run } from '../../test/support/core.ts';
+import { amber, makeLease, proof, recordOf, run } from '../../test/support/core.ts';
 import { toFactories, type FakeWorld } from '../../test/support/deps.ts';
 import { makeFleetDeps, makeHealthyWorld } from '../../test/support/survey.ts';
 import { console as contract } from '../contract.ts';
@@ -108,7 +108,7 @@ describe('secrets never appear on a page', () => {
     'a task token, a grant or a sealed key: %s',
     async (page) => {
       const at = watched();
-      at.world.lease = leaseOf({
+      at.world.lease = makeLease({
         evidence: proof(),
         sealed: {
           node: amber,

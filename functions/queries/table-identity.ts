@@ -5,7 +5,7 @@ import {
   listCountedNodes,
   checkTableIdentity,
   type TableCheck,
-  type PlacedReport,
+  type ReportWithTable,
 } from '../../core/safety/table-identity.ts';
 import type { Sources } from './sources.ts';
 
@@ -21,7 +21,7 @@ export const readPlacedReports = async (
   { records }: Pick<TableSources, 'records'>,
   { id, nodes }: ValidatorConfig,
   signal: AbortSignal,
-): Promise<Readonly<Record<string, PlacedReport | undefined>>> =>
+): Promise<Readonly<Record<string, ReportWithTable | undefined>>> =>
   Object.fromEntries(
     await Promise.all(
       nodes.map(async ({ id: node }) => {

@@ -7,7 +7,7 @@ import { hourMs, maxRefused } from '../../core/failover/hourly-limit.ts';
 import type { Notice } from '../../core/approvals/notice.ts';
 import type { ExecutionName, ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { configOf, leaseOf, reportOf, robin, run } from '../../test/support/core.ts';
+import { configOf, makeLease, reportOf, robin, run } from '../../test/support/core.ts';
 import { never, verdictRequest, FakeWorld } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { assess } from '../failover/assess.ts';
@@ -50,10 +50,10 @@ const createChain = (count: number, change: (world: FakeWorld) => void = () => u
       reportOf({ validator, node, signing: true, sequence: (reports += 1) });
     const lease: Deps['lease'] = {
       ...made.lease,
-      read: async (validator) => leaseOf({ validator }),
+      read: async (validator) => makeLease({ validator }),
       mustWrite: async (write) => {
         writes.push(write.validator);
-        return leaseOf();
+        return makeLease();
       },
     };
     const send = async (notice: Notice): Promise<boolean> => {

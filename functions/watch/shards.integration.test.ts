@@ -3,7 +3,7 @@ import type { Chains } from '../../chains/index.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { configOf, leaseOf } from '../../test/support/core.ts';
+import { configOf, makeLease } from '../../test/support/core.ts';
 import { never, FakeWorld } from '../../test/support/deps.ts';
 import { createFakeMetrics } from '../../test/support/measure.ts';
 import { watch as contract } from '../contract.ts';
@@ -48,7 +48,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
     { fleet: read = fleet, chainOf = tenEach }: FleetAsRead = {},
   ) => {
     const deps = world.deps();
-    deps.lease.read = async (validator) => leaseOf({ validator });
+    deps.lease.read = async (validator) => makeLease({ validator });
     deps.records.readFleet = async () => [...read];
     deps.records.readShardKey = async (id) => {
       const chain = chainOf(id);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { configOf, fencing, leaseOf, run, t } from '../../test/support/core.ts';
+import { configOf, fencing, makeLease, run, t } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
 import { startOnAlarm as contract } from '../contract.ts';
 import { createHandler } from '../middleware/handler.ts';
@@ -60,7 +60,7 @@ describe('one event', () => {
   });
   test.each([
     ['in motion', fencing()],
-    ['settled', leaseOf({ term: t(2) })],
+    ['settled', makeLease({ term: t(2) })],
   ])('delivered again when its own term is %s starts nothing more', async (_, lease) => {
     const world = new FakeWorld();
     const first = await start(world);

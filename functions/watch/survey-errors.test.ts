@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { BatonError } from '../../core/errors.ts';
 import { durationMs } from '../../core/safety/time.ts';
-import { birch, fencing, leaseOf, reportOf } from '../../test/support/core.ts';
+import { birch, fencing, makeLease, reportOf } from '../../test/support/core.ts';
 import {
   getMetric,
   makeFleetDeps,
@@ -41,7 +41,7 @@ describe('read errors', () => {
     world.lease = fencing();
     await runSurvey(world);
     expect(['NeedsPerson', 'SurveyDone'].map((name) => getMetric(world, name))).toEqual([0, 0]);
-    world.lease = leaseOf();
+    world.lease = makeLease();
     await runSurvey(world);
     expect(world.measured.figures).toContain('SurveyDone 1');
   });

@@ -4,7 +4,7 @@ import {
   amber,
   birch,
   fencing,
-  leaseOf,
+  makeLease,
   recordOf,
   reportOf,
   robin,
@@ -151,7 +151,10 @@ describe('findings for operators', () => {
   test('a term that was settled after it was read needs no operator', async () => {
     const world = makeHealthyWorld();
     const deps = world.deps();
-    const reads = [fencing({ phase: 'RELEASED', version: 4 }), leaseOf({ term: t(2), version: 5 })];
+    const reads = [
+      fencing({ phase: 'RELEASED', version: 4 }),
+      makeLease({ term: t(2), version: 5 }),
+    ];
     await runSurvey(world, { ...deps, lease: { ...deps.lease, read: async () => reads.shift() } });
     expect(getMetric(world, 'NeedsPerson')).toBe(0);
     expect(reads).toEqual([]);

@@ -35,7 +35,7 @@ import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dyn
 import { createDecisionClient } from './decision-client.ts';
 import { amber, reportOf, robin, yaml, configOf } from './core.ts';
 import { createHealthyStack } from './healthy-stack.ts';
-import { unmeasured } from './measure.ts';
+import { noMetrics } from './measure.ts';
 import { ParameterStore } from './parameter-store.ts';
 import { createRequestClient } from './request-client.ts';
 import { VirtualClock } from './virtual-clock.ts';
@@ -53,7 +53,7 @@ let caller = robin;
 let head: number | null = 100;
 export let answers: { token: string; answer: Record<string, unknown> }[] = [];
 export let started: string[] = [];
-export let told: Record<string, unknown> = {};
+export let printedJson: Record<string, unknown> = {};
 export let text = '';
 let exitCode = 0;
 let unreachable = false;
@@ -134,7 +134,7 @@ export const createTestContext = (output: Output): Context => {
         clock,
         records: createRecords(table),
         chains: createChains(),
-        measure: unmeasured,
+        measure: noMetrics,
         answers: { sendAnswer },
         notify: { send: async () => true },
       },
@@ -227,7 +227,7 @@ export const interruptNow = (): void => {
 };
 
 /** Runs a command without `--json`. Its output is in `text`. */
-export const inWords = async (...args: string[]): Promise<number> => {
+export const batonText = async (...args: string[]): Promise<number> => {
   text = '';
   exitCode = 0;
   const makeOutput = (options: Parameters<typeof createOutput>[0]): Output =>
@@ -238,14 +238,14 @@ export const inWords = async (...args: string[]): Promise<number> => {
   return exitCode;
 };
 export const baton = async (...args: string[]): Promise<number> => {
-  await inWords('--json', ...args);
-  told = JSON.parse(text.trim().split('\n').at(-1) ?? '{}') as Record<string, unknown>;
+  await batonText('--json', ...args);
+  printedJson = JSON.parse(text.trim().split('\n').at(-1) ?? '{}') as Record<string, unknown>;
   const command = args.find((arg) => arg in cliJson) as keyof typeof cliJson;
   const parsed =
-    cliJson[typeof told['error'] === 'object' && told['error'] !== null ? 'error' : command].parse(
-      told,
-    );
-  expect(parsed, 'what docs/cli.schema.json describes').toEqual(told);
+    cliJson[
+      typeof printedJson['error'] === 'object' && printedJson['error'] !== null ? 'error' : command
+    ].parse(printedJson);
+  expect(parsed, 'what docs/cli.schema.json describes').toEqual(printedJson);
   return exitCode;
 };
 export const file = (name: string, content: string | Buffer): string => {

@@ -9,7 +9,7 @@ import {
   birch,
   configOf,
   fencing,
-  leaseOf,
+  makeLease,
   proof,
   recordOf,
   reportOf,
@@ -75,7 +75,7 @@ export const makeSnapshot = (change: SnapshotOverrides = {}): ValidatorSnapshot 
     config: configOf((one) => {
       one['id'] = id;
     }),
-    lease: leaseOf({ validator: id, evidence: proof() }),
+    lease: makeLease({ validator: id, evidence: proof() }),
     claimRunning: true,
     pause: undefined,
     open: undefined,

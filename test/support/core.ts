@@ -5,7 +5,7 @@ import type { Evidence } from '../../core/safety/evidence.ts';
 import type { AttemptId, ExecutionName, NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { PromiseRequest } from '../../core/safety/peer-promises.ts';
-import type { PlacedReport } from '../../core/safety/table-identity.ts';
+import type { ReportWithTable } from '../../core/safety/table-identity.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
 
@@ -15,13 +15,13 @@ import { toPrivateKey, rawPublicKeyOf } from '../../adapters/os/ed25519.ts';
  */
 
 /** A CometBFT test key, with its priv_validator_key.json. */
-export const keyOfSeed = (seed: Buffer) => {
+export const makeKeyFromSeed = (seed: Buffer) => {
   const open = rawPublicKeyOf(toPrivateKey(seed));
   const value = Buffer.concat([seed, open]).toString('base64');
   const file = JSON.stringify({ priv_key: { type: 'tendermint/PrivKeyEd25519', value } }, null, 2);
   return { seed, publicKey: open.toString('base64'), file };
 };
-export const hubKey = keyOfSeed(Buffer.alloc(32, 77));
+export const hubKey = makeKeyFromSeed(Buffer.alloc(32, 77));
 
 export const v = 'hub-1' as ValidatorId;
 export const amber = 'i-0a11ce0000000001' as NodeId;
@@ -41,7 +41,7 @@ export const proof = (of: Partial<Evidence> = {}): Evidence => ({
   ...of,
 });
 
-export const leaseOf = (of: Partial<Lease> = {}): Lease => ({
+export const makeLease = (of: Partial<Lease> = {}): Lease => ({
   validator: v,
   term: t(1),
   holder: amber,
@@ -74,7 +74,7 @@ export const makeFenceOutput = (of: Record<string, unknown>): Record<string, unk
 });
 
 export const fencing = (of: Partial<Lease> = {}): Lease =>
-  leaseOf({
+  makeLease({
     term: t(2),
     phase: 'FENCING',
     claim: run('one'),
@@ -84,7 +84,7 @@ export const fencing = (of: Partial<Lease> = {}): Lease =>
     ...of,
   });
 
-export const reportOf = (of: Partial<PlacedReport> = {}): PlacedReport => ({
+export const reportOf = (of: Partial<ReportWithTable> = {}): ReportWithTable => ({
   validator: v,
   node: amber,
   sequence: 7,

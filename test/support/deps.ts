@@ -25,7 +25,7 @@ import {
   toRecordedVotes,
   type RecordedVote,
 } from '../../core/safety/recorded-votes.ts';
-import type { PlacedReport, Adoption, TableFacts } from '../../core/safety/table-identity.ts';
+import type { ReportWithTable, Adoption, TableFacts } from '../../core/safety/table-identity.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { WaitsFor } from '../../core/watch/halted-chain.ts';
 import type { Baselines } from '../../core/watch/still-signing.ts';
@@ -35,7 +35,7 @@ import { LastReports } from '../../functions/cache/last-reports.ts';
 import type { Deps, Factories } from '../../functions/middleware/deps.ts';
 import { alertDeps, noRelay } from './alert-deps.ts';
 import { createFakeApprovals } from './fake-approvals.ts';
-import { amber, birch, configOf, leaseOf, reportOf, run, v } from './core.ts';
+import { amber, birch, configOf, makeLease, reportOf, run, v } from './core.ts';
 import { FakeJournal } from './fake-journal.ts';
 import { FakeLimits } from './fake-limits.ts';
 import { createFakeMetrics } from './measure.ts';
@@ -53,8 +53,8 @@ const watchKey = (validator: string, vantage: string): string =>
 export class FakeWorld {
   readonly clock = new VirtualClock();
   config: ValidatorConfig = configOf();
-  lease: Lease | undefined = leaseOf();
-  reports = new Map<string, PlacedReport>([
+  lease: Lease | undefined = makeLease();
+  reports = new Map<string, ReportWithTable>([
     [amber, reportOf()],
     [birch, reportOf({ node: birch, signing: false })],
   ]);

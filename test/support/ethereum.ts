@@ -7,7 +7,7 @@ import { loadBls } from '../../chains/ethereum/signer/bls.ts';
 import { EthereumSigner } from '../../chains/ethereum/signer/signer.ts';
 import { HistoryStore, type StoreDisk } from '../../chains/ethereum/signer/store.ts';
 
-/** Keys, requests and a signer of the Ethereum kind, in a folder of the test. */
+/** Ethereum fixtures: keys, signing requests, and a signer in a temporary folder. */
 
 /** The first two of the interop keys that development chains use. */
 export const secrets = [
@@ -27,7 +27,11 @@ export const fork = {
   genesis_validators_root: chainRoot,
 };
 
-export const voteOf = (source: number, target: number, fill = '01'): Record<string, unknown> => ({
+export const makeVoteRequest = (
+  source: number,
+  target: number,
+  fill = '01',
+): Record<string, unknown> => ({
   type: 'ATTESTATION',
   fork_info: fork,
   attestation: {
@@ -38,7 +42,7 @@ export const voteOf = (source: number, target: number, fill = '01'): Record<stri
     target: { epoch: String(target), root: root('03') },
   },
 });
-export const blockOf = (slot: number, fill = '01'): Record<string, unknown> => ({
+export const makeBlockRequest = (slot: number, fill = '01'): Record<string, unknown> => ({
   type: 'BLOCK_V2',
   fork_info: fork,
   beacon_block: {
@@ -52,13 +56,18 @@ export const blockOf = (slot: number, fill = '01'): Record<string, unknown> => (
     },
   },
 });
-export const selectionOf = (slot: number): Record<string, unknown> => ({
+export const makeSelectionRequest = (slot: number): Record<string, unknown> => ({
   type: 'AGGREGATION_SLOT',
   fork_info: fork,
   aggregation_slot: { slot: String(slot) },
 });
 
-export const floor: EthereumWatermark = { kind: 'eip3076', slot: 10, source: 1, target: 2 };
+export const startingWatermark: EthereumWatermark = {
+  kind: 'eip3076',
+  slot: 10,
+  source: 1,
+  target: 2,
+};
 
 export let folder: string;
 export const useEthereumFolder = (): void => {
@@ -70,8 +79,8 @@ export const useEthereumFolder = (): void => {
   });
 };
 
-/** The one mark, where a test can see and break it. */
-export class TestMark {
+/** An in-memory watermark store that a test can inspect and break. */
+export class TestWatermarkStore {
   mark: EthereumWatermark | null = null;
   onSave: () => void = () => undefined;
   load(): EthereumWatermark | null {
@@ -80,14 +89,14 @@ export class TestMark {
   loadPossiblyStale(): EthereumWatermark | null {
     return this.mark;
   }
-  save(mark: EthereumWatermark): void {
+  save(watermark: EthereumWatermark): void {
     this.onSave();
-    this.mark = mark;
+    this.mark = watermark;
   }
 }
 
-export const signerOf = (
-  of: { isOpen?: () => boolean; mark?: TestMark; disk?: StoreDisk } = {},
+export const createSigner = (
+  of: { isOpen?: () => boolean; mark?: TestWatermarkStore; disk?: StoreDisk } = {},
 ): EthereumSigner =>
   new EthereumSigner({
     publicKeys,
@@ -99,16 +108,16 @@ export const signerOf = (
       chain: chainRoot,
       ...(of.disk === undefined ? {} : { disk: of.disk }),
     }),
-    watermarkFile: of.mark ?? new TestMark(),
+    watermarkFile: of.mark ?? new TestWatermarkStore(),
     isOpen: of.isOpen ?? (() => true),
   });
 
-/** With its keys loaded, at the floor. */
-export const loadedSigner = async (
-  of: Parameters<typeof signerOf>[0] = {},
+/** A signer with its keys loaded, at the starting watermark. */
+export const createLoadedSigner = async (
+  of: Parameters<typeof createSigner>[0] = {},
 ): Promise<EthereumSigner> => {
-  const signer = signerOf(of);
-  signer.load(keyFile(), floor, await loadBls());
+  const signer = createSigner(of);
+  signer.load(keyFile(), startingWatermark, await loadBls());
   return signer;
 };
 
@@ -116,12 +125,12 @@ export interface TestVote {
   readonly key: string;
   readonly source: number;
   readonly target: number;
-  /** Another one is another message. */
+  /** Votes with different fills are different messages. */
   readonly fill: string;
 }
 
-/** By the full history: votes of one key that are a double vote, or surround another. */
-export const conflictsAmong = (votes: readonly TestVote[]): TestVote[] =>
+/** Checks one key's full history, and returns the double votes and surround votes. */
+export const findConflicts = (votes: readonly TestVote[]): TestVote[] =>
   votes.filter((a) =>
     votes.some(
       (b) =>

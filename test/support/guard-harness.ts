@@ -11,7 +11,7 @@ import { Reporter } from '../../guard/reporter.ts';
 import type { HomeTable } from '../../guard/table-file.ts';
 import type { Loop } from '../../guard/watchdog.ts';
 import type { WriterStore } from '../../guard/writer-file.ts';
-import { amber, leaseOf, v } from './core.ts';
+import { amber, makeLease, v } from './core.ts';
 import { VirtualClock } from './virtual-clock.ts';
 
 /**
@@ -174,7 +174,7 @@ export const withGuard = async (
   const harness: GuardHarness = {
     clock,
     driver,
-    lease: leaseOf(),
+    lease: makeLease(),
     peeked: undefined,
     reads: 0,
     peeks: 0,

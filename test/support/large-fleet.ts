@@ -4,7 +4,7 @@ import { hashOf } from '../../core/canonical.ts';
 import { getNoteShard } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { makeOutage } from './console.ts';
-import { amber, birch, configOf, leaseOf, recordOf, reportOf } from './core.ts';
+import { amber, birch, configOf, makeLease, recordOf, reportOf } from './core.ts';
 
 /**
  * The table items of a fleet in which every validator has had an approval request, and the last
@@ -21,7 +21,7 @@ export const makeLargeFleet = (count: number, nowMs: number): Map<string, Item> 
     const config = { ...common, id: validator };
     const id = hashOf(validator).slice(0, 32);
     put(keyOf.config(validator), { config, hash: hashOf(config) });
-    put(keyOf.lease(validator), leaseOf({ validator }));
+    put(keyOf.lease(validator), makeLease({ validator }));
     put(keyOf.approvals(validator), { open: id });
     put(keyOf.approval(id), recordOf({ id, validator, state: 'approved', expiresAtMs: 1 }));
     put(keyOf.history(validator), { failovers: [{ execution: `${validator}.t1.e`, atMs: 1 }] });

@@ -1,7 +1,7 @@
 import type { MetricsRecorder } from '../../functions/middleware/metrics.ts';
 
 /** Discards all metrics. */
-export const unmeasured: MetricsRecorder = {
+export const noMetrics: MetricsRecorder = {
   add: () => undefined,
   split: () => undefined,
   flush: () => undefined,

@@ -2,7 +2,17 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import type { Prospect } from '../../cli/doctor/proof-outlook.ts';
-import { baton, client, dir, enrolled, hub, records, set, started, told } from './cli-bench.ts';
+import {
+  baton,
+  client,
+  dir,
+  enrolled,
+  hub,
+  records,
+  set,
+  started,
+  printedJson,
+} from './cli-bench.ts';
 import { amber, birch, reportOf } from './core.ts';
 
 /**
@@ -55,7 +65,7 @@ export const loseAmber = async (change?: Parameters<typeof withOnlyAmber>[0]): P
   await records().writeReport(reportOf({ sequence: 7 }));
   set({ onSleep: () => reportFromBirch(), look: withEc2State('terminated') });
 };
-export const evidence = (): Prospect[] => told['evidence'] as Prospect[];
+export const evidence = (): Prospect[] => printedJson['evidence'] as Prospect[];
 export const expectNothingStarted = async (): Promise<void> => {
   expect(started).toEqual([]);
   expect(await leases().read(hub)).toMatchObject({ term: 1, holder: amber, phase: 'HELD' });

@@ -1,7 +1,7 @@
 import { validatorId } from '../../core/safety/ids.ts';
 import type { Deps } from '../../functions/middleware/deps.ts';
 import { survey } from '../../functions/watch/survey.ts';
-import { configOf, leaseOf, robin } from './core.ts';
+import { configOf, makeLease, robin } from './core.ts';
 import { never, FakeWorld } from './deps.ts';
 
 /** Fixtures for the tests of `survey`. */
@@ -35,5 +35,5 @@ export const makeFleetDeps = (world: FakeWorld, count: number): Deps => {
   deps.records.readFleet = async () =>
     Array.from({ length: count }, (_, index) => validatorId.parse(`hub-${index}`));
   deps.records.readConfig = async (id) => ({ config: { ...configOf(), id }, hash: 'x' });
-  return { ...deps, lease: { ...deps.lease, read: async (id) => leaseOf({ validator: id }) } };
+  return { ...deps, lease: { ...deps.lease, read: async (id) => makeLease({ validator: id }) } };
 };

@@ -9,15 +9,15 @@ import { parseOwners } from '../../../adapters/os/socket-owner.ts';
 import { makeBeaconState, serveBeacon } from '../../../test/support/beacon.ts';
 import { amber, v } from '../../../test/support/core.ts';
 import {
-  blockOf,
+  makeBlockRequest,
   chainRoot,
-  floor,
+  startingWatermark,
   folder,
   fork,
   keyFile,
   publicKeys,
   useEthereumFolder,
-  voteOf,
+  makeVoteRequest,
 } from '../../../test/support/ethereum.ts';
 import { StateFile } from '../../watermark-file.ts';
 import oracle from '../fixtures/roots.json' with { type: 'json' };
@@ -80,7 +80,9 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
       stop.abort();
       await Promise.all([running, beacon.close()]);
     });
-    await driver.activate((custody === 'gate' ? keyFile() : { key: keyFile(), floor }) as never);
+    await driver.activate(
+      (custody === 'gate' ? keyFile() : { key: keyFile(), floor: startingWatermark }) as never,
+    );
     await vi.waitFor(() => fetch(`http://127.0.0.1:${signerPort}/upcheck`));
     const url = `http://127.0.0.1:${signerPort}/api/v1/eth2/sign/${publicKeys[0]}`;
     const sign = async (body: unknown) =>
@@ -95,11 +97,13 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
   test('duties far ahead are refused, and block no honest duty', async () => {
     const { sign } = await opened();
     expect([
-      await sign(voteOf(4, 10 ** 12)),
-      await sign(blockOf(9 * 10 ** 14)),
-      await sign(voteOf(4, 9)),
+      await sign(makeVoteRequest(4, 10 ** 12)),
+      await sign(makeBlockRequest(9 * 10 ** 14)),
+      await sign(makeVoteRequest(4, 9)),
     ]).toEqual([412, 412, 412]);
-    expect([await sign(voteOf(4, 5)), await sign(blockOf(41))]).toEqual([200, 200]);
+    expect([await sign(makeVoteRequest(4, 5)), await sign(makeBlockRequest(41))]).toEqual([
+      200, 200,
+    ]);
   });
 
   test('a registration is signed for a listed fee recipient only', async () => {
@@ -135,15 +139,15 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
   test('a user other than the unit’s is refused, which is reported until the client has called', async () => {
     const unit = { uid: ownUid + 1 };
     const { sign, distress } = await opened({}, unit);
-    expect([await sign(voteOf(4, 5)), await sign(registration(ours))]).toEqual([403, 403]);
+    expect([await sign(makeVoteRequest(4, 5)), await sign(registration(ours))]).toEqual([403, 403]);
     expect(await distress()).toMatch(/^CallerRefused: .* set chain.clientUid/);
     unit.uid = ownUid;
-    expect([await sign(voteOf(4, 5)), await distress()]).toEqual([200, null]);
+    expect([await sign(makeVoteRequest(4, 5)), await distress()]).toEqual([200, null]);
   });
 
   test("the user of the unit's container gets signatures", async () => {
     const { sign, distress } = await opened({}, { uid: ownUid + 1, container: ownUid });
-    expect([await distress(), await sign(voteOf(4, 5))]).toEqual([null, 200]);
+    expect([await distress(), await sign(makeVoteRequest(4, 5))]).toEqual([null, 200]);
   });
 
   test("a container's user that cannot be found makes the node not ready, unless clientUid is set", async () => {
@@ -151,7 +155,10 @@ describe.each(['release', 'gate'])('custody %s', (custody) => {
     const { distress } = await opened({}, unit);
     await expect.poll(distress).toMatch(/^ClientUnknown: .* set chain.clientUid/);
     const configured = await opened({ clientUid: ownUid }, unit);
-    expect([await configured.distress(), await configured.sign(voteOf(4, 5))]).toEqual([null, 200]);
+    expect([await configured.distress(), await configured.sign(makeVoteRequest(4, 5))]).toEqual([
+      null,
+      200,
+    ]);
   });
 
   test.runIf(ownUid === 0)(

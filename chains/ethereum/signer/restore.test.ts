@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../adapters/os/clock.ts';
 import {
-  blockOf,
+  makeBlockRequest,
   chainRoot,
-  floor,
+  startingWatermark,
   folder,
   keyFile,
   publicKeys,
   useEthereumFolder,
-  voteOf,
+  makeVoteRequest,
 } from '../../../test/support/ethereum.ts';
 import { StateFile } from '../../watermark-file.ts';
 import { node } from '../config.ts';
@@ -63,11 +63,11 @@ const restore = (...names: string[]): void => {
  */
 const signVotes = async (): Promise<void> => {
   const { host } = createHost();
-  host.signer.load(keyFile(), floor, await loadBls());
-  expect(host.signer.sign(first, voteOf(1, 3)).ok).toBe(true);
+  host.signer.load(keyFile(), startingWatermark, await loadBls());
+  expect(host.signer.sign(first, makeVoteRequest(1, 3)).ok).toBe(true);
   cpSync(stateDir(), copyDir(), { recursive: true });
-  expect(host.signer.sign(second, voteOf(1, 3)).ok).toBe(true);
-  expect(host.signer.sign(second, blockOf(30)).ok).toBe(true);
+  expect(host.signer.sign(second, makeVoteRequest(1, 3)).ok).toBe(true);
+  expect(host.signer.sign(second, makeBlockRequest(30)).ok).toBe(true);
 };
 
 test.each<[string, () => void, 'exact' | 'raised']>([
@@ -87,12 +87,14 @@ test.each<[string, () => void, 'exact' | 'raised']>([
     restoreFiles();
     const { host, state } = createHost();
     expect([state.load() === null, host.store.load() === null]).toEqual([false, false]);
-    host.signer.load(keyFile(), floor, await loadBls());
-    for (const key of publicKeys) expect(host.signer.sign(key, voteOf(1, 3, '07')).ok).toBe(false);
-    expect(host.signer.sign(second, blockOf(30, '07')).ok).toBe(false);
+    host.signer.load(keyFile(), startingWatermark, await loadBls());
+    for (const key of publicKeys)
+      expect(host.signer.sign(key, makeVoteRequest(1, 3, '07')).ok).toBe(false);
+    expect(host.signer.sign(second, makeBlockRequest(30, '07')).ok).toBe(false);
     // An exact history costs no duty.
-    expect(host.signer.sign(first, blockOf(29)).ok).toBe(expected === 'exact');
-    for (const key of publicKeys) expect(host.signer.sign(key, voteOf(1, 4)).ok).toBe(true);
+    expect(host.signer.sign(first, makeBlockRequest(29)).ok).toBe(expected === 'exact');
+    for (const key of publicKeys)
+      expect(host.signer.sign(key, makeVoteRequest(1, 4)).ok).toBe(true);
     host.signer.unload();
   },
 );
@@ -112,8 +114,8 @@ test('an older guard’s folder is adopted with the history of each key', async 
   const record = join(stateDir(), 'signed.jsonl');
   writeFileSync(record, readFileSync(record, 'utf8').replace(' \n', '\n'));
   const { host } = createHost();
-  host.signer.load(keyFile(), floor, await loadBls());
-  expect(host.signer.sign(first, blockOf(29)).ok).toBe(true);
-  expect(host.signer.sign(second, blockOf(30, '07')).ok).toBe(false);
+  host.signer.load(keyFile(), startingWatermark, await loadBls());
+  expect(host.signer.sign(first, makeBlockRequest(29)).ok).toBe(true);
+  expect(host.signer.sign(second, makeBlockRequest(30, '07')).ok).toBe(false);
   host.signer.unload();
 });

@@ -1,11 +1,11 @@
 import { request as httpRequest } from 'node:http';
 import { describe, expect, test } from 'vitest';
 import {
-  loadedSigner,
+  createLoadedSigner,
   publicKeys,
-  selectionOf,
+  makeSelectionRequest,
   useEthereumFolder,
-  voteOf,
+  makeVoteRequest,
 } from '../../../test/support/ethereum.ts';
 import { serveSigner } from './server.ts';
 
@@ -16,7 +16,7 @@ const [first] = publicKeys;
 const withServer = async (act: (url: string) => Promise<void>): Promise<void> => {
   const stop = new AbortController();
   const { port, ended } = await serveSigner({
-    signer: Object.assign(await loadedSigner(), { admits: async () => true }),
+    signer: Object.assign(await createLoadedSigner(), { admits: async () => true }),
     port: 0,
     signal: stop.signal,
   });
@@ -39,17 +39,17 @@ describe('the Web3Signer API', () => {
     await withServer(async (url) => {
       expect(await (await fetch(`${url}/upcheck`)).json()).toEqual({ status: 'OK' });
       expect(await (await fetch(`${url}/api/v1/eth2/publicKeys`)).json()).toEqual(publicKeys);
-      const signed = await post(url, first, JSON.stringify(voteOf(1, 3)));
+      const signed = await post(url, first, JSON.stringify(makeVoteRequest(1, 3)));
       expect(signed.status).toBe(200);
       expect(((await signed.json()) as { signature: string }).signature).toMatch(
         /^0x[0-9a-f]{192}$/,
       );
-      const refused = await post(url, first, JSON.stringify(voteOf(1, 3, '09')));
+      const refused = await post(url, first, JSON.stringify(makeVoteRequest(1, 3, '09')));
       expect(refused.status).toBe(412);
       expect(await refused.json()).toEqual({
         message: 'a message at or above this one may have been signed',
       });
-      expect((await post(url, first, JSON.stringify(selectionOf(30)))).status).toBe(200);
+      expect((await post(url, first, JSON.stringify(makeSelectionRequest(30)))).status).toBe(200);
     });
   });
   test.each([

@@ -4,21 +4,21 @@ import { copyFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
-  blockOf,
+  makeBlockRequest,
   chainRoot,
-  conflictsAmong,
-  floor,
+  findConflicts,
+  startingWatermark,
   folder,
   fork,
   keyFile,
-  loadedSigner,
+  createLoadedSigner,
   publicKeys,
   secrets,
-  selectionOf,
-  signerOf,
-  TestMark,
+  makeSelectionRequest,
+  createSigner,
+  TestWatermarkStore,
   useEthereumFolder,
-  voteOf,
+  makeVoteRequest,
   type TestVote,
 } from '../../../test/support/ethereum.ts';
 import { findBundledBlst, loadBlstFile, loadBls } from './bls.ts';
@@ -33,10 +33,13 @@ const trySign = (signer: EthereumSigner, body: unknown, key: string = first): nu
 
 describe('the signer', () => {
   test('makes valid signatures, and repeats the same one for the same message', async () => {
-    const signer = await loadedSigner();
-    const outcome = signer.sign(first, { ...voteOf(1, 3), signingRoot: undefined });
+    const signer = await createLoadedSigner();
+    const outcome = signer.sign(first, { ...makeVoteRequest(1, 3), signingRoot: undefined });
     if (!outcome.ok) throw new Error(outcome.reason);
-    const wrong = signer.sign(second, { ...voteOf(1, 3), signingRoot: `0x${'00'.repeat(32)}` });
+    const wrong = signer.sign(second, {
+      ...makeVoteRequest(1, 3),
+      signingRoot: `0x${'00'.repeat(32)}`,
+    });
     if (wrong.ok) throw new Error('signed a root that is not of the message');
     const root = /0x[0-9a-f]{64}/.exec(wrong.reason)?.[0] ?? '';
     const bytes = (hex: string): Buffer => Buffer.from(hex.slice(2), 'hex');
@@ -47,79 +50,90 @@ describe('the signer', () => {
         Signature.fromBytes(bytes(outcome.signature)),
       ),
     ).toBe(true);
-    expect(signer.sign(first, { ...voteOf(1, 3), signingRoot: root })).toEqual(outcome);
-    expect(signer.sign(first.toUpperCase().replace('0X', ''), voteOf(1, 3))).toEqual(outcome);
+    expect(signer.sign(first, { ...makeVoteRequest(1, 3), signingRoot: root })).toEqual(outcome);
+    expect(signer.sign(first.toUpperCase().replace('0X', ''), makeVoteRequest(1, 3))).toEqual(
+      outcome,
+    );
   });
   test.each([
-    ['a double vote', voteOf(1, 3), voteOf(1, 3, '09')],
-    ['a vote that surrounds', voteOf(3, 4), voteOf(2, 5)],
-    ['a vote that is surrounded', voteOf(1, 6), voteOf(2, 5)],
-    ['a second block of a slot', blockOf(20), blockOf(20, '09')],
-    ['a lower block', blockOf(20), blockOf(19)],
-    ['a vote at the floor', voteOf(1, 3), voteOf(1, 2)],
+    ['a double vote', makeVoteRequest(1, 3), makeVoteRequest(1, 3, '09')],
+    ['a vote that surrounds', makeVoteRequest(3, 4), makeVoteRequest(2, 5)],
+    ['a vote that is surrounded', makeVoteRequest(1, 6), makeVoteRequest(2, 5)],
+    ['a second block of a slot', makeBlockRequest(20), makeBlockRequest(20, '09')],
+    ['a lower block', makeBlockRequest(20), makeBlockRequest(19)],
+    ['a vote at the floor', makeVoteRequest(1, 3), makeVoteRequest(1, 2)],
   ])('refuses %s', async (_, earlier, later) => {
-    const signer = await loadedSigner();
+    const signer = await createLoadedSigner();
     expect(trySign(signer, earlier)).toBe(200);
     expect(trySign(signer, later)).toBe(412);
   });
   test('refuses at the starting watermark, and keeps a history for each key', async () => {
-    const signer = await loadedSigner();
-    expect(trySign(signer, blockOf(10))).toBe(412);
-    expect(trySign(signer, voteOf(0, 3))).toBe(412);
-    expect(trySign(signer, voteOf(1, 5))).toBe(200);
-    expect(trySign(signer, voteOf(1, 4), second)).toBe(200);
-    expect(trySign(signer, voteOf(1, 4, '09'), second)).toBe(412);
+    const signer = await createLoadedSigner();
+    expect(trySign(signer, makeBlockRequest(10))).toBe(412);
+    expect(trySign(signer, makeVoteRequest(0, 3))).toBe(412);
+    expect(trySign(signer, makeVoteRequest(1, 5))).toBe(200);
+    expect(trySign(signer, makeVoteRequest(1, 4), second)).toBe(200);
+    expect(trySign(signer, makeVoteRequest(1, 4, '09'), second)).toBe(412);
   });
   test('with the gate closed, signs only what cannot be slashed', async () => {
-    const signer = await loadedSigner({ isOpen: () => false });
-    expect(trySign(signer, voteOf(1, 3))).toBe(412);
-    expect(trySign(signer, blockOf(20))).toBe(412);
-    expect(trySign(signer, selectionOf(20))).toBe(200);
+    const signer = await createLoadedSigner({ isOpen: () => false });
+    expect(trySign(signer, makeVoteRequest(1, 3))).toBe(412);
+    expect(trySign(signer, makeBlockRequest(20))).toBe(412);
+    expect(trySign(signer, makeSelectionRequest(20))).toBe(200);
     expect(
       trySign(signer, { type: 'RANDAO_REVEAL', fork_info: fork, randao_reveal: { epoch: '3' } }),
     ).toBe(200);
   });
   test('without keys, signs nothing but still lists them', async () => {
-    const signer = await loadedSigner();
+    const signer = await createLoadedSigner();
     signer.unload();
-    for (const body of [voteOf(1, 3), blockOf(20), selectionOf(20)]) {
+    for (const body of [makeVoteRequest(1, 3), makeBlockRequest(20), makeSelectionRequest(20)]) {
       expect(trySign(signer, body)).toBe(412);
     }
     expect(signer.publicKeys).toEqual(publicKeys);
     expect(signer.loaded).toBe(false);
   });
   test.each([
-    ['an unknown key', voteOf(1, 3), `0x${'ab'.repeat(48)}`, 404],
+    ['an unknown key', makeVoteRequest(1, 3), `0x${'ab'.repeat(48)}`, 404],
     [
       'another chain',
-      { ...voteOf(1, 3), fork_info: { ...fork, genesis_validators_root: `0x${'0b'.repeat(32)}` } },
+      {
+        ...makeVoteRequest(1, 3),
+        fork_info: { ...fork, genesis_validators_root: `0x${'0b'.repeat(32)}` },
+      },
       first,
       400,
     ],
-    ['no fork', { ...voteOf(1, 3), fork_info: undefined }, first, 400],
+    ['no fork', { ...makeVoteRequest(1, 3), fork_info: undefined }, first, 400],
     ['no type', {}, first, 400],
     ['no object', null, first, 400],
     [
       'an index that is no number',
-      { ...voteOf(1, 3), attestation: { ...(voteOf(1, 3)['attestation'] as object), index: '0x' } },
+      {
+        ...makeVoteRequest(1, 3),
+        attestation: { ...(makeVoteRequest(1, 3)['attestation'] as object), index: '0x' },
+      },
       first,
       400,
     ],
     [
       'a fork at no epoch',
-      { ...voteOf(1, 3), fork_info: { ...fork, fork: { ...fork.fork, epoch: '; --' } } },
+      { ...makeVoteRequest(1, 3), fork_info: { ...fork, fork: { ...fork.fork, epoch: '; --' } } },
       first,
       400,
     ],
     [
       'a vote whose slot is not of its target',
-      { ...voteOf(1, 3), attestation: { ...(voteOf(1, 4)['attestation'] as object), slot: '20' } },
+      {
+        ...makeVoteRequest(1, 3),
+        attestation: { ...(makeVoteRequest(1, 4)['attestation'] as object), slot: '20' },
+      },
       first,
       400,
     ],
     [
       'a vote under the name of a proof',
-      { ...selectionOf(20), type: 'AGGREGATION_SLOT', signingRoot: chainRoot },
+      { ...makeSelectionRequest(20), type: 'AGGREGATION_SLOT', signingRoot: chainRoot },
       first,
       400,
     ],
@@ -134,51 +148,56 @@ describe('the signer', () => {
       400,
     ],
   ])('refuses %s', async (_, body, key, status) => {
-    expect(trySign(await loadedSigner(), body, key)).toBe(status);
+    expect(trySign(await createLoadedSigner(), body, key)).toBe(status);
   });
   test('does not release a signature made as the lease expired, and counts its message as signed', async () => {
     let checks = 0;
-    const signer = await loadedSigner({ isOpen: () => (checks += 1) === 1 || checks > 2 });
-    expect(signer.sign(first, voteOf(1, 3))).toEqual({
+    const signer = await createLoadedSigner({ isOpen: () => (checks += 1) === 1 || checks > 2 });
+    expect(signer.sign(first, makeVoteRequest(1, 3))).toEqual({
       ok: false,
       status: 412,
       reason: 'the lease ran out while signing',
     });
-    expect(trySign(signer, voteOf(1, 3, '09'))).toBe(412);
+    expect(trySign(signer, makeVoteRequest(1, 3, '09'))).toBe(412);
     expect(signer.watermark()).toEqual({ kind: 'eip3076', slot: 10, source: 1, target: 3 });
   });
   test('keeps the watermark at the highest over all keys', async () => {
-    const watermarkFile = new TestMark();
-    const signer = await loadedSigner({ mark: watermarkFile });
-    expect(watermarkFile.mark).toEqual(floor);
-    trySign(signer, voteOf(2, 5));
-    trySign(signer, voteOf(3, 4), second);
-    trySign(signer, blockOf(33), second);
+    const watermarkFile = new TestWatermarkStore();
+    const signer = await createLoadedSigner({ mark: watermarkFile });
+    expect(watermarkFile.mark).toEqual(startingWatermark);
+    trySign(signer, makeVoteRequest(2, 5));
+    trySign(signer, makeVoteRequest(3, 4), second);
+    trySign(signer, makeBlockRequest(33), second);
     expect(signer.watermark()).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 5 });
     expect(watermarkFile.mark).toEqual({ kind: 'eip3076', slot: 33, source: 3, target: 5 });
-    expect(signerOf({ mark: watermarkFile }).watermark()).toEqual({
+    expect(createSigner({ mark: watermarkFile }).watermark()).toEqual({
       kind: 'eip3076',
       slot: 33,
       source: 3,
       target: 5,
     });
-    expect(signerOf().watermark()).toBe(null);
+    expect(createSigner().watermark()).toBe(null);
   });
   test('remembers what it signed across a restart', async () => {
-    const watermarkFile = new TestMark();
-    const signature = (await loadedSigner({ mark: watermarkFile })).sign(first, voteOf(1, 3));
-    const later = await loadedSigner({ mark: watermarkFile });
-    expect(later.sign(first, voteOf(1, 3))).toEqual(signature);
-    expect(trySign(later, voteOf(1, 3, '09'))).toBe(412);
+    const watermarkFile = new TestWatermarkStore();
+    const signature = (await createLoadedSigner({ mark: watermarkFile })).sign(
+      first,
+      makeVoteRequest(1, 3),
+    );
+    const later = await createLoadedSigner({ mark: watermarkFile });
+    expect(later.sign(first, makeVoteRequest(1, 3))).toEqual(signature);
+    expect(trySign(later, makeVoteRequest(1, 3, '09'))).toBe(412);
   });
   test('rebuilds a lost history from the watermark', async () => {
-    const watermarkFile = new TestMark();
-    expect(trySign(await loadedSigner({ mark: watermarkFile }), voteOf(2, 5))).toBe(200);
+    const watermarkFile = new TestWatermarkStore();
+    expect(trySign(await createLoadedSigner({ mark: watermarkFile }), makeVoteRequest(2, 5))).toBe(
+      200,
+    );
     rmSync(join(folder, 'signed.jsonl'));
-    const later = await loadedSigner({ mark: watermarkFile });
-    expect(trySign(later, voteOf(2, 5))).toBe(412);
-    expect(trySign(later, voteOf(1, 4), second)).toBe(412);
-    expect(trySign(later, voteOf(2, 6), second)).toBe(200);
+    const later = await createLoadedSigner({ mark: watermarkFile });
+    expect(trySign(later, makeVoteRequest(2, 5))).toBe(412);
+    expect(trySign(later, makeVoteRequest(1, 4), second)).toBe(412);
+    expect(trySign(later, makeVoteRequest(2, 6), second)).toBe(200);
   });
 });
 
@@ -190,16 +209,20 @@ describe('the keys', () => {
     ['none', '\n', 'no secret key'],
     ['no hex', `${secrets[0]}\nzz`, 'in line 2'],
   ])('%s: nothing is loaded', async (_, text, message) => {
-    const signer = signerOf();
+    const signer = createSigner();
     const bls = await loadBls();
     expect(() => {
-      signer.load(Buffer.from(text), floor, bls);
+      signer.load(Buffer.from(text), startingWatermark, bls);
     }).toThrow(message);
     expect(signer.loaded).toBe(false);
   });
   test('may be written with 0x and blank lines', async () => {
-    const signer = signerOf();
-    signer.load(Buffer.from(`\n0x${secrets[1]}\n\n${secrets[0]}`), floor, await loadBls());
+    const signer = createSigner();
+    signer.load(
+      Buffer.from(`\n0x${secrets[1]}\n\n${secrets[0]}`),
+      startingWatermark,
+      await loadBls(),
+    );
     expect(signer.loaded).toBe(true);
   });
 });
@@ -250,26 +273,26 @@ describe('under any sequence of requests', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         rmSync(join(folder, 'signed.jsonl'), { force: true });
-        const watermarkFile = new TestMark();
-        let signer = signerOf({ mark: watermarkFile });
-        signer.load(keyFile(), floor, bls);
+        const watermarkFile = new TestWatermarkStore();
+        let signer = createSigner({ mark: watermarkFile });
+        signer.load(keyFile(), startingWatermark, bls);
         const votes: TestVote[] = [];
         const blocks = new Map<string, string>();
         for (const one of steps) {
           if ('lose' in one) {
             signer.unload();
             if (one.lose) rmSync(join(folder, 'signed.jsonl'), { force: true });
-            signer = signerOf({ mark: watermarkFile });
-            signer.load(keyFile(), floor, bls);
+            signer = createSigner({ mark: watermarkFile });
+            signer.load(keyFile(), startingWatermark, bls);
           } else if ('slot' in one) {
-            if (!signer.sign(one.key, blockOf(one.slot, one.fill)).ok) continue;
+            if (!signer.sign(one.key, makeBlockRequest(one.slot, one.fill)).ok) continue;
             expect(blocks.get(`${one.key}/${one.slot}`) ?? one.fill).toBe(one.fill);
             blocks.set(`${one.key}/${one.slot}`, one.fill);
-          } else if (signer.sign(one.key, voteOf(one.source, one.target, one.fill)).ok) {
+          } else if (signer.sign(one.key, makeVoteRequest(one.source, one.target, one.fill)).ok) {
             votes.push(one);
           }
         }
-        expect(conflictsAmong(votes)).toEqual([]);
+        expect(findConflicts(votes)).toEqual([]);
         signer.unload();
       }),
       { numRuns: 60 },
@@ -280,7 +303,7 @@ describe('under any sequence of requests', () => {
 function aggregateRequest(bits: string): unknown {
   const aggregate = {
     aggregation_bits: bits,
-    data: voteOf(1, 3)['attestation'],
+    data: makeVoteRequest(1, 3)['attestation'],
     signature: `0x${'04'.repeat(96)}`,
   };
   return { aggregator_index: '5', aggregate, selection_proof: `0x${'05'.repeat(96)}` };

@@ -2,15 +2,15 @@ import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import {
-  blockOf,
+  makeBlockRequest,
   chainRoot,
-  floor,
+  startingWatermark,
   folder,
-  loadedSigner,
+  createLoadedSigner,
   publicKeys,
-  TestMark,
+  TestWatermarkStore,
   useEthereumFolder,
-  voteOf,
+  makeVoteRequest,
 } from '../../../test/support/ethereum.ts';
 import { HistoryStore, parseHistories, storeDisk as real, type StoreDisk } from './store.ts';
 
@@ -31,17 +31,21 @@ const recordingDisk = (called: string[]): StoreDisk =>
 describe('the order of calls', () => {
   test('the watermark is saved first, then the message, and then the signature is released', async () => {
     const called: string[] = [];
-    const watermarkFile = new TestMark();
+    const watermarkFile = new TestWatermarkStore();
     let checks = 0;
     const isOpen = (): boolean => {
       checks += 1;
       called.push(checks % 2 === 1 ? 'gate' : 'gate before it leaves');
       return true;
     };
-    const signer = await loadedSigner({ disk: recordingDisk(called), mark: watermarkFile, isOpen });
+    const signer = await createLoadedSigner({
+      disk: recordingDisk(called),
+      mark: watermarkFile,
+      isOpen,
+    });
     watermarkFile.onSave = () => called.push('mark');
     called.length = 0;
-    expect(signer.sign(first, voteOf(1, 3)).ok).toBe(true);
+    expect(signer.sign(first, makeVoteRequest(1, 3)).ok).toBe(true);
     expect(called).toEqual([
       'gate',
       'mark',
@@ -52,7 +56,7 @@ describe('the order of calls', () => {
     ]);
     called.length = 0;
     // A message below another key's watermark writes only its own history. A repeat writes nothing.
-    expect(signer.sign(publicKeys[1], voteOf(1, 3)).ok).toBe(true);
+    expect(signer.sign(publicKeys[1], makeVoteRequest(1, 3)).ok).toBe(true);
     expect(called).toEqual([
       'gate',
       'writeSync',
@@ -61,7 +65,7 @@ describe('the order of calls', () => {
       'gate before it leaves',
     ]);
     called.length = 0;
-    expect(signer.sign(first, voteOf(1, 3)).ok).toBe(true);
+    expect(signer.sign(first, makeVoteRequest(1, 3)).ok).toBe(true);
     expect(called).toEqual(['gate', 'gate before it leaves']);
   });
   test('the new file is fully on disk before it replaces the old one', () => {
@@ -71,9 +75,13 @@ describe('the order of calls', () => {
       chain: chainRoot,
       disk: recordingDisk(called),
     });
-    store.open({ keys: publicKeys, floor, unknown: floor });
+    store.open({ keys: publicKeys, floor: startingWatermark, unknown: startingWatermark });
     called.length = 0;
-    store.open({ keys: publicKeys, floor: { ...floor, slot: 11 }, unknown: floor });
+    store.open({
+      keys: publicKeys,
+      floor: { ...startingWatermark, slot: 11 },
+      unknown: startingWatermark,
+    });
     expect(called).toEqual([
       'closeSync',
       'readFileSync',
@@ -112,11 +120,11 @@ describe('a disk failure', () => {
           return calls[method];
         },
       });
-      const signer = await loadedSigner({ disk });
+      const signer = await createLoadedSigner({ disk });
       fails = true;
-      expect(signer.sign(first, voteOf(1, 3))).toMatchObject({ ok: false, status: 500 });
+      expect(signer.sign(first, makeVoteRequest(1, 3))).toMatchObject({ ok: false, status: 500 });
       fails = false;
-      expect(signer.sign(first, voteOf(1, 4))).toMatchObject({ ok: false, status: 412 });
+      expect(signer.sign(first, makeVoteRequest(1, 4))).toMatchObject({ ok: false, status: 412 });
       expect(signer.loaded).toBe(false);
     },
   );
@@ -126,32 +134,32 @@ describe('a disk failure', () => {
       ...real,
       writeSync: (fd, text) => real.writeSync(fd, short ? text.slice(1) : text),
     };
-    const signer = await loadedSigner({ disk });
+    const signer = await createLoadedSigner({ disk });
     short = true;
-    expect(signer.sign(first, blockOf(20))).toMatchObject({ ok: false, status: 500 });
+    expect(signer.sign(first, makeBlockRequest(20))).toMatchObject({ ok: false, status: 500 });
   });
   test('includes a failed write of the watermark', async () => {
-    const watermarkFile = new TestMark();
-    const signer = await loadedSigner({ mark: watermarkFile });
+    const watermarkFile = new TestWatermarkStore();
+    const signer = await createLoadedSigner({ mark: watermarkFile });
     watermarkFile.onSave = () => {
       throw new Error('ENOSPC');
     };
-    expect(signer.sign(first, blockOf(20))).toMatchObject({ ok: false, status: 500 });
+    expect(signer.sign(first, makeBlockRequest(20))).toMatchObject({ ok: false, status: 500 });
     expect(readFileSync(storePath(), 'utf8')).not.toContain('"slot":20');
   });
 });
 
 describe('after a crash', () => {
   test('a conflicting message is refused, wherever the crash happened', async () => {
-    const signer = await loadedSigner();
-    expect(signer.sign(first, voteOf(1, 3)).ok).toBe(true);
+    const signer = await createLoadedSigner();
+    expect(signer.sign(first, makeVoteRequest(1, 3)).ok).toBe(true);
     const content = readFileSync(storePath(), 'utf8');
     // A write torn at any byte never released its signature, so it need not be remembered.
     const torn = content.split('\n').at(-2) ?? '';
     for (let cut = 1; cut < torn.length; cut += 37) {
       writeFileSync(storePath(), content + torn.slice(0, cut));
       const store = new HistoryStore({ file: storePath(), chain: chainRoot });
-      store.open({ keys: publicKeys, floor, unknown: floor });
+      store.open({ keys: publicKeys, floor: startingWatermark, unknown: startingWatermark });
       expect(store.get(first)?.vote).toMatchObject({ source: 1, target: 3 });
       store.close();
       expect(readFileSync(storePath(), 'utf8').endsWith('}\n')).toBe(true);
@@ -159,7 +167,7 @@ describe('after a crash', () => {
   });
   test('a history truncated at any line is readable, and never above what was signed', () => {
     const store = new HistoryStore({ file: storePath(), chain: chainRoot });
-    store.open({ keys: publicKeys, floor, unknown: floor });
+    store.open({ keys: publicKeys, floor: startingWatermark, unknown: startingWatermark });
     store.advance(first, {
       block: { slot: 40, signingRoot: chainRoot },
       vote: { source: 1, target: 5, signingRoot: chainRoot },
@@ -189,7 +197,7 @@ describe('a corrupt history stops the signer', () => {
     const store = new HistoryStore({ file: storePath(), chain: chainRoot });
     expect(() => store.load()).toThrow('cannot be read');
     expect(() => {
-      store.open({ keys: publicKeys, floor, unknown: floor });
+      store.open({ keys: publicKeys, floor: startingWatermark, unknown: startingWatermark });
     }).toThrow('cannot be read');
     expect(store.get(first)).toBe(undefined);
   });
@@ -204,7 +212,7 @@ describe('a corrupt history stops the signer', () => {
     expect(() => {
       store.advance(first, { block: null, vote: null });
     }).toThrow('is closed');
-    store.open({ keys: publicKeys, floor, unknown: floor });
+    store.open({ keys: publicKeys, floor: startingWatermark, unknown: startingWatermark });
     store.close();
     appendFileSync(storePath(), '');
     expect(store.get(first)).toBe(undefined);

@@ -14,7 +14,7 @@ import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { fencing, recordOf, run } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
-import { directWire, nobody, servicesOf } from './people.ts';
+import { directWire, nobody, buildServices } from './people.ts';
 
 /**
  * Renders each console page against the simulated services, with a pending approval and a failover
@@ -37,7 +37,7 @@ export const recordConsoleCalls = async (onCall: OnCall): Promise<void> => {
     actor: 'Console',
     arn: 'arn:aws:sts::123456789012:assumed-role/baton-Console/lambda',
   };
-  const clients = clientsFor(directWire, observed(servicesOf(world), onCall), caller);
+  const clients = clientsFor(directWire, observed(buildServices(world), onCall), caller);
   const table = { client: clients.dynamo, table: tableName };
   const workflow = new Workflow({ client: clients.sfn, stateMachine });
   const clock = new VirtualClock();

@@ -14,7 +14,7 @@ import { clientsFor, observed, type OnCall, type Services } from '../../safety/s
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
-import { unmeasured } from '../../support/measure.ts';
+import { noMetrics } from '../../support/measure.ts';
 import { PowerHook, secretOne } from '../../support/power-hook.ts';
 import { makeInspectOutput, noRemotePower } from '../../support/remote-power.ts';
 import { directWire, nobody } from './people.ts';
@@ -109,7 +109,7 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
     return {
       clock: systemClock,
       randomHex,
-      measure: unmeasured,
+      measure: noMetrics,
       records: createRecords(table),
       lease: new LeaseStore(table),
       inspectCommand: new Command({

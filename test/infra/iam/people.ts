@@ -55,16 +55,13 @@ import { requestsBy } from '../../safety/sim/people.ts';
 import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { named, whole, type Wire } from '../../safety/sim/wire.ts';
 import { World } from '../../safety/sim/world.ts';
-import { alex, recordOf, reportOf, robin, yaml, keyOfSeed } from '../../support/core.ts';
+import { alex, recordOf, reportOf, robin, yaml, makeKeyFromSeed } from '../../support/core.ts';
 
-/**
- * People at the command line, against the simulated services, each under the role that they should
- * have.
- */
+/** Runs the operators' commands against the simulated services, each under its intended role. */
 
 const custodian = 'arn:aws:sts::123456789012:assumed-role/custodian/dana';
 
-/** Requests arrive at once, and errors are told as the SDK tells them. */
+/** Requests arrive immediately, and errors have the form that the SDK gives them. */
 export const directWire = {
   call: async (_caller: unknown, request: { effect: (staleMs: number) => unknown }) => {
     try {
@@ -77,8 +74,8 @@ export const directWire = {
 
 const blob = Buffer.from('blob');
 
-/** A restored one: everybody looks whether it was adopted. */
-const described = {
+/** A restored table, so that every command checks whether it was adopted. */
+const restoredTable = {
   Table: {
     TableName: tableName,
     TableId: 'table-1',
@@ -86,8 +83,8 @@ const described = {
   },
 };
 
-/** What the simulator does not serve because no run of it needs it. */
-const more: Readonly<Record<string, unknown>> = {
+/** Responses that the simulator lacks because its own runs do not need them. */
+const extraResponses: Readonly<Record<string, unknown>> = {
   GenerateDataKey: { Plaintext: Buffer.alloc(32, 1), CiphertextBlob: blob },
   ReEncrypt: { CiphertextBlob: blob },
   CreateGrant: { GrantToken: 'grant' },
@@ -112,17 +109,19 @@ const more: Readonly<Record<string, unknown>> = {
 };
 const empty = (): unknown => ({});
 
-export const servicesOf = (world: World): Services => ({
+export const buildServices = (world: World): Services => ({
   ...world.services,
   dynamo: (action, input, caller, staleMs) =>
-    action === 'DescribeTable' ? described : world.services.dynamo(action, input, caller, staleMs),
-  kms: (action) => more[action],
+    action === 'DescribeTable'
+      ? restoredTable
+      : world.services.dynamo(action, input, caller, staleMs),
+  kms: (action) => extraResponses[action],
   sns: (action, input, caller, staleMs) =>
-    more[action] ?? world.services.sns(action, input, caller, staleMs),
+    extraResponses[action] ?? world.services.sns(action, input, caller, staleMs),
   ssm: (action, input, caller, staleMs) =>
-    more[action] ?? world.services.ssm(action, input, caller, staleMs),
+    extraResponses[action] ?? world.services.ssm(action, input, caller, staleMs),
   sfn: (action, input, caller, staleMs) =>
-    more[action] ?? world.services.sfn(action, input, caller, staleMs),
+    extraResponses[action] ?? world.services.sfn(action, input, caller, staleMs),
 });
 
 export const nobody = {
@@ -133,7 +132,7 @@ export const nobody = {
   line: () => whole,
 };
 
-/** The approvals endpoint: says that it counted the answer. */
+/** A fake approvals endpoint that reports the decision as counted. */
 const endpoint = async (
   onRequest: (method: string, path: string) => void,
 ): Promise<{ url: string; close: () => void }> => {
@@ -150,12 +149,12 @@ const endpoint = async (
   };
 };
 
-const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
+const buildContext = (world: World, onCall: OnCall, arn: string): Context => {
   const { scheduler } = world;
   const { clock } = world.people.contextOf(arn);
   const caller = { ...nobody, arn };
   const served = {
-    ...servicesOf(world),
+    ...buildServices(world),
     cloudwatch: empty,
     scheduler: empty,
     sts: empty,
@@ -208,7 +207,7 @@ const contextOf = (world: World, onCall: OnCall, arn: string): Context => {
   };
 };
 
-const bundles = async (context: Context): Promise<void> => {
+const runBundle = async (context: Context): Promise<void> => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-people-'));
   try {
     await bundle(context, 'hub-1.t1.by-hand-1', { out: join(folder, 'one'), force: false });
@@ -217,8 +216,8 @@ const bundles = async (context: Context): Promise<void> => {
   }
 };
 
-/** The guard stands still here, so its report is written for it. */
-const endsLease = async (context: Context, world: World): Promise<void> => {
+/** No guard runs here, so the test writes the guard's report. */
+const runEndLease = async (context: Context, world: World): Promise<void> => {
   const node = (await context.lease.read(validator))?.holder;
   if (node === undefined) throw new Error('the validator is not enrolled');
   const watermark = { kind: 'consensus', height: 1, round: 0, step: 2 } as const;
@@ -245,7 +244,7 @@ const endsLease = async (context: Context, world: World): Promise<void> => {
   await undo(context, validator, { yes: true });
 };
 
-const seals = async (world: World, onCall: OnCall): Promise<void> => {
+const runSeal = async (world: World, onCall: OnCall): Promise<void> => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-people-'));
   try {
     const file = (name: string, text: string): string => {
@@ -253,8 +252,8 @@ const seals = async (world: World, onCall: OnCall): Promise<void> => {
       return join(folder, name);
     };
     for (const key of [keyOf.lease(validator), keyOf.fleet()]) world.table.items.delete(key);
-    const context = contextOf(world, onCall, custodian);
-    await seal(context, validator, file('key', keyOfSeed(seed).file), { replace: true });
+    const context = buildContext(world, onCall, custodian);
+    await seal(context, validator, file('key', makeKeyFromSeed(seed).file), { replace: true });
     const validators = file(
       'validators.yaml',
       stringify(
@@ -263,7 +262,8 @@ const seals = async (world: World, onCall: OnCall): Promise<void> => {
         }),
       ),
     );
-    // First the table, then what was enrolled after the copy, and then that too.
+    // Adopt the table first, then the validators that were enrolled after the backup, and then the
+    // table again.
     await adoptTable(context, validators, { yes: true });
     await apply(context, validators, {
       yes: true,
@@ -273,14 +273,14 @@ const seals = async (world: World, onCall: OnCall): Promise<void> => {
     await status(context, undefined);
     await doctor(context, undefined, { vault: true });
     await explainPolicy(context, validator);
-    await endsLease(context, world);
+    await runEndLease(context, world);
   } finally {
     rmSync(folder, { recursive: true });
   }
 };
 
-/** To a node whose guard stands still here, so that nothing is started. */
-const recovers = async (context: Context, world: World): Promise<void> => {
+/** Recovers to a node whose guard does not run here, so no execution starts. */
+const runRecover = async (context: Context, world: World): Promise<void> => {
   const to = String(world.config.nodes[1]?.name);
   try {
     await recover(context, validator, {
@@ -296,13 +296,13 @@ const recovers = async (context: Context, world: World): Promise<void> => {
   }
 };
 
-/** One of each command, with something that waits for an answer. */
-export const callsOfPeople = async (
+/** Runs each command once, with an approval pending. */
+export const recordOperatorCalls = async (
   onCall: OnCall,
   onRequest: (method: string, path: string) => void,
 ): Promise<void> => {
   const world = new World({ seed: 1, scenario: scenarioNamed('switchover') });
-  await seals(new World({ seed: 2, scenario: scenarioNamed('switchover') }), onCall);
+  await runSeal(new World({ seed: 2, scenario: scenarioNamed('switchover') }), onCall);
   const record = recordOf({ validator, expiresAtMs: 1e12 });
   const put = (pk: string, value: Record<string, unknown>): void => {
     world.table.items.set(pk, toItem({ ...value, pk }));
@@ -312,7 +312,7 @@ export const callsOfPeople = async (
   put(keyOf.history(validator), { failovers: [{ execution: 'hub-1.t1.by-hand-1', atMs: 1 }] });
   const found = [{ number: 1, kind: 'slashed', validator, what: 'x', by: 'survey', atMs: 1 }];
   put(keyOf.breaker('suspicions'), { last: 1, found });
-  const requester = contextOf(world, onCall, robin);
+  const requester = buildContext(world, onCall, robin);
   const [node] = world.config.nodes.map(({ id }) => id);
   put(keyOf.quarantine(validator, String(node)), { term: 1, kind: 'stopped', atMs: 1 });
   await readmit(requester, validator, String(node), { reason: 'Mended.' });
@@ -324,13 +324,13 @@ export const callsOfPeople = async (
   await status(requester, validator);
   await pause(requester, validator, { reason: 'Upgrade.', for: '2h' });
   await resume(requester, validator);
-  // As requester and as custodian: it knows whose hands these are by the name that the stack gives
-  // the role.
+  // Both as requester and as custodian. The command recognises the role by the name that the stack
+  // gives it.
   const dana: Context = {
-    ...contextOf(world, onCall, custodian),
+    ...buildContext(world, onCall, custodian),
     whoAmI: async () => 'arn:aws:sts::123456789012:assumed-role/baton-custodian/dana',
   };
-  for (const context of [dana, requester]) await recovers(context, world);
+  for (const context of [dana, requester]) await runRecover(context, world);
   await failover(requester, validator, { kind: 'switchover', reason: 'Upgrade.', wait: false });
   await failover(requester, validator, {
     kind: 'switchover',
@@ -350,11 +350,11 @@ export const callsOfPeople = async (
     clock: systemClock,
     credentials,
   });
-  const approver: Context = { ...contextOf(world, onCall, alex), answers };
+  const approver: Context = { ...buildContext(world, onCall, alex), answers };
   await answer(approver, validator, { answer: 'approve', purpose: 'approval' });
   await answers.request({ want: 'tell-stop' });
   close();
-  for (const context of [approver, contextOf(world, onCall, custodian)]) {
+  for (const context of [approver, buildContext(world, onCall, custodian)]) {
     await status(context, undefined);
     await status(context, validator);
   }
@@ -362,7 +362,7 @@ export const callsOfPeople = async (
     await doctor(context, validator, { vault: false });
     await history(context, validator, { last: '1' });
     await report(context, validator, { days: '30', objective: '45' });
-    await bundles(context);
+    await runBundle(context);
     await explainPolicy(context, validator);
   }
   await explain(approver, 'hub-1.t1.by-hand-1');

@@ -11,7 +11,7 @@ import { recordOf } from '../../support/core.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
 import { recordFenceCalls } from './fences.ts';
-import { callsOfPeople } from './people.ts';
+import { recordOperatorCalls } from './people.ts';
 import { contextKeys, toAccessRequests } from './requests.ts';
 import { recordRelayCalls } from './relay.ts';
 import { listServiceCalls } from './services.ts';
@@ -383,7 +383,7 @@ export const record = async (seeds: number): Promise<Recorder> => {
   await recordDrill(recorder.onCall);
   for (const name of ['switchover', 'reinstated'])
     await recordInRestoredTable(recorder.onCall, name);
-  await callsOfPeople(recorder.onCall, recorder.onRequest);
+  await recordOperatorCalls(recorder.onCall, recorder.onRequest);
   await recordSlackCalls(recorder.onCall);
   await recordConsoleCalls(recorder.onCall);
   await recordRelayCalls(recorder.onCall);

@@ -11,7 +11,7 @@ import { tableName } from '../../safety/sim/guard-run.ts';
 import { topic } from '../../safety/sim/lambda.ts';
 import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
-import { unmeasured } from '../../support/measure.ts';
+import { noMetrics } from '../../support/measure.ts';
 import { Receivers } from '../../support/relay.ts';
 import { makeSnsMessage } from '../../support/sns.ts';
 import { directWire, nobody } from './people.ts';
@@ -58,7 +58,7 @@ export const recordRelayCalls = async (onCall: OnCall): Promise<void> => {
     return {
       clock: systemClock,
       randomHex,
-      measure: unmeasured,
+      measure: noMetrics,
       alertTests: new AlertTests(table),
       relayLog: new RelayLog(table),
       notify: new Notify({ client: clients.sns, topic }),

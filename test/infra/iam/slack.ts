@@ -22,7 +22,7 @@ import { stateMachine, topic } from '../../safety/sim/lambda.ts';
 import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { amber, birch, robin, run, t } from '../../support/core.ts';
-import { unmeasured } from '../../support/measure.ts';
+import { noMetrics } from '../../support/measure.ts';
 import {
   botToken,
   channel,
@@ -79,7 +79,7 @@ const buildDependencies = (
   return {
     clock: systemClock,
     chains,
-    measure: unmeasured,
+    measure: noMetrics,
     approvals: new Approvals(table),
     records: createRecords(table),
     answers: new TaskAnswers(clients.sfn),

@@ -10,7 +10,7 @@ import { startAwsServer } from '../../../local/aws/server.ts';
 import { localSts } from '../../../local/aws/small.ts';
 import { localCloudFormation } from '../../../local/aws/stack.ts';
 import { systemClock as clock } from '../../../adapters/os/clock.ts';
-import { unmeasured } from '../../support/measure.ts';
+import { noMetrics } from '../../support/measure.ts';
 
 /** From the command line, through the gateway's signature check, to the function. */
 
@@ -19,7 +19,7 @@ const start = vi.fn();
 const send = vi.fn();
 const handler = createHttpHandler({ name: 'TakeRequest', ...contract }, parseEvent, takeRequest, {
   clock: () => clock,
-  measure: () => unmeasured,
+  measure: () => noMetrics,
   workflow: () => ({ start }),
   notify: () => ({ send }),
   records: () => ({ readBreaker: async () => ({}) }),

@@ -39,15 +39,15 @@ import {
   configOf,
   fencing,
   hubKey,
-  keyOfSeed,
-  leaseOf,
+  makeKeyFromSeed,
+  makeLease,
   reportOf,
   t,
 } from '../../support/core.ts';
 
 useCli();
 
-const newKey = keyOfSeed(Buffer.alloc(32, 9));
+const newKey = makeKeyFromSeed(Buffer.alloc(32, 9));
 const renamed = 'cosmos-main' as ValidatorId;
 const table = () => ({ client, table: 'baton' });
 const context = () => createTestContext(silent(() => undefined));
@@ -450,7 +450,7 @@ describe('gate add', () => {
   test('is refused if an earlier release has enrolled the key twice', async () => {
     await enrolled();
     await records().writeConfig({ ...configOf(), id: renamed });
-    await putItem(table(), keyOf.lease(renamed), leaseOf({ validator: renamed }), null);
+    await putItem(table(), keyOf.lease(renamed), makeLease({ validator: renamed }), null);
     expect(await add('amber')).toBe('KeyInUse');
   });
 });

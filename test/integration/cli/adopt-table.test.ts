@@ -9,11 +9,11 @@ import {
   enrolled,
   file,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   text,
-  told,
+  printedJson,
   typed,
   useCli,
 } from '../../support/cli-bench.ts';
@@ -43,19 +43,19 @@ const statement = 'birch was terminated, and its disks are deleted';
 describe('a restored table', () => {
   test('is reported first by status, doctor and apply, with the next command', async () => {
     const path = await restoreTable();
-    await inWords('status');
+    await batonText('status');
     expect(text).toMatch(
       /^The table was restored from baton as it was at .* UTC, and nobody has adopted it: nobody is released\.\n.*\n.*Who may sign now: not known/,
     );
     expect(text.split('\n')[1]).toBe('  next: baton adopt-table validators.yaml');
-    await inWords('doctor');
+    await batonText('doctor');
     expect(text).toContain('next: baton adopt-table validators.yaml');
-    expect(await inWords('explain', 'gates', 'hub-1')).toBe(0);
+    expect(await batonText('explain', 'gates', 'hub-1')).toBe(0);
     expect(text).toContain(
       'table: The table was restored from a copy, and nobody has adopted it for hub-1.; required: every node uses this table',
     );
     await baton('adopt-table', path, '--yes');
-    await inWords('status');
+    await batonText('status');
     expect(text.split('\n')[0]).toBe(
       'hub-1 is in an unknown state. Who may sign now: amber, in term 1.',
     );
@@ -64,10 +64,10 @@ describe('a restored table', () => {
     const path = await restoreTable();
     await writeReports({ node: amber, relinquished: { term: t(1), watermark: null } });
     expect(await baton('adopt-table', path)).toBe(4);
-    expect(told).toMatchObject({ restored: true, adopted: false });
+    expect(printedJson).toMatchObject({ restored: true, adopted: false });
     set({ onConfirm: async () => true });
     expect(await baton('adopt-table', path)).toBe(0);
-    expect(told).toEqual({
+    expect(printedJson).toEqual({
       table: await readTableId(),
       restored: true,
       adopted: true,
@@ -83,7 +83,7 @@ describe('a restored table', () => {
       ],
     });
     await writeReports({ node: birch });
-    expect(await inWords('adopt-table', path)).toBe(0);
+    expect(await batonText('adopt-table', path)).toBe(0);
     expect(text).toContain(
       'next: baton failover hub-1 --to amber --reason "the table was restored"',
     );
@@ -96,7 +96,9 @@ describe('a restored table', () => {
       readFileSync(path, 'utf8').replace('name: birch', 'name: beech'),
     );
     expect(await baton('adopt-table', other, '--yes')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'TableReplaced', fix: `baton apply ${other}` } });
+    expect(printedJson).toMatchObject({
+      error: { code: 'TableReplaced', fix: `baton apply ${other}` },
+    });
     expect(await new TableCheck({ client, table: 'baton' }).adoption()).toBe(undefined);
   });
 });
@@ -109,7 +111,7 @@ describe('a machine that is permanently gone', () => {
     await writeReports({ node: amber });
     typed.word = 'birch';
     expect(await without(path, 'birch')).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { field: '--without', message: `${birch} was not typed: nothing was written` },
     });
     typed.word = birch;
@@ -123,7 +125,7 @@ describe('a machine that is permanently gone', () => {
       const path = await restoreTable();
       typed.word = birch;
       expect(await without(path, 'birch', text)).toBe(2);
-      expect(told).toMatchObject({ error: { field: '--statement' } });
+      expect(printedJson).toMatchObject({ error: { field: '--statement' } });
     },
   );
   test('cannot be one that reports to this table, or one that is not in the file', async () => {
@@ -138,19 +140,19 @@ describe('a machine that is permanently gone', () => {
 test('lists the validators that are only in the file, or only in the table', async () => {
   const path = await restoreTable();
   const other = file('other.yaml', readFileSync(path, 'utf8').replace('id: hub-1', 'id: hub-9'));
-  expect(await inWords('adopt-table', other, '--yes')).toBe(0);
+  expect(await batonText('adopt-table', other, '--yes')).toBe(0);
   expect(text).toContain(
     `hub-9: not in this table. Stop its guards, then enrol it again: baton apply ${other}`,
   );
   expect(text).toContain(
     `hub-1: not in ${other}. Baton will not release its key until you adopt the table with a file that lists it.`,
   );
-  await inWords('explain', 'gates', 'hub-1');
+  await batonText('explain', 'gates', 'hub-1');
   expect(text).toContain('nobody has adopted it for hub-1');
 });
 
 test('a table that was never restored needs no adoption', async () => {
   const path = await enrolled();
   expect(await baton('adopt-table', path)).toBe(0);
-  expect(told).toMatchObject({ restored: false, adopted: false });
+  expect(printedJson).toMatchObject({ restored: false, adopted: false });
 });

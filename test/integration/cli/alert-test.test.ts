@@ -7,7 +7,7 @@ import {
   set,
   stopTable,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { alex, robin } from '../../support/core.ts';
@@ -29,10 +29,10 @@ describe('alert-test', () => {
         kind: 'test',
         subject: 'Baton: alert test',
         message: expect.stringMatching(/baton alert-test --ack [a-f0-9]{8}$/) as string,
-        test: told['test'],
+        test: printedJson['test'],
       },
     ]);
-    expect(told).toEqual({
+    expect(printedJson).toEqual({
       sent: true,
       by: robin,
       test: expect.stringMatching(/^[a-f0-9]{16}$/) as string,
@@ -44,19 +44,19 @@ describe('alert-test', () => {
     await send();
     set({ me: alex });
     expect(await baton('alert-test', '--ack', ` ${readCode().toUpperCase()} `)).toBe(0);
-    expect(told).toMatchObject({ acknowledged: true, by: alex });
+    expect(printedJson).toMatchObject({ acknowledged: true, by: alex });
     const noted = (await stored())?.acknowledged;
     expect(noted).toMatchObject({ code: readCode(), by: alex });
     set({ me: robin });
     expect(await baton('alert-test', '--ack', readCode())).toBe(0);
-    expect(told).toMatchObject({ acknowledged: true, by: alex });
+    expect(printedJson).toMatchObject({ acknowledged: true, by: alex });
     expect((await stored())?.acknowledged).toEqual(noted);
   });
   test('only the code of the newest message counts', async () => {
     await send();
     await send();
     expect(await baton('alert-test', '--ack', readCode(0))).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'AlertTestUnknown', field: '--ack' } });
+    expect(printedJson).toMatchObject({ error: { code: 'AlertTestUnknown', field: '--ack' } });
     expect((await stored())?.acknowledged).toBeUndefined();
     expect(await baton('alert-test', '--ack', readCode(1))).toBe(0);
   });
@@ -65,27 +65,27 @@ describe('alert-test', () => {
     async (code) => {
       await send();
       expect(await baton('alert-test', '--ack', code)).toBe(2);
-      expect(told).toMatchObject({
+      expect(printedJson).toMatchObject({
         error: { code: 'InputInvalid', fix: 'Type the code as the message shows it.' },
       });
     },
   );
   test('refuses a code if no test was sent', async () => {
     expect(await baton('alert-test', '--ack', 'ffffffff')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'AlertTestUnknown' } });
+    expect(printedJson).toMatchObject({ error: { code: 'AlertTestUnknown' } });
   });
   test('reports a message that could not be sent, and keeps the last acknowledgement', async () => {
     await send();
     await baton('alert-test', '--ack', readCode());
     set({ unreachable: true });
     expect(await baton('alert-test')).toBe(5);
-    expect(told).toMatchObject({ error: { code: 'AlertFailed', field: 'BATON_TOPIC' } });
+    expect(printedJson).toMatchObject({ error: { code: 'AlertFailed', field: 'BATON_TOPIC' } });
     expect((await stored())?.acknowledged).toMatchObject({ code: readCode() });
   });
   test('without the table nothing is sent', async () => {
     await stopTable();
     expect(await baton('alert-test')).toBe(5);
-    expect(told).toMatchObject({ error: { code: 'LeaseUnreachable' } });
+    expect(printedJson).toMatchObject({ error: { code: 'LeaseUnreachable' } });
     expect(notices).toEqual([]);
   });
 });
@@ -110,13 +110,13 @@ describe('the relay’s results', () => {
       },
     });
     expect(await baton('alert-test', '--wait')).toBe(6);
-    expect([told['relays'], polls]).toEqual([relays, 3]);
+    expect([printedJson['relays'], polls]).toEqual([relays, 3]);
     expect(text).toContain('Waiting for the relay’s results.');
   });
   test('succeed if every destination accepted the message', async () => {
     set({ onSleep: () => note({ hook: relays.hook }) });
     expect(await baton('alert-test', '--wait')).toBe(0);
-    expect(told).toMatchObject({ sent: true, relays: { hook: { taken: true } } });
+    expect(printedJson).toMatchObject({ sent: true, relays: { hook: { taken: true } } });
   });
   test('are not awaited forever', async () => {
     let polls = 0;
@@ -126,7 +126,7 @@ describe('the relay’s results', () => {
       },
     });
     expect(await baton('alert-test', '--wait')).toBe(0);
-    expect([told['relays'], polls]).toEqual([null, 30]);
+    expect([printedJson['relays'], polls]).toEqual([null, 30]);
   });
   test('are not taken from another test that was sent in the meantime', async () => {
     set({
@@ -141,15 +141,15 @@ describe('the relay’s results', () => {
       },
     });
     expect(await baton('alert-test', '--wait')).toBe(0);
-    expect(told['relays']).toBeNull();
+    expect(printedJson['relays']).toBeNull();
   });
   test('are shown later by --status, which sends nothing', async () => {
     expect(await baton('alert-test', '--status')).toBe(0);
-    expect(told).toEqual({ newest: null });
+    expect(printedJson).toEqual({ newest: null });
     await send();
     const test = notices.at(-1)?.test;
     expect(await baton('alert-test', '--status')).toBe(0);
-    expect(told).toEqual({
+    expect(printedJson).toEqual({
       newest: {
         test,
         sentAtMs: expect.any(Number) as number,
@@ -161,7 +161,7 @@ describe('the relay’s results', () => {
     await note(relays);
     await baton('alert-test', '--ack', readCode());
     expect(await baton('alert-test', '--status')).toBe(6);
-    expect(told).toMatchObject({ newest: { test, acknowledged: { by: robin }, relays } });
+    expect(printedJson).toMatchObject({ newest: { test, acknowledged: { by: robin }, relays } });
     expect(notices.length).toBe(1);
   });
   test('are cleared by the next test', async () => {
@@ -170,6 +170,6 @@ describe('the relay’s results', () => {
     await baton('alert-test', '--ack', readCode());
     await send();
     await baton('alert-test', '--status');
-    expect(told).toMatchObject({ newest: { acknowledged: null, relays: null } });
+    expect(printedJson).toMatchObject({ newest: { acknowledged: null, relays: null } });
   });
 });

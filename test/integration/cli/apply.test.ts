@@ -12,12 +12,12 @@ import {
   enrolled,
   file,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   statement,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { amber, configOf, robin, yaml, hubKey } from '../../support/core.ts';
@@ -42,7 +42,10 @@ describe('apply', () => {
   test('changes nothing when repeated, and shows a change field by field', async () => {
     const path = await enrolled();
     expect(await baton('apply', path, '--yes')).toBe(0);
-    expect(told).toEqual({ changes: [{ validator: 'hub-1', kind: 'unchanged' }], applied: false });
+    expect(printedJson).toEqual({
+      changes: [{ validator: 'hub-1', kind: 'unchanged' }],
+      applied: false,
+    });
     const changed = file(
       'validators.yaml',
       stringify(
@@ -90,7 +93,9 @@ describe('apply', () => {
         statement,
       ),
     ).toBe(2);
-    expect(told).toMatchObject({ error: { code: errorCode, fix: expect.any(String) as string } });
+    expect(printedJson).toMatchObject({
+      error: { code: errorCode, fix: expect.any(String) as string },
+    });
     expect([await lease(), await records().readConfig(hub), await records().readFleet()]).toEqual([
       undefined,
       undefined,
@@ -112,7 +117,7 @@ describe('apply', () => {
     await baton('seal', 'hub-1', '--key-file', file('key', hubKey.file));
     change();
     await baton('apply', file('validators.yaml', stringify(yaml())), ...args);
-    expect(told).toMatchObject({ error: { code: errorCode } });
+    expect(printedJson).toMatchObject({ error: { code: errorCode } });
     expect([await lease(), await records().readConfig(hub)]).toEqual([undefined, undefined]);
   });
   test.each([
@@ -131,7 +136,7 @@ describe('apply', () => {
         statement,
       ];
       expect(await baton(...args)).toBe(exitCode);
-      expect(told).toMatchObject({
+      expect(printedJson).toMatchObject({
         error: {
           code: errorCode,
           message: 'The table is what it is.',
@@ -197,7 +202,7 @@ describe('apply', () => {
         statement,
       ),
     ).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
+    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
     expect(await records().readConfig(hub)).toBe(undefined);
   });
   test('a statement too long for the lease writes nothing, because that lease could not be read again', async () => {
@@ -211,7 +216,7 @@ describe('apply', () => {
         'x'.repeat(1_001),
       ),
     ).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--attest' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--attest' } });
     expect(await records().readConfig(hub)).toBe(undefined);
     expect(await lease()).toBe(undefined);
   });
@@ -225,7 +230,7 @@ describe('apply', () => {
         statement,
       ),
     ).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { code: 'KeyMissing', fix: 'baton seal hub-1 --key-file FILE, then run this again' },
     });
     expect(await records().readConfig(hub)).toBe(undefined);
@@ -239,12 +244,12 @@ describe('apply', () => {
       }),
     );
     await baton('apply', file('validators.yaml', without), '--yes');
-    expect(told).toMatchObject({ error: { code: 'HolderUnknown' } });
+    expect(printedJson).toMatchObject({ error: { code: 'HolderUnknown' } });
   });
   test('a missing file and invalid YAML are reported', async () => {
     expect(await baton('apply', join(dir, 'nothing.yaml'))).toBe(2);
     expect(await baton('apply', file('bad.yaml', 'a: [1'))).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { code: 'ConfigInvalid', message: expect.stringContaining('is not YAML') as string },
     });
   });
@@ -289,7 +294,7 @@ describe('seal', () => {
     ['over the limit', 'x'.repeat(65_537), 'KeyTooLarge'],
   ])('a file that is %s is refused', async (_, content, errorCode) => {
     expect(await baton('seal', 'hub-1', '--key-file', file('key', content))).toBe(2);
-    expect(told).toMatchObject({ error: { code: errorCode } });
+    expect(printedJson).toMatchObject({ error: { code: errorCode } });
     expect(await records().readVault(hub)).toBe(undefined);
   });
   test('keystores are opened with their password, and identified as a set', async () => {
@@ -307,13 +312,21 @@ describe('seal', () => {
         file('wrong.txt', 'hunter2'),
       ),
     ).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
+    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
     expect(await records().readVault(hub)).toBe(undefined);
     expect(await baton('seal', 'hub-1', '--key-file', keys, '--password-file', password)).toBe(0);
     const publicKey = hashKeySet([vector.publicKey]);
-    expect(told).toMatchObject({ sealed: true, publicKey });
+    expect(printedJson).toMatchObject({ sealed: true, publicKey });
     expect(
-      await inWords('seal', 'hub-1', '--key-file', keys, '--password-file', password, '--replace'),
+      await batonText(
+        'seal',
+        'hub-1',
+        '--key-file',
+        keys,
+        '--password-file',
+        password,
+        '--replace',
+      ),
     ).toBe(0);
     expect(text).toContain(`hub-1: the key is sealed: ${vector.publicKey}.`);
     expect(text).not.toMatch(new RegExp(`${vector.secret}|${vector.password}`));
@@ -336,23 +349,39 @@ describe('seal', () => {
     expect(await baton('apply', path(`0x${'ab'.repeat(48)}`), '--yes', '--attest', statement)).toBe(
       2,
     );
-    expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
+    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
     expect(await lease()).toBe(undefined);
     expect(await baton('apply', path(vector.publicKey), '--yes', '--attest', statement)).toBe(0);
     expect(
-      await inWords('seal', 'hub-1', '--key-file', keys, '--password-file', password, '--replace'),
+      await batonText(
+        'seal',
+        'hub-1',
+        '--key-file',
+        keys,
+        '--password-file',
+        password,
+        '--replace',
+      ),
     ).toBe(0);
 
     await records().writeConfig(
       configOf((one) => void (one['chain'] = chain([`0x${'ab'.repeat(48)}`]))),
     );
     expect(
-      await inWords('seal', 'hub-1', '--key-file', keys, '--password-file', password, '--replace'),
+      await batonText(
+        'seal',
+        'hub-1',
+        '--key-file',
+        keys,
+        '--password-file',
+        password,
+        '--replace',
+      ),
     ).toBe(0);
     expect(text).toContain('the key of the chain is sha256:');
   });
   test('a bad validator id is refused', async () => {
     expect(await baton('seal', '../etc', '--key-file', file('key', 'x'))).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid' } });
   });
 });

@@ -9,13 +9,13 @@ import {
   client,
   enrolled,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   started,
   stopTable,
   text,
-  told,
+  printedJson,
   typed,
   useCli,
   executions,
@@ -89,7 +89,7 @@ describe('approve and deny', () => {
   test('a quorum of two needs both approvers', async () => {
     await waiting({ quorum: 2 });
     expect(await baton('approve', 'hub-1')).toBe(0);
-    expect(told).toMatchObject({ state: 'pending', counted: 1, quorum: 2 });
+    expect(printedJson).toMatchObject({ state: 'pending', counted: 1, quorum: 2 });
     expect(answers).toEqual([]);
     set({ me: sam });
     expect(await baton('approve', 'hub-1')).toBe(0);
@@ -109,7 +109,7 @@ describe('approve and deny', () => {
     await waiting({ approvers: ['role/approver', 'role/requester'] });
     set({ me: caller });
     expect(await baton('approve', 'hub-1', ...args)).toBe(4);
-    expect(told).toMatchObject({ error: { code: errorCode } });
+    expect(printedJson).toMatchObject({ error: { code: errorCode } });
     expect(answers).toEqual([]);
   });
   test('an empty or overlong text writes nothing', async () => {
@@ -128,12 +128,12 @@ describe('approve and deny', () => {
     await waiting();
     const approvals = new Approvals({ client, table: 'baton' });
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'ApprovalUnknown' } });
+    expect(printedJson).toMatchObject({ error: { code: 'ApprovalUnknown' } });
     await putPendingApproval(approvals, attestation());
     set({ onLook: silent });
     await approvals.keepLooks('b'.repeat(32), makeBaselines());
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'ApprovalInvalid',
         message: expect.stringContaining('does not name the node') as string,
@@ -159,13 +159,13 @@ describe('attest', () => {
   test('the command that status shows attests nothing when it is pasted without a terminal, or with the earlier example statement', async () => {
     await requestAttestation();
     executions.set('one', { found: { status: 'RUNNING' }, events: [] });
-    await inWords('status', 'hub-1');
+    await batonText('status', 'hub-1');
     const line = /next: baton (attest .*?) {3}\(or: (.*)\)/.exec(text);
     expect([line?.[1], line?.[2]]).toEqual(['attest hub-1', 'baton deny hub-1 --attestation']);
     set({ onLook: silent });
     await approvals().keepLooks(id, makeBaselines());
     expect(await baton(...String(line?.[1]).split(' '))).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--statement' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--statement' } });
     for (const pasted of [
       'what you did',
       '…',
@@ -182,11 +182,11 @@ describe('attest', () => {
     set({ onLook: silent });
     await approvals().keepLooks(id, makeBaselines());
     typed.lines = ['I pulled both cords.', 'birch'];
-    expect(await inWords('attest', 'hub-1')).toBe(2);
+    expect(await batonText('attest', 'hub-1')).toBe(2);
     expect(text).toContain('If it can still sign, two nodes sign: the stake is slashed');
     expect(text).toContain(`you typed birch; the node that was fenced is amber, ${amber}`);
     typed.lines = ['I pulled both cords.', 'Amber'];
-    expect(await inWords('attest', 'hub-1')).toBe(0);
+    expect(await batonText('attest', 'hub-1')).toBe(0);
     expect(await counted()).toMatchObject([{ by: alex, statement: 'Amber: I pulled both cords.' }]);
   });
   test('at a terminal, reports that the node still signs, and counts once it has stopped', async () => {
@@ -206,7 +206,7 @@ describe('attest', () => {
       },
     });
     typed.lines = ['I pulled both cords.', 'amber'];
-    expect(await inWords('attest', 'hub-1')).toBe(0);
+    expect(await batonText('attest', 'hub-1')).toBe(0);
     expect(text).toContain('Not counted yet: hub-1 is still signing, so amber may be running.');
     expect(text).toContain('Attested; your answer is counted.');
   });
@@ -221,17 +221,17 @@ describe('attest', () => {
     expect(
       await baton('attest', 'hub-1', '--statement', 'I cut the power of amber at the PDU'),
     ).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'HolderSigns' } });
+    expect(printedJson).toMatchObject({ error: { code: 'HolderSigns' } });
     expect(await counted()).toEqual([]);
   });
   test('reports an unobservable chain, and counts an operator who insists, with a note in the statement', async () => {
     await requestAttestation();
     typed.lines = ['I pulled both cords.', 'amber'];
-    expect(await inWords('attest', 'hub-1')).toBe(4);
+    expect(await batonText('attest', 'hub-1')).toBe(4);
     expect(text).toContain('the chain cannot confirm that amber has stopped');
     set({ onConfirm: async () => true });
     typed.lines = ['I pulled both cords.', 'amber'];
-    expect(await inWords('attest', 'hub-1')).toBe(0);
+    expect(await batonText('attest', 'hub-1')).toBe(0);
     expect(await counted()).toMatchObject([
       { statement: 'amber: I pulled both cords.; chain not seen' },
     ]);
@@ -243,7 +243,7 @@ describe('other commands', () => {
     await enrolled();
     await records().writeReport(reportOf({ validator: hub }));
     expect(await baton('status')).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       validators: [
         {
           validator: 'hub-1',
@@ -270,29 +270,29 @@ describe('other commands', () => {
     await enrolled();
     expect(await baton('pause', 'hub-1', '--for', '2h')).toBe(0);
     const untilMs = 1_700_000_000_000 + 7_200_000;
-    expect(told).toMatchObject({ paused: true, untilMs });
+    expect(printedJson).toMatchObject({ paused: true, untilMs });
     expect(await records().readPause(hub)).toEqual({
       by: robin,
       reason: 'paused by hand',
       atMs: 1_700_000_000_000,
       untilMs,
     });
-    expect(await inWords('status', 'hub-1')).toBe(0);
+    expect(await batonText('status', 'hub-1')).toBe(0);
     expect(text).toContain('  Paused until 2023-11-15 00:13:20 UTC by ');
     await records().pause(hub, { by: robin, reason: 'x', atMs: 1, untilMs: 1_700_000_000_000 });
     await baton('status', 'hub-1');
-    expect(told).toMatchObject({ validators: [{ paused: null }] });
+    expect(printedJson).toMatchObject({ validators: [{ paused: null }] });
     expect(await baton('pause', 'hub-1', '--for', 'ever')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--for' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--for' } });
   });
   test('an unsuccessful failover has its own exit code', async () => {
     await enrolled();
     expect(await baton('failover', 'hub-1', '--to', 'birch')).toBe(6);
-    expect(told).toMatchObject({ status: 'FAILED', error: 'Unfenceable' });
+    expect(printedJson).toMatchObject({ status: 'FAILED', error: 'Unfenceable' });
     expect(started[0]).toMatch(/^hub-1\.t1\.by-hand-[a-f0-9]{8}$/);
     expect(await baton('switchover', 'hub-1', '--to', birch, '--no-wait')).toBe(0);
     expect(await baton('failover', 'hub-1', '--to', 'zebra')).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'HolderUnknown',
         message: 'zebra is not a node of this validator, expected one of amber, birch',
@@ -301,7 +301,11 @@ describe('other commands', () => {
   });
   test('explain shows how the execution ended', async () => {
     expect(await baton('explain', run('hub-1.t1.x'))).toBe(0);
-    expect(told).toMatchObject({ execution: 'hub-1.t1.x', status: 'FAILED', error: 'Unfenceable' });
+    expect(printedJson).toMatchObject({
+      execution: 'hub-1.t1.x',
+      status: 'FAILED',
+      error: 'Unfenceable',
+    });
     expect(await baton('explain', 'a b')).toBe(2);
   });
   test('no response from AWS has its own exit code', async () => {

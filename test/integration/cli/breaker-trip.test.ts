@@ -9,12 +9,12 @@ import {
   enrolled,
   executions,
   hub,
-  inWords,
+  batonText,
   notices,
   records,
   stopTable,
   text,
-  told,
+  printedJson,
   useCli,
   set,
 } from '../../support/cli-bench.ts';
@@ -34,23 +34,23 @@ const put = (item: Record<string, unknown>) =>
 describe('an operator stops all failovers', () => {
   test('with one command, which is shown everywhere as a stop and not as a slashing', async () => {
     await enrolled();
-    expect(await inWords('breaker', '--trip', '--reason', reason)).toBe(0);
+    expect(await batonText('breaker', '--trip', '--reason', reason)).toBe(0);
     expect(text).toContain(
       `${stopped} No failover starts and no key is released. Holders keep signing.`,
     );
     expect(text).toContain('to let failovers start again: baton breaker --clear 1');
-    await inWords('status');
+    await batonText('status');
     expect(text.split('\n')[0]).toBe(
       `${stopped} No failover starts and no key is released. Holders keep signing.`,
     );
-    await inWords('breaker');
+    await batonText('breaker');
     expect(text).not.toMatch(/slashed|frozen|TwoSigners/i);
     await baton('doctor', 'hub-1');
     expect(
-      (told['findings'] as { check: string }[]).find(({ check }) => check === 'breaker'),
+      (printedJson['findings'] as { check: string }[]).find(({ check }) => check === 'breaker'),
     ).toMatchObject({ state: 'fail', sentence: stopped });
     await baton('breaker');
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       frozen: true,
       last: 1,
       open: [],
@@ -60,20 +60,20 @@ describe('an operator stops all failovers', () => {
   test('the stop holds even if no alert can be sent, which is reported', async () => {
     await enrolled();
     set({ unreachable: true });
-    expect(await inWords('breaker', '--trip')).toBe(0);
+    expect(await batonText('breaker', '--trip')).toBe(0);
     expect(text).toContain('No alert was sent. Tell the on-call engineer.');
     expect(text).not.toContain('Could not send the alert');
   });
   test('--verbose shows why the alert was not sent', async () => {
     await enrolled();
     set({ unreachable: true });
-    expect(await inWords('--verbose', 'breaker', '--trip')).toBe(0);
+    expect(await batonText('--verbose', 'breaker', '--trip')).toBe(0);
     expect(text).toMatch(/Could not send the alert: \w+: ./);
   });
   test('the stop needs no reason, sends an alert, and is recorded once', async () => {
     await enrolled();
     expect(await baton('breaker', '--trip')).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       frozen: true,
       stopped: true,
       last: 1,
@@ -85,18 +85,18 @@ describe('an operator stops all failovers', () => {
       { kind: 'trouble', subject: 'Baton: a person stopped all failovers' },
     ]);
     expect(await baton('breaker', '--trip', '--reason', reason)).toBe(0);
-    expect(told).toMatchObject({ stopped: false, last: 1, told: false });
+    expect(printedJson).toMatchObject({ stopped: false, last: 1, told: false });
     expect(notices).toHaveLength(1);
   });
   test('the output lists validators without a signer, and the command to run after the stop', async () => {
     await enrolled();
     await put({ pk: 'lease#hub-1', ...fencing() });
-    await inWords('breaker', '--trip');
+    await batonText('breaker', '--trip');
     expect(text).toContain(
       'Nobody signs for hub-1: the holder is fenced, or is being fenced, and no other node has received the key.',
     );
     expect(text).toContain('  after the stop: baton failover hub-1');
-    expect(await inWords('breaker', '--clear', '1', '--reason', reason)).toBe(0);
+    expect(await batonText('breaker', '--clear', '1', '--reason', reason)).toBe(0);
     expect(text).toContain('The breaker is closed: failovers may start.');
     expect(text).toContain('  next: baton failover hub-1');
   });
@@ -104,7 +104,7 @@ describe('an operator stops all failovers', () => {
     await enrolled();
     await put({ pk: 'breaker#suspicions', last: 0, found: [] });
     expect(await baton('breaker', '--trip')).toBe(0);
-    expect(told).toMatchObject({ frozen: true, stopped: false, last: null });
+    expect(printedJson).toMatchObject({ frozen: true, stopped: false, last: null });
   });
   test('is refused with an overlong reason, and without a table', async () => {
     await enrolled();
@@ -125,19 +125,19 @@ describe('failovers that are held back', () => {
     await limits().count('cometbft hub', { execution, nowMs });
     await limits().markNotified('cometbft hub', { telling: { id: 'one', by: 'limit' }, nowMs });
     executions.set(execution, { found: { status: 'SUCCEEDED' }, events: [] });
-    await inWords('breaker');
+    await batonText('breaker');
     expect(text.split('\n').slice(1, 5)).toEqual([
       'cometbft hub: 1 failover started without a person within an hour, and 1 may. The rest is held back.',
       `  ${execution}: SUCCEEDED`,
       '  first: check the vantages. If a moved validator signs now (SUCCEEDED), they were right',
       '  to let the rest start: baton breaker --lift hub-1',
     ]);
-    await inWords('status');
+    await batonText('status');
     expect(text).toMatch(
       /^Failovers of cometbft hub are held back: too many would start automatically\.\n {2}next: baton breaker\n/,
     );
     await baton('breaker');
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       chains: [
         {
           chain: 'cometbft hub',
@@ -153,19 +153,19 @@ describe('failovers that are held back', () => {
     expect(await baton('breaker', '--lift', 'hub-1')).toBe(2);
     expect(await baton('breaker', '--lift', 'hub-7', '--reason', reason)).toBe(2);
     expect(await baton('breaker', '--lift', 'hub-1', '--reason', reason)).toBe(0);
-    expect(told).toEqual({
+    expect(printedJson).toEqual({
       lifted: 'cometbft hub',
       by: robin,
       reason,
       untilMs: nowMs + 3_600_000,
     });
-    await inWords('breaker');
+    await batonText('breaker');
     expect(text).toContain('all may until 2023-11-14 23:13:20 UTC');
   });
   test('report a corrupt count, and the limit can still be lifted', async () => {
     await enrolled();
     await put({ pk: 'breaker#starts#cometbft hub', version: 'x' });
-    expect(await inWords('breaker')).toBe(0);
+    expect(await batonText('breaker')).toBe(0);
     expect(text).toContain(
       'cometbft hub: no failover starts automatically, because the hourly count cannot be read: breaker#starts#cometbft hub',
     );

@@ -6,11 +6,11 @@ import {
   client,
   enrolled,
   hub,
-  inWords,
+  batonText,
   records,
   stopTable,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { robin } from '../../support/core.ts';
@@ -26,7 +26,7 @@ describe('the breaker', () => {
   test('is closed at first, and every command shows that', async () => {
     await enrolled();
     expect(await baton('breaker')).toBe(0);
-    expect(told).toEqual({
+    expect(printedJson).toEqual({
       frozen: false,
       sentence: null,
       open: [],
@@ -36,27 +36,27 @@ describe('the breaker', () => {
       chains: [],
     });
     await baton('status');
-    expect(told).toMatchObject({ frozen: null });
+    expect(printedJson).toMatchObject({ frozen: null });
     expect(await baton('breaker', '--clear', '1', '--reason', reason)).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'BreakerChanged', fix: 'baton breaker' } });
+    expect(printedJson).toMatchObject({ error: { code: 'BreakerChanged', fix: 'baton breaker' } });
   });
   test('shows the reason for a freeze in status, explain and doctor', async () => {
     await enrolled();
     await suspect();
-    expect(await inWords('breaker')).toBe(0);
+    expect(await batonText('breaker')).toBe(0);
     expect(text).toContain(frozen);
     expect(text).toContain('  then:  baton breaker --clear 1');
     expect(text).not.toContain('--reason');
-    await inWords('status');
+    await batonText('status');
     expect(text.split('\n').slice(0, 2)).toEqual([
       `${frozen} No failover starts and no key is released. Holders keep signing.`,
       '  next: baton breaker',
     ]);
-    await inWords('explain', 'gates', 'hub-1');
+    await batonText('explain', 'gates', 'hub-1');
     expect(text).toContain(`breaker: ${frozen}; required: closed`);
     expect(await baton('doctor', 'hub-1')).toBe(7);
     expect(
-      (told['findings'] as { check: string }[]).find(({ check }) => check === 'breaker'),
+      (printedJson['findings'] as { check: string }[]).find(({ check }) => check === 'breaker'),
     ).toMatchObject({
       state: 'fail',
       next: 'baton breaker',
@@ -74,13 +74,13 @@ describe('the breaker', () => {
       clearance: undefined,
     });
     expect(await baton('breaker', '--clear', '2', '--reason', reason)).toBe(0);
-    expect(told).toEqual({ frozen: false, cleared: 2, by: robin, reason, halfway: [] });
-    await inWords('breaker');
+    expect(printedJson).toEqual({ frozen: false, cleared: 2, by: robin, reason, halfway: [] });
+    await batonText('breaker');
     expect(text).toContain('The breaker is closed: failovers may start.');
     expect(text).toContain(`  cleared through 2 by ${robin}, 2023-11-14 22:13:20 UTC: ${reason}`);
     await suspect();
     expect(await baton('breaker')).toBe(0);
-    expect(told).toMatchObject({ frozen: true, last: 3 });
+    expect(printedJson).toMatchObject({ frozen: true, last: 3 });
   });
   test('is open if its item is corrupt, and cannot be cleared', async () => {
     await enrolled();
@@ -91,7 +91,7 @@ describe('the breaker', () => {
       }),
     );
     expect(await baton('breaker')).toBe(0);
-    expect(told).toMatchObject({ frozen: true, last: null });
+    expect(printedJson).toMatchObject({ frozen: true, last: null });
     expect(await baton('breaker', '--clear', '0', '--reason', reason)).toBe(4);
   });
   test('does not count as closed if it cannot be read', async () => {

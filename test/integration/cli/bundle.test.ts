@@ -11,10 +11,10 @@ import {
   dir,
   enrolled,
   hub,
-  inWords,
+  batonText,
   records,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { alex, amber, birch, proof, robin, t } from '../../support/core.ts';
@@ -35,7 +35,13 @@ describe('bundle', () => {
   test('contains everything that is known about the execution', async () => {
     await seedIncident();
     const { records: all, file, last } = await writeBundle();
-    expect(told).toEqual({ validator: 'hub-1', execution: name, file, records: all.length, last });
+    expect(printedJson).toEqual({
+      validator: 'hub-1',
+      execution: name,
+      file,
+      records: all.length,
+      last,
+    });
     expect(findRecords(all, 'bundle')).toEqual([
       { madeBy: robin, madeAtMs: expect.any(Number) as number, version: '0.1.0' },
     ]);
@@ -125,7 +131,7 @@ describe('bundle', () => {
     const file = join(dir, 'two.jsonl');
     writeFileSync(file, 'mine', { mode: 0o644 });
     expect(await baton('bundle', name, '--out', file)).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { code: 'InputInvalid', field: '--out', message: `${file} already exists` },
     });
     expect(readFileSync(file, 'utf8')).toBe('mine');
@@ -173,7 +179,7 @@ describe('bundle', () => {
 
 describe('verify-bundle', () => {
   const states = (): string[] =>
-    (told['claims'] as { claim: string; state: string }[]).map(
+    (printedJson['claims'] as { claim: string; state: string }[]).map(
       ({ claim, state }) => `${claim} ${state}`,
     );
   /** Writes a bundle of altered records, with correct hashes. */
@@ -194,10 +200,10 @@ describe('verify-bundle', () => {
   test('says what it proves and what it does not', async () => {
     await seedIncident();
     const { file, last } = await writeBundle();
-    expect(await inWords('verify-bundle', file)).toBe(0);
+    expect(await batonText('verify-bundle', file)).toBe(0);
     expect(text).toContain('It proves that the records agree with each other, and nothing more');
     expect(text).toContain('It does not prove who wrote it');
-    expect(await inWords('verify-bundle', file, '--expect', last)).toBe(0);
+    expect(await batonText('verify-bundle', file, '--expect', last)).toBe(0);
     expect(text).toContain('It proves that no record was changed, removed, moved or added');
     expect(await baton('verify-bundle', file, '--expect', last)).toBe(0);
     expect(states()).toEqual([
@@ -235,15 +241,15 @@ describe('verify-bundle', () => {
     await seedIncident();
     const { file, content } = await writeBundle();
     expect(await baton('verify-bundle', file, '--expect', '0'.repeat(64))).toBe(8);
-    expect(told).toMatchObject({ ok: false, expected: false });
+    expect(printedJson).toMatchObject({ ok: false, expected: false });
     writeFileSync(file, content.replace('"by":"arn:', '"by":"xrn:'));
     expect(await baton('verify-bundle', file)).toBe(8);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       ok: false,
       broken: { why: 'its content does not match its hash' },
       claims: [],
     });
-    expect(await inWords('verify-bundle', file)).toBe(8);
+    expect(await batonText('verify-bundle', file)).toBe(8);
     expect(text).toMatch(/^BROKEN: .* is not what was written\.\n {2}Line \d+: its content/);
     expect(await baton('verify-bundle', join(dir, 'nowhere'))).toBe(2);
     expect(await baton('verify-bundle', dir)).toBe(2);

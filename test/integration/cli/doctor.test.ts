@@ -11,12 +11,12 @@ import {
   client,
   enrolled,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   stopTable,
   text,
-  told,
+  printedJson,
   useCli,
   parameters,
 } from '../../support/cli-bench.ts';
@@ -45,7 +45,7 @@ const enrolHealthy = async (alive: readonly (typeof amber)[] = [amber, birch]): 
   for (const node of [amber, birch]) await reportClient(node, '0.38.19', 'off');
   set({ onSleep: () => writeReports(alive) });
 };
-const findings = (): Finding[] => told['findings'] as Finding[];
+const findings = (): Finding[] => printedJson['findings'] as Finding[];
 const checksInState = (state: string): string[] =>
   findings()
     .filter((one) => one.state === state)
@@ -64,7 +64,7 @@ describe('doctor', () => {
       checksInState('unchecked'),
       checksInState('warn'),
     ]).toEqual([[], [], [], ['alert-test', 'drill', 'fences']]);
-    expect(told['counts']).toEqual({ ok: 35, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
+    expect(printedJson['counts']).toEqual({ ok: 35, warn: 3, fail: 0, unknown: 0, unchecked: 0 });
     expect(await new LeaseStore({ client, table: 'baton' }).read(hub)).toEqual(before);
   });
   test('warns about an untested client, and fails a setting that stops a standby', async () => {
@@ -175,10 +175,10 @@ describe('doctor', () => {
   });
   test('prints its findings as text', async () => {
     await enrolHealthy([amber]);
-    await inWords('doctor', 'hub-1');
+    await batonText('doctor', 'hub-1');
     expect(text).toMatch(/^fail /);
     expect(text).not.toMatch(/^ok /m);
-    expect(await inWords('doctor', 'hub-1', '--all')).toBe(7);
+    expect(await batonText('doctor', 'hub-1', '--all')).toBe(7);
     const lines = text.split('\n');
     expect(lines).toContain('ok           hub-1 guard amber             Its guard is alive.');
     expect(lines).toContain(
@@ -202,7 +202,7 @@ describe('doctor', () => {
       sinceMs: 0,
     };
     set({ look: { alarms: async () => [alarm], document: async () => null } });
-    await inWords('doctor');
+    await batonText('doctor');
     expect(text).toMatch(
       /Firing now: baton-GuardSilent\. Missing: .*\n.*docs\/runbooks\/GuardSilent\.md/,
     );

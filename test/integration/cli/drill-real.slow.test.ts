@@ -12,13 +12,13 @@ import {
   hub,
   inputs,
   interruptNow,
-  inWords,
+  batonText,
   listed,
   records,
   set,
   started,
   text,
-  told,
+  printedJson,
   typed,
   useCli,
 } from '../../support/cli-bench.ts';
@@ -125,7 +125,7 @@ describe('the two legs', () => {
       { validator: 'hub-1', kind: 'switchover', cause },
       { validator: 'hub-1', kind: 'switchover', to: amber, cause },
     ]);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       ok: true,
       holder: amber,
       open: null,
@@ -145,7 +145,7 @@ describe('the two legs', () => {
   });
   test('are announced first, with a prompt for the validator’s id', async () => {
     typed.word = 'hub-1';
-    expect(await inWords('drill', '--real', '--validator', 'hub-1', '--to', 'birch')).toBe(0);
+    expect(await batonText('drill', '--real', '--validator', 'hub-1', '--to', 'birch')).toBe(0);
     expect(text).toContain('This moves the real validator hub-1 from amber');
     expect(text).toContain('up to 1 missed duty each way');
     expect(text).toContain('there: ');
@@ -156,7 +156,7 @@ describe('the two legs', () => {
     for (const input of ['', 'y', 'hub-2']) {
       typed.word = input;
       expect(await drill()).toBe(4);
-      expect(told).toMatchObject({
+      expect(printedJson).toMatchObject({
         error: { code: 'DrillRefused', message: 'it was not confirmed' },
       });
     }
@@ -251,12 +251,14 @@ describe('nothing is started', () => {
   test.each(cases)('%s', async (_, before, options, code, message) => {
     await before();
     expect(await drill('--yes', ...options)).toBe(code);
-    expect(told).toMatchObject({ error: { message: expect.stringContaining(message) as string } });
+    expect(printedJson).toMatchObject({
+      error: { message: expect.stringContaining(message) as string },
+    });
     expect(started).toEqual([]);
   });
   test('without a validator, or if its options are used without --real', async () => {
     expect(await baton('drill', '--real')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--validator' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--validator' } });
     for (const [option, ...value] of [
       ['--yes'],
       ['--validator', 'hub-1'],
@@ -264,7 +266,7 @@ describe('nothing is started', () => {
       ['--window', '03:00-05:00'],
     ]) {
       expect(await baton('drill', String(option), ...value)).toBe(2);
-      expect(told).toMatchObject({
+      expect(printedJson).toMatchObject({
         error: { message: `${option} is of --real, which was not given` },
       });
     }
@@ -275,7 +277,7 @@ describe('it stops and reports the current state', () => {
   test('when the first leg is refused', async () => {
     set({ onStart: failWith('Denied') });
     expect(await drill('--yes')).toBe(6);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       ok: false,
       holder: amber,
       why: 'The move to the standby failed: Denied. As it says.',
@@ -291,7 +293,7 @@ describe('it stops and reports the current state', () => {
       },
     });
     expect(await drill('--yes')).toBe(6);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       holder: birch,
       why: 'The validator moved, but the execution ended RejoinFailed. It stays on the new node.',
     });
@@ -304,7 +306,7 @@ describe('it stops and reports the current state', () => {
         set({ onSleep: () => writeReports([birch]) });
       },
     });
-    expect(await inWords('drill', '--real', '--validator', 'hub-1', '--yes')).toBe(6);
+    expect(await batonText('drill', '--real', '--validator', 'hub-1', '--yes')).toBe(6);
     expect(text).toContain(
       'amber has not become a ready standby: its guard is silent. It stays where it is.',
     );
@@ -320,7 +322,7 @@ describe('it stops and reports the current state', () => {
       },
     });
     expect(await drill('--yes')).toBe(6);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       holder: birch,
       why: 'The move back did not start: hub-1 is paused by kim: Enough.',
       next: 'baton resume hub-1   (then: baton switchover hub-1 --to amber --reason drill)',
@@ -332,7 +334,7 @@ describe('it stops and reports the current state', () => {
         started.length === 1 ? executeMove(name, input) : failWith('Expired')(name),
     });
     expect(await drill('--yes')).toBe(6);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       holder: birch,
       legs: [{ status: 'SUCCEEDED' }, { status: 'FAILED', error: 'Expired' }],
       why: 'The move back ended Expired. As it says.',
@@ -349,13 +351,13 @@ describe('it stops and reports the current state', () => {
         started.length === 0 ? writeReports() : Promise.reject(new Error('aborted')),
     });
     expect(await drill('--yes')).toBe(6);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       ok: false,
       open: started[0],
       why: 'Interrupted: this command starts nothing more.',
       holder: amber,
     });
-    expect(told['next']).toBe(
+    expect(printedJson['next']).toBe(
       `baton explain ${started[0]}   (to go back when it has ended: baton switchover hub-1 --to ${amber} --reason drill)`,
     );
     expect(started.length).toBe(1);

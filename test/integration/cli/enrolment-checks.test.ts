@@ -9,13 +9,13 @@ import {
   enrolled,
   file,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   started,
   statement,
   text,
-  told,
+  printedJson,
   typed,
   useCli,
 } from '../../support/cli-bench.ts';
@@ -66,7 +66,7 @@ describe('an enrolment', () => {
     await seal();
     advancingChain(() => 'signing');
     expect(await baton('apply', validators(), ...enrolling)).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'HolderSigns',
         message: expect.stringMatching(
@@ -108,7 +108,7 @@ describe('an enrolment', () => {
         ...enrolling,
       ),
     ).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'HolderSigns' } });
+    expect(printedJson).toMatchObject({ error: { code: 'HolderSigns' } });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
   });
   test('proceeds if the old signer was just stopped and the chain has advanced without it', async () => {
@@ -135,7 +135,7 @@ describe('an enrolment', () => {
   });
   test('on an unobservable chain depends on the operator’s statement, after a warning', async () => {
     await seal();
-    expect(await inWords('apply', validators(), ...enrolling)).toBe(0);
+    expect(await batonText('apply', validators(), ...enrolling)).toBe(0);
     const warningIndex = text.indexOf(
       '! hub-1: the chain cannot confirm that nobody signs with this key.',
     );
@@ -145,7 +145,7 @@ describe('an enrolment', () => {
   test('on a halted chain does too', async () => {
     await seal();
     advancingChain(() => 'halted');
-    expect(await inWords('apply', validators(), ...enrolling)).toBe(0);
+    expect(await batonText('apply', validators(), ...enrolling)).toBe(0);
     expect(text).toContain('The chain has halted.');
   });
   test.each([
@@ -155,12 +155,12 @@ describe('an enrolment', () => {
   ])('with one of Baton’s example statements is refused: %s', async (example) => {
     await seal();
     expect(await baton('apply', validators(), '--yes', '--attest', example)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--attest' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--attest' } });
     await expectNothingWritten();
   });
   test('with the command that plan prints prompts for the statement', async () => {
     await seal();
-    await inWords('plan', validators());
+    await batonText('plan', validators());
     const line = /next: baton (apply .*)/.exec(text)?.[1] ?? '';
     expect(line).toMatch(/^apply \S+ --plan [0-9a-f]{12}$/);
     expect(await baton(...line.split(' '), '--yes')).toBe(2);
@@ -177,12 +177,12 @@ describe('the sign state of another chain', () => {
   const height = 25_000_000;
   test('is not enrolled without a warning that shows the downtime', async () => {
     await seal('--state', stateFile(height));
-    await inWords('plan', validators());
+    await batonText('plan', validators());
     expect(text).toContain(
       '! The sealed sign state is far above the head. hub-1 would sign nothing until the chain is at 25,000,000, for about 4.8 years',
     );
     expect(await baton('apply', validators(), ...enrolling)).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'InputInvalid',
         field: '--accept-floor',
@@ -212,7 +212,7 @@ describe('the sign state of another chain', () => {
     await enrolled();
     const vault = await records().readVault(hub);
     expect(await seal('--replace', '--state', stateFile(height))).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--accept-floor' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--accept-floor' } });
     expect(await records().readVault(hub)).toEqual(vault);
     expect(
       await seal('--replace', '--state', stateFile(height), '--accept-floor', String(height)),
@@ -222,7 +222,7 @@ describe('the sign state of another chain', () => {
   test('far below the head gives a warning, and the head is used', async () => {
     await seal('--state', stateFile(7));
     set({ head: 9_000_000 });
-    expect(await inWords('apply', validators(), ...enrolling)).toBe(0);
+    expect(await batonText('apply', validators(), ...enrolling)).toBe(0);
     expect(text).toContain(
       '! hub-1: the sealed sign state ends at 7, and the chain is at 9,000,000',
     );
@@ -242,12 +242,12 @@ describe('another chain for an enrolled validator', () => {
     await onOld();
     set({ head: 9 });
     const path = validators(relaunched);
-    await inWords('plan', path);
+    await batonText('plan', path);
     expect(text).toContain(
       '! This is another chain, and a floor never falls. hub-1 would sign nothing until the chain is at 9,000,002, for about 1.7 years',
     );
     expect(await baton('apply', path, '--yes')).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         field: '--accept-floor',
         fix: expect.stringContaining('docs/new-chain.md') as string,
@@ -274,12 +274,12 @@ describe('another chain for an enrolled validator', () => {
       one['chain'] = { kind: 'near', chainId: 'mainnet', accountId: 'hub.pool.near' };
     };
     expect(await baton('apply', validators(near), '--yes')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
+    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
     // Only the watermark check can refuse a key that the first release sealed without its public
     // key.
     await records().writeVault(hub, { box: 'Ym94', dataKey: 'a2V5' });
     expect(await baton('apply', validators(near), '--yes')).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { message: expect.stringContaining('a floor of another kind of chain') as string },
     });
   });
@@ -304,7 +304,7 @@ describe('a machine that is reported lost', () => {
     await loseAmber();
     advancingChain(() => 'signing');
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'HolderSigns',
         message: expect.stringMatching(

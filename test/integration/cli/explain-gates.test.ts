@@ -5,12 +5,12 @@ import {
   enrolled,
   executions,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   started,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { amber, birch, reportOf, robin } from '../../support/core.ts';
@@ -36,7 +36,7 @@ describe('explain gates', () => {
     await enrolled();
     keepGuardsAlive();
     await records().pause(hub, { by: robin, reason: 'Upgrade.', atMs: 1 });
-    expect(await inWords('explain', 'gates', 'hub-1')).toBe(0);
+    expect(await batonText('explain', 'gates', 'hub-1')).toBe(0);
     const lines = text.trimEnd().split('\n');
     expect(lines[0]).toBe(
       'hub-1: what Assess would see now, and what each kind of request requires',
@@ -62,12 +62,14 @@ describe('explain gates', () => {
     });
     keepGuardsAlive();
     expect(await baton('explain', 'gates', 'hub-1')).toBe(0);
-    expect((told['requests'] as { code: string | null }[]).map(({ code }) => code)).toEqual([
+    expect((printedJson['requests'] as { code: string | null }[]).map(({ code }) => code)).toEqual([
       'Watching',
       null,
       null,
     ]);
-    expect((told['gates'] as { gate: string }[]).find(({ gate }) => gate === 'mode')).toEqual({
+    expect(
+      (printedJson['gates'] as { gate: string }[]).find(({ gate }) => gate === 'mode'),
+    ).toEqual({
       gate: 'mode',
       node: null,
       seen: 'watch',
@@ -78,7 +80,7 @@ describe('explain gates', () => {
   test('shows one precondition for a validator that is not enrolled', async () => {
     await enrolled();
     expect(await baton('explain', 'gates')).toBe(2);
-    expect(told).toMatchObject({ error: { message: 'explain gates needs a validator' } });
+    expect(printedJson).toMatchObject({ error: { message: 'explain gates needs a validator' } });
     expect(await baton('explain', 'gates', 'hub-9')).toBe(2);
   });
 });
@@ -109,7 +111,7 @@ describe('explain of an execution', () => {
         gates: [precondition, { ...precondition, gate: 'synced', node: birch, verdict: 'open' }],
       }),
     );
-    expect(await inWords('explain', name)).toBe(0);
+    expect(await batonText('explain', name)).toBe(0);
     expect(text).toContain(
       [
         'What Assess looked at:',
@@ -119,7 +121,7 @@ describe('explain of an execution', () => {
       ].join('\n'),
     );
     await baton('explain', name);
-    expect(told).toMatchObject({ gates: [precondition, { gate: 'synced' }] });
+    expect(printedJson).toMatchObject({ gates: [precondition, { gate: 'synced' }] });
   });
   test.each([
     '{"sentence":"An older version."}',
@@ -128,6 +130,6 @@ describe('explain of an execution', () => {
   ])('shows none if the output of Assess is %s', async (output) => {
     assessed(output);
     await baton('explain', name);
-    expect(told).toMatchObject({ gates: null });
+    expect(printedJson).toMatchObject({ gates: null });
   });
 });

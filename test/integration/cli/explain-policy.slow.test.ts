@@ -4,11 +4,11 @@ import {
   baton,
   enrolled,
   hub,
-  inWords,
+  batonText,
   records,
   started,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { amber, birch, configOf, robin } from '../../support/core.ts';
@@ -16,7 +16,7 @@ import { amber, birch, configOf, robin } from '../../support/core.ts';
 useCli();
 
 const outcomes = (): unknown[] =>
-  (told['outcomes'] as { code: string | null; asksPeople: boolean }[]).map(
+  (printedJson['outcomes'] as { code: string | null; asksPeople: boolean }[]).map(
     ({ code, asksPeople }) => code ?? asksPeople,
   );
 const now = 1_700_000_000_000;
@@ -25,7 +25,7 @@ describe('explain policy', () => {
   test('shows what Assess would decide, and starts nothing', async () => {
     await enrolled();
     alive([amber, birch]);
-    expect(await inWords('explain', 'policy', 'hub-1')).toBe(0);
+    expect(await batonText('explain', 'policy', 'hub-1')).toBe(0);
     expect(text.split('\n')).toEqual([
       'hub-1',
       '  at stake on cometbft, when it does not sign: Jailed after about 95 % of a window of blocks is missed (cosmoshub-4: 10,000 blocks, some 16 hours), ' +
@@ -63,7 +63,7 @@ describe('explain policy', () => {
       };
     });
     alive([amber, birch]);
-    expect(await inWords('explain', 'policy', 'hub-1')).toBe(0);
+    expect(await batonText('explain', 'policy', 'hub-1')).toBe(0);
     expect(text).toContain(
       '    lapsed assumes: Clocks are true enough.\n    attested assumes: People tell the truth here.\n',
     );
@@ -77,11 +77,11 @@ describe('explain policy', () => {
     await records().addHistory(hub, { execution: 'one', atMs: now - 60_000 });
     expect(await baton('explain', 'policy', 'hub-1')).toBe(0);
     expect(outcomes()).toEqual(['CoolDown', true, true]);
-    expect(told).toMatchObject({ failoversWithinADay: 1, verdict: 'healthy' });
+    expect(printedJson).toMatchObject({ failoversWithinADay: 1, verdict: 'healthy' });
     alive([amber]);
     await baton('explain', 'policy', 'hub-1');
     expect(outcomes()).toEqual(['CoolDown', 'CandidateNotReady', 'CandidateNotReady']);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       nodes: [
         { name: 'amber', notReady: null },
         { name: 'birch', notReady: 'its guard is silent' },
@@ -98,7 +98,7 @@ describe('explain policy', () => {
       paged: false,
     });
     await records().pause(hub, { by: robin, reason: 'Upgrade.', atMs: now, untilMs: now + 1 });
-    await inWords('explain', 'policy', 'hub-1');
+    await batonText('explain', 'policy', 'hub-1');
     expect(text).toContain(
       `  pause: by ${robin}: Upgrade.; verdict of the watch: suspect; failovers within a day: 0\n`,
     );
@@ -106,22 +106,22 @@ describe('explain policy', () => {
     expect(text).toContain('  next: baton resume hub-1\n');
     await records().pause(hub, { by: robin, reason: 'Upgrade.', atMs: now, untilMs: now });
     await baton('explain', 'policy', 'hub-1');
-    expect(told).toMatchObject({ paused: null });
+    expect(printedJson).toMatchObject({ paused: null });
   });
   test('handles a validator that is not configured, and one that is not enrolled', async () => {
     expect(await baton('explain', 'policy', 'hub-1')).toBe(2);
     await records().writeConfig(configOf());
     expect(await baton('explain', 'policy', 'hub-1')).toBe(0);
     expect(outcomes()).toEqual(['LeaseMissing', 'LeaseMissing', 'LeaseMissing']);
-    expect(told).toMatchObject({ lease: null });
+    expect(printedJson).toMatchObject({ lease: null });
   });
   test('needs a validator, unlike explain of an execution', async () => {
     expect(await baton('explain', 'policy')).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { message: 'explain policy needs a validator', field: 'VALIDATOR' },
     });
     expect(await baton('explain', 'hub-1.t1.x', 'hub-1')).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { message: 'explain takes one execution, not hub-1 too' },
     });
     expect(await baton('explain', 'hub-1.t1.x')).toBe(0);

@@ -3,10 +3,10 @@ import {
   alive,
   baton,
   enrolled,
-  inWords,
+  batonText,
   set,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { amber, birch } from '../../support/core.ts';
@@ -17,15 +17,15 @@ test('prints the head plus a margin, in each signer format of the chain', async 
   await enrolled();
   alive([birch]);
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(0);
-  expect(told).toEqual({
+  expect(printedJson).toEqual({
     validator: 'hub-1',
     format: 'cometbft',
     watermark: { kind: 'consensus', height: 102, round: 2_147_483_647, step: 3 },
     state: { height: '102', round: 2_147_483_647, step: 3 },
   });
   await baton('export-state', 'hub-1', '--format', 'horcrux');
-  expect(told['state']).toEqual({ height: '102', round: '2147483647', step: 3 });
-  expect(await inWords('export-state', 'hub-1', '--format', 'tmkms')).toBe(0);
+  expect(printedJson['state']).toEqual({ height: '102', round: '2147483647', step: 3 });
+  expect(await batonText('export-state', 'hub-1', '--format', 'tmkms')).toBe(0);
   expect(text).toBe(
     '{\n  "height": "102",\n  "round": "2147483647",\n  "step": 2,\n  "block_id": null\n}\n',
   );
@@ -35,7 +35,7 @@ test('is refused while the holder signs', async () => {
   await enrolled();
   alive([amber, birch]);
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(4);
-  expect(told).toMatchObject({
+  expect(printedJson).toMatchObject({
     error: {
       code: 'HolderSigns',
       message:
@@ -48,13 +48,13 @@ test('prints nothing if the watermark is unknown', async () => {
   await enrolled();
   set({ head: null });
   expect(await baton('export-state', 'hub-1', '--format', 'cometbft')).toBe(4);
-  expect(told).toMatchObject({ error: { code: 'WatermarkUnknown' } });
+  expect(printedJson).toMatchObject({ error: { code: 'WatermarkUnknown' } });
 });
 
 test('refuses a format that the chain does not have', async () => {
   await enrolled();
   expect(await baton('export-state', 'hub-1', '--format', 'eip3076')).toBe(2);
-  expect(told).toMatchObject({
+  expect(printedJson).toMatchObject({
     error: {
       code: 'InputInvalid',
       message: '--format is "eip3076": expected cometbft, horcrux, tmkms',

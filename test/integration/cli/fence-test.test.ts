@@ -13,7 +13,7 @@ import {
   hub,
   set,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { configOf, robin } from '../../support/core.ts';
@@ -51,7 +51,7 @@ test('has the stack run the test, and prints the results', async () => {
   recordOnRun();
   expect(await baton('fence-test')).toBe(0);
   expect(fenceTestRequests).toEqual([{ by: robin }]);
-  expect(told).toMatchObject({ ok: true, validators: [{ validator: 'hub-1', ok: true }] });
+  expect(printedJson).toMatchObject({ ok: true, validators: [{ validator: 'hub-1', ok: true }] });
   expect(await baton('fence-test', 'hub-1', '--node', 'birch')).toBe(0);
   expect(fenceTestRequests[1]).toEqual({ by: robin, validator: 'hub-1', node: 'birch' });
 });
@@ -59,14 +59,14 @@ test('a failed fence exits with 7 and names the runbook, and status and doctor r
   await enrolled();
   recordOnRun('PowerUnreachable');
   expect(await baton('fence-test', 'hub-1')).toBe(7);
-  expect(told).toMatchObject({ ok: false });
+  expect(printedJson).toMatchObject({ ok: false });
   const message =
     '2 of 4 fences failed their last test: amber powered-off (PowerUnreachable), birch powered-off (PowerUnreachable).';
   await baton('status');
-  expect(told).toMatchObject({ validators: [{ fences: { ok: false, sentence: message } }] });
+  expect(printedJson).toMatchObject({ validators: [{ fences: { ok: false, sentence: message } }] });
   await baton('doctor', 'hub-1');
   expect(
-    (told['findings'] as { check: string }[]).find(({ check }) => check === 'fences'),
+    (printedJson['findings'] as { check: string }[]).find(({ check }) => check === 'fences'),
   ).toMatchObject({
     state: 'fail',
     sentence: message,
@@ -77,7 +77,7 @@ test('an old or missing test is a warning', async () => {
   await enrolled();
   await baton('doctor', 'hub-1');
   const fences = () =>
-    (told['findings'] as { check: string; state: string }[]).find(
+    (printedJson['findings'] as { check: string; state: string }[]).find(
       ({ check }) => check === 'fences',
     );
   expect(fences()).toMatchObject({

@@ -8,7 +8,7 @@ import {
   enrolled,
   hub,
   inputs,
-  inWords,
+  batonText,
   notices,
   text,
   useCli,
@@ -46,7 +46,7 @@ test.each(['status', 'status hub-1', 'doctor', 'breaker', '--json status'])(
         { number: 1, kind: 'slashed', validator: hub, what: forged, by: `arn:${forged}`, atMs: 1 },
       ],
     });
-    await inWords(...command.split(' '));
+    await batonText(...command.split(' '));
     expectInert(text);
     expect(text).not.toContain('LeaseInvalid');
   },
@@ -54,7 +54,7 @@ test.each(['status', 'status hub-1', 'doctor', 'breaker', '--json status'])(
 
 test('a reason reaches the workflow and notifications as a single line', async () => {
   await enrolled();
-  await inWords('failover', 'hub-1', '--reason', forged, '--no-wait');
+  await batonText('failover', 'hub-1', '--reason', forged, '--no-wait');
   expectInert((inputs[0]?.['cause'] as { reason: string }).reason);
   expectInert(
     executionInput.parse({
@@ -63,7 +63,7 @@ test('a reason reaches the workflow and notifications as a single line', async (
       cause: { kind: 'alarm', by: 'a', reason: forged },
     }).cause.reason,
   );
-  await inWords('breaker', '--trip', '--reason', forged);
+  await batonText('breaker', '--trip', '--reason', forged);
   expectInert(notices[0]?.message ?? '');
 });
 

@@ -12,11 +12,11 @@ import {
   dynamo,
   enrolled,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   text,
-  told,
+  printedJson,
   typed,
   useCli,
 } from '../../support/cli-bench.ts';
@@ -65,7 +65,7 @@ describe('before adoption', () => {
   ])('gate %s is refused, even when every node uses the table', async (...args) => {
     await restoredWith(amber, birch);
     expect(await baton('gate', ...args)).toBe(4);
-    expect(told).toMatchObject(refused);
+    expect(printedJson).toMatchObject(refused);
     expect(await readArbiter()).toMatchObject({ phase: 'open', version: 1 });
     expect(await new MemberStore(table()).readAdmission(hub, amber)).toBe(undefined);
   });
@@ -78,7 +78,7 @@ describe('before adoption', () => {
 describe('adopt-table', () => {
   test('adopts nothing while a node may use the previous table', async () => {
     const path = await restoredWith(amber);
-    expect(await inWords('adopt-table', path, '--yes')).toBe(4);
+    expect(await batonText('adopt-table', path, '--yes')).toBe(4);
     expect(text).toContain('uses ANOTHER table');
     expect(text).toContain(`start the guard of birch with this table, then: baton adopt-table`);
     expect(await readArbiter()).toMatchObject({ watermark: upTo(102) });
@@ -87,7 +87,7 @@ describe('adopt-table', () => {
   test('raises the arbiter above the head once, and each member is then added again', async () => {
     const path = await restoredWith(amber, birch);
     expect(await baton('adopt-table', path, '--yes')).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       adopted: true,
       validators: [{ next: 'baton gate add hub-1 amber && baton gate add hub-1 birch' }],
     });
@@ -97,12 +97,12 @@ describe('adopt-table', () => {
     const members = new MemberStore(table());
     expect(await members.readAdmission(hub, amber)).toEqual({ table: await readTableId() });
     expect(await members.read(hub, amber)).toMatchObject({ version: 2 });
-    await inWords('gate', 'add', 'hub-1', 'amber');
+    await batonText('gate', 'add', 'hub-1', 'amber');
     expect(text).toContain('already');
 
     set({ head: 300 });
     expect(await baton('adopt-table', path, '--yes')).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       adopted: false,
       validators: [{ next: 'baton gate add hub-1 birch' }],
     });
@@ -138,7 +138,7 @@ describe('adopt-table', () => {
     const path = await restoredWith(amber, birch);
     set({ head: null });
     await baton('adopt-table', path, '--yes');
-    expect(told).toMatchObject({ error: { code: 'WatermarkUnknown' } });
+    expect(printedJson).toMatchObject({ error: { code: 'WatermarkUnknown' } });
     expect(await new TableCheck(table()).adoption()).toBe(undefined);
   });
   test('continues without a machine that an operator states is gone', async () => {
@@ -146,7 +146,7 @@ describe('adopt-table', () => {
     typed.word = birch;
     const gone = ['--without', 'birch', '--statement', 'birch was terminated with its disks'];
     expect(await baton('adopt-table', path, '--yes', ...gone)).toBe(0);
-    expect(told).toMatchObject({ validators: [{ next: 'baton gate add hub-1 amber' }] });
+    expect(printedJson).toMatchObject({ validators: [{ next: 'baton gate add hub-1 amber' }] });
     expect(await baton('gate', 'add', 'hub-1', 'amber')).toBe(0);
   });
   test('is needed again in a copy of the adopted table', async () => {
@@ -171,7 +171,7 @@ describe('a copy that DynamoDB does not mark as restored', () => {
     await withMembers();
     await report(birch, {}, 'previous');
     expect(await baton('gate', 'add', 'hub-1', 'amber')).toBe(4);
-    expect(told).toMatchObject(refused);
+    expect(printedJson).toMatchObject(refused);
   });
   test('must be adopted once a guard reports a void membership', async () => {
     const path = await withMembers();

@@ -10,12 +10,12 @@ import {
   enrolled,
   file,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   statement,
   stopTable,
-  told,
+  printedJson,
   typed,
   useCli,
 } from '../../support/cli-bench.ts';
@@ -53,7 +53,7 @@ describe('apply', () => {
       version: 1,
     });
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       validator: 'hub-1',
       phase: 'open',
       watermark: floor,
@@ -61,7 +61,7 @@ describe('apply', () => {
       nodes: [{ member: false }, { member: false }],
     });
     expect(await baton('apply', path, '--yes')).toBe(0);
-    expect(told).toMatchObject({ changes: [{ kind: 'unchanged' }], applied: false });
+    expect(printedJson).toMatchObject({ changes: [{ kind: 'unchanged' }], applied: false });
   });
   test('a change of its configuration leaves the arbiter alone', async () => {
     const path = await enrolled(activeActive);
@@ -76,7 +76,7 @@ describe('apply', () => {
       ),
     );
     expect(await baton('apply', path, '--yes')).toBe(0);
-    expect(told).toMatchObject({ changes: [{ kind: 'change' }], applied: true });
+    expect(printedJson).toMatchObject({ changes: [{ kind: 'change' }], applied: true });
     expect(await arbiter().read(hub)).toMatchObject({ watermark: signedWatermark, version: 2 });
   });
   test.each([
@@ -89,7 +89,7 @@ describe('apply', () => {
     await enrolled(of(before));
     const path = file('other.yaml', stringify(yaml(of(after))));
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'CustodyFixed', field: 'hub-1.custody' } });
+    expect(printedJson).toMatchObject({ error: { code: 'CustodyFixed', field: 'hub-1.custody' } });
     expect((await records().readConfig(hub))?.config.custody).toBe(before ?? 'release');
   });
   test('custody stays fixed even if the configuration is gone and only the other custody’s item remains', async () => {
@@ -100,7 +100,7 @@ describe('apply', () => {
     );
     const path = file('other.yaml', stringify(yaml(activeActive)));
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'CustodyFixed' } });
+    expect(printedJson).toMatchObject({ error: { code: 'CustodyFixed' } });
     expect(await arbiter().read(hub)).toBe(undefined);
   });
 });
@@ -130,12 +130,17 @@ describe('Ethereum', () => {
       });
     }
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
-    expect(told).toMatchObject({ phase: 'open', watermark: combined, signer: null, writes: 4 });
+    expect(printedJson).toMatchObject({
+      phase: 'open',
+      watermark: combined,
+      signer: null,
+      writes: 4,
+    });
     expect(await baton('apply', path, '--yes')).toBe(0);
-    expect(told).toMatchObject({ changes: [{ kind: 'unchanged' }], applied: false });
+    expect(printedJson).toMatchObject({ changes: [{ kind: 'unchanged' }], applied: false });
     typed.word = 'hub-1';
     expect(await baton('gate', 'close', 'hub-1')).toBe(0);
-    expect(told).toEqual({ validator: 'hub-1', closed: true, watermark: combined });
+    expect(printedJson).toEqual({ validator: 'hub-1', closed: true, watermark: combined });
     for (const key of keys) {
       expect(await arbiter().read(hub, undefined, `${key}vote`)).toMatchObject({ phase: 'closed' });
     }
@@ -150,7 +155,7 @@ describe('Ethereum', () => {
       }),
     );
     expect(await baton('gate', 'show', 'hub-1')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'ArbiterMissing' } });
+    expect(printedJson).toMatchObject({ error: { code: 'ArbiterMissing' } });
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(0);
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
   });
@@ -165,7 +170,7 @@ describe('Ethereum', () => {
       ),
     );
     expect(await baton('apply', path, '--yes', '--attest', statement)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'ConfigInvalid', field: 'hub-1.custody' } });
+    expect(printedJson).toMatchObject({ error: { code: 'ConfigInvalid', field: 'hub-1.custody' } });
   });
 });
 
@@ -173,7 +178,7 @@ describe('members', () => {
   test('join and leave while the others run, each time with the next version', async () => {
     await enrolled(activeActive);
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(0);
-    expect(told).toEqual({ validator: 'hub-1', node: birch, member: true });
+    expect(printedJson).toEqual({ validator: 'hub-1', node: birch, member: true });
     expect(await members().read(hub, birch)).toMatchObject({
       version: 1,
       sealed: { node: birch, term: 1 },
@@ -197,7 +202,7 @@ describe('members', () => {
       reportOf({ node: birch, signing: false, synced: false, distress: 'ArbiterSilent: x' }),
     );
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       watermark: signedWatermark,
       signer: amber,
       writes: 2,
@@ -218,7 +223,7 @@ describe('members', () => {
       return undefined;
     });
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'StaleTerm' } });
+    expect(printedJson).toMatchObject({ error: { code: 'StaleTerm' } });
     expect(await members().read(hub, birch)).toMatchObject({ version: 1, by: 'kim' });
   });
   test.each([
@@ -229,12 +234,12 @@ describe('members', () => {
   ])('%j is refused with %i, %s', async (args, code, name) => {
     await enrolled(activeActive);
     expect(await baton(...args)).toBe(code);
-    expect(told).toMatchObject({ error: { code: name } });
+    expect(printedJson).toMatchObject({ error: { code: name } });
   });
   test('a validator of custody release has none', async () => {
     await enrolled();
     expect(await baton('gate', 'show', 'hub-1')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: 'VALIDATOR' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: 'VALIDATOR' } });
   });
 });
 
@@ -243,19 +248,19 @@ describe('close', () => {
     await enrolled(activeActive);
     await claimDuty();
     expect(await baton('gate', 'close', 'hub-1')).toBe(4);
-    expect(told).toEqual({ validator: 'hub-1', closed: false, watermark: null });
+    expect(printedJson).toEqual({ validator: 'hub-1', closed: false, watermark: null });
     typed.word = 'hub-1';
     expect(await baton('gate', 'close', 'hub-1')).toBe(0);
-    expect(told).toEqual({ validator: 'hub-1', closed: true, watermark: signedWatermark });
+    expect(printedJson).toEqual({ validator: 'hub-1', closed: true, watermark: signedWatermark });
     expect(await baton('gate', 'close', 'hub-1', '--yes')).toBe(0);
     expect((await claimDuty()).outcome).toBe('refused');
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'ArbiterClosed' } });
+    expect(printedJson).toMatchObject({ error: { code: 'ArbiterClosed' } });
   });
   test('reports an unknown outcome if the table does not respond', async () => {
     await enrolled(activeActive);
     set({});
     await stopTable();
-    expect(await inWords('gate', 'close', 'hub-1', '--yes')).toBe(5);
+    expect(await batonText('gate', 'close', 'hub-1', '--yes')).toBe(5);
   });
 });

@@ -5,10 +5,10 @@ import {
   enrolled,
   executions,
   hub,
-  inWords,
+  batonText,
   records,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 
@@ -23,7 +23,7 @@ const fence = (id: number, output: unknown) => ({
 });
 const atMs = 1_700_000_000_000;
 const names = (): unknown[] =>
-  (told['moves'] as { execution: string }[]).map(({ execution }) => execution);
+  (printedJson['moves'] as { execution: string }[]).map(({ execution }) => execution);
 
 describe('the evidence of a fence', () => {
   test('comes from the last successful pass of Fence, and from no other state', () => {
@@ -52,7 +52,7 @@ describe('the evidence of a fence', () => {
 describe('history', () => {
   test('is empty for a validator that was never moved', async () => {
     await enrolled();
-    expect(await inWords('history', 'hub-1')).toBe(0);
+    expect(await batonText('history', 'hub-1')).toBe(0);
     expect(text).toBe('No failover of hub-1 has been tried.\n');
     expect(await baton('history', 'hub-9')).toBe(2);
   });
@@ -74,7 +74,7 @@ describe('history', () => {
       },
       events: [],
     });
-    expect(await inWords('history', 'hub-1')).toBe(0);
+    expect(await batonText('history', 'hub-1')).toBe(0);
     expect(text.split('\n')).toEqual([
       '2023-11-14 22:15:20 UTC  hub-1.t3.c: FAILED (RejoinFailed), no fence in it',
       '    amber is no standby.',
@@ -84,7 +84,7 @@ describe('history', () => {
       '',
     ]);
     expect(await baton('history', 'hub-1', '--last', '2')).toBe(0);
-    expect(told).toEqual({
+    expect(printedJson).toEqual({
       validator: 'hub-1',
       attempts: [],
       moves: [
@@ -120,7 +120,7 @@ describe('history', () => {
     expect(names().length).toBe(8);
     for (const wrong of ['0', '51', '1.5', 'all', '']) {
       expect(await baton('history', 'hub-1', '--last', wrong)).toBe(2);
-      expect(told).toMatchObject({
+      expect(printedJson).toMatchObject({
         error: { code: 'InputInvalid', field: '--last', fix: 'Give a whole number from 1 to 50.' },
       });
     }

@@ -7,7 +7,7 @@ import type { Terminal } from '../../../cli/init/terminal.ts';
 import { parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { parseGuardConfig } from '../../../guard/config.ts';
-import { baton, dir, file, inWords, text, told, useCli } from '../../support/cli-bench.ts';
+import { baton, dir, file, batonText, text, printedJson, useCli } from '../../support/cli-bench.ts';
 import { amber, yaml } from '../../support/core.ts';
 import {
   cedar,
@@ -240,7 +240,7 @@ describe('init --answers', () => {
         '--yes',
       ),
     ).toBe(0);
-    expect(told).toMatchObject({ written: true, validator: 'hub-1' });
+    expect(printedJson).toMatchObject({ written: true, validator: 'hub-1' });
     expect(readFileSync(out(), 'utf8').split('\n').slice(0, 4)).toEqual([
       '# One file for the whole fleet. `baton plan` shows what it would change, `baton apply` writes it.',
       '',
@@ -248,7 +248,7 @@ describe('init --answers', () => {
       'validators:',
     ]);
     expect(await baton('plan', out())).toBe(0);
-    expect(told).toMatchObject({ counts: { enrol: 1 } });
+    expect(printedJson).toMatchObject({ counts: { enrol: 1 } });
   });
   test.each<[string, unknown, string, string]>([
     ['no JSON', undefined, 'InputInvalid', 'is not JSON'],
@@ -275,7 +275,7 @@ describe('init --answers', () => {
   ])('%s writes nothing', async (_, value, code, message) => {
     const path = value === undefined ? file('answers.json', '{') : answers(value);
     expect(await baton('init', '--answers', path, '--out', out(), '--yes')).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { code, message: expect.stringContaining(message) as string },
     });
     expect(
@@ -286,14 +286,14 @@ describe('init --answers', () => {
     file('fleet.yaml', 'mine');
     const args = ['init', '--answers', answers({ validator: plain }), '--out', out(), '--yes'];
     expect(await baton(...args)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--out' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--out' } });
     expect(readFileSync(out(), 'utf8')).toBe('mine');
     expect(await baton(...args, '--force')).toBe(0);
     expect(read().validators).toHaveLength(1);
     expect(readdirSync(dir).filter((name) => name.startsWith('.baton'))).toEqual([]);
   });
   test('without answers and without a terminal, suggests --answers', async () => {
-    expect(await inWords('init', '--out', out())).toBe(2);
+    expect(await batonText('init', '--out', out())).toBe(2);
     expect(text).toBe(
       'InputInvalid: there is no terminal for the questions\n  next: baton init --answers FILE.json --yes\n',
     );
@@ -371,7 +371,9 @@ validators:
     expect(await baton('init', '--add', '--answers', answers(value), '--out', out(), '--yes')).toBe(
       2,
     );
-    expect(told).toMatchObject({ error: { message: expect.stringContaining(message) as string } });
+    expect(printedJson).toMatchObject({
+      error: { message: expect.stringContaining(message) as string },
+    });
     expect(readFileSync(out(), 'utf8')).toBe(content);
   });
   test('a node is not added to another that shares its list', async () => {
@@ -397,7 +399,7 @@ validators:
         '--yes',
       ),
     ).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'ConfigInvalid', fix: 'Add it by hand.' } });
+    expect(printedJson).toMatchObject({ error: { code: 'ConfigInvalid', fix: 'Add it by hand.' } });
     expect(readFileSync(out(), 'utf8')).toBe(shared);
   });
   test('is refused if the file does not exist', async () => {
@@ -412,7 +414,7 @@ validators:
         '--yes',
       ),
     ).toBe(2);
-    expect(told).toMatchObject({ error: { field: '--add' } });
+    expect(printedJson).toMatchObject({ error: { field: '--add' } });
   });
 });
 

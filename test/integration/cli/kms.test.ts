@@ -11,15 +11,15 @@ import {
   client,
   file,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   statement,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
-import { amber, birch, cedar, robin, yaml, keyOfSeed } from '../../support/core.ts';
+import { amber, birch, cedar, robin, yaml, makeKeyFromSeed } from '../../support/core.ts';
 import { publicKey, seed } from '../../support/privval.ts';
 
 /** Commands for an active-active validator whose key is in KMS. */
@@ -98,14 +98,14 @@ describe('apply', () => {
   ])('opens nothing for %s', async (_, of, reason) => {
     kmsWith(of);
     expect(await apply()).toBe(2);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { code: 'KeyInvalid', message: expect.stringContaining(reason) as string },
     });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
   });
   test('opens nothing if KMS does not respond', async () => {
     expect(await apply()).toBe(5);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { code: 'KeyServiceFailed', message: 'KMS did not tell the public key: Error' },
     });
     expect(await new ArbiterStore({ client, table: 'baton' }).read(hub)).toBe(undefined);
@@ -116,13 +116,15 @@ describe('apply', () => {
       one['custody'] = 'release';
     });
     expect(await apply(path)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'ConfigInvalid', field: 'hub-1.kmsKey' } });
+    expect(printedJson).toMatchObject({ error: { code: 'ConfigInvalid', field: 'hub-1.kmsKey' } });
     const alias = yamlFile((one) => {
       inKms(one);
       one['kmsKey'] = kmsKey.replace(/key\/.*/, 'alias/hub-1');
     });
     expect(await apply(alias)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'ConfigInvalid', field: 'validators.0.kmsKey' } });
+    expect(printedJson).toMatchObject({
+      error: { code: 'ConfigInvalid', field: 'validators.0.kmsKey' },
+    });
   });
 });
 
@@ -130,7 +132,7 @@ describe('members', () => {
   test('get the key’s name, and no sealed key', async () => {
     kmsWith();
     await apply();
-    expect(await inWords('gate', 'add', 'hub-1', 'amber')).toBe(0);
+    expect(await batonText('gate', 'add', 'hub-1', 'amber')).toBe(0);
     expect(text).toContain(
       'amber is a member of hub-1: its guard looks at the key in KMS at its next read',
     );
@@ -146,14 +148,14 @@ describe('members', () => {
     expect(await baton('gate', 'add', 'hub-1', 'amber')).toBe(0);
     expect((await members().read(hub, amber))?.version).toBe(1);
     expect(await baton('gate', 'show', 'hub-1')).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       nodes: [
         { id: amber, member: true },
         { id: birch, member: false },
         { id: cedar, member: false },
       ],
     });
-    expect(await inWords('gate', 'remove', 'hub-1', 'amber')).toBe(0);
+    expect(await batonText('gate', 'remove', 'hub-1', 'amber')).toBe(0);
     expect(text).toContain(
       'Its role may still sign in KMS: detach SigningNodePolicy from it, and take it out of the key policy.',
     );
@@ -165,16 +167,16 @@ describe('members', () => {
     await apply();
     kmsWith({ spec: 'ECC_NIST_P256' });
     expect(await baton('gate', 'add', 'hub-1', 'amber')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'KeyInvalid' } });
+    expect(printedJson).toMatchObject({ error: { code: 'KeyInvalid' } });
     expect(await members().read(hub, amber)).toBe(undefined);
   });
   test('move from a sealed key to a KMS key by being added again', async () => {
     kmsWith();
-    await baton('seal', 'hub-1', '--key-file', file('key', keyOfSeed(seed).file));
+    await baton('seal', 'hub-1', '--key-file', file('key', makeKeyFromSeed(seed).file));
     await apply(yamlFile(sealedInstead));
     await baton('gate', 'add', 'hub-1', 'birch');
     expect(await members().read(hub, birch)).toMatchObject({ version: 1, sealed: { node: birch } });
-    expect(await inWords('plan', yamlFile())).toBe(0);
+    expect(await batonText('plan', yamlFile())).toBe(0);
     expect(text).toContain('Anyone else who may call kms:Sign on it can bypass the arbiter.');
     await baton('apply', yamlFile(), '--yes');
     expect(await baton('gate', 'add', 'hub-1', 'birch')).toBe(0);
@@ -187,7 +189,8 @@ test('doctor checks the key, and who may sign with it', async () => {
   await apply();
   alive([amber, birch]);
   await baton('doctor', 'hub-1');
-  const of = (check: string) => (told['findings'] as Finding[]).find((one) => one.check === check);
+  const of = (check: string) =>
+    (printedJson['findings'] as Finding[]).find((one) => one.check === check);
   expect(of('key')).toMatchObject({
     state: 'ok',
     sentence: 'The key is in KMS, so none is sealed.',

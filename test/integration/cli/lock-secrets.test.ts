@@ -1,7 +1,14 @@
 import { beforeEach, expect, test } from 'vitest';
 import * as z from 'zod';
 import { SecretParameter } from '../../../adapters/aws/parameter.ts';
-import { baton, inWords, parameters, text, told, useCli } from '../../support/cli-bench.ts';
+import {
+  baton,
+  batonText,
+  parameters,
+  text,
+  printedJson,
+  useCli,
+} from '../../support/cli-bench.ts';
 import { ParameterStore, stackKey, stackKeyId } from '../../support/parameter-store.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
@@ -43,19 +50,19 @@ const findExposed = (store: ParameterStore) =>
 beforeEach(() => fill(parameters));
 
 test('doctor lists the exposed secrets and names lock-secrets, which leaves no readable version', async () => {
-  await inWords('doctor');
+  await batonText('doctor');
   expect(text).toMatch(
     /may read \/baton\/slack, \/baton\/power\/amber\.\n +next: baton lock-secrets/,
   );
   expect(await baton('lock-secrets', '--yes')).toBe(0);
-  expect(told).toEqual({ key: stackKey, locked: names, stranded: [] });
+  expect(printedJson).toEqual({ key: stackKey, locked: names, stranded: [] });
   expect(text).not.toContain('SECRET');
   expect(findExposed(parameters)).toEqual([]);
   expect([...parameters.versions.keys()]).toEqual(['/baton/notes', '/baton/relay', ...names]);
   expect(parameters.versions.get('/baton/slack')).toMatchObject([{ Tags, Description: 'Ours.' }]);
-  await inWords('doctor');
+  await batonText('doctor');
   expect(text).not.toContain('lock-secrets');
-  expect(await inWords('lock-secrets')).toBe(0);
+  expect(await batonText('lock-secrets')).toBe(0);
   expect(text).toBe('No secret is exposed.\n');
 });
 

@@ -1,5 +1,13 @@
 import { expect, test } from 'vitest';
-import { baton, enrolled, hub, inputs, told, typed, useCli } from '../../support/cli-bench.ts';
+import {
+  baton,
+  enrolled,
+  hub,
+  inputs,
+  printedJson,
+  typed,
+  useCli,
+} from '../../support/cli-bench.ts';
 import { robin } from '../../support/core.ts';
 
 useCli();
@@ -20,7 +28,7 @@ test('lower-floor prompts for the validator’s id, and starts nothing until it 
       cause: { kind: 'operator', by: robin, reason: 'amber burned down.' },
     },
   ]);
-  expect(told).toMatchObject({
+  expect(printedJson).toMatchObject({
     validator: hub,
     execution: expect.stringMatching(/^hub-1\.t1\.lower-floor-[0-9a-f]{8}$/) as string,
   });
@@ -29,5 +37,5 @@ test('lower-floor prompts for the validator’s id, and starts nothing until it 
 test('lower-floor follows the execution to its end', async () => {
   await enrolled();
   expect(await baton('lower-floor', 'hub-1', '--yes')).toBe(6);
-  expect(told).toMatchObject({ status: 'FAILED', error: 'Unfenceable' });
+  expect(printedJson).toMatchObject({ status: 'FAILED', error: 'Unfenceable' });
 });

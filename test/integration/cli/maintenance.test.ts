@@ -17,7 +17,7 @@ import {
   hub,
   records,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { amber, birch, fencing, yaml } from '../../support/core.ts';
@@ -28,7 +28,7 @@ const context = () => createTestContext(silent(() => undefined));
 const stored = async () => (await records().readConfig(hub))?.config;
 const refusal = async (...args: string[]) => [
   await baton(...args),
-  (told['error'] as { code: string } | undefined)?.code,
+  (printedJson['error'] as { code: string } | undefined)?.code,
 ];
 const withGroup = (members: string[], approvers = ['group/on-call', 'user/kim']) =>
   file(
@@ -82,7 +82,7 @@ test('a retired validator keeps its lease and key, cannot move, and returns only
   const kept = () => Promise.all([context().lease.read(hub), records().readVault(hub)]);
   const before = await kept();
   expect(await refusal('retire', 'hub-1')).toEqual([4, 'ApprovalInvalid']);
-  expect(told).toMatchObject({ error: { reason: 'NotConfirmed' } });
+  expect(printedJson).toMatchObject({ error: { reason: 'NotConfirmed' } });
   expect([
     await baton('retire', 'hub-1', '--yes'),
     await baton('retire', 'hub-1', '--yes'),

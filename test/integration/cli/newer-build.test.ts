@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
-import { baton, enrolled, hub, records, told, useCli } from '../../support/cli-bench.ts';
+import { baton, enrolled, hub, records, printedJson, useCli } from '../../support/cli-bench.ts';
 
 /** An older command line, used on what a newer version has stored. */
 
@@ -20,7 +20,7 @@ test('apply does not drop fields that this version does not know', async () => {
     ['apply', path, '--yes'],
   ]) {
     expect(await baton(...command)).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'LeaseInvalid',
         message: 'hub-1: a newer version of Baton stored its configuration, with regions',

@@ -8,15 +8,15 @@ import {
   enrolled,
   file,
   hub,
-  inWords,
+  batonText,
   records,
   set,
   statement,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
-import { attempt, birch, configOf, run, yaml, keyOfSeed } from '../../support/core.ts';
+import { attempt, birch, configOf, run, yaml, makeKeyFromSeed } from '../../support/core.ts';
 
 useCli();
 
@@ -24,13 +24,13 @@ type Change = Parameters<typeof yaml>[0];
 const writeFile = (change?: Change): string => file('validators.yaml', stringify(yaml(change)));
 const fields = (): { op: string; path: string; risky: boolean; consequence: string | null }[] =>
   (
-    told['changes'] as {
+    printedJson['changes'] as {
       fields: { op: string; path: string; risky: boolean; consequence: string | null }[];
     }[]
   )[0]?.fields ?? [];
 const brief = (): string[] =>
   fields().map(({ op, path, risky }) => `${op}${risky ? '!' : ''} ${path}`);
-const digits = (): string => String(told['plan']).slice(0, 12);
+const digits = (): string => String(printedJson['plan']).slice(0, 12);
 const everything = async (): Promise<unknown[]> => [
   await new LeaseStore({ client, table: 'baton' }).read(hub),
   await records().readConfig(hub),
@@ -40,7 +40,7 @@ const everything = async (): Promise<unknown[]> => [
 describe('plan', () => {
   test('shows how a new validator differs from the defaults, and writes nothing', async () => {
     expect(await baton('plan', writeFile())).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       counts: { enrol: 1, change: 0, unchanged: 0, kept: 0 },
       kept: [],
     });
@@ -71,7 +71,7 @@ describe('plan', () => {
     const path = await enrolled();
     expect(await baton('plan', path)).toBe(0);
     expect(await baton('plan', path, '--detailed-exitcode')).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       counts: { enrol: 0, change: 0, unchanged: 1, kept: 0 },
       risky: 0,
     });
@@ -89,7 +89,7 @@ describe('plan', () => {
       one['holder'] = 'birch';
     });
     const before = await everything();
-    expect(await inWords('plan', path, '--detailed-exitcode')).toBe(9);
+    expect(await batonText('plan', path, '--detailed-exitcode')).toBe(9);
     const [lines, id] = [text.trimEnd().split('\n'), /Plan ([a-f0-9]{12})\./.exec(text)?.[1] ?? ''];
     expect(lines).toEqual([
       '~ hub-1: change',
@@ -168,15 +168,15 @@ describe('plan', () => {
   });
   test('says that a stored validator missing from the file stays', async () => {
     await enrolled();
-    const otherKey = keyOfSeed(Buffer.alloc(32, 9));
+    const otherKey = makeKeyFromSeed(Buffer.alloc(32, 9));
     const other = yaml((one) => {
       one['id'] = 'hub-2';
       one['chain'] = { kind: 'cometbft', chainId: 'hub', publicKey: otherKey.publicKey };
     });
     const path = file('validators.yaml', stringify(other));
     expect(await baton('plan', path)).toBe(0);
-    expect(told).toMatchObject({ counts: { enrol: 1, kept: 1 }, kept: ['hub-1'] });
-    await inWords('plan', path);
+    expect(printedJson).toMatchObject({ counts: { enrol: 1, kept: 1 }, kept: ['hub-1'] });
+    await batonText('plan', path);
     expect(text).toContain(
       '  hub-1: not in this file; it stays as it is stored, and is watched and moved as before\n' +
         '      next: baton pause hub-1, or for good: baton retire hub-1\n',
@@ -191,7 +191,7 @@ describe('plan', () => {
     ['unsafe timing', (one) => (one['timing'] = { leaseMs: 1_000 }), 'TimingUnsafe'],
   ])('reports the problem with %s', async (_, change, code) => {
     expect(await baton('plan', writeFile(change))).toBe(2);
-    expect(told).toMatchObject({ error: { code } });
+    expect(printedJson).toMatchObject({ error: { code } });
   });
 });
 
@@ -240,7 +240,7 @@ describe('apply --plan', () => {
     await meanwhile();
     const before = await records().readConfig(hub);
     expect(await baton('apply', path, '--yes', '--plan', planned)).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'PlanChanged',
         field: '--plan',
@@ -254,7 +254,7 @@ describe('apply --plan', () => {
     async (planned) => {
       const path = await enrolled();
       expect(await baton('apply', path, '--yes', '--plan', planned)).toBe(2);
-      expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--plan' } });
+      expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--plan' } });
     },
   );
   test('without --plan, a concurrent change during the prompt is not overwritten', async () => {
@@ -267,13 +267,13 @@ describe('apply --plan', () => {
       ),
     });
     expect(await baton('apply', path)).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'PlanChanged' } });
+    expect(printedJson).toMatchObject({ error: { code: 'PlanChanged' } });
     expect((await records().readConfig(hub))?.config.policy.approvers).toEqual(['role/x']);
   });
   test('writes after confirmation at the terminal', async () => {
     await enrolled();
     set({ onConfirm: async () => true });
     expect(await baton('apply', writeFile(longer))).toBe(0);
-    expect(told).toMatchObject({ applied: true });
+    expect(printedJson).toMatchObject({ applied: true });
   });
 });

@@ -9,12 +9,12 @@ import {
   executions,
   hub,
   inputs,
-  inWords,
+  batonText,
   records,
   set,
   started,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { alex, birch, cedar, robin } from '../../support/core.ts';
@@ -85,7 +85,7 @@ describe('a planned switchover', () => {
       notBeforeMs: at('2023-11-15T02:00:00Z'),
       notAfterMs: at('2023-11-15T02:15:00Z'),
     };
-    expect(told).toEqual({
+    expect(printedJson).toEqual({
       validator: 'hub-1',
       execution,
       status: 'RUNNING',
@@ -108,27 +108,29 @@ describe('a planned switchover', () => {
       by: robin,
       reason: 'Kernel.',
     });
-    await inWords('status', 'hub-1');
+    await batonText('status', 'hub-1');
     expect(text).toContain(
       `  planned: to birch (${birch}) between 2023-11-15 02:00:00 UTC and 2023-11-15 02:15:00 UTC, by ${robin}: Kernel.   or: baton cancel ${execution}\n`,
     );
     await baton('status', 'hub-1');
-    expect(told).toMatchObject({ validators: [{ planned: { execution, to: birch } }] });
+    expect(printedJson).toMatchObject({ validators: [{ planned: { execution, to: birch } }] });
   });
   test('needs --to if there are several standbys', async () => {
     await enrolled(third);
     expect(await baton('switchover', 'hub-1', '--window', '23:00-01:00')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--to' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--to' } });
     expect([started, await records().readPlanned(hub)]).toEqual([[], undefined]);
     expect(await baton('switchover', 'hub-1', '--window', '23:00-01:00', '--to', 'cedar')).toBe(0);
-    expect(told).toMatchObject({ planned: { to: cedar } });
+    expect(printedJson).toMatchObject({ planned: { to: cedar } });
   });
   test('blocks a second one until it is cancelled or over', async () => {
     await enrolled();
     await baton('switchover', 'hub-1', '--at', '02:00');
     const [first = ''] = started;
     expect(await baton('switchover', 'hub-1', '--at', '03:00')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'MovePlanned', fix: `baton cancel ${first}` } });
+    expect(printedJson).toMatchObject({
+      error: { code: 'MovePlanned', fix: `baton cancel ${first}` },
+    });
     expect(started).toHaveLength(1);
     expect(await baton('cancel', first)).toBe(0);
     expect(await baton('switchover', 'hub-1', '--at', '03:00')).toBe(0);
@@ -142,7 +144,7 @@ describe('a planned switchover', () => {
     await enrolled();
     set({ unreachable: true });
     expect(await baton('switchover', 'hub-1', '--at', '02:00')).toBe(6);
-    expect(told).toMatchObject({ error: { code: 'WorkflowFailed' } });
+    expect(printedJson).toMatchObject({ error: { code: 'WorkflowFailed' } });
     expect(await records().readPlanned(hub)).toMatchObject({ cancelledBy: robin });
     set({ unreachable: false });
     expect(await baton('switchover', 'hub-1', '--at', '02:00')).toBe(0);
@@ -166,12 +168,12 @@ describe('cancel', () => {
   test('cancels a waiting move, and names who did when repeated', async () => {
     const execution = await planned();
     expect(await baton('cancel', execution)).toBe(0);
-    expect(told).toEqual({ validator: 'hub-1', execution, cancelled: true, by: robin });
+    expect(printedJson).toEqual({ validator: 'hub-1', execution, cancelled: true, by: robin });
     set({ me: alex });
     expect(await baton('cancel', execution)).toBe(0);
-    expect(told).toMatchObject({ by: robin });
+    expect(printedJson).toMatchObject({ by: robin });
     await baton('status', 'hub-1');
-    expect(told).toMatchObject({ validators: [{ planned: null }] });
+    expect(printedJson).toMatchObject({ validators: [{ planned: null }] });
   });
   test('reports that a move that has begun cannot be stopped', async () => {
     const execution = await planned();
@@ -183,8 +185,8 @@ describe('cancel', () => {
       ],
     });
     expect(await baton('cancel', execution)).toBe(4);
-    expect(told).toMatchObject({ cancelled: false });
-    await inWords('cancel', execution);
+    expect(printedJson).toMatchObject({ cancelled: false });
+    await batonText('cancel', execution);
     expect(text).toContain(
       'It has already started and may continue. Baton never stops a move half-way.\n',
     );
@@ -197,7 +199,7 @@ describe('cancel', () => {
   ])('of %s is refused', async (name, code) => {
     await planned();
     expect(await baton('cancel', name)).toBe(2);
-    expect(told).toMatchObject({ error: { code } });
+    expect(printedJson).toMatchObject({ error: { code } });
     expect(await records().readPlanned(hub)).not.toHaveProperty('cancelledBy');
   });
 });

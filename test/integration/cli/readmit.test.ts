@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { baton, enrolled, hub, records, told, useCli } from '../../support/cli-bench.ts';
+import { baton, enrolled, hub, records, printedJson, useCli } from '../../support/cli-bench.ts';
 import { birch, robin, t } from '../../support/core.ts';
 
 useCli();
@@ -9,10 +9,10 @@ const record = { term: t(2), kind: 'stopped' as const, atMs: 1 };
 test('an operator readmits a fenced node, and the operator and reason are recorded', async () => {
   await enrolled();
   expect(await baton('readmit', 'hub-1', 'birch')).toBe(0);
-  expect(told).toMatchObject({ readmitted: false });
+  expect(printedJson).toMatchObject({ readmitted: false });
   await records().writeQuarantine(hub, birch, record);
   expect(await baton('status', 'hub-1')).toBe(0);
-  expect(told).toMatchObject({
+  expect(printedJson).toMatchObject({
     validators: [
       {
         nodes: [
@@ -23,7 +23,7 @@ test('an operator readmits a fenced node, and the operator and reason are record
     ],
   });
   expect(await baton('readmit', 'hub-1', 'birch', '--reason', 'Its disk was replaced.')).toBe(0);
-  expect(told).toEqual({ validator: 'hub-1', node: birch, readmitted: true });
+  expect(printedJson).toEqual({ validator: 'hub-1', node: birch, readmitted: true });
   expect(await records().readQuarantine(hub, birch)).toEqual({
     ...record,
     ended: { by: robin, reason: 'Its disk was replaced.', atMs: 1_700_000_000_000 },

@@ -5,13 +5,13 @@ import {
   enrolled,
   executions,
   hub,
-  inWords,
+  batonText,
   listed,
   records,
   set,
   started,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { amber, attempt, birch, cedar, proof, run } from '../../support/core.ts';
@@ -40,7 +40,7 @@ describe('a machine that is not ready', () => {
   test('is refused by name, with what to check', async () => {
     set({ onSleep: () => reportFromBirch({ synced: false }) });
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'CandidateNotReady',
         message: `birch (${birch}) is not ready: it is not synced; nothing was started`,
@@ -53,7 +53,7 @@ describe('a machine that is not ready', () => {
     await reportFromBirch();
     set({ onSleep: async () => undefined });
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'CandidateNotReady',
         message: expect.stringContaining('its guard is silent') as string,
@@ -69,7 +69,7 @@ describe('a machine that is not ready', () => {
         await reportFromBirch({ synced: polls > 200 });
       },
     });
-    await inWords(
+    await batonText(
       'recover',
       'hub-1',
       '--to',
@@ -86,7 +86,7 @@ describe('a machine that is not ready', () => {
   test('includes one that was fenced and not readmitted', async () => {
     await records().writeQuarantine(hub, birch, { term: 1 as never, kind: 'stopped', atMs: 1 });
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'CandidateNotReady',
         message: expect.stringContaining('it was fenced') as string,
@@ -98,9 +98,9 @@ describe('a machine that is not ready', () => {
 describe('when no proof is possible', () => {
   const refused = async (): Promise<{ message: string; fix: string }> => {
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'EvidenceImpossible' } });
+    expect(printedJson).toMatchObject({ error: { code: 'EvidenceImpossible' } });
     await expectNothingStarted();
-    return (told as { error: { message: string; fix: string } }).error;
+    return (printedJson as { error: { message: string; fix: string } }).error;
   };
   test('nothing starts, and the policy changes that would help are listed, strongest first', async () => {
     await loseAmber(withAmber({ power: false }));
@@ -156,15 +156,15 @@ describe('run again', () => {
   ])('follows the execution %s, and starts no second one', async (_, input) => {
     began(input);
     expect(await recover('--wait')).toBe(0);
-    expect(told).toMatchObject({ at: 'ended', execution: there.name, status: 'SUCCEEDED' });
+    expect(printedJson).toMatchObject({ at: 'ended', execution: there.name, status: 'SUCCEEDED' });
     expect(await recover()).toBe(0);
-    expect(told).toMatchObject({ at: 'running', execution: there.name, status: 'RUNNING' });
+    expect(printedJson).toMatchObject({ at: 'running', execution: there.name, status: 'RUNNING' });
     expect(started).toEqual([]);
   });
   test('leaves an execution to another node alone', async () => {
     began({ to: cedar });
     expect(await recover()).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: { code: 'RecoverRefused', fix: `baton explain ${there.name}` },
     });
     expect(started).toEqual([]);
@@ -177,7 +177,7 @@ describe('run again', () => {
   test('is refused until an operator ends the pause', async () => {
     await baton('pause', 'hub-1', '--reason', 'looking');
     expect(await recover()).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'Paused', fix: 'baton resume hub-1' } });
+    expect(printedJson).toMatchObject({ error: { code: 'Paused', fix: 'baton resume hub-1' } });
     expect(started).toEqual([]);
   });
   test('takes over an abandoned term, and reports when it is done', async () => {
@@ -195,10 +195,10 @@ describe('run again', () => {
     );
     await leases().mustWrite(release(driven, { candidate: birch, attempt: attempt('3') }));
     expect(await recover()).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'RecoverRefused' } });
+    expect(printedJson).toMatchObject({ error: { code: 'RecoverRefused' } });
     await leases().mustWrite(settle(driven, { attempt: attempt('4') }));
     expect(await recover()).toBe(0);
-    expect(told).toMatchObject({ at: 'done' });
+    expect(printedJson).toMatchObject({ at: 'done' });
     expect(started).toHaveLength(1);
   });
 });

@@ -7,13 +7,13 @@ import {
   executions,
   file,
   hub,
-  inWords,
+  batonText,
   inputs,
   records,
   set,
   started,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { amber, birch, cedar, robin, yaml } from '../../support/core.ts';
@@ -58,7 +58,7 @@ describe('one operator with every permission', () => {
       to: birch,
       cause: { kind: 'operator', by: robin, reason: 'amber burnt' },
     });
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       at: 'running',
       wrote: true,
       applied: true,
@@ -73,7 +73,7 @@ describe('one operator with every permission', () => {
   });
   test('follows the failover with --wait, however it ends', async () => {
     expect(await recover(...newNodeArgs, '--yes', '--wait')).toBe(6);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       at: 'ended',
       status: 'FAILED',
       error: 'Unfenceable',
@@ -88,10 +88,15 @@ describe('one operator with every permission', () => {
       },
     });
     expect(await recover('--wait')).toBe(0);
-    expect(told).toMatchObject({ at: 'ended', status: 'SUCCEEDED', wrote: false, applied: false });
+    expect(printedJson).toMatchObject({
+      at: 'ended',
+      status: 'SUCCEEDED',
+      wrote: false,
+      applied: false,
+    });
   });
   test('prints what is known', async () => {
-    await inWords('recover', 'hub-1', '--to', 'birch', '--file', path(), ...newNodeArgs, '--yes');
+    await batonText('recover', 'hub-1', '--to', 'birch', '--file', path(), ...newNodeArgs, '--yes');
     for (const line of [
       `birch (${birch}) is a node of hub-1.`,
       `birch (${birch}) is ready to take over.`,
@@ -107,7 +112,7 @@ describe('one operator with every permission', () => {
   test('without confirmation nothing is written, and nothing starts', async () => {
     const before = readFileSync(path(), 'utf8');
     expect(await recover(...newNodeArgs)).toBe(4);
-    expect(told).toMatchObject({ at: 'add', wrote: false, applied: false });
+    expect(printedJson).toMatchObject({ at: 'add', wrote: false, applied: false });
     expect(text).toContain('+ nodes.birch.id');
     expect(readFileSync(path(), 'utf8')).toBe(before);
     expect((await records().readConfig(hub))?.config.nodes).toHaveLength(1);
@@ -120,16 +125,16 @@ describe('separate roles', () => {
   test('a requester adds the node to the file, a custodian applies exactly that, and only then the failover starts', async () => {
     set({ me: roleSession('requester', 'robin') });
     expect(await recover(...newNodeArgs, '--yes')).toBe(10);
-    expect(told).toMatchObject({ at: 'apply', wrote: true, applied: false });
+    expect(printedJson).toMatchObject({ at: 'apply', wrote: true, applied: false });
     expect((await records().readConfig(hub))?.config.nodes).toHaveLength(1);
-    const next = told['next'] as string;
+    const next = printedJson['next'] as string;
     const [, plan = ''] = /--plan ([0-9a-f]{12}) {3}\(a custodian/.exec(next) ?? [];
     expect(await recover()).toBe(10);
-    expect(told).toMatchObject({ at: 'apply', wrote: false, next });
+    expect(printedJson).toMatchObject({ at: 'apply', wrote: false, next });
     set({ me: roleSession('custodian', 'kim') });
     expect(await baton('apply', path(), '--plan', plan, '--yes')).toBe(0);
     expect(await recover()).toBe(10);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       at: 'start',
       next: expect.stringContaining('a requester types this') as string,
     });
@@ -141,13 +146,13 @@ describe('separate roles', () => {
   test.each(['approver', 'deployer'])('the role %s neither applies nor starts', async (role) => {
     set({ me: roleSession(role, 'alex') });
     expect(await recover(...newNodeArgs, '--yes')).toBe(10);
-    expect(told).toMatchObject({ at: 'apply' });
+    expect(printedJson).toMatchObject({ at: 'apply' });
     set({ me: roleSession('custodian', 'kim') });
     expect(await recover('--yes')).toBe(10);
-    expect(told).toMatchObject({ at: 'start', wrote: false, applied: true });
+    expect(printedJson).toMatchObject({ at: 'start', wrote: false, applied: true });
     set({ me: roleSession(role, 'alex') });
     expect(await recover()).toBe(10);
-    expect(told).toMatchObject({ at: 'start', applied: false });
+    expect(printedJson).toMatchObject({ at: 'start', applied: false });
     await expectNothingStarted();
   });
   test('a caller that the table denies is told to hand over to a custodian', async () => {
@@ -162,7 +167,7 @@ describe('separate roles', () => {
       { step: 'initialize' },
     );
     expect(await recover(...newNodeArgs, '--yes')).toBe(10);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       at: 'apply',
       wrote: true,
       next: expect.stringContaining('a custodian types this') as string,
@@ -179,14 +184,14 @@ describe('no node is added for', () => {
     ['an id that is none', ['--id', 'birch', '--principal', principal], 'id'],
   ])('%s', async (_, args, field) => {
     expect(await recover(...args, '--yes')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field } });
     await expectNothingStarted();
   });
   test('an id instead of a name', async () => {
     expect(
       await baton('recover', 'hub-1', '--to', birch, '--file', path(), ...newNodeArgs, '--yes'),
     ).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: '--to' } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--to' } });
   });
   test.each<[string, string[], string]>([
     ['another id', ['--id', cedar], '--id'],
@@ -195,12 +200,12 @@ describe('no node is added for', () => {
   ])('a name that already exists, with %s', async (_, args, field) => {
     expect(await recover('--id', birch, '--principal', principal, '--yes')).toBe(0);
     expect(await recover(...args)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field } });
     expect(started).toHaveLength(1);
   });
   test('the machine of another node, which file validation refuses', async () => {
     expect(await recover('--id', amber, '--principal', principal, '--yes')).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'ConfigInvalid' } });
+    expect(printedJson).toMatchObject({ error: { code: 'ConfigInvalid' } });
     await expectNothingStarted();
   });
   test('a file with other changes, which must be applied separately', async () => {
@@ -213,7 +218,7 @@ describe('no node is added for', () => {
     );
     file('validators.yaml', before);
     expect(await recover(...newNodeArgs, '--yes')).toBe(4);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       error: {
         code: 'PlanChanged',
         field: '--file',
@@ -227,6 +232,6 @@ describe('no node is added for', () => {
     expect(
       await baton('recover', 'hub-2', '--to', 'birch', '--file', path(), ...newNodeArgs, '--yes'),
     ).toBe(4);
-    expect(told).toMatchObject({ error: { code: 'LeaseMissing' } });
+    expect(printedJson).toMatchObject({ error: { code: 'LeaseMissing' } });
   });
 });

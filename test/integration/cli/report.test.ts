@@ -14,11 +14,11 @@ import {
   enrolled,
   executions,
   hub,
-  inWords,
+  batonText,
   listed,
   records,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
@@ -205,7 +205,7 @@ describe('report', () => {
   });
 
   test('handles a validator that was never moved', async () => {
-    expect(await inWords('report', 'hub-1')).toBe(0);
+    expect(await batonText('report', 'hub-1')).toBe(0);
     expect(text.split('\n').slice(2)).toEqual([
       'hub-1: 0 executions, 0 of them drills',
       '  no recovery',
@@ -225,7 +225,7 @@ describe('report', () => {
       atMs: nowMs - dayMs,
     });
     await records().addHistory(hub, { execution: 'hub-1.t2.old', atMs: nowMs - 4 * dayMs });
-    expect(await inWords('report', 'hub-1', '--objective', '45')).toBe(0);
+    expect(await batonText('report', 'hub-1', '--objective', '45')).toBe(0);
     expect(text.split('\n').slice(2)).toEqual([
       'hub-1: 3 executions, 1 of them drills (SUCCEEDED 2, Unfenceable 1)',
       '  3 recoveries: median 50.0 s, longest 50.0 s, 1 of 3 within 45.0 s (33 %)',
@@ -235,7 +235,7 @@ describe('report', () => {
       '',
     ]);
     expect(await baton('report')).toBe(0);
-    expect(told).toMatchObject({
+    expect(printedJson).toMatchObject({
       days: 30,
       objectiveSeconds: 45,
       knownSinceMs: nowMs - 60 * dayMs,
@@ -256,11 +256,11 @@ describe('report', () => {
   });
   test('reports what is missing from its data', async () => {
     expect(await baton('report', 'hub-1', '--days', '90')).toBe(0);
-    expect(told).toMatchObject({ knownSinceMs: nowMs - 90 * dayMs });
+    expect(printedJson).toMatchObject({ knownSinceMs: nowMs - 90 * dayMs });
     for (let index = 0; index < 302; index += 1) {
       listed.push({ name: `hub-1.t${index + 1}.ab`, status: 'ABORTED', startedMs: nowMs });
     }
-    expect(await inWords('report', 'hub-1')).toBe(0);
+    expect(await batonText('report', 'hub-1')).toBe(0);
     expect(text).toContain('300 executions, 0 of them drills (ABORTED 300)');
     expect(text).toContain(
       '2 older executions were not read: ask for fewer days, or for one validator.',
@@ -274,7 +274,7 @@ describe('report', () => {
     ['--objective', '86401'],
   ])('%s %s is refused', async (option, value) => {
     expect(await baton('report', option, value)).toBe(2);
-    expect(told).toMatchObject({ error: { code: 'InputInvalid', field: option } });
+    expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: option } });
   });
   test('refuses an unknown validator, and an empty fleet', async () => {
     expect(await baton('report', 'hub-9')).toBe(2);

@@ -9,7 +9,7 @@ import { epochMs } from '../../../core/safety/time.ts';
 import { parseGuardConfig, loadGuardConfig } from '../../../guard/config.ts';
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { countMinute, plainConfig } from '../../../cli/cost/minute.ts';
-import { dir, file, inWords, text, useCli } from '../../support/cli-bench.ts';
+import { dir, file, batonText, text, useCli } from '../../support/cli-bench.ts';
 import { yaml } from '../../support/core.ts';
 import { seedIncident, writeBundle } from '../../support/incident.ts';
 import { savedForms } from '../../support/saved-forms.ts';
@@ -31,13 +31,13 @@ describe.each(savedForms)('saved as %s', (_, save) => {
   test('a bundle is sound, and one with a changed record is not', async () => {
     await seedIncident();
     const { content, last } = await writeBundle();
-    expect(await inWords('verify-bundle', file('b', save(content)), '--expect', last)).toBe(0);
+    expect(await batonText('verify-bundle', file('b', save(content)), '--expect', last)).toBe(0);
     expect(text.includes('The file was saved again')).toBe(
       !save(content).equals(Buffer.from(content)),
     );
-    expect(await inWords('verify-bundle', file('b', save(content.replace('hub-1', 'hub-2'))))).toBe(
-      8,
-    );
+    expect(
+      await batonText('verify-bundle', file('b', save(content.replace('hub-1', 'hub-2')))),
+    ).toBe(8);
   });
 });
 

@@ -13,7 +13,7 @@ import {
   records,
   statement,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
 import { hubKey, yaml } from '../../support/core.ts';
@@ -156,7 +156,7 @@ describe('a Solana key', () => {
       0,
     );
     await apply({ chain });
-    expect(told).toMatchObject({ error: { code: 'ProbeFailed' } });
+    expect(printedJson).toMatchObject({ error: { code: 'ProbeFailed' } });
   });
 });
 

@@ -12,20 +12,20 @@ import {
   enrolled,
   file,
   hub,
-  inWords,
+  batonText,
   records,
   statement,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
-import { configOf, hubKey, keyOfSeed, yaml } from '../../support/core.ts';
+import { configOf, hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
 
 /** `seal` works in any order with writing and applying validators.yaml, and loses no key or state. */
 
 useCli();
 
-const other = keyOfSeed(Buffer.alloc(32, 9));
+const other = makeKeyFromSeed(Buffer.alloc(32, 9));
 const address = base58(Buffer.from(hubKey.publicKey, 'base64'));
 const pair = Buffer.concat([hubKey.seed, Buffer.from(hubKey.publicKey, 'base64')]);
 const nearKey = JSON.stringify({
@@ -54,7 +54,7 @@ const withChain = (chain?: object) => (validator: Record<string, unknown>) => {
 const fleet = (chain?: object) => file('v.yaml', stringify(yaml(withChain(chain))));
 const seal = (key: string | Buffer, ...more: string[]) =>
   baton('seal', 'hub-1', '--key-file', file('key', key), ...more);
-const apply = (chain?: object) => inWords('apply', fleet(chain), '--yes', '--attest', statement);
+const apply = (chain?: object) => batonText('apply', fleet(chain), '--yes', '--attest', statement);
 const state = (height: number) => [
   '--state',
   file('state.json', JSON.stringify({ height: String(height), round: 0, step: 3 })),
@@ -86,7 +86,7 @@ describe('before any configuration exists', () => {
     ['an account keystore', '{"version":3,"crypto":{}}'],
     ['of another curve', hubKey.file.replace('Ed25519', 'Secp256k1')],
   ])('a key that is %s is sealed unchanged, and only a daemon enrols it', async (_, key) => {
-    expect(await inWords('seal', 'hub-1', '--key-file', file('key', key)), text).toBe(0);
+    expect(await batonText('seal', 'hub-1', '--key-file', file('key', key)), text).toBe(0);
     expect(text).toContain('is sealed unparsed');
     expect((await sealed())?.box).toBe(Buffer.from(key).toString('base64'));
     expect(await apply()).toBe(2);
@@ -114,7 +114,7 @@ test.each([
   ['has an example key', stringify(yaml(withChain(chains.other))), 'the key of the chain is'],
 ])('beside a validators.yaml that %s, seal warns', async (_, content, warning) => {
   inFolderWith(content);
-  expect(await inWords('seal', 'hub-1', '--key-file', file('key', hubKey.file)), text).toBe(0);
+  expect(await batonText('seal', 'hub-1', '--key-file', file('key', hubKey.file)), text).toBe(0);
   expect(text).toContain(warning);
   expect(await sealed()).toMatchObject({ publicKey: hubKey.publicKey });
   expect(await seal(hubKey.file, '--replace', '--file', file('named.yaml', content))).toBe(2);
@@ -122,7 +122,7 @@ test.each([
 
 test('with unreachable vantages seal warns, and apply refuses', async () => {
   const args = ['--key-file', file('key', nearKey), '--file', fleet(chains.near)];
-  expect(await inWords('seal', 'hub-1', ...args), text).toBe(0);
+  expect(await batonText('seal', 'hub-1', ...args), text).toBe(0);
   expect(text).toContain('no vantage tells');
   expect(await sealed()).toBeDefined();
   expect(await apply(chains.near)).not.toBe(0);
@@ -137,7 +137,7 @@ describe('for an enrolled validator', () => {
     await enrolled();
     const before = await sealed();
     expect(await seal(other.file, '--replace', ...args()), text).toBe(0);
-    expect(told).toMatchObject({ sealed: true, staged: true });
+    expect(printedJson).toMatchObject({ sealed: true, staged: true });
     expect(await sealed()).toEqual(before);
     expect(await staged()).toMatchObject({ publicKey: other.publicKey });
   });

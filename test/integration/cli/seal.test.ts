@@ -13,20 +13,20 @@ import {
   enrolled,
   file,
   hub,
-  inWords,
+  batonText,
   records,
   statement,
   text,
-  told,
+  printedJson,
   useCli,
 } from '../../support/cli-bench.ts';
-import { hubKey, keyOfSeed, yaml } from '../../support/core.ts';
+import { hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 import { savedForms } from '../../support/saved-forms.ts';
 
 useCli();
 
-const other = keyOfSeed(Buffer.alloc(32, 9));
+const other = makeKeyFromSeed(Buffer.alloc(32, 9));
 const publicAddress = (key: typeof other): string => base58(Buffer.from(key.publicKey, 'base64'));
 const keyPairBytes = (key: typeof other): Buffer =>
   Buffer.concat([key.seed, Buffer.from(key.publicKey, 'base64')]);
@@ -58,7 +58,7 @@ describe.each(savedForms)('saved as %s', (_, save) => {
     const state = file('state', save('{\n"height":"90","round":0,"step":3\n}'));
     expect(await seal(save(hubKey.file), '--state', state, '--file', fleet())).toBe(0);
     expect(await readSealedBytes()).toEqual(hubKey.seed);
-    expect(told).toMatchObject({ watermark: { height: 90 } });
+    expect(printedJson).toMatchObject({ watermark: { height: 90 } });
   });
   test('a keystore and its password are read', async () => {
     const { keystore, password } = await sealKeystore({
@@ -213,7 +213,7 @@ test('a folder of keystores opens with progress, whatever macOS has left in it',
     file(`passwords/k${number}.txt`, password);
   }
   expect(
-    await inWords(
+    await batonText(
       'seal',
       'hub-1',
       '--key-file',
@@ -251,7 +251,12 @@ describe('an EIP-3076 export', () => {
     });
   test('gives its highest counters, also those of a key that only proposed', async () => {
     expect(await seal(vector.secret, '--state', file('state', exported(votes)))).toBe(0);
-    expect(told['watermark']).toEqual({ kind: 'eip3076', slot: 500, source: 2_999, target: 9_000 });
+    expect(printedJson['watermark']).toEqual({
+      kind: 'eip3076',
+      slot: 500,
+      source: 2_999,
+      target: 9_000,
+    });
   });
   test('that is incomplete or truncated is refused for that reason', async () => {
     await expectRefused(
@@ -272,12 +277,12 @@ describe('an EIP-3076 export', () => {
 describe('the recovery copy', () => {
   test('opens for each recipient, and only with it are operators advised to remove copies', async () => {
     const typed = ['seal', 'hub-1', '--key-file', file('key', hubKey.file), '--replace'];
-    expect(await inWords(...typed)).toBe(0);
+    expect(await batonText(...typed)).toBe(0);
     expect(text).not.toMatch(/remove/i);
     const identities = [await generateIdentity(), await generateIdentity()];
     const recipients = await Promise.all(identities.map((one) => identityToRecipient(one)));
     const copy = join(dir, 'copy.age');
-    expect(await inWords(...typed, '--recovery', recipients.join(), '--recovery-out', copy)).toBe(
+    expect(await batonText(...typed, '--recovery', recipients.join(), '--recovery-out', copy)).toBe(
       0,
     );
     expect(text).toContain('Then remove every plain copy');

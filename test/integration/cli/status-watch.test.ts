@@ -5,7 +5,7 @@ import {
   enrolled,
   hub,
   interruptNow,
-  inWords,
+  batonText,
   records,
   set,
   stopTable,
@@ -44,7 +44,7 @@ describe('status --watch', () => {
       nothing,
       () => report(2, 101),
     );
-    expect(await inWords('status', '--watch')).toBe(0);
+    expect(await batonText('status', '--watch')).toBe(0);
     const at = '2023-11-14 22:13:20 UTC';
     const amber = '  amber (i-0a11ce0000000001)';
     const birch = '  birch (i-0b0b000000000002)';
@@ -81,7 +81,7 @@ describe('status --watch', () => {
     await enrolled();
     set({ terminal: true });
     between(nothing);
-    expect(await inWords('status', 'hub-1', '--watch')).toBe(0);
+    expect(await batonText('status', 'hub-1', '--watch')).toBe(0);
     const screens = text.split('\u001B[H\u001B[2J');
     expect(screens.length).toBe(3);
     expect(screens[1]).toMatch(/^2023-11-14 22:13:20 UTC.*\nhub-1 .*\n.*birch.*\n$/s);
@@ -91,7 +91,7 @@ describe('status --watch', () => {
     await enrolled();
     const { endpoint } = dynamo;
     between(nothing, stopTable);
-    expect(await inWords('status', 'hub-1', '--watch')).toBe(5);
+    expect(await batonText('status', 'hub-1', '--watch')).toBe(5);
     expect(dynamo.endpoint).not.toBe(endpoint);
     expect(text).toContain(
       'LeaseUnreachable: no answer from the table to: read config#hub-1\nLooked 3 times.\n',

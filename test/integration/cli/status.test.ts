@@ -1,6 +1,14 @@
 import { PutItemCommand, DeleteItemCommand } from '@aws-sdk/client-dynamodb';
 import { afterEach, expect, test, vi } from 'vitest';
-import { baton, client, inWords, set, text, told, useCli } from '../../support/cli-bench.ts';
+import {
+  baton,
+  client,
+  batonText,
+  set,
+  text,
+  printedJson,
+  useCli,
+} from '../../support/cli-bench.ts';
 import { makeLargeFleet } from '../../support/large-fleet.ts';
 
 useCli();
@@ -12,16 +20,16 @@ const fill = () => Promise.all([...makeLargeFleet(30, 1_700_000_000_000).values(
 
 test('a large fleet shows a count and the validators that are down, and the rest on request', async () => {
   await fill();
-  await inWords('status');
+  await batonText('status');
   expect(text).toMatch(
     /^12 of 30 validators are down\.\n\n12 validators of .* are down: hub-19, hub-20, /,
   );
   expect(text.split('\n').length).toBeLessThan(16);
-  await inWords('status', '--all');
+  await batonText('status', '--all');
   expect(text.match(/Who may sign now/g)).toHaveLength(30);
   expect(text.indexOf('hub-30 is down')).toBeLessThan(text.indexOf('hub-1 signs'));
   expect(await baton('status')).toBe(0);
-  expect((told['validators'] as unknown[])[29]).toMatchObject({
+  expect((printedJson['validators'] as unknown[])[29]).toMatchObject({
     validator: 'hub-30',
     health: 'failing',
     missed: 43,
@@ -30,7 +38,7 @@ test('a large fleet shows a count and the validators that are down, and the rest
 
 test('a role that may not read in batches gets the same result', async () => {
   await fill();
-  await inWords('status');
+  await batonText('status');
   const before = text;
   const denied = Object.assign(new Error('no'), { name: 'AccessDeniedException' });
   client.middlewareStack.add(
@@ -38,24 +46,24 @@ test('a role that may not read in batches gets the same result', async () => {
       (args) =>
         commandName === 'BatchGetItemCommand' ? Promise.reject(denied) : next(args),
   );
-  await inWords('status');
+  await batonText('status');
   expect(text).toBe(before);
 });
 
 test('one broken item hides no other validator, and is still an error', async () => {
   await fill();
   await put({ pk: { S: 'lease#hub-2' } });
-  expect(await inWords('status')).not.toBe(0);
+  expect(await batonText('status')).not.toBe(0);
   expect(text).toMatch(/^12 of 30 validators are down.*Cannot be read: lease#hub-2/s);
   await baton('status');
-  expect(told).toMatchObject({ error: { code: 'LeaseInvalid' } });
+  expect(printedJson).toMatchObject({ error: { code: 'LeaseInvalid' } });
 });
 
 test('a terminal shows local time beside UTC', async () => {
   await fill();
   vi.stubEnv('TZ', 'Europe/Berlin');
   set({ terminal: true });
-  await inWords('status', 'hub-30');
+  await batonText('status', 'hub-30');
   expect(text).toContain('No signature since 2023-11-14 22:11:20 UTC (23:11 CET), for 2 min.');
 });
 
@@ -65,5 +73,5 @@ test('a validator whose configuration is gone is an error', async () => {
     new DeleteItemCommand({ TableName: 'baton', Key: { pk: { S: 'config#hub-2' } } }),
   );
   expect(await baton('status')).toBe(2);
-  expect(told).toMatchObject({ error: { code: 'ValidatorUnknown' } });
+  expect(printedJson).toMatchObject({ error: { code: 'ValidatorUnknown' } });
 });

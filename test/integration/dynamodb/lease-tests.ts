@@ -17,7 +17,7 @@ import {
   type LeaseWrite,
   type Phase,
 } from '../../../core/safety/lease.ts';
-import { amber, attempt, birch, fencing, leaseOf, proof, run, t } from '../../support/core.ts';
+import { amber, attempt, birch, fencing, makeLease, proof, run, t } from '../../support/core.ts';
 import {
   createTestClient,
   newValidatorId,
@@ -83,7 +83,7 @@ const transitions = 9;
 const makeSettle = (validator: ValidatorId): LeaseWrite =>
   settle(makeSealedKey(validator).driven, { attempt: attempt('s') });
 const makeTakeTerm = (validator: ValidatorId, name: string): LeaseWrite =>
-  takeTerm(leaseOf({ validator }), {
+  takeTerm(makeLease({ validator }), {
     claim: run(name),
     candidate: birch,
     attempt: attempt(`${name}/TakeTerm/1`),
@@ -163,7 +163,7 @@ const wakeUpTests = (getHarness: () => TableHarness): void => {
   test('a wake-up signal changes one field, and does not invalidate an earlier read', async () => {
     const validator = newValidatorId();
     const store = new LeaseStore(getHarness());
-    const before = leaseOf({ validator });
+    const before = makeLease({ validator });
     await putRaw(getHarness(), `lease#${validator}`, before);
     expect(await store.call(validator, '0123456789abcdef')).toBe(true);
     expect(await store.read(validator)).toEqual({ ...before, call: '0123456789abcdef' });
@@ -183,7 +183,7 @@ const wakeUpTests = (getHarness: () => TableHarness): void => {
 const lostReplyTests = (getHarness: () => TableHarness): void => {
   test("the SDK's retry finds that a write whose response was lost is done", async () => {
     const validator = newValidatorId();
-    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
+    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
     const { client, sent } = lossyClient(getHarness().endpoint, 3);
     expect(
       await new LeaseStore({ client, table: tableName }).write(makeTakeTerm(validator, 'one')),
@@ -197,7 +197,7 @@ const lostReplyTests = (getHarness: () => TableHarness): void => {
   });
   test('without a retry the outcome is unknown, and repeating the write reports it as done earlier', async () => {
     const validator = newValidatorId();
-    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
+    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
     const { client } = lossyClient(getHarness().endpoint, 1);
     const store = new LeaseStore({ client, table: tableName });
     expect((await store.write(makeTakeTerm(validator, 'one'))).outcome).toBe('unknown');
@@ -211,7 +211,7 @@ const lostReplyTests = (getHarness: () => TableHarness): void => {
   test('the retry is refused if another execution has taken the next term', async () => {
     const validator = newValidatorId();
     const store = new LeaseStore(getHarness());
-    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
+    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
     const next = takeTerm(fencing({ validator }), {
       claim: run('two'),
       candidate: amber,
@@ -344,7 +344,7 @@ const contentionTests = (getHarness: () => TableHarness): void => {
   test('of 64 concurrent attempts to take a term, one wins and the rest are refused', async () => {
     const validator = newValidatorId();
     const store = new LeaseStore(getHarness());
-    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
+    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
     const results = await Promise.all(
       Array.from({ length: 64 }, (_, index) => store.write(makeTakeTerm(validator, `x-${index}`))),
     );
@@ -356,7 +356,7 @@ const contentionTests = (getHarness: () => TableHarness): void => {
   test('64 copies of one write take effect once, and each copy reports done', async () => {
     const validator = newValidatorId();
     const store = new LeaseStore(getHarness());
-    await putRaw(getHarness(), `lease#${validator}`, leaseOf({ validator }));
+    await putRaw(getHarness(), `lease#${validator}`, makeLease({ validator }));
     const results = await Promise.all(
       Array.from({ length: 64 }, () => store.write(makeTakeTerm(validator, 'one'))),
     );

@@ -22,7 +22,7 @@ import { checkWatchers } from '../../../cli/doctor/check-watchers.ts';
 import { exitCodes } from '../../../cli/shared/exit-codes.ts';
 import { noProofPrefix } from '../../../core/guard/client.ts';
 import { epochMs } from '../../../core/safety/time.ts';
-import { amber, birch, configOf, leaseOf, reportOf, robin, v } from '../../support/core.ts';
+import { amber, birch, configOf, makeLease, reportOf, robin, v } from '../../support/core.ts';
 
 /** docs/doctor.md explains exactly the checks that exist. */
 
@@ -37,7 +37,7 @@ const reading: ValidatorReading = {
   validator: v,
   caller: { value: robin },
   config: { value: configOf() },
-  lease: { value: leaseOf() },
+  lease: { value: makeLease() },
   claimRunning: { value: true },
   pause: { value: undefined },
   history: { value: [] },

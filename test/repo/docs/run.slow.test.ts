@@ -16,7 +16,7 @@ import {
   file,
   hub,
   interruptNow,
-  inWords,
+  batonText,
   records,
   set,
   statement,
@@ -248,7 +248,7 @@ test.each([...runnable.values()].map((args) => [args.join(' '), args] as const))
     const given = args.map(substitute);
     if (args.includes('pool-1') && args.includes('--file'))
       file('validators.yaml', stringify(pool()));
-    const code = await inWords(...given, ...copy, ...(extraOptions[args[0] ?? '']?.() ?? []));
+    const code = await batonText(...given, ...copy, ...(extraOptions[args[0] ?? '']?.() ?? []));
     expect(acceptedExitCodes, text).toContain(code);
   },
 );
@@ -262,6 +262,6 @@ test('each command appears somewhere', () => {
 });
 
 test('an invalid command is detected', async () => {
-  expect(acceptedExitCodes).not.toContain(await inWords('approve', 'nobody'));
-  expect(acceptedExitCodes).not.toContain(await inWords('pause', 'hub-1', '--for', 'ever'));
+  expect(acceptedExitCodes).not.toContain(await batonText('approve', 'nobody'));
+  expect(acceptedExitCodes).not.toContain(await batonText('pause', 'hub-1', '--for', 'ever'));
 });

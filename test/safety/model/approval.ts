@@ -12,7 +12,7 @@ import {
   amber,
   attempt,
   birch,
-  leaseOf,
+  makeLease,
   recordOf,
   robin,
   run,
@@ -256,7 +256,7 @@ const nameless = (record: ApprovalRecord | null): string =>
 export const approvalModel = (name: string, scope: ApprovalScope): Model<World> => ({
   name,
   initial: {
-    lease: leaseOf({ term: t(1) }),
+    lease: makeLease({ term: t(1) }),
     plans: [null, null],
     records: [null, null],
     clicks: [],

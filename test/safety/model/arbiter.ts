@@ -6,7 +6,7 @@ import {
   type ClaimOutcome,
   type DutyClaim,
 } from '../../../core/safety/arbiter.ts';
-import { compareWatermarks, heightOf, type Watermark } from '../../../core/safety/watermark.ts';
+import { compareWatermarks, getHeight, type Watermark } from '../../../core/safety/watermark.ts';
 import { attempt, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, nodeNames } from './fence/world.ts';
@@ -67,10 +67,10 @@ const claimFor = (signer: number, height: number, content: number): DutyClaim =>
 };
 
 const leave = (world: ActiveActiveWorld, duty: Watermark, signature: string): readonly string[] =>
-  [...new Set([...world.left, `${heightOf(duty)}/${signature}`])].sort();
+  [...new Set([...world.left, `${getHeight(duty)}/${signature}`])].sort();
 
 const tellOf = (claim: DutyClaim): string =>
-  `${claim.claimed.signature} for height ${heightOf(claim.duty)}`;
+  `${claim.claimed.signature} for height ${getHeight(claim.duty)}`;
 
 // Height 1 is the floor: it must always be refused.
 const askSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveActiveWorld>[] => {
@@ -176,8 +176,8 @@ const closeSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveA
     const early = scope.broken === 'early-mark';
     if (world.next === null && earlier !== early) {
       steps.push({
-        say: () => `The next holder begins above height ${heightOf(item.watermark)}.`,
-        to: { ...world, next: heightOf(item.watermark) },
+        say: () => `The next holder begins above height ${getHeight(item.watermark)}.`,
+        to: { ...world, next: getHeight(item.watermark) },
       });
     }
   }
@@ -186,11 +186,11 @@ const closeSteps = (world: ActiveActiveWorld, scope: ArbiterScope): Step<ActiveA
   }
   for (let height = 1; height <= scope.heights; height += 1) {
     const duty = dutyAt(height);
-    if (heightOf(duty) <= world.next) continue;
+    if (getHeight(duty) <= world.next) continue;
     const left = leave(world, duty, 'the next holder signed');
     if (left.length !== world.left.length) {
       steps.push({
-        say: () => `The next holder signs height ${heightOf(duty)}.`,
+        say: () => `The next holder signs height ${getHeight(duty)}.`,
         to: { ...world, left },
       });
     }
@@ -225,14 +225,14 @@ export const arbiterModel = (name: string, scope: ArbiterScope): Model<ActiveAct
     if (twice !== undefined) {
       return `Two signatures left for height ${twice}: ${world.left.filter((one) => one.startsWith(`${twice}/`)).join(', ')}.`;
     }
-    const below = heights.find((height) => Number(height) <= heightOf(floor));
+    const below = heights.find((height) => Number(height) <= getHeight(floor));
     return below === undefined ? null : `A signature left at height ${below}, not above the floor.`;
   },
   encode: ({ item, wires, waits, left, next }) =>
     [
       item.phase,
       next ?? '',
-      heightOf(item.watermark),
+      getHeight(item.watermark),
       item.claimed?.signature ?? '',
       wires.map((one) => one.attempt).join(','),
       waits.map((one) => one?.attempt ?? '').join(','),

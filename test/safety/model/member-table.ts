@@ -15,7 +15,7 @@ import {
 } from '../../../core/safety/member-table.ts';
 import { locateGuard, type TableFacts } from '../../../core/safety/table-identity.ts';
 import {
-  heightOf,
+  getHeight,
   estimateWatermark,
   encodeWatermark,
   findLastPossibleDuty,
@@ -195,7 +195,7 @@ const adoptSteps = (world: World, { broken }: MemberTableScope): Step<World>[] =
   const raised = result?.outcome === 'done' ? result.item : arbiter;
   return [
     {
-      say: () => `The operator adopts the table; its arbiter is at ${heightOf(raised.watermark)}.`,
+      say: () => `The operator adopts the table; its arbiter is at ${getHeight(raised.watermark)}.`,
       to: withItems(world, world.operatorUses, { arbiter: raised, isAdopted: true }),
     },
   ];

@@ -19,7 +19,7 @@ import {
 import {
   covers,
   computeStartingWatermark,
-  heightOf,
+  getHeight,
   maxWatermark,
   isSameWatermark,
   checkDuty,
@@ -27,7 +27,7 @@ import {
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { attempt, leaseOf, proof, reportOf, run } from '../../support/core.ts';
+import { attempt, makeLease, proof, reportOf, run } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, indexOf, nameOf } from './fence/world.ts';
 import { replaced } from './intern.ts';
@@ -225,7 +225,7 @@ const moveSteps = (world: World, scope: NeededScope): Step<World>[] => {
     };
     steps.push({
       say: () =>
-        `The key is released to ${nameOf(lease.candidate)}, with floor ${heightOf(floor)}.`,
+        `The key is released to ${nameOf(lease.candidate)}, with floor ${getHeight(floor)}.`,
       to: { ...world, lease: written(lease, release(drivenOf(lease), by)), lowered: null },
     });
   }
@@ -306,7 +306,7 @@ const lowerSteps = (world: World, scope: NeededScope): Step<World>[] => {
   return [
     {
       say: () =>
-        `Two people lower the floor of ${nameOf(lease.holder)} from ${heightOf(from)} to below ${head + 1}.`,
+        `Two people lower the floor of ${nameOf(lease.holder)} from ${getHeight(from)} to below ${head + 1}.`,
       kind: 'resort',
       to: {
         ...world,
@@ -414,7 +414,7 @@ const blockSteps = (world: World, { heights }: NeededScope): Step<World>[] => {
 export const neededModel = (name: string, scope: NeededScope): Model<World> => ({
   name,
   initial: {
-    lease: leaseOf({ phase: 'RELEASED', watermark: markAt(first) }),
+    lease: makeLease({ phase: 'RELEASED', watermark: markAt(first) }),
     signers: [newDisk, newDisk],
     head: first,
     vote: null,
@@ -454,7 +454,7 @@ export const neededModel = (name: string, scope: NeededScope): Model<World> => (
         ...words.map((word) => `${mark(word?.mark)}/${mark(word?.vote)}`),
         // A vote for a decided height blocks nothing any more.
         log
-          .filter(({ watermark }) => heightOf(watermark) > head)
+          .filter(({ watermark }) => getHeight(watermark) > head)
           .map(({ node, watermark }) => `${node}${mark(watermark)}`)
           .join(),
         recordedBy,

@@ -16,10 +16,10 @@ import {
   computeNextTerm,
   checkLapseAllowed,
   checkTableIdentity,
-  type PlacedReport,
+  type ReportWithTable,
   type TableFacts,
 } from '../../../core/safety/table-identity.ts';
-import { attempt, leaseOf, proof, reportOf, run, t, v } from '../../support/core.ts';
+import { attempt, makeLease, proof, reportOf, run, t, v } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, nodeNames } from './fence/world.ts';
 import { replaced } from './intern.ts';
@@ -57,7 +57,7 @@ interface Node {
 
 interface Items {
   readonly lease: Lease;
-  readonly reports: readonly PlacedReport[];
+  readonly reports: readonly ReportWithTable[];
 }
 
 interface TableWorld {
@@ -88,11 +88,11 @@ const withReport = (
   world: TableWorld,
   which: Which,
   index: number,
-  of: Partial<PlacedReport>,
+  of: Partial<ReportWithTable>,
 ): TableWorld => {
   const { reports } = itemsOf(world, which);
   return withItems(world, which, {
-    reports: replaced(reports, index, { ...(reports[index] as PlacedReport), ...of }),
+    reports: replaced(reports, index, { ...(reports[index] as ReportWithTable), ...of }),
   });
 };
 
@@ -108,7 +108,7 @@ const started = (
 ): TableWorld => {
   const node = world.nodes[index] as Node;
   const { lease, reports } = itemsOf(world, rests);
-  const report = reports[index] as PlacedReport;
+  const report = reports[index] as ReportWithTable;
   const moved = broken !== 'goes-on' && node.kept !== rests;
   const past = findAbandonedTerm({
     node: idOf(index),
@@ -139,7 +139,7 @@ const guardSteps = (world: TableWorld, scope: TableScope, index: number): Step<T
   }
   if (!node.up) return steps;
   const { lease, reports } = itemsOf(world, node.rests);
-  const report = reports[index] as PlacedReport;
+  const report = reports[index] as ReportWithTable;
   const rest = { table: facts[node.rests].id, term: node.seen };
   if (report.rest?.table !== rest.table) {
     steps.push({
@@ -194,7 +194,7 @@ const written = (world: TableWorld, write: LeaseWrite): TableWorld => {
 const proven = (world: TableWorld, kind: EvidenceKind, scope: TableScope): TableWorld | null => {
   const { lease, reports } = itemsOf(world, world.stack);
   const index = world.nodes.findIndex((_, at) => idOf(at) === lease.holder);
-  const [node, report] = [world.nodes[index] as Node, reports[index] as PlacedReport];
+  const [node, report] = [world.nodes[index] as Node, reports[index] as ReportWithTable];
   if (kind === 'relinquished') return report.relinquished?.term === lease.term ? world : null;
   if (kind === 'stopped') return withNode(world, index, { up: false, signs: null });
   if (scope.broken !== 'lapse' && checkLapseAllowed(report, facts[world.stack]) !== null)
@@ -307,7 +307,7 @@ export const tableModel = (name: string, scope: TableScope): Model<TableWorld> =
   name,
   initial: {
     before: {
-      lease: leaseOf({ term: t(1) }),
+      lease: makeLease({ term: t(1) }),
       reports: Array.from({ length: scope.nodes }, (_, index) => {
         const { armedTerm: _armed, ...blank } = reportOf({ node: idOf(index), floor: 1 });
         return { ...blank, rest: { table: 'before', term: 1 } };

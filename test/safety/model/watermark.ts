@@ -10,14 +10,14 @@ import {
 } from '../../../core/safety/lease.ts';
 import {
   compareWatermarks,
-  heightOf,
+  getHeight,
   computeStartingWatermark,
   maxWatermark,
   checkDuty,
   type LastDuty,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
-import { attempt, leaseOf, proof, run } from '../../support/core.ts';
+import { attempt, makeLease, proof, run } from '../../support/core.ts';
 import type { Model, Step } from './explorer.ts';
 import { idOf, indexOf, nameOf, nodeNames } from './fence/world.ts';
 import { replaced } from './intern.ts';
@@ -83,7 +83,7 @@ const written = (world: World, write: LeaseWrite): { lease: Lease; wrong: string
   return {
     lease: outcome.lease,
     wrong: fell
-      ? `The watermark of the lease fell from ${heightOf(before)} in ${write.transition}.`
+      ? `The watermark of the lease fell from ${getHeight(before)} in ${write.transition}.`
       : null,
   };
 };
@@ -144,7 +144,7 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
     // record is the guard's own.
     if (exact !== null && scope.chain === 'cometbft') {
       add(
-        `${nameOf(lease.holder)} is fenced, and tells its last duty: ${heightOf(exact)}.`,
+        `${nameOf(lease.holder)} is fenced, and tells its last duty: ${getHeight(exact)}.`,
         recordProof(drivenOf(lease), by(exact)),
         closed,
       );
@@ -158,7 +158,7 @@ const leaseSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
   for (const floor of lease.phase === 'FENCED' || lease.phase === 'FENCING'
     ? floors(world, scope)
     : []) {
-    const shown = floor === null ? 'no floor' : `floor ${heightOf(floor)}`;
+    const shown = floor === null ? 'no floor' : `floor ${getHeight(floor)}`;
     const mark = floor === null ? {} : { watermark: floor };
     if (lease.phase === 'FENCED') {
       add(
@@ -253,7 +253,7 @@ const signSteps = (world: World, scope: WatermarkScope): Step<World>[] => {
 export const watermarkModel = (name: string, scope: WatermarkScope): Model<World> => ({
   name,
   initial: {
-    lease: leaseOf({ phase: 'RELEASED', watermark: markOf(scope, first + 1) }),
+    lease: makeLease({ phase: 'RELEASED', watermark: markOf(scope, first + 1) }),
     signers: Array.from({ length: scope.nodes }, () => ({ disk: null, open: false, began: false })),
     head: first,
     signed: {},
@@ -272,11 +272,11 @@ export const watermarkModel = (name: string, scope: WatermarkScope): Model<World
       lease.holder,
       lease.phase,
       lease.candidate,
-      lease.watermark ? heightOf(lease.watermark) : '',
-      lease.evidence?.watermark ? heightOf(lease.evidence.watermark) : '',
+      lease.watermark ? getHeight(lease.watermark) : '',
+      lease.evidence?.watermark ? getHeight(lease.evidence.watermark) : '',
       ...signers.map(
         ({ disk, open, began }) =>
-          `${disk ? `${heightOf(disk.watermark)}${disk.content}` : ''}/${open}/${began}`,
+          `${disk ? `${getHeight(disk.watermark)}${disk.content}` : ''}/${open}/${began}`,
       ),
       head,
       JSON.stringify(signed),

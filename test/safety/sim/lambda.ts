@@ -28,7 +28,7 @@ import { LastReports } from '../../../functions/cache/last-reports.ts';
 import { LastHeads } from '../../../functions/cache/last-heads.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
 import { withContract, type Action } from '../../../functions/middleware/handler.ts';
-import { unmeasured } from '../../support/measure.ts';
+import { noMetrics } from '../../support/measure.ts';
 import { noRemotePower } from '../../support/remote-power.ts';
 import { drill } from '../../../functions/drills/drill.ts';
 import { startOnAlarm } from '../../../functions/watch/start-on-alarm.ts';
@@ -147,7 +147,7 @@ export class Lambda {
       lastReports: new LastReports(),
       lastHeads: new LastHeads(),
       settings: { dryRun: false, approvalRequired: false },
-      measure: unmeasured,
+      measure: noMetrics,
       lease: new LeaseStore(read),
       records: createRecords(read),
       limits: new Limits(read, 5),

@@ -6,7 +6,7 @@ import { durationMs } from '../../../core/safety/time.ts';
 import {
   covers,
   computeStartingWatermark,
-  heightOf,
+  getHeight,
   encodeWatermark,
   type Watermark,
 } from '../../../core/safety/watermark.ts';
@@ -77,8 +77,8 @@ class Validator {
       untilTakeover: () =>
         soon(`a vote of ${home.place.dir} in a commit`, async () => {
           const height = (await this.net.head()) - 1;
-          const heights = home.signed.slice(before).map(({ mark }) => heightOf(mark));
-          const isNew = height > heightOf(floor) && heights.includes(height);
+          const heights = home.signed.slice(before).map(({ mark }) => getHeight(mark));
+          const isNew = height > getHeight(floor) && heights.includes(height);
           return isNew && (await this.net.signedAt(height))
             ? { height, atMs: clock.steadyMs() }
             : null;
@@ -101,7 +101,7 @@ class Validator {
     await home.driver.demote();
     const floor = await home.driver.watermark();
     if (floor === null) throw new Error('the holder does not know what it has signed');
-    const next = heightOf(floor) + 1;
+    const next = getHeight(floor) + 1;
     await this.net.waitHeight(next);
     await home.open(term, floor);
     await this.net.waitHeight(next + 2);

@@ -4,7 +4,7 @@ import { failover } from '../../../cli/failover/failover.ts';
 import type { EvidenceKind } from '../../../core/safety/evidence.ts';
 import { executionName, validatorId } from '../../../core/safety/ids.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../../core/safety/time.ts';
-import { heightOf } from '../../../core/safety/watermark.ts';
+import { getHeight } from '../../../core/safety/watermark.ts';
 import { ids, validator } from '../../../cli/drill/enrol.ts';
 import { isSignedTwice, toWitness } from '../../../cli/drill/chain.ts';
 import { untilSigned, untilStandbyReady, untilWatched } from '../../../cli/drill/ready.ts';
@@ -95,7 +95,7 @@ const look = async (
   }
   const holds = lease?.holder === ids[birch.name];
   if (holds && seen.releasedAt === null) {
-    seen.releasedAt = lease.watermark ? heightOf(lease.watermark) : 0;
+    seen.releasedAt = lease.watermark ? getHeight(lease.watermark) : 0;
     await scenario.onRelease?.(world);
   }
   if (seen.releasedAt !== null) seen.firstNew ??= await view.firstSignedAbove(seen.releasedAt);

@@ -28,8 +28,8 @@ import { status } from '../../../../cli/status/status.ts';
 import type { Context } from '../../../../cli/shared/context.ts';
 import { hashOf } from '../../../../core/canonical.ts';
 import { createDecisionClient } from '../../../support/decision-client.ts';
-import { alex, configOf, leaseOf, recordOf, robin, yaml } from '../../../support/core.ts';
-import { unmeasured } from '../../../support/measure.ts';
+import { alex, configOf, makeLease, recordOf, robin, yaml } from '../../../support/core.ts';
+import { noMetrics } from '../../../support/measure.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { toItem, fromAttribute, type Item } from '../attributes.ts';
 import * as check from '../check.ts';
@@ -118,7 +118,7 @@ const stored = Object.entries({
   'config#hub-1': { config, hash: hashOf(config) },
   'vault#hub-1': { box: 'Ym94', dataKey: 'a2V5', publicKey: config.chain['publicKey'] },
   fleet: { validators: ['hub-1'] },
-  'lease#hub-1': leaseOf(),
+  'lease#hub-1': makeLease(),
   'approvals#hub-1': { open: id },
   [`approval#${id}`]: recordOf({ planHash, expiresAtMs: 1e15 }),
 }).map(([key, value]): [string, Item] => [key, { ...toItem(value as Plain), ...pk(key) }]);
@@ -200,7 +200,7 @@ const createContext = ({
         clock,
         records: createRecords(at),
         chains: seen,
-        measure: unmeasured,
+        measure: noMetrics,
         answers: new TaskAnswers(workflow as never),
         notify: { send: async () => true },
       },

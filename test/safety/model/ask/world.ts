@@ -11,7 +11,7 @@ import type { NodeReport } from '../../../../core/safety/report.ts';
 import { maySign, createHoldState, type HoldState } from '../../../../core/safety/right-to-sign.ts';
 import { durationMs, steadyMs, type SteadyMs } from '../../../../core/safety/time.ts';
 import { lapseMs } from '../../../../core/safety/timing.ts';
-import { attempt, leaseOf, reportOf, run, t } from '../../../support/core.ts';
+import { attempt, makeLease, reportOf, run, t } from '../../../support/core.ts';
 import { idOf, timing } from '../fence/world.ts';
 
 /**
@@ -159,7 +159,7 @@ const newNode = (index: number, scope: AskScope): Node => {
 };
 
 export const newWorld = (scope: AskScope): AskWorld => ({
-  lease: leaseOf({ version: 0, attempt: attempt('x'), claim }),
+  lease: makeLease({ version: 0, attempt: attempt('x'), claim }),
   nodes: Array.from({ length: scope.nodes }, (_, index) => newNode(index, scope)),
   proof: null,
   waitedMs: 0,

@@ -5,7 +5,7 @@ import type { NodeReport } from '../../../../core/safety/report.ts';
 import { createHoldState, type HoldState } from '../../../../core/safety/right-to-sign.ts';
 import { durationMs, type DurationMs } from '../../../../core/safety/time.ts';
 import { lapseMs } from '../../../../core/safety/timing.ts';
-import { amber, birch, cedar, leaseOf, run, t } from '../../../support/core.ts';
+import { amber, birch, cedar, makeLease, run, t } from '../../../support/core.ts';
 
 /**
  * The world of a failover in small: one lease, N nodes with their guards, M executions. Time is
@@ -158,7 +158,7 @@ export const sealedFor = (node: NodeId, term: Term): Sealed => ({
 });
 
 const newReport = (node: NodeId, leaseMs: number): NodeReport => ({
-  validator: leaseOf().validator,
+  validator: makeLease().validator,
   node,
   sequence: 0,
   armed: false,
@@ -209,7 +209,7 @@ export const newExecution = (): Execution => ({
 });
 
 export const newWorld = (scope: Scope): World => ({
-  lease: leaseOf({ sealed: sealedFor(amber, t(1)) }),
+  lease: makeLease({ sealed: sealedFor(amber, t(1)) }),
   nodes: Array.from({ length: scope.nodes }, (_, index) => newNode(index)),
   executions: Array.from({ length: scope.executions }, newExecution),
 });
