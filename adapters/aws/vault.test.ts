@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { client, hub, records, useCli } from '../../test/support/cli-bench.ts';
+import { client, hub, records, useCli } from '../../test/support/cli-harness.ts';
 import { Vaults } from './vault.ts';
 
 useCli();

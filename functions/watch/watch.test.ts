@@ -3,7 +3,7 @@ import { BatonError } from '../../core/errors.ts';
 import { executionName } from '../../core/safety/ids.ts';
 import { birch, configOf, fencing, robin, run, t, v } from '../../test/support/core.ts';
 import { toFactories, never, FakeWorld } from '../../test/support/deps.ts';
-import { createFakeMetrics, type FakeMetrics } from '../../test/support/measure.ts';
+import { createFakeMetrics, type FakeMetrics } from '../../test/support/fake-metrics.ts';
 import * as contract from '../contract.ts';
 import { settle } from '../failover/settle.ts';
 import { createHandler, type Action } from '../middleware/handler.ts';

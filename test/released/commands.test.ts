@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { validatorId } from '../../core/safety/ids.ts';
-import { client, file, records, set, statement, useCli } from '../support/cli-bench.ts';
+import { client, file, records, set, statement, useCli } from '../support/cli-harness.ts';
 import { startStack, type StoredKeys } from './stack.ts';
 import { restoreItems, sample, sampleFile } from './stored.ts';
 import { releases, type Release } from './tree.ts';

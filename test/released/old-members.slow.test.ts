@@ -14,7 +14,7 @@ import { until } from '../../local/until.ts';
 import { guardMain, guardUnitOf } from '../../cli/drill/world.ts';
 import { NodeSandbox } from '../../local/node/sandbox.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { client, dir, dynamo, records, useCli } from '../support/cli-bench.ts';
+import { client, dir, dynamo, records, useCli } from '../support/cli-harness.ts';
 import { makeStatus } from '../support/cometbft-rpc.ts';
 import { FakeRpc } from '../support/fake-rpc.ts';
 import { startStack, type StoredKeys } from './stack.ts';

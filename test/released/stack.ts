@@ -7,7 +7,7 @@ import { createOutput } from '../../cli/shared/output.ts';
 import { LocalKms } from '../../local/aws/kms.ts';
 import { rootArn, startAwsServer, type AwsServer } from '../../local/aws/server.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
-import { createTestContext } from '../support/cli-bench.ts';
+import { createTestContext } from '../support/cli-harness.ts';
 
 /** The current command line, on the table of `useCli` and with a custody key from the samples. */
 

@@ -4,7 +4,7 @@ import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { Lease } from '../../core/safety/lease.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import type { Observation } from '../../core/watch/verdict.ts';
-import { baton, client, file, hub, records, set, statement, printedJson } from './cli-bench.ts';
+import { baton, client, file, hub, records, set, statement, printedJson } from './cli-harness.ts';
 import { hubKey, reportOf, yaml } from './core.ts';
 
 /** Commands and fakes that the tests of the admission check share. */

@@ -38,7 +38,7 @@ import { createFakeApprovals } from './fake-approvals.ts';
 import { amber, birch, configOf, makeLease, reportOf, run, v } from './core.ts';
 import { FakeJournal } from './fake-journal.ts';
 import { FakeLimits } from './fake-limits.ts';
-import { createFakeMetrics } from './measure.ts';
+import { createFakeMetrics } from './fake-metrics.ts';
 import { FakeFences } from './remote-power.ts';
 import { FakeSlackClient } from './fake-slack-client.ts';
 import { VirtualClock } from './virtual-clock.ts';

@@ -6,7 +6,7 @@ import type { FullEvent } from '../../adapters/aws/workflow.ts';
 import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
 import { hashOf } from '../../core/canonical.ts';
 import { putPendingApproval } from './fake-approvals.ts';
-import { baton, client, dir, enrolled, executions, hub, records } from './cli-bench.ts';
+import { baton, client, dir, enrolled, executions, hub, records } from './cli-harness.ts';
 import { alex, amber, birch, recordOf, robin, run } from './core.ts';
 
 /** A successful switchover as the table and Step Functions record it, for the tests of bundles. */

@@ -12,7 +12,7 @@ import {
   set,
   started,
   printedJson,
-} from './cli-bench.ts';
+} from './cli-harness.ts';
 import { amber, birch, reportOf } from './core.ts';
 
 /**

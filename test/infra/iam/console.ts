@@ -14,7 +14,7 @@ import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { fencing, recordOf, run } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
-import { directWire, nobody, buildServices } from './people.ts';
+import { directWire, nobody, buildServices } from './operators.ts';
 
 /**
  * Renders each console page against the simulated services, with a pending approval and a failover

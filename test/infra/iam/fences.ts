@@ -14,10 +14,10 @@ import { clientsFor, observed, type OnCall, type Services } from '../../safety/s
 import { tableName } from '../../safety/sim/guard-run.ts';
 import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
-import { noMetrics } from '../../support/measure.ts';
+import { noMetrics } from '../../support/fake-metrics.ts';
 import { PowerHook, secretOne } from '../../support/power-hook.ts';
 import { makeInspectOutput, noRemotePower } from '../../support/remote-power.ts';
-import { directWire, nobody } from './people.ts';
+import { directWire, nobody } from './operators.ts';
 
 /**
  * Tests every fence and powers off a machine outside EC2, against the simulated services and a fake

@@ -11,7 +11,7 @@ import { recordOf } from '../../support/core.ts';
 import { evaluateAccess, type AccessRequest, type Identity } from './ask.ts';
 import { recordConsoleCalls } from './console.ts';
 import { recordFenceCalls } from './fences.ts';
-import { recordOperatorCalls } from './people.ts';
+import { recordOperatorCalls } from './operators.ts';
 import { contextKeys, toAccessRequests } from './requests.ts';
 import { recordRelayCalls } from './relay.ts';
 import { listServiceCalls } from './services.ts';

@@ -11,10 +11,10 @@ import { tableName } from '../../safety/sim/guard-run.ts';
 import { topic } from '../../safety/sim/lambda.ts';
 import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
-import { noMetrics } from '../../support/measure.ts';
+import { noMetrics } from '../../support/fake-metrics.ts';
 import { Receivers } from '../../support/relay.ts';
 import { makeSnsMessage } from '../../support/sns.ts';
-import { directWire, nobody } from './people.ts';
+import { directWire, nobody } from './operators.ts';
 
 /**
  * Sends a scheduled alert test through the relay, against the simulated services and fake

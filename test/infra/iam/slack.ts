@@ -22,7 +22,7 @@ import { stateMachine, topic } from '../../safety/sim/lambda.ts';
 import { scenarioNamed } from '../../safety/sim/scenarios.ts';
 import { World } from '../../safety/sim/world.ts';
 import { amber, birch, robin, run, t } from '../../support/core.ts';
-import { noMetrics } from '../../support/measure.ts';
+import { noMetrics } from '../../support/fake-metrics.ts';
 import {
   botToken,
   channel,
@@ -33,7 +33,7 @@ import {
   SlackStandIn,
   team,
 } from '../../support/slack.ts';
-import { directWire, nobody } from './people.ts';
+import { directWire, nobody } from './operators.ts';
 
 /** Requests and gives an approval in Slack, against the simulated services and a fake Slack. */
 

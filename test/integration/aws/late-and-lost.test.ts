@@ -10,7 +10,7 @@ import {
   invokeAnnounce,
   makeWaitingWorld,
 } from '../../support/announce-fixtures.ts';
-import { client, useCli } from '../../support/cli-bench.ts';
+import { client, useCli } from '../../support/cli-harness.ts';
 import { toFormBody, makeClickPayload } from '../../support/slack.ts';
 
 /** Messages between Baton and other services that arrive late, twice or never. */

@@ -32,7 +32,7 @@ import {
   statement,
   text,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import {
   amber,
   birch,

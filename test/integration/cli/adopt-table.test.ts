@@ -16,7 +16,7 @@ import {
   printedJson,
   typed,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, birch, reportOf, t } from '../../support/core.ts';
 
 useCli();

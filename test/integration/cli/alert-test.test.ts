@@ -9,7 +9,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { alex, robin } from '../../support/core.ts';
 
 useCli();

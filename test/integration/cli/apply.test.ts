@@ -19,7 +19,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, configOf, robin, yaml, hubKey } from '../../support/core.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 

@@ -19,7 +19,7 @@ import {
   typed,
   useCli,
   executions,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { alex, amber, birch, recordOf, reportOf, robin, run, sam } from '../../support/core.ts';
 import { makeBaselines } from '../../support/stop-signing.ts';
 

@@ -17,7 +17,7 @@ import {
   printedJson,
   useCli,
   set,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { fencing, robin, t } from '../../support/core.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 

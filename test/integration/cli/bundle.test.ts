@@ -16,7 +16,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { alex, amber, birch, proof, robin, t } from '../../support/core.ts';
 import {
   atMs,

@@ -19,7 +19,7 @@ import {
   printedJson,
   useCli,
   parameters,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, attempt, birch, reportOf, robin, run } from '../../support/core.ts';
 
 useCli();

@@ -21,7 +21,7 @@ import {
   printedJson,
   typed,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import {
   amber,
   attempt,

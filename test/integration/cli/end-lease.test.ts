@@ -16,7 +16,7 @@ import {
   set,
   text,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import {
   alex,
   amber,

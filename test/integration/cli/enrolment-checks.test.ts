@@ -18,7 +18,7 @@ import {
   printedJson,
   typed,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, yaml, hubKey } from '../../support/core.ts';
 import {
   newNodeArgs,

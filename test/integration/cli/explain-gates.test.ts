@@ -12,7 +12,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, birch, reportOf, robin } from '../../support/core.ts';
 
 useCli();

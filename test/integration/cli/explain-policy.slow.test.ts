@@ -10,7 +10,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, birch, configOf, robin } from '../../support/core.ts';
 
 useCli();

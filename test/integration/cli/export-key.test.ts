@@ -31,7 +31,7 @@ import {
   set,
   statement,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, birch, hubKey } from '../../support/core.ts';
 
 useCli();

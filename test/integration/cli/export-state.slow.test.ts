@@ -8,7 +8,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, birch } from '../../support/core.ts';
 
 useCli();

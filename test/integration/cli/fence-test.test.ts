@@ -15,7 +15,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { configOf, robin } from '../../support/core.ts';
 
 useCli();

@@ -12,7 +12,7 @@ import {
   notices,
   text,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { birch, reportOf } from '../../support/core.ts';
 
 /**

@@ -40,7 +40,7 @@ import {
   set,
   statement,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { makeStatus } from '../../support/cometbft-rpc.ts';
 import { amber, birch, hubKey, yaml } from '../../support/core.ts';
 

@@ -19,7 +19,7 @@ import {
   printedJson,
   typed,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, attempt, birch, reportOf } from '../../support/core.ts';
 
 /** Commands for an active-active validator in a restored table. */

@@ -18,7 +18,7 @@ import {
   printedJson,
   typed,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, birch, reportOf, robin, t, yaml } from '../../support/core.ts';
 
 /** Commands for an active-active validator. */

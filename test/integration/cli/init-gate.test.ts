@@ -7,7 +7,7 @@ import type { Terminal } from '../../../cli/init/terminal.ts';
 import { parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { parseGuardConfig } from '../../../guard/config.ts';
-import { dir, useCli } from '../../support/cli-bench.ts';
+import { dir, useCli } from '../../support/cli-harness.ts';
 import { amber } from '../../support/core.ts';
 import { hub, install, scriptedTerminal, allAnswers } from '../../support/init.ts';
 

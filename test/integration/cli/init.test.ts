@@ -7,7 +7,15 @@ import type { Terminal } from '../../../cli/init/terminal.ts';
 import { parseYaml } from '../../../cli/shared/yaml.ts';
 import { parseValidatorsFile } from '../../../core/config/validators-file.ts';
 import { parseGuardConfig } from '../../../guard/config.ts';
-import { baton, dir, file, batonText, text, printedJson, useCli } from '../../support/cli-bench.ts';
+import {
+  baton,
+  dir,
+  file,
+  batonText,
+  text,
+  printedJson,
+  useCli,
+} from '../../support/cli-harness.ts';
 import { amber, yaml } from '../../support/core.ts';
 import {
   cedar,

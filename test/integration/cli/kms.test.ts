@@ -18,7 +18,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, birch, cedar, robin, yaml, makeKeyFromSeed } from '../../support/core.ts';
 import { publicKey, seed } from '../../support/privval.ts';
 

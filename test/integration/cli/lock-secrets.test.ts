@@ -8,7 +8,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { ParameterStore, stackKey, stackKeyId } from '../../support/parameter-store.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 

@@ -19,7 +19,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, birch, fencing, yaml } from '../../support/core.ts';
 
 useCli();

@@ -16,7 +16,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { alex, birch, cedar, robin } from '../../support/core.ts';
 
 useCli();

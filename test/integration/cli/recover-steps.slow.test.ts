@@ -13,7 +13,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, attempt, birch, cedar, proof, run } from '../../support/core.ts';
 import {
   withAmber,

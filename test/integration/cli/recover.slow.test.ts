@@ -15,7 +15,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { amber, birch, cedar, robin, yaml } from '../../support/core.ts';
 import {
   withOnlyAmber,

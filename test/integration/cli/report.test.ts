@@ -20,7 +20,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 useCli();

@@ -9,7 +9,7 @@ import { epochMs } from '../../../core/safety/time.ts';
 import { parseGuardConfig, loadGuardConfig } from '../../../guard/config.ts';
 import { loadLocalDeployment } from '../../../infra/build/artifacts.ts';
 import { countMinute, plainConfig } from '../../../cli/cost/minute.ts';
-import { dir, file, batonText, text, useCli } from '../../support/cli-bench.ts';
+import { dir, file, batonText, text, useCli } from '../../support/cli-harness.ts';
 import { yaml } from '../../support/core.ts';
 import { seedIncident, writeBundle } from '../../support/incident.ts';
 import { savedForms } from '../../support/saved-forms.ts';

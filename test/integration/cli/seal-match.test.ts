@@ -15,7 +15,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { hubKey, yaml } from '../../support/core.ts';
 
 /** The key, its state, the configuration and the network must all belong together. */

@@ -18,7 +18,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { configOf, hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
 
 /** `seal` works in any order with writing and applying validators.yaml, and loses no key or state. */

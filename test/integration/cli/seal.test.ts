@@ -19,7 +19,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { hubKey, makeKeyFromSeed, yaml } from '../../support/core.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';
 import { savedForms } from '../../support/saved-forms.ts';

@@ -11,7 +11,7 @@ import {
   stopTable,
   text,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { reportOf, birch as standby } from '../../support/core.ts';
 
 useCli();

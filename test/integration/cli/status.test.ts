@@ -8,7 +8,7 @@ import {
   text,
   printedJson,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { makeLargeFleet } from '../../support/large-fleet.ts';
 
 useCli();

@@ -23,7 +23,7 @@ import {
   text,
   typed,
   useCli,
-} from '../../support/cli-bench.ts';
+} from '../../support/cli-harness.ts';
 import { alex, configOf, recordOf, reportOf, robin, yaml, hubKey } from '../../support/core.ts';
 import { seedIncident, writeBundle } from '../../support/incident.ts';
 import { pbkdf2Keystore, vector } from '../../support/keystore.ts';

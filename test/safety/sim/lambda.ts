@@ -28,7 +28,7 @@ import { LastReports } from '../../../functions/cache/last-reports.ts';
 import { LastHeads } from '../../../functions/cache/last-heads.ts';
 import type { Deps } from '../../../functions/middleware/deps.ts';
 import { withContract, type Action } from '../../../functions/middleware/handler.ts';
-import { noMetrics } from '../../support/measure.ts';
+import { noMetrics } from '../../support/fake-metrics.ts';
 import { noRemotePower } from '../../support/remote-power.ts';
 import { drill } from '../../../functions/drills/drill.ts';
 import { startOnAlarm } from '../../../functions/watch/start-on-alarm.ts';

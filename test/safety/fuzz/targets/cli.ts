@@ -29,7 +29,7 @@ import type { Context } from '../../../../cli/shared/context.ts';
 import { hashOf } from '../../../../core/canonical.ts';
 import { createDecisionClient } from '../../../support/decision-client.ts';
 import { alex, configOf, makeLease, recordOf, robin, yaml } from '../../../support/core.ts';
-import { noMetrics } from '../../../support/measure.ts';
+import { noMetrics } from '../../../support/fake-metrics.ts';
 import { VirtualClock } from '../../../support/virtual-clock.ts';
 import { toItem, fromAttribute, type Item } from '../attributes.ts';
 import * as check from '../check.ts';

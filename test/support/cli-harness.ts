@@ -35,7 +35,7 @@ import { localCredentials, startDynamo, type LocalDynamo } from '../../local/dyn
 import { createDecisionClient } from './decision-client.ts';
 import { amber, reportOf, robin, yaml, configOf } from './core.ts';
 import { createHealthyStack } from './healthy-stack.ts';
-import { noMetrics } from './measure.ts';
+import { noMetrics } from './fake-metrics.ts';
 import { ParameterStore } from './parameter-store.ts';
 import { createRequestClient } from './request-client.ts';
 import { VirtualClock } from './virtual-clock.ts';
