@@ -53,8 +53,8 @@ describe('a starting guard', () => {
         }
         expect(harness.opens).toBe(0);
         expect(harness.stored).toMatchObject({ writer: other });
-        expect(harness.marked.length).toBeGreaterThan(3);
-        expect(harness.marked.length).toBeLessThan(8);
+        expect(harness.rivalMarks.length).toBeGreaterThan(3);
+        expect(harness.rivalMarks.length).toBeLessThan(8);
       },
       { stored: stored(), memory: new TestMemory(undefined) },
     );
@@ -112,7 +112,7 @@ describe('a starting guard', () => {
       async (harness) => {
         await harness.during(120_000);
         expect(signs(harness)).toBe(false);
-        expect(harness.said.at(-1)).toContain('NodeUnproven');
+        expect(harness.logLines.at(-1)).toContain('NodeUnproven');
       },
       {
         stored: stored({ armed: false }),
@@ -148,9 +148,9 @@ describe.each(['stop', 'hold'])("a holder's guard, under policy %s", (onControlP
         await harness.during(2_100);
         expect(signs(harness)).toBe(false);
         expect(harness.driver.log.at(-1)).toBe('demote');
-        expect(harness.marked).toEqual([me]);
+        expect(harness.rivalMarks).toEqual([me]);
         expect(
-          harness.said.some((one) =>
+          harness.logLines.some((one) =>
             one.startsWith('NodeCloned: another guard has this node identity'),
           ),
         ).toBe(true);

@@ -106,7 +106,7 @@ describe('waking Watch', () => {
       await harness.during(1_000);
       expect(harness.reads - reads).toBeGreaterThan(2);
       await harness.during(20_000);
-      expect([harness.rings.length, harness.opens]).toEqual([3, 0]);
+      expect([harness.wakeUps.length, harness.opens]).toEqual([3, 0]);
     });
   });
   test('a holder reports its distress first, signals until Watch responds, and keeps signing', async () => {
@@ -117,7 +117,7 @@ describe('waking Watch', () => {
       harness.lease = makeLease({ call: '0123456789abcdef' });
       harness.driver.worry = { distress: { code: 'ValidatorDown', message: '5 s' } };
       await harness.during(10_000);
-      expect([harness.rings, signs(harness)]).toEqual([['ValidatorDown: 4 s'], true]);
+      expect([harness.wakeUps, signs(harness)]).toEqual([['ValidatorDown: 4 s'], true]);
     });
   });
   test("a standby's distress does not wake Watch", async () => {
@@ -125,7 +125,7 @@ describe('waking Watch', () => {
       harness.lease = makeLease({ holder: birch });
       harness.driver.worry = { distress: { code: 'ValidatorDown', message: '4 s' } };
       await harness.during(10_000);
-      expect(harness.rings).toEqual([]);
+      expect(harness.wakeUps).toEqual([]);
     });
   });
 });

@@ -84,7 +84,7 @@ describe('a holder', () => {
       async (harness) => {
         await harness.during(3_000);
         expect(signs(harness)).toBe(false);
-        expect(harness.said.join()).toContain(
+        expect(harness.logLines.join()).toContain(
           'GuardRefused: term 1 was declared with other timing or peers',
         );
       },

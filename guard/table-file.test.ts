@@ -117,7 +117,7 @@ describe('a guard in a table that its disk has not used', () => {
         await harness.during(3_000);
         expect(signs(harness)).toBe(true);
       },
-      { stored, home, termSeen: 4 },
+      { stored, home, highestTermSeen: 4 },
     );
   });
   test("gives up the lease's term even if its own report does not mention it", async () => {
@@ -171,12 +171,12 @@ describe('a table that is restored while a guard runs', () => {
           harness.stored = rollBack(harness);
           await harness.during(20_000);
           expect(signs(harness)).toBe(false);
-          expect(harness.wentBack).toBe(1);
-          expect(harness.marked).toEqual([]);
-          expect(harness.said.join(' ')).toContain(
+          expect(harness.rollbackExits).toBe(1);
+          expect(harness.rivalMarks).toEqual([]);
+          expect(harness.logLines.join(' ')).toContain(
             'TableReplaced: the table was put back to an earlier state',
           );
-          expect(harness.said.join(' ')).not.toContain('NodeCloned');
+          expect(harness.logLines.join(' ')).not.toContain('NodeCloned');
         },
         { stored },
       );

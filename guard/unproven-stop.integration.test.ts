@@ -31,7 +31,7 @@ test('signs and closes as usual, and relinquishes only once the stop is confirme
       harness.lease = fencing();
       await harness.during(20_000);
       expect([harness.driver.open, harness.stored?.relinquished]).toEqual([false, undefined]);
-      expect(harness.said).toContain('relinquish failed: vc may run');
+      expect(harness.logLines).toContain('relinquish failed: vc may run');
       state.confirmed = true;
       await harness.during(5_000);
       expect(harness.stored?.relinquished?.term).toBe(2);
@@ -47,7 +47,7 @@ test('gives up the term of a lost record only once the stop is confirmed', async
     async (harness) => {
       await harness.during(600_000);
       expect([harness.driver.open, harness.stored?.relinquished]).toEqual([false, undefined]);
-      expect(harness.said).toContain('vc may run');
+      expect(harness.logLines).toContain('vc may run');
       state.confirmed = true;
       await harness.during(60_000);
       expect([harness.driver.open, harness.stored?.relinquished?.term]).toEqual([false, 1]);

@@ -84,7 +84,7 @@ describe('an approval request is posted to Slack', () => {
     const world = new FakeWorld();
     const { record } = await request(world, attestation);
     expect(parseAttestedNode(record as ApprovalRecord)).toEqual(['amber', amber]);
-    expect(Object.keys(world.looks.get(record?.id ?? '') ?? {})).toEqual(['east', 'west']);
+    expect(Object.keys(world.baselines.get(record?.id ?? '') ?? {})).toEqual(['east', 'west']);
   });
   test('without a one-click approve button if it is an attestation', async () => {
     const world = withSlack();

@@ -72,10 +72,10 @@ describe('a switchover', () => {
   test('wakes the guards before its checks, so a pause set in the meantime counts', async () => {
     const { world, take } = await setUp();
     world.heads = [100, 101];
-    const before = [world.calls.length, world.clock.steadyMs()];
+    const before = [world.wakeUps.length, world.clock.steadyMs()];
     await take();
     expect([
-      world.calls.length - (before[0] ?? 0),
+      world.wakeUps.length - (before[0] ?? 0),
       world.clock.steadyMs() - (before[1] ?? 0),
     ]).toEqual([1, 3_225]);
     const late = await setUp();

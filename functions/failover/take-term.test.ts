@@ -110,7 +110,7 @@ describe('assess', () => {
     const world = new FakeWorld();
     world.observe = () => 'failing';
     await call(world, assess, request);
-    expect(world.calls).toEqual(['hub-1']);
+    expect(world.wakeUps).toEqual(['hub-1']);
   });
   test('waits no longer than a woken guard may need', async () => {
     const world = new FakeWorld();

@@ -234,7 +234,7 @@ describe('every refusal has its status', () => {
       'ApprovalExpired',
       alex,
       (world) =>
-        void world.handOver.push(
+        void world.sendErrors.push(
           new BatonError('ApprovalExpired', 'too late', { fix: 'baton status' }),
         ),
       approval,
@@ -245,7 +245,9 @@ describe('every refusal has its status', () => {
       'WorkflowFailed',
       alex,
       (world) =>
-        void world.handOver.push(new BatonError('WorkflowFailed', 'no answer', { fix: 'Again.' })),
+        void world.sendErrors.push(
+          new BatonError('WorkflowFailed', 'no answer', { fix: 'Again.' }),
+        ),
       approval,
     ],
     [
@@ -253,7 +255,7 @@ describe('every refusal has its status', () => {
       'LeaseInvalid',
       alex,
       (world) =>
-        void world.handOver.push(new BatonError('LeaseInvalid', 'by hand', { fix: 'Look.' })),
+        void world.sendErrors.push(new BatonError('LeaseInvalid', 'by hand', { fix: 'Look.' })),
       approval,
     ],
   ])('%i for %s', async (statusCode, code, by, prepare, body) => {
@@ -269,7 +271,7 @@ describe('every refusal has its status', () => {
   test('500 for an unexpected error, whose message stays in the log', async () => {
     const logged = vi.spyOn(console, 'error').mockImplementation(() => undefined);
     const world = withOpenRequest();
-    world.handOver.push(new TypeError(`cannot read ${secret} of undefined`));
+    world.sendErrors.push(new TypeError(`cannot read ${secret} of undefined`));
     const { statusCode, told: response } = await call(world, buildEvent(alex, approval));
     expect([statusCode, response]).toEqual([
       500,

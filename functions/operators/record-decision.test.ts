@@ -51,7 +51,7 @@ describe('a decision', () => {
     expect(world.approvals.get(id)?.decisions).toEqual([
       { by: alex, answer: 'approve', atMs: nowMs },
     ]);
-    expect(world.handed).toEqual([
+    expect(world.sentDecisions).toEqual([
       {
         token: 'token',
         answer: {
@@ -67,12 +67,12 @@ describe('a decision', () => {
   test('waits for a different approver if two are needed', async () => {
     const world = withOpenRequest({ quorum: 2, createdAtMs: nowMs + 5 });
     expect(await submit(world, alex)).toMatchObject({ state: 'pending', counted: 1, quorum: 2 });
-    expect([world.handed, world.measured.figures]).toEqual([[], []]);
+    expect([world.sentDecisions, world.measured.figures]).toEqual([[], []]);
     await expect(submit(world, alex.replace('/approver/', '/Approver2/'))).rejects.toMatchObject({
       code: 'ApproverNotAllowed',
     });
     expect(await submit(world, sam)).toMatchObject({ state: 'approved', counted: 2 });
-    expect(world.handed[0]?.answer).toMatchObject({
+    expect(world.sentDecisions[0]?.answer).toMatchObject({
       by: [alex, sam],
       sentence: 'Approved by alex, sam.',
     });
@@ -89,7 +89,7 @@ describe('a decision', () => {
       counted: 1,
       quorum: 3,
     });
-    expect(world.handed[0]?.answer).toEqual({
+    expect(world.sentDecisions[0]?.answer).toEqual({
       answer: 'denied',
       approvalId: id,
       by: [sam, alex],
@@ -103,7 +103,7 @@ describe('a decision', () => {
       code: 'ApprovalInvalid',
       message: 'an attestation needs a statement of what was done',
     });
-    expect(world.handed).toEqual([]);
+    expect(world.sentDecisions).toEqual([]);
     expect(
       await submit(world, alex, { purpose: 'attestation', statement: 'I cut the power of amber.' }),
     ).toMatchObject({ state: 'approved' });
@@ -117,7 +117,7 @@ describe('a decision', () => {
       decisions: [{ by: by('a'), answer: 'approve', atMs: 1 }],
     });
     expect((await submit(world, by('b'))).sentence.length).toBeLessThanOrEqual(2_000);
-    expect(world.handed[0]?.answer['sentence']).toHaveLength(2_000);
+    expect(world.sentDecisions[0]?.answer['sentence']).toHaveLength(2_000);
   });
 });
 
@@ -210,7 +210,7 @@ describe('refused decisions', () => {
     const before = world.approvals.get(id);
     await expect(submit(world, by, input)).rejects.toMatchObject(failure);
     expect(world.approvals.get(id)).toBe(before);
-    expect([world.handed, world.measured.figures]).toEqual([[], []]);
+    expect([world.sentDecisions, world.measured.figures]).toEqual([[], []]);
   });
   test('a decision for a record other than the pending one is refused, whatever its plan', async () => {
     const world = withOpenRequest();
@@ -238,16 +238,16 @@ describe('refused decisions', () => {
     await expect(
       recordDecision({ by: alex, request: approval }, { ...deps, approvals }, never),
     ).rejects.toMatchObject({ code: 'LeaseUnreachable' });
-    expect(world.handed).toEqual([]);
+    expect(world.sentDecisions).toEqual([]);
   });
 });
 
 describe('a repeated decision', () => {
   test('is delivered to the execution if the first delivery failed, and is not counted twice', async () => {
     const world = withOpenRequest({ createdAtMs: nowMs - 7 });
-    world.handOver = [lost];
+    world.sendErrors = [lost];
     await expect(submit(world, alex)).rejects.toMatchObject({ code: 'WorkflowFailed' });
-    expect([world.handed, world.approvals.get(id)?.state]).toEqual([[], 'approved']);
+    expect([world.sentDecisions, world.approvals.get(id)?.state]).toEqual([[], 'approved']);
     await expect(submit(world, alex, { answer: 'deny' })).rejects.toMatchObject({
       code: 'ApprovalInvalid',
       message: 'it is approved already',
@@ -255,14 +255,14 @@ describe('a repeated decision', () => {
     await expect(submit(world, sam)).rejects.toMatchObject({ code: 'ApprovalInvalid' });
     const result: unknown = await submit(world, alex).catch((error: unknown) => error);
     expect(result).toMatchObject({ state: 'approved', counted: 1 });
-    expect(world.handed.length).toBe(1);
+    expect(world.sentDecisions.length).toBe(1);
     expect(world.approvals.get(id)?.decisions.length).toBe(1);
     expect(world.measured.figures).toEqual(['ApprovalWaitMs 7']);
   });
   test('is reported as counted if the execution already has it', async () => {
     const world = withOpenRequest();
     await submit(world, alex);
-    world.handOver = [expired];
+    world.sendErrors = [expired];
     expect(await submit(world, alex)).toMatchObject({ state: 'approved', counted: 1 });
     expect(world.approvals.get(id)?.version).toBe(2);
   });
@@ -271,14 +271,14 @@ describe('a repeated decision', () => {
     const first = await submit(world, alex);
     expect(await submit(world, alex)).toEqual(first);
     expect(world.approvals.get(id)).toMatchObject({ version: 2, decisions: [{ by: alex }] });
-    expect(world.handed).toEqual([]);
+    expect(world.sentDecisions).toEqual([]);
   });
   test('from an approver who was not the last delivers nothing', async () => {
     const world = withOpenRequest({ quorum: 2 });
     await submit(world, alex);
     await submit(world, sam);
     await expect(submit(world, alex)).rejects.toMatchObject({ code: 'ApprovalInvalid' });
-    expect(world.handed.length).toBe(1);
+    expect(world.sentDecisions.length).toBe(1);
   });
 });
 
@@ -320,7 +320,7 @@ describe('approvers are notified of a decision', () => {
     const { world, notices, giving: submitting } = withNotices();
     await expect(submitting(robin)).rejects.toMatchObject({ code: 'ApproverNotAllowed' });
     expect(notices).toEqual([]);
-    world.handOver = [lost];
+    world.sendErrors = [lost];
     await expect(submitting(alex)).rejects.toBe(lost);
     expect(notices.map(({ subject }) => subject)).toEqual(['Baton: approval of hub-1 is approved']);
   });
@@ -330,7 +330,7 @@ describe('approvers are notified of a decision', () => {
     expect(await recordDecision({ by: alex, request: approval }, mute, never)).toMatchObject({
       state: 'approved',
     });
-    expect(world.handed.length).toBe(1);
+    expect(world.sentDecisions.length).toBe(1);
   });
 });
 
@@ -363,7 +363,7 @@ describe('an attestation is checked against the chain', () => {
       ) as string,
       fix: 'Make sure that amber is off. Answer again in 15 s: baton attest hub-1',
     });
-    expect([world.approvals.get(id)?.decisions, world.handed]).toEqual([[], []]);
+    expect([world.approvals.get(id)?.decisions, world.sentDecisions]).toEqual([[], []]);
   });
   test('the same statement is accepted once a second probe shows that signing has stopped', async () => {
     let signs = true;
@@ -427,7 +427,7 @@ describe('an attestation is checked against the chain', () => {
   });
   test('the same statement after a lost response needs no further probe', async () => {
     const world = stopSigning(withOpenRequest(attestation));
-    world.handOver = [lost];
+    world.sendErrors = [lost];
     await expect(attest(world)).rejects.toMatchObject({ code: 'WorkflowFailed' });
     world.observe = () => 'signing';
     expect(await attest(world)).toMatchObject({ state: 'approved', counted: 1 });
@@ -462,7 +462,7 @@ describe('an attestation is checked against the chain', () => {
       () => 'failing',
     );
     await expect(attest(world)).rejects.toMatchObject({ code: 'ApprovalExpired' });
-    expect([world.approvals.get(id)?.decisions, world.handed]).toEqual([[], []]);
+    expect([world.approvals.get(id)?.decisions, world.sentDecisions]).toEqual([[], []]);
   });
   test('an unauthorized caller triggers no probe', async () => {
     const world = moving(withOpenRequest(attestation), () => {

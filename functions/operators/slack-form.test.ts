@@ -109,12 +109,9 @@ describe('a click on Attest', () => {
   test('opens the dialog, and records and edits nothing', async () => {
     const world = withOpenRequest({ sentence: `No proof that <amber (${amber}) cannot sign.` });
     expect(await click(world)).toEqual({ status: 200, body: '' });
-    expect([counted(world), world.handed, world.slack.updated, world.slack.replies]).toEqual([
-      [],
-      [],
-      [],
-      [],
-    ]);
+    expect([counted(world), world.sentDecisions, world.slack.updated, world.slack.replies]).toEqual(
+      [[], [], [], []],
+    );
     expect(world.slack.opened.map(({ trigger }) => trigger)).toEqual(['1.2.3']);
     const opened = world.slack.opened[0]?.view;
     expect(asSlackTakesIt.safeParse(opened).error?.issues).toBe(undefined);
@@ -222,7 +219,7 @@ describe('a click on the wrong button', () => {
   test('a denial ends an attestation', async () => {
     const world = withOpenRequest();
     expect(await click(world, { action: 'baton_deny' })).toEqual({ status: 200, body: '' });
-    expect([counted(world), world.handed[0]?.answer['answer'], headers(world)]).toEqual([
+    expect([counted(world), world.sentDecisions[0]?.answer['answer'], headers(world)]).toEqual([
       [[alexInSlack, 'deny', undefined]],
       'denied',
       ['Denied: hub-1'],
@@ -236,7 +233,7 @@ describe('a submitted dialog', () => {
     const world = withOpenRequest();
     expect(await submit(world)).toEqual({ status: 200, body: { response_action: 'clear' } });
     expect(counted(world)).toEqual([[alexInSlack, 'approve', `amber: ${typedStatement}`]]);
-    expect(world.handed.map(({ token, answer }) => [token, answer['answer']])).toEqual([
+    expect(world.sentDecisions.map(({ token, answer }) => [token, answer['answer']])).toEqual([
       [secret, 'approved'],
     ]);
     expect(world.slack.updated.map(({ at, message: { text } }) => [at, text])).toEqual([
@@ -249,9 +246,9 @@ describe('a submitted dialog', () => {
     const world = withOpenRequest({ quorum: 2 });
     await submit(world);
     await submit(world);
-    expect([counted(world).length, world.handed]).toEqual([1, []]);
+    expect([counted(world).length, world.sentDecisions]).toEqual([1, []]);
     await submit(world, { user: 'U0SAM', statement: 'I saw the rack go dark.' });
-    expect([counted(world).map(([by]) => by), world.handed.length]).toEqual([
+    expect([counted(world).map(([by]) => by), world.sentDecisions.length]).toEqual([
       [alexInSlack, samInSlack],
       1,
     ]);
@@ -281,7 +278,7 @@ describe('a submitted dialog', () => {
       status: 200,
       body: { response_action: 'errors', errors },
     });
-    expect([counted(world), world.handed, world.slack.updated]).toEqual([[], [], []]);
+    expect([counted(world), world.sentDecisions, world.slack.updated]).toEqual([[], [], []]);
   });
   const metadata = (approval: string, of: string): { view: Record<string, unknown> } => ({
     view: { private_metadata: `${approval}.${of} C0BATON 1700000000.000100` },
@@ -324,7 +321,7 @@ describe('a submitted dialog', () => {
     const world = withOpenRequest(of);
     const before = world.approvals.get(id);
     const { status, body } = await submit(world, how);
-    expect([status, world.approvals.get(id), world.handed]).toEqual([200, before, []]);
+    expect([status, world.approvals.get(id), world.sentDecisions]).toEqual([200, before, []]);
     const { response_action: action, view } = body as {
       response_action: string;
       view: Record<string, unknown>;
@@ -337,7 +334,7 @@ describe('a submitted dialog', () => {
   });
   test('stays open if the outcome is unknown, and resubmitting counts once', async () => {
     const world = withOpenRequest();
-    world.handOver = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
+    world.sendErrors = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
     const statement =
       'Your answer may not have been counted. Send it again; it counts only once: no &lt;answer&gt;. Answer again.';
     expect(await submit(world)).toEqual({
@@ -346,7 +343,7 @@ describe('a submitted dialog', () => {
     });
     expect(world.measured.figures.slice(-2)).toEqual(['Failed/Slack 1', 'StepMs/Slack 0']);
     expect(await submit(world)).toEqual({ status: 200, body: { response_action: 'clear' } });
-    expect([counted(world).length, world.handed.length]).toEqual([1, 1]);
+    expect([counted(world).length, world.sentDecisions.length]).toEqual([1, 1]);
   });
   test.each<[string, FakeWorld['observe'], string]>([
     [
@@ -368,7 +365,7 @@ describe('a submitted dialog', () => {
       response_action: 'errors',
       errors: { statement: expect.stringContaining(reason) as string },
     });
-    expect([counted(world), world.handed]).toEqual([[], []]);
+    expect([counted(world), world.sentDecisions]).toEqual([[], []]);
     stopSigning(world).head = 100;
     expect((await submit(world)).body).toEqual({ response_action: 'clear' });
   });
@@ -376,7 +373,7 @@ describe('a submitted dialog', () => {
     const world = withOpenRequest();
     world.slack.up = false;
     expect((await submit(world)).body).toEqual({ response_action: 'clear' });
-    expect([counted(world).length, world.handed.length]).toEqual([1, 1]);
+    expect([counted(world).length, world.sentDecisions.length]).toEqual([1, 1]);
   });
 });
 

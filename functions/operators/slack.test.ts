@@ -93,7 +93,7 @@ const click = (
 const decisions = (world: FakeWorld): string[] =>
   (world.approvals.get(id)?.decisions ?? []).map(({ by, answer }) => `${by} ${answer}`);
 const expectUnchanged = (world: FakeWorld): void => {
-  expect([decisions(world), world.handed, world.slack.posted]).toEqual([[], [], []]);
+  expect([decisions(world), world.sentDecisions, world.slack.posted]).toEqual([[], [], []]);
   expect(world.approvals.get(id)?.version ?? 1).toBe(1);
 };
 const headers = (world: FakeWorld): unknown[] =>
@@ -110,7 +110,7 @@ describe('an accepted click', () => {
     expect(world.approvals.get(id)?.decisions).toEqual([
       { by: alexInSlack, answer: 'approve', atMs: nowMs },
     ]);
-    expect(world.handed).toEqual([
+    expect(world.sentDecisions).toEqual([
       {
         token: secret,
         answer: {
@@ -133,7 +133,7 @@ describe('an accepted click', () => {
   test('denies', async () => {
     const world = withOpenRequest({ quorum: 2 });
     expect((await click(world, { answer: 'deny' })).status).toBe(200);
-    expect([decisions(world), world.handed[0]?.answer['answer'], headers(world)]).toEqual([
+    expect([decisions(world), world.sentDecisions[0]?.answer['answer'], headers(world)]).toEqual([
       [`${alexInSlack} deny`],
       'denied',
       [[message, 'Denied: hub-1', false]],
@@ -142,7 +142,7 @@ describe('an accepted click', () => {
   test('shows who has approved and waits for another approver if two are needed', async () => {
     const world = withOpenRequest({ quorum: 2 });
     await click(world);
-    expect([headers(world), world.handed]).toEqual([
+    expect([headers(world), world.sentDecisions]).toEqual([
       [[message, 'Approve or deny: hub-1', true]],
       [],
     ]);
@@ -175,7 +175,7 @@ describe('an accepted click', () => {
   test('counts even if Slack rejects every call', async () => {
     const world = withOpenRequest();
     world.slack.up = false;
-    expect([(await click(world)).status, decisions(world), world.handed.length]).toEqual([
+    expect([(await click(world)).status, decisions(world), world.sentDecisions.length]).toEqual([
       200,
       [`${alexInSlack} approve`],
       1,
@@ -193,7 +193,7 @@ describe('an accepted click', () => {
   test('repeated after the end is not reported as uncounted, and shows the final state', async () => {
     const world = withOpenRequest();
     await click(world);
-    world.handOver = [
+    world.sendErrors = [
       new BatonError('ApprovalExpired', 'the execution no longer waits for this answer', {
         fix: 'baton status',
       }),
@@ -384,7 +384,7 @@ describe('an unauthorized or late click is explained to the user and not counted
     const world = withOpenRequest(record);
     const before = world.approvals.get(id);
     expect(await click(world, of)).toEqual({ status: 200, told: {} });
-    expect([world.approvals.get(id), world.handed]).toEqual([before, []]);
+    expect([world.approvals.get(id), world.sentDecisions]).toEqual([before, []]);
     expect(world.slack.replies).toEqual([
       {
         url: 'https://hooks.slack.com/actions/T0BATON/1/abc',
@@ -402,7 +402,7 @@ describe('an unauthorized or late click is explained to the user and not counted
     expect(world.slack.replies.map(({ text }) => text)).toEqual([
       not('alex has answered already', 'x'),
     ]);
-    expect([decisions(world), world.handed]).toEqual([[`${alex} approve`], []]);
+    expect([decisions(world), world.sentDecisions]).toEqual([[`${alex} approve`], []]);
   });
   test('a click on an old message for the same plan does not count for the new request', async () => {
     const world = withOpenRequest();
@@ -412,7 +412,7 @@ describe('an unauthorized or late click is explained to the user and not counted
       [id, world.approvals.get(id) ?? recordOf()],
     ]);
     await click(world, { value: `${old}.${plan}` });
-    expect([decisions(world), world.approvals.get(old)?.decisions, world.handed]).toEqual([
+    expect([decisions(world), world.approvals.get(old)?.decisions, world.sentDecisions]).toEqual([
       [],
       [],
       [],
@@ -435,16 +435,18 @@ describe('an unauthorized or late click is explained to the user and not counted
 describe('when it is unknown whether the decision was recorded', () => {
   test('the user is asked to click again, and the function fails', async () => {
     const world = withOpenRequest();
-    world.handOver = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
+    world.sendErrors = [new BatonError('WorkflowFailed', 'no <answer>', { fix: 'Answer again.' })];
     expect(await click(world)).toMatchObject({ status: 503, told: { code: 'WorkflowFailed' } });
     expect(world.slack.replies.map(({ text }) => text)).toEqual([
       'Your answer may not have been counted. Send it again; it counts only once: no &lt;answer&gt;. Answer again.',
     ]);
     expect(headers(world)).toEqual([[message, 'Approved: hub-1', false]]);
     expect(world.measured.figures.slice(-2)).toEqual(['Failed/Slack 1', 'StepMs/Slack 0']);
-    expect([(await click(world)).status, decisions(world).length, world.handed.length]).toEqual([
-      200, 1, 1,
-    ]);
+    expect([
+      (await click(world)).status,
+      decisions(world).length,
+      world.sentDecisions.length,
+    ]).toEqual([200, 1, 1]);
   });
   test('an unreachable table is reported too', async () => {
     const world = withOpenRequest();
@@ -456,7 +458,7 @@ describe('when it is unknown whether the decision was recorded', () => {
   test('an unexpected error is 500, and its message stays in the log', async () => {
     const logged = vi.spyOn(console, 'error').mockImplementation(() => undefined);
     const world = withOpenRequest();
-    world.handOver = [new TypeError(`cannot read ${secret} of undefined`)];
+    world.sendErrors = [new TypeError(`cannot read ${secret} of undefined`)];
     expect((await click(world)).status).toBe(500);
     expect(world.slack.replies).toEqual([]);
     logged.mockRestore();

@@ -125,5 +125,5 @@ test('a wake-up signal from before this watcher started is ignored', async () =>
   const world = new FakeWorld();
   world.journal.bell = reportOf();
   await world.clock.run(watch({}, world.deps(), never, () => 30_000 - world.clock.steadyMs()));
-  expect(world.calls).toEqual([]);
+  expect(world.wakeUps).toEqual([]);
 });

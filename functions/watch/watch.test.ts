@@ -138,11 +138,11 @@ describe('watch', () => {
   test('the guards are woken at the first bad round, at the verdict and every 15 s after, but never while healthy', async () => {
     const world = new FakeWorld();
     await world.clock.run(runWatch(world, () => 22_000 - world.clock.steadyMs()));
-    expect(world.calls).toEqual([]);
+    expect(world.wakeUps).toEqual([]);
     world.observe = () => 'failing';
     await world.clock.run(runWatch(world, () => 80_000 - world.clock.steadyMs()));
     // The fast probe sends one more wake-up signal.
-    expect(world.calls).toEqual(Array(6).fill('hub-1'));
+    expect(world.wakeUps).toEqual(Array(6).fill('hub-1'));
   });
   test.each<[string, 'signing' | 'failing', number]>([
     [

@@ -49,7 +49,7 @@ export const enrolKey = async (
 export const chainSignedBy = (...keys: (typeof hubKey)[]): void => {
   const heads: Record<string, number> = {};
   set({
-    onLook: async (config, vantage) => {
+    onProbe: async (config, vantage) => {
       const head = (heads[vantage] ?? 100) + 1;
       heads[vantage] = head;
       const signs = keys.some(({ publicKey }) => publicKey === config.chain['publicKey']);

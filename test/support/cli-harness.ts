@@ -257,28 +257,28 @@ export const file = (name: string, content: string | Buffer): string => {
  * the table's safety, and what happens while a command waits.
  */
 export const set = (of: {
-  me?: string;
+  caller?: string;
   head?: number | null;
   unreachable?: boolean;
   safety?: TableSafety;
   onSleep?: () => Promise<void>;
   onConfirm?: () => Promise<boolean>;
-  look?: Partial<StackReader>;
+  stack?: Partial<StackReader>;
   kms?: typeof kms;
   terminal?: boolean;
   onStart?: typeof onStart;
   onFenceTest?: typeof onFenceTest;
-  onLook?: typeof onProbe;
+  onProbe?: typeof onProbe;
 }): void => {
-  if (of.onLook !== undefined) onProbe = of.onLook;
+  if (of.onProbe !== undefined) onProbe = of.onProbe;
   if (of.onFenceTest !== undefined) onFenceTest = of.onFenceTest;
   if (of.onStart !== undefined) onStart = of.onStart;
   if (of.terminal !== undefined) terminal = of.terminal;
   if (of.onSleep !== undefined) onSleep = of.onSleep;
   if (of.onConfirm !== undefined) onConfirm = of.onConfirm;
-  if (of.look !== undefined) stackOverrides = of.look;
+  if (of.stack !== undefined) stackOverrides = of.stack;
   if (of.kms !== undefined) kms = of.kms;
-  if (of.me !== undefined) caller = of.me;
+  if (of.caller !== undefined) caller = of.caller;
   if (of.head !== undefined) head = of.head;
   if (of.unreachable !== undefined) unreachable = of.unreachable;
   if (of.safety !== undefined) safety = of.safety;

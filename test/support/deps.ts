@@ -73,7 +73,7 @@ export class FakeWorld {
   quarantines = new Map<string, Quarantine>();
   approvals = new Map<string, ApprovalRecord>();
   /** The chain baselines taken when an attestation was requested. */
-  looks = new Map<string, Baselines>();
+  baselines = new Map<string, Baselines>();
   history: { execution: string; atMs: number }[] = [];
   watched = new Map<string, WatchRecord>();
   watcher = { owner: '', rounds: 0 };
@@ -117,9 +117,9 @@ export class FakeWorld {
   notices: string[] = [];
   readonly slack = new FakeSlackClient();
   /** Decisions that were sent to the workflow, with their task tokens. */
-  handed: { token: string; answer: Record<string, unknown> }[] = [];
+  sentDecisions: { token: string; answer: Record<string, unknown> }[] = [];
   /** Errors that the next attempts to send a decision throw, one each. */
-  handOver: Error[] = [];
+  sendErrors: Error[] = [];
   table: TableSafety = { state: 'safe', sentence: 'The table lies in one Region.' };
   /** The table's identity; null if DynamoDB does not report it. */
   identity: TableFacts | null = { id: 'table-1', restored: null };
@@ -128,7 +128,7 @@ export class FakeWorld {
   alertTest: AlertTest | undefined;
   relay = noRelay();
   /** Validators whose guards were sent a wake-up signal. */
-  readonly calls: string[] = [];
+  readonly wakeUps: string[] = [];
   released: { node: string; term: number }[] = [];
   /** Names of the services that throw instead of responding. */
   down = new Set<string>();
@@ -253,7 +253,7 @@ export class FakeWorld {
       measure: this.measured,
       records: records as Records,
       limits: this.limits.make(mustBeUp),
-      approvals: createFakeApprovals(this.approvals, mustBeUp, this.looks),
+      approvals: createFakeApprovals(this.approvals, mustBeUp, this.baselines),
       lease: {
         read: async () => {
           this.#up('lease');
@@ -262,7 +262,7 @@ export class FakeWorld {
         write: async (write) => this.write(write),
         mustWrite: async (write) => this.#mustWrite(write),
         call: async (validator) => {
-          this.calls.push(validator);
+          this.wakeUps.push(validator);
           return true;
         },
       },
@@ -333,9 +333,9 @@ export class FakeWorld {
       },
       answers: {
         sendAnswer: async (token, answer) => {
-          const failure = this.handOver.shift();
+          const failure = this.sendErrors.shift();
           if (failure) throw failure;
-          this.handed.push({ token, answer });
+          this.sentDecisions.push({ token, answer });
         },
       },
       notify: {

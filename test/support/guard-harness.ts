@@ -143,12 +143,12 @@ export interface GuardHarness {
   maySign: () => boolean;
   opens: number;
   /** Writers that marked a report as contested because they could not overwrite it. */
-  marked: string[];
+  rivalMarks: string[];
   /** How often the guard was made to exit because its table had been rolled back. */
-  wentBack: number;
-  said: string[];
+  rollbackExits: number;
+  logLines: string[];
   /** The stored distress at the time of each wake-up signal. */
-  rings: (string | null | undefined)[];
+  wakeUps: (string | null | undefined)[];
   memory: WriterStore;
   onCycle: (loop: Loop) => void;
   during: (ms: number) => Promise<void>;
@@ -163,7 +163,7 @@ export const withGuard = async (
     writer?: string;
     memory?: WriterStore;
     home?: Partial<HomeTable>;
-    termSeen?: number;
+    highestTermSeen?: number;
     peers?: GuardOptions['peers'];
     unit?: GuardOptions['unit'];
   } = {},
@@ -186,10 +186,10 @@ export const withGuard = async (
     reporter: null,
     maySign: () => false,
     opens: 0,
-    marked: [],
-    wentBack: 0,
-    said: [],
-    rings: [],
+    rivalMarks: [],
+    rollbackExits: 0,
+    logLines: [],
+    wakeUps: [],
     memory: of.memory ?? new TestMemory(of.stored),
     onCycle: () => undefined,
     during: (ms) => clock.sleep(durationMs(ms)),
@@ -204,15 +204,15 @@ export const withGuard = async (
       driver.lost = true;
     },
     markRival: async (_report, rival) => {
-      harness.marked.push(rival);
+      harness.rivalMarks.push(rival);
     },
     confirmStop: of.unit?.confirmStop,
     diskFreeBytes: () => 1,
     home: async () => ({ moved: false, commit: async () => undefined, ...of.home }),
     readLease: async () => harness.lease,
-    readHighestTerm: () => of.termSeen ?? 0,
+    readHighestTerm: () => of.highestTermSeen ?? 0,
     onTableRolledBack: () => {
-      harness.wentBack += 1;
+      harness.rollbackExits += 1;
     },
     pause: (signal) => clock.sleep(durationMs(500), signal),
     timeout: () => clock.timeout(config.timing.readTimeoutMs),
@@ -239,10 +239,10 @@ export const withGuard = async (
     clock,
     reporter,
     wakeWatch: async () => {
-      harness.rings.push(harness.stored?.distress);
+      harness.wakeUps.push(harness.stored?.distress);
     },
     log: (message) => {
-      harness.said.push(message);
+      harness.logLines.push(message);
     },
     onCycle: (loop) => {
       harness.onCycle(loop);

@@ -14,19 +14,19 @@ export const cedar = {
 /** A terminal that responds to each prompt with the next of these lines. */
 export const scriptedTerminal = (
   lines: readonly string[],
-): { terminal: Terminal; questions: string[]; said: string[]; left: string[] } => {
-  const [questions, said, left]: [string[], string[], string[]] = [[], [], [...lines]];
+): { terminal: Terminal; questions: string[]; printed: string[]; remaining: string[] } => {
+  const [questions, printed, remaining]: [string[], string[], string[]] = [[], [], [...lines]];
   const terminal: Terminal = {
     ask: async (question) => {
       questions.push(question);
-      const next = left.shift();
+      const next = remaining.shift();
       if (next === undefined) throw new Error(`no scripted line for ${question}`);
       return next;
     },
-    print: (line) => void said.push(line),
+    print: (line) => void printed.push(line),
     close: () => undefined,
   };
-  return { terminal, questions, said, left };
+  return { terminal, questions, printed, remaining };
 };
 
 export const hub = ['hub-1', '', 'cosmoshub-4', 'YqYRtHLYmw5fyTwGm59wC0xVLVW8Doe1YAjvF7ayvr4=', ''];

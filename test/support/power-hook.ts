@@ -87,7 +87,7 @@ export class PowerHook {
     this.heard.push(hookRequest);
     if (hookRequest.type === 'fence.off') this.state = this.afterOrder;
     const { validator, node, term, nonce, type } = hookRequest;
-    const answer = {
+    const responseBody = {
       type: 'fence.answer',
       validator,
       node,
@@ -97,7 +97,7 @@ export class PowerHook {
       ...(type === 'fence.test' ? { able: this.able } : {}),
     };
     const sent = this.send(hookRequest);
-    const body = sent.text ?? JSON.stringify(this.change(answer, hookRequest));
+    const body = sent.text ?? JSON.stringify(this.change(responseBody, hookRequest));
     const id = sent.id ?? `${String(request.headers['webhook-id'])}.answer`;
     const signature = signWebhook(sent.secret ?? secretOne, { id, seconds: this.nowSeconds, body });
     const headers = {

@@ -63,7 +63,7 @@ export const reportFromBirch = async (
 export const loseAmber = async (change?: Parameters<typeof withOnlyAmber>[0]): Promise<void> => {
   await enrolled(withOnlyAmber(change));
   await records().writeReport(reportOf({ sequence: 7 }));
-  set({ onSleep: () => reportFromBirch(), look: withEc2State('terminated') });
+  set({ onSleep: () => reportFromBirch(), stack: withEc2State('terminated') });
 };
 export const evidence = (): Prospect[] => printedJson['evidence'] as Prospect[];
 export const expectNothingStarted = async (): Promise<void> => {

@@ -157,7 +157,7 @@ export class SlackGateway {
         )) ?? {};
       items.push(item);
     }
-    return JSON.stringify([items, this.#writes, this.world.handed, this.world.notices]);
+    return JSON.stringify([items, this.#writes, this.world.sentDecisions, this.world.notices]);
   }
 
   /**

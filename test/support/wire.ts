@@ -49,12 +49,12 @@ const toSent = ({ headers, body }: Request, signal: unknown): Sent => {
 const xmlError = (code: string): string =>
   `<Response><Errors><Error><Code>${code}</Code></Error></Errors><Error><Code>${code}</Code></Error></Response>`;
 
-const toBody = (respond: Exclude<Answer, Error>, json: boolean): string => {
-  if (typeof respond === 'string') return respond;
-  if (!(respond instanceof Refusal)) return JSON.stringify(respond);
+const toBody = (response: Exclude<Answer, Error>, json: boolean): string => {
+  if (typeof response === 'string') return response;
+  if (!(response instanceof Refusal)) return JSON.stringify(response);
   return json
-    ? JSON.stringify({ __type: respond.code, message: 'a scripted error', ...respond.more })
-    : xmlError(respond.code);
+    ? JSON.stringify({ __type: response.code, message: 'a scripted error', ...response.more })
+    : xmlError(response.code);
 };
 
 /** Returns options for a client that makes one attempt per call, and the list of its requests. */

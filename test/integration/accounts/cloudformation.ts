@@ -111,7 +111,7 @@ export class CloudFormation implements Service {
     return { StackId: key };
   }
 
-  #tell(action: string, key: string, found: Deployed): object {
+  #describeStack(action: string, key: string, found: Deployed): object {
     const { stack: StackName, outputs } = found.resolved;
     if (action === 'GetTemplateSummary') return { Parameters: listParameters(found) };
     if (action === 'DescribeStacks') {
@@ -181,7 +181,7 @@ export class CloudFormation implements Service {
       throw invalid(`Stack with id ${name} does not exist`);
     }
     if (action === 'UpdateStack') return xml(this.#deploy(key, this.#next(site, input, found)));
-    if (action !== 'DeleteStack') return xml(this.#tell(action, key, found));
+    if (action !== 'DeleteStack') return xml(this.#describeStack(action, key, found));
     this.stacks.delete(key);
     return '';
   }

@@ -160,7 +160,7 @@ describe('a signed decision', () => {
     expect(
       await createClient({ accessKeyId: 'AKSAM', secretAccessKey: 'sam-secret' }).submit(request),
     ).toMatchObject({ state: 'approved', counted: 2 });
-    expect(world.handed.map(({ token }) => token)).toEqual(['task-token']);
+    expect(world.sentDecisions.map(({ token }) => token)).toEqual(['task-token']);
   });
   test('returns the error code if it is refused', async () => {
     await expect(createClient().submit({ ...request, plan: 'e'.repeat(8) })).rejects.toMatchObject({

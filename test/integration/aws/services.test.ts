@@ -282,12 +282,12 @@ describe('the command', () => {
     });
   });
   test('is unknown, not pending forever, if the service is down', async () => {
-    const nobody = new Command({
+    const unreachable = new Command({
       client: new SSMClient({ ...clientOptions(custodian), endpoint: 'http://127.0.0.1:9' }),
       document: 'baton-fence',
       deliverySeconds: 30,
     });
-    expect((await nobody.result({ commandId: 'x', node: amber })).outcome).toBe('unknown');
+    expect((await unreachable.result({ commandId: 'x', node: amber })).outcome).toBe('unknown');
   });
 });
 
@@ -324,11 +324,11 @@ test('operators are notified, and a failure is returned rather than thrown', asy
       attributes: { kind: 'test', validator: 'hub-1' },
     },
   ]);
-  const nobody = new Notify({
+  const unreachable = new Notify({
     client: new SNSClient({ ...clientOptions(custodian), endpoint: 'http://127.0.0.1:9' }),
     topic: 'arn:t',
   });
-  expect(await nobody.send({ kind: 'test', subject: 's', message: 'm' })).toBe(false);
+  expect(await unreachable.send({ kind: 'test', subject: 's', message: 'm' })).toBe(false);
 });
 
 test("the caller's identity comes from STS", async () => {

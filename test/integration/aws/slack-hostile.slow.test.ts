@@ -536,7 +536,7 @@ describe('a decision is counted once', () => {
     expect([record?.state, record?.decisions.length]).toEqual(['approved', 1]);
     expect(
       new Set(
-        gateway.world.handed
+        gateway.world.sentDecisions
           .filter(({ token }) => token === 'task-token-hub-9')
           .map((one) => JSON.stringify(one)),
       ).size,

@@ -172,7 +172,9 @@ describe('an attestation', () => {
     expect((await record(id))?.decisions.map(({ by, statement }) => [by, statement])).toEqual([
       ['slack/T0BATON/U0ALEX/alex', 'amber: I pulled the plug of rack 7.'],
     ]);
-    expect(gateway.world.handed.map(({ token }) => token)).toEqual(['task-token-attestation']);
+    expect(gateway.world.sentDecisions.map(({ token }) => token)).toEqual([
+      'task-token-attestation',
+    ]);
     expect([buttons(), getMessageJson().includes('Attested by alex')]).toEqual([[], true]);
     expect(await submit('U0SAM', 'I looked at the dark rack.', 'amber')).toMatchObject({
       response_action: 'update',
@@ -290,5 +292,5 @@ test('gets two simultaneous decisions, the message shows the final state', async
     getMessageJson().includes('Approved by alex'),
     getMessageJson().includes('Approved by sam'),
   ]).toEqual([[], true, true]);
-  expect(gateway.world.handed.length).toBe(1);
+  expect(gateway.world.sentDecisions.length).toBe(1);
 });

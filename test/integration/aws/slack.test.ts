@@ -165,11 +165,11 @@ test("two approvers approve with the buttons; the requester's click and a double
   expect(await click('U0ALEX', approve)).toBe(200);
   expect(getMessagesJson()).toContain('1 of 2 have approved');
   expect(await click('U0ALEX', approve)).toBe(200);
-  expect(world.handed).toEqual([]);
+  expect(world.sentDecisions).toEqual([]);
   expect(await click('U0SAM', buttons()[0])).toBe(200);
-  expect(world.handed.map(({ token, answer }) => [token, answer['answer'], answer['by']])).toEqual([
-    ['task-token', 'approved', ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam']],
-  ]);
+  expect(
+    world.sentDecisions.map(({ token, answer }) => [token, answer['answer'], answer['by']]),
+  ).toEqual([['task-token', 'approved', ['slack/T0BATON/U0ALEX/alex', 'slack/T0BATON/U0SAM/sam']]]);
   expect([
     buttons(),
     getMessagesJson().includes('Approved by alex'),
@@ -186,7 +186,7 @@ test('one approver denies', async () => {
   const deny = buttons().find((one) => one.action_id === 'baton_deny');
   expect(await click('U0SAM', deny)).toBe(200);
   expect([
-    world.handed[0]?.answer['answer'],
+    world.sentDecisions[0]?.answer['answer'],
     buttons(),
     getMessagesJson().includes('Denied by sam'),
   ]).toEqual(['denied', [], true]);
@@ -206,7 +206,7 @@ describe('the gateway passes only a POST to the route, and the function accepts 
   ])('%s returns %i', async (_, status, of) => {
     const before = getMessagesJson();
     expect(await click('U0ALEX', buttons()[0], of)).toBe(status);
-    expect([world.handed, getMessagesJson()]).toEqual([[], before]);
+    expect([world.sentDecisions, getMessagesJson()]).toEqual([[], before]);
   });
   test('the route does not exist if Slack is disabled', async () => {
     await api.close();

@@ -42,12 +42,12 @@ describe('alert-test', () => {
   });
   test('is acknowledged once, by the operator who types the code', async () => {
     await send();
-    set({ me: alex });
+    set({ caller: alex });
     expect(await baton('alert-test', '--ack', ` ${readCode().toUpperCase()} `)).toBe(0);
     expect(printedJson).toMatchObject({ acknowledged: true, by: alex });
     const noted = (await stored())?.acknowledged;
     expect(noted).toMatchObject({ code: readCode(), by: alex });
-    set({ me: robin });
+    set({ caller: robin });
     expect(await baton('alert-test', '--ack', readCode())).toBe(0);
     expect(printedJson).toMatchObject({ acknowledged: true, by: alex });
     expect((await stored())?.acknowledged).toEqual(noted);

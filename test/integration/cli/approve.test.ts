@@ -52,7 +52,7 @@ describe('approve and deny', () => {
       new Approvals({ client, table: 'baton' }),
       recordOf({ validator: hub, expiresAtMs: 2_000_000_000_000, ...of }),
     );
-    set({ me: alex });
+    set({ caller: alex });
   };
   test('approve notifies the execution once', async () => {
     await waiting();
@@ -69,7 +69,7 @@ describe('approve and deny', () => {
       },
     ]);
     expect(text).not.toContain('"token"');
-    set({ me: sam });
+    set({ caller: sam });
     expect(await baton('approve', 'hub-1')).toBe(4);
     expect(answers.length).toBe(1);
   });
@@ -91,7 +91,7 @@ describe('approve and deny', () => {
     expect(await baton('approve', 'hub-1')).toBe(0);
     expect(printedJson).toMatchObject({ state: 'pending', counted: 1, quorum: 2 });
     expect(answers).toEqual([]);
-    set({ me: sam });
+    set({ caller: sam });
     expect(await baton('approve', 'hub-1')).toBe(0);
     expect(answers.length).toBe(1);
   });
@@ -107,7 +107,7 @@ describe('approve and deny', () => {
     ['a stranger', [], 'arn:aws:iam::1:user/eve', 'ApproverNotAllowed'],
   ])('%s is refused, and the execution is not notified', async (_, args, caller, errorCode) => {
     await waiting({ approvers: ['role/approver', 'role/requester'] });
-    set({ me: caller });
+    set({ caller });
     expect(await baton('approve', 'hub-1', ...args)).toBe(4);
     expect(printedJson).toMatchObject({ error: { code: errorCode } });
     expect(answers).toEqual([]);
@@ -130,7 +130,7 @@ describe('approve and deny', () => {
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(2);
     expect(printedJson).toMatchObject({ error: { code: 'ApprovalUnknown' } });
     await putPendingApproval(approvals, attestation());
-    set({ onLook: silent });
+    set({ onProbe: silent });
     await approvals.keepLooks('b'.repeat(32), makeBaselines());
     expect(await baton('attest', 'hub-1', '--statement', 'Plug pulled.')).toBe(4);
     expect(printedJson).toMatchObject({
@@ -152,7 +152,7 @@ describe('attest', () => {
   const requestAttestation = async (of: Parameters<typeof recordOf>[0] = {}): Promise<void> => {
     await enrolled();
     await putPendingApproval(approvals(), { ...attestation(), ...of });
-    set({ me: alex });
+    set({ caller: alex });
   };
   const counted = async () => (await approvals().read(id))?.decisions;
 
@@ -162,7 +162,7 @@ describe('attest', () => {
     await batonText('status', 'hub-1');
     const line = /next: baton (attest .*?) {3}\(or: (.*)\)/.exec(text);
     expect([line?.[1], line?.[2]]).toEqual(['attest hub-1', 'baton deny hub-1 --attestation']);
-    set({ onLook: silent });
+    set({ onProbe: silent });
     await approvals().keepLooks(id, makeBaselines());
     expect(await baton(...String(line?.[1]).split(' '))).toBe(2);
     expect(printedJson).toMatchObject({ error: { code: 'InputInvalid', field: '--statement' } });
@@ -179,7 +179,7 @@ describe('attest', () => {
   });
   test('at a terminal, shows the risk and prompts for the action and the node’s name', async () => {
     await requestAttestation();
-    set({ onLook: silent });
+    set({ onProbe: silent });
     await approvals().keepLooks(id, makeBaselines());
     typed.lines = ['I pulled both cords.', 'birch'];
     expect(await batonText('attest', 'hub-1')).toBe(2);
@@ -199,10 +199,10 @@ describe('attest', () => {
     };
     let waits = 0;
     set({
-      onLook: at('signing'),
+      onProbe: at('signing'),
       onSleep: async () => {
         waits += 1;
-        if (waits > 9) set({ onLook: at('failing') });
+        if (waits > 9) set({ onProbe: at('failing') });
       },
     });
     typed.lines = ['I pulled both cords.', 'amber'];
@@ -213,7 +213,7 @@ describe('attest', () => {
   test('from a script, is refused immediately while the node signs', async () => {
     await requestAttestation();
     set({
-      onLook: async () => ({
+      onProbe: async () => ({
         result: { observation: 'signing', head: 101, lastSigned: 100, sentence: 'x' },
         memory: { head: 101, lastSigned: 100, stillMs: 0, observation: 'signing' },
       }),

@@ -143,7 +143,7 @@ describe('doctor', () => {
       throw new BatonError('ProbeFailed', 'no answer', { fix: 'Wait.' });
     };
     set({
-      look: {
+      stack: {
         document: down,
         keyState: down,
         alarms: down,
@@ -201,7 +201,7 @@ describe('doctor', () => {
       actions: 1,
       sinceMs: 0,
     };
-    set({ look: { alarms: async () => [alarm], document: async () => null } });
+    set({ stack: { alarms: async () => [alarm], document: async () => null } });
     await batonText('doctor');
     expect(text).toMatch(
       /Firing now: baton-GuardSilent\. Missing: .*\n.*docs\/runbooks\/GuardSilent\.md/,
@@ -212,7 +212,7 @@ describe('doctor', () => {
   test('reports the state of the stack and the machines in AWS', async () => {
     await enrolHealthy();
     set({
-      look: {
+      stack: {
         keyState: async () => 'PendingDeletion',
         subscriptions: async () => null,
         agents: async () => ({ [amber]: 'ConnectionLost' }),

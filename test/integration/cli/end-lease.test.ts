@@ -152,7 +152,7 @@ describe('a statement', () => {
     await enrolKey('hub-1');
     expect(await stop(...destroyed)).toBe('ApproverNotAllowed');
     expect((await readLease())?.phase).toBe('HELD');
-    set({ me: alex });
+    set({ caller: alex });
     expect(await stop('--attest', 'gone')).toBe('InputInvalid');
     expect(await run('retire', 'hub-1', ...destroyed)).toBe('InputInvalid');
     expect(await stop(...destroyed)).toBe('ok');
@@ -162,7 +162,7 @@ describe('a statement', () => {
   test('is refused while the guard reports', async () => {
     await enrolKey('hub-1');
     await retirement();
-    set({ me: alex });
+    set({ caller: alex });
     alive([amber]);
     expect(await stop(...destroyed)).toBe('HolderSigns');
     expect(isEnded(await readLease())).toBe(false);

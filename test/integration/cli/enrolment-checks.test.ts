@@ -57,7 +57,7 @@ const advancingChain = (observe: (head: number) => Observation) => {
       memory: { head, lastSigned, stillMs: 0, observation },
     };
   };
-  set({ onLook: onProbe });
+  set({ onProbe });
   return onProbe;
 };
 
@@ -82,7 +82,7 @@ describe('an enrolment', () => {
     const memory = { head: 100, lastSigned: null, stillMs: 0, observation: 'failing' as const };
     let probes = 0;
     set({
-      onLook: async () => {
+      onProbe: async () => {
         probes += 1;
         return {
           result: {
@@ -122,7 +122,7 @@ describe('an enrolment', () => {
     let head = 100;
     const probe = advancingChain((at) => (at <= 102 ? 'signing' : 'failing'));
     set({
-      onLook: async (config, vantage) => {
+      onProbe: async (config, vantage) => {
         const observation = await probe(config, vantage);
         head = Math.max(head, observation.result.head);
         set({ head });

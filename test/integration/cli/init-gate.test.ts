@@ -27,11 +27,7 @@ describe('init at a terminal, with custody gate', () => {
   test('prompts for the key’s location but not for onControlPlaneLoss, and lists what each node needs', async () => {
     const kmsKey = 'arn:aws:kms:eu-central-1:123456789012:key/0a1b2c3d-0000-4000-8000-0123456789ab';
     const activeActive = [...hub.slice(0, -1), 'gate', 'alias/hub-1', kmsKey];
-    const {
-      terminal,
-      said: printed,
-      questions,
-    } = scriptedTerminal([
+    const { terminal, printed, questions } = scriptedTerminal([
       ...activeActive,
       ...allAnswers.slice(hub.length, -3 - 1),
       'n',

@@ -46,7 +46,7 @@ const withTerminal = (terminal: Terminal, of: Partial<InitOptions> = {}) =>
 
 describe('init at a terminal', () => {
   test('writes the answers, and prints the next steps', async () => {
-    const { terminal, said: printed, left } = scriptedTerminal([...allAnswers, 'y']);
+    const { terminal, printed, remaining: left } = scriptedTerminal([...allAnswers, 'y']);
     const { lines, json } = await withTerminal(terminal);
     expect(left).toEqual([]);
     const [one] = read().validators;
@@ -104,7 +104,7 @@ describe('init at a terminal', () => {
     }
   });
   test('an invalid answer gets the schema’s message immediately, and is prompted for again', async () => {
-    const { terminal, said: printed } = scriptedTerminal([
+    const { terminal, printed } = scriptedTerminal([
       'Hub 1',
       ...hub.slice(0, 1),
       'doge',
@@ -120,7 +120,7 @@ describe('init at a terminal', () => {
   });
   test('a group of inconsistent answers is repeated, without losing the others', async () => {
     const twice = ['y', 'amber', cedar.id, cedar.principal, '', 'n', ''];
-    const { terminal, said: printed } = scriptedTerminal([
+    const { terminal, printed } = scriptedTerminal([
       ...hub,
       ...nodeAmber,
       ...twice,
@@ -134,11 +134,7 @@ describe('init at a terminal', () => {
   test('evidence that depends on an assumption prompts for it', async () => {
     const assumption = 'Both clocks are kept by chrony with two sources.';
     const careful = ['auto', '', '', 'stopped, lapsed', 'trust me', assumption, 'stop'];
-    const {
-      terminal,
-      said: printed,
-      questions,
-    } = scriptedTerminal([
+    const { terminal, printed, questions } = scriptedTerminal([
       ...hub,
       ...nodeAmber,
       ...nodeCedar,
@@ -169,7 +165,7 @@ describe('init at a terminal', () => {
     });
   });
   test('unsafe timing is prompted for again', async () => {
-    const { terminal, said: printed } = scriptedTerminal([
+    const { terminal, printed } = scriptedTerminal([
       ...allAnswers.slice(0, -3),
       'y',
       '',
@@ -428,7 +424,7 @@ validators:
 
 describe('init, for a newcomer', () => {
   test('goes back over a mistaken answer, a rejected one and the last question', async () => {
-    const { terminal, left } = scriptedTerminal([
+    const { terminal, remaining: left } = scriptedTerminal([
       '<',
       'hub-9',
       'no-chain',

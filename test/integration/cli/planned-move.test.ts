@@ -169,7 +169,7 @@ describe('cancel', () => {
     const execution = await planned();
     expect(await baton('cancel', execution)).toBe(0);
     expect(printedJson).toEqual({ validator: 'hub-1', execution, cancelled: true, by: robin });
-    set({ me: alex });
+    set({ caller: alex });
     expect(await baton('cancel', execution)).toBe(0);
     expect(printedJson).toMatchObject({ by: robin });
     await baton('status', 'hub-1');

@@ -117,7 +117,7 @@ describe('when no proof is possible', () => {
   });
   test('a machine that EC2 cannot find is not proven to be off', async () => {
     await loseAmber();
-    set({ look: withEc2State(undefined) });
+    set({ stack: withEc2State(undefined) });
     expect((await refused()).fix).not.toContain('power: true');
   });
   test('accepting attested makes a proof possible, and the failover starts', async () => {

@@ -123,7 +123,7 @@ describe('one operator with every permission', () => {
 describe('separate roles', () => {
   beforeEach(() => loseAmber());
   test('a requester adds the node to the file, a custodian applies exactly that, and only then the failover starts', async () => {
-    set({ me: roleSession('requester', 'robin') });
+    set({ caller: roleSession('requester', 'robin') });
     expect(await recover(...newNodeArgs, '--yes')).toBe(10);
     expect(printedJson).toMatchObject({ at: 'apply', wrote: true, applied: false });
     expect((await records().readConfig(hub))?.config.nodes).toHaveLength(1);
@@ -131,7 +131,7 @@ describe('separate roles', () => {
     const [, plan = ''] = /--plan ([0-9a-f]{12}) {3}\(a custodian/.exec(next) ?? [];
     expect(await recover()).toBe(10);
     expect(printedJson).toMatchObject({ at: 'apply', wrote: false, next });
-    set({ me: roleSession('custodian', 'kim') });
+    set({ caller: roleSession('custodian', 'kim') });
     expect(await baton('apply', path(), '--plan', plan, '--yes')).toBe(0);
     expect(await recover()).toBe(10);
     expect(printedJson).toMatchObject({
@@ -139,18 +139,18 @@ describe('separate roles', () => {
       next: expect.stringContaining('a requester types this') as string,
     });
     await expectNothingStarted();
-    set({ me: roleSession('requester', 'robin') });
+    set({ caller: roleSession('requester', 'robin') });
     expect(await recover()).toBe(0);
     expect(started).toHaveLength(1);
   });
   test.each(['approver', 'deployer'])('the role %s neither applies nor starts', async (role) => {
-    set({ me: roleSession(role, 'alex') });
+    set({ caller: roleSession(role, 'alex') });
     expect(await recover(...newNodeArgs, '--yes')).toBe(10);
     expect(printedJson).toMatchObject({ at: 'apply' });
-    set({ me: roleSession('custodian', 'kim') });
+    set({ caller: roleSession('custodian', 'kim') });
     expect(await recover('--yes')).toBe(10);
     expect(printedJson).toMatchObject({ at: 'start', wrote: false, applied: true });
-    set({ me: roleSession(role, 'alex') });
+    set({ caller: roleSession(role, 'alex') });
     expect(await recover()).toBe(10);
     expect(printedJson).toMatchObject({ at: 'start', applied: false });
     await expectNothingStarted();

@@ -234,10 +234,12 @@ const lostReplyTests = (getHarness: () => TableHarness): void => {
 const unreachableTests = (getHarness: () => TableHarness): void => {
   test('a refused connection is unknown, not a refusal', async () => {
     const client = createTestClient('http://127.0.0.1:9');
-    const nobody = new LeaseStore({ client, table: tableName });
-    expect((await nobody.write(makeSettle(newValidatorId()))).outcome).toBe('unknown');
-    await expect(nobody.read(newValidatorId())).rejects.toMatchObject({ code: 'LeaseUnreachable' });
-    await expect(nobody.mustWrite(makeSettle(newValidatorId()))).rejects.toMatchObject({
+    const unreachable = new LeaseStore({ client, table: tableName });
+    expect((await unreachable.write(makeSettle(newValidatorId()))).outcome).toBe('unknown');
+    await expect(unreachable.read(newValidatorId())).rejects.toMatchObject({
+      code: 'LeaseUnreachable',
+    });
+    await expect(unreachable.mustWrite(makeSettle(newValidatorId()))).rejects.toMatchObject({
       code: 'LeaseUnreachable',
     });
     client.destroy();

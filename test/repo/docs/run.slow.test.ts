@@ -183,7 +183,7 @@ const seedPendingApproval = async (purpose: 'approval' | 'attestation'): Promise
     expiresAtMs: 2_000_000_000_000,
   };
   await putPendingApproval(new Approvals({ client, table: 'baton' }), recordOf(record));
-  set({ me: alex });
+  set({ caller: alex });
 };
 
 /** Stores a planned move for `cancel`. */

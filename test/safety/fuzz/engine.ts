@@ -117,7 +117,7 @@ class Engine {
     }
   }
 
-  async #timed(input: unknown): Promise<{ judged: Verdict; tookMs: number; cpuMs: number }> {
+  async #timed(input: unknown): Promise<{ verdict: Verdict; tookMs: number; cpuMs: number }> {
     const before = process.cpuUsage();
     this.#startedMs = now();
     const tried = this.#try(input);
@@ -125,16 +125,16 @@ class Engine {
     const tookMs = now() - this.#startedMs;
     this.#startedMs = Infinity;
     const { user, system } = process.cpuUsage(before);
-    return { judged: verdict, tookMs, cpuMs: (user + system) / 1_000 };
+    return { verdict, tookMs, cpuMs: (user + system) / 1_000 };
   }
 
   async evaluate(input: unknown, valid: boolean): Promise<Verdict> {
     const limitMs = this.#target.budgetMs?.(input) ?? budgetMs;
-    let { judged: verdict, tookMs, cpuMs } = await this.#timed(input);
+    let { verdict, tookMs, cpuMs } = await this.#timed(input);
     // A machine or GC pause is not a hang. The delay must occur twice, and be either CPU time of
     // this process or very long.
     if (tookMs > limitMs && verdict.kind !== 'hang') {
-      ({ judged: verdict, tookMs, cpuMs } = await this.#timed(input));
+      ({ verdict, tookMs, cpuMs } = await this.#timed(input));
     }
     const spent = tookMs > limitMs && (cpuMs > limitMs / 2 || tookMs > 10 * limitMs);
     if (spent && verdict.kind !== 'hang') {

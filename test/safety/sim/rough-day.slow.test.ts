@@ -69,7 +69,7 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
   let answeredAtMs: number[] = [];
   let answers = 0;
   deps.lease.call = async (validator) => {
-    world.calls.push(validator);
+    world.wakeUps.push(validator);
     answeredAtMs.push(clock.steadyMs() + between(0, config.timing.pollMs) + between(20, 250));
     return true;
   };
@@ -88,7 +88,7 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
     const bell = new WakeSchedule();
     while (clock.steadyMs() < of.forMs) {
       const worry = (await doubt.check(head(), never)) ? 'doubt' : null;
-      if (bell.isDue(worry, String(world.calls.length), clock.steadyMs())) {
+      if (bell.isDue(worry, String(world.wakeUps.length), clock.steadyMs())) {
         rings += 1;
         await deps.records.journal.sendWakeUp(reportOf({ node: birch, sequence: rings }));
       }
@@ -102,7 +102,7 @@ const live = async (of: { seed: number; forMs: number; guardAnswers: boolean }) 
     }
   };
   await clock.run(Promise.all([standby(), watchers()]), 2 * dayMs);
-  return { verdicts: world.started.length, rings, calls: world.calls.length };
+  return { verdicts: world.started.length, rings, calls: world.wakeUps.length };
 };
 
 test('no verdict falls in a day', { timeout: 400_000 }, async () => {

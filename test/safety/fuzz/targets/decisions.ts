@@ -118,7 +118,7 @@ const event = target<Event>({
     const decisions = world.approvals.get(id)?.decisions ?? [];
     if (response.statusCode !== 200) {
       check.assertValid(isFailure, responseBody, 'a refusal');
-      ensureEqual([decisions, world.handed], [[], []], 'what a refused request left behind');
+      ensureEqual([decisions, world.sentDecisions], [[], []], 'what a refused request left behind');
       return 'refused';
     }
     check.assertValid(isReply, responseBody, 'a reply');
@@ -135,7 +135,7 @@ const event = target<Event>({
     ) as Plain;
     check.assertValid(isRequest, requestBody, 'a body');
     ensureEqual(
-      [world.handed.length, world.handed[0]?.token],
+      [world.sentDecisions.length, world.sentDecisions[0]?.token],
       [1, canary],
       'the decisions sent to the workflow',
     );

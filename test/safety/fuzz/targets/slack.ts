@@ -133,11 +133,11 @@ const event = target<SlackInput>({
       );
     }
     if (decisions.length === 0) {
-      ensureEqual(world.handed, [], 'the decisions sent to the workflow');
+      ensureEqual(world.sentDecisions, [], 'the decisions sent to the workflow');
       return 'refused';
     }
     ensureEqual(
-      [response.statusCode, world.handed.length, decisions.map(({ by }) => by)],
+      [response.statusCode, world.sentDecisions.length, decisions.map(({ by }) => by)],
       [200, 1, ['slack/T0BATON/U0ALEX/alex']],
       'an answer',
     );
@@ -272,12 +272,12 @@ const dialog = target<SlackInput>({
     }
     const decisions = world.approvals.get(id)?.decisions ?? [];
     if (decisions.length === 0) {
-      ensureEqual(world.handed, [], 'the decisions sent to the workflow');
+      ensureEqual(world.sentDecisions, [], 'the decisions sent to the workflow');
       ensure(parsed.response_action !== 'clear', 'a dialog that closes and counts nothing');
       return 'refused';
     }
     ensureEqual(
-      [response.statusCode, parsed.response_action, world.handed.length],
+      [response.statusCode, parsed.response_action, world.sentDecisions.length],
       [200, 'clear', 1],
       'an attestation',
     );
