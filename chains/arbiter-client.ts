@@ -1,3 +1,4 @@
+import { logFailure } from '../adapters/os/failure-log.ts';
 import {
   precheckClaim,
   type Arbiter,
@@ -78,18 +79,18 @@ export class ArbiterClient {
   readonly #versions: Pick<ArbiterVersions, 'advance' | 'highestSeen'>;
 
   /**
-   * @param options.look without it, every message is claimed.
+   * @param options.readArbiter without it, every message is claimed.
    * @param options.memory arbiter versions that persist across restarts.
    */
   constructor(options: {
     readonly claim: ClaimDuty;
-    readonly look?: ReadArbiter | undefined;
+    readonly readArbiter?: ReadArbiter | undefined;
     readonly clock: Pick<Clock, 'timeout' | 'sleep'>;
     readonly memory?: Pick<ArbiterVersions, 'advance' | 'highestSeen'> | undefined;
   }) {
     this.#versions = options.memory ?? createInMemoryVersions();
     this.#claim = options.claim;
-    this.#read = options.look;
+    this.#read = options.readArbiter;
     this.#clock = options.clock;
   }
 
@@ -114,7 +115,8 @@ export class ArbiterClient {
       return item !== undefined && this.#versions.advance(message.lane ?? '', item.version)
         ? precheckClaim(item, message)
         : null;
-    } catch {
+    } catch (error) {
+      logFailure('Reading the arbiter', error);
       return null;
     }
   }

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { logFailure, logUnlessMissing } from '../adapters/os/failure-log.ts';
 import { addMs, durationMs, steadyMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 import type { Disk } from './watermark-file.ts';
@@ -46,8 +47,9 @@ export class ArbiterVersions {
       return new Map(
         Object.entries(countsSchema.parse(JSON.parse(readFileSync(this.#file, 'utf8')))),
       );
-    } catch {
+    } catch (error) {
       // A missing or unreadable file blocks nothing: the arbiter still decides each duty.
+      logUnlessMissing('Reading the arbiter versions', error);
       return new Map();
     }
   }
@@ -79,8 +81,9 @@ export class ArbiterVersions {
         text,
         description: 'what the arbiter has shown',
       });
-    } catch {
+    } catch (error) {
       // A failing disk also fails the watermark write, which stops the signer.
+      logFailure('Saving the arbiter versions', error);
     }
   }
 }

@@ -20,11 +20,11 @@ const horizonAt = (head: number | null, more: Partial<HorizonOptions> = {}) => {
   });
   const signs = (...heights: number[]) =>
     Promise.all(heights.map(async (at) => (await horizon.check(at)) === null));
-  return { node, look: readHead, horizon, signs };
+  return { node, readHead, horizon, signs };
 };
 
 test('a duty near the head needs no query, and a node that has caught up is queried once', async () => {
-  const { horizon, look: readHead, signs } = horizonAt(900);
+  const { horizon, readHead, signs } = horizonAt(900);
   horizon.recordHead(100);
   expect([await signs(105), readHead.mock.calls.length]).toEqual([[true], 0]);
   expect([await signs(905, 906), readHead.mock.calls.length]).toEqual([[true, false], 1]);

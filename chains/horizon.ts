@@ -1,3 +1,4 @@
+import { logAndReturn } from '../adapters/os/failure-log.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../core/safety/time.ts';
 
 /**
@@ -64,6 +65,8 @@ export class Horizon {
 
   async #refreshHead(): Promise<void> {
     const { clock, readHead } = this.#options;
-    this.recordHead(await readHead(clock.timeout(readTimeoutMs)).catch(() => null));
+    this.recordHead(
+      await readHead(clock.timeout(readTimeoutMs)).catch(logAndReturn('Reading the head', null)),
+    );
   }
 }

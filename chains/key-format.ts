@@ -78,6 +78,7 @@ export const queryVantages = async <T>(
     .map(({ value }) => value);
   if (responses.length > 0) return responses;
   throw new BatonError('ProbeFailed', `no vantage tells which key the chain expects of ${id}`, {
+    cause: results.find((result) => result.status === 'rejected')?.reason,
     field: 'vantages',
     fix: 'Run it again from a machine that reaches the vantages.',
   });

@@ -55,7 +55,7 @@ export interface MemberDriverOptions<Node extends ChainConfig = ChainConfig> {
   /** One claim request to the arbiter. Never rejects, even on abort. */
   readonly claim: (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | UnknownOutcome>;
   /** A consistent read of the arbiter's item. Without it, every message is claimed. */
-  readonly look?: ReadArbiter;
+  readonly readArbiter?: ReadArbiter;
   /** Restarts the node if it is running. Without this option, it is never restarted. */
   readonly restart?: () => Promise<unknown>;
 }

@@ -237,11 +237,11 @@ export class RestartWatermark {
    * @param readHead called only if the head is needed.
    */
   async resolve(
-    { floor, isResumed: again, term }: Pick<Activation, 'floor' | 'isResumed' | 'term'>,
+    { floor, isResumed, term }: Pick<Activation, 'floor' | 'isResumed' | 'term'>,
     readHead: () => Promise<number>,
   ): Promise<number> {
     if (floor.kind !== 'slot') throw new Error(`the floor is no height but ${floor.kind}`);
-    if (again !== true) return floor.slot;
+    if (isResumed !== true) return floor.slot;
     if (this.#cached === null || this.#cached.term !== term) {
       this.#cached = { term, slot: (await readHead()) + this.#margin };
     }

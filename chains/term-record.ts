@@ -1,6 +1,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { logUnlessMissing } from '../adapters/os/failure-log.ts';
 import { term, type Term } from '../core/safety/ids.ts';
 import { replaceDurably } from '../adapters/os/durable.ts';
 
@@ -31,7 +32,8 @@ export class TermRecordFile {
   load(): TermRecord | null {
     try {
       return termRecord.parse(JSON.parse(readFileSync(join(this.#folder, fileName), 'utf8')));
-    } catch {
+    } catch (error) {
+      logUnlessMissing('Reading the term record', error);
       return null;
     }
   }

@@ -24,7 +24,7 @@ import { runInstallerCommand } from './check.ts';
 import { inspectLaunch, watchClient } from './client-watch.ts';
 import { isGuardSigner, loadGuardConfig, type GuardConfig } from './config.ts';
 import { createCredentials } from './credentials.ts';
-import { createFailureLog, type LogFailure } from '../adapters/os/failure-log.ts';
+import { createFailureLog, setFailureLog, type LogFailure } from '../adapters/os/failure-log.ts';
 import { Guard } from './guard.ts';
 import { lockGuard } from './lock.ts';
 import { thisMachine } from './machine-facts.ts';
@@ -316,7 +316,7 @@ const createMemberGuard = (
         unitUid: () => unit.uid(config.unit),
         containerUid: () => unit.containerUid(),
         claim: (claim, signal) => arbiter.claim(claim, signal),
-        look: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
+        readArbiter: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
         restart: () => unit.restart(config.unit),
       }),
     readMember: (signal) => memberTable.read(signal),
@@ -352,6 +352,7 @@ const createGuard = async (
   notify: ServiceNotify,
   restartGuard: () => void,
 ): Promise<Runnable> => {
+  setFailureLog(logFailure);
   const chain = getChain({ id: config.validator, chain: config.chain });
   if (config.custody === 'gate' && chain.memberDriver) {
     const createDriver = await chain.memberDriver();

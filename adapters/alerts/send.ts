@@ -1,3 +1,4 @@
+import { logFailure } from '../os/failure-log.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import type { Alert } from './alert.ts';
 import { bindDestination, type Destination, type Hosts, type AlertScope } from './index.ts';
@@ -66,6 +67,8 @@ export const sendTo = async (
       reason = describeRefusal(response.status);
       if (!isRetryable(response.status)) break;
     } catch (error) {
+      if (!(error instanceof NoResponseError))
+        logFailure('Building an alert request', (error as Error).name);
       reason = error instanceof NoResponseError ? error.message : 'the request could not be made';
     }
     const retryAfter = response && (response.retryAfterSeconds ?? bound.getRetryAfter(response));

@@ -1,6 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { steadyMs } from '../../core/safety/time.ts';
-import { createFailureLog } from './failure-log.ts';
+import { createFailureLog, logAndReturn, logUnlessMissing, setFailureLog } from './failure-log.ts';
 
 test('a failure is logged with its cause, at most once a minute for each action', () => {
   const logs: string[] = [];
@@ -21,4 +21,30 @@ test('a failure is logged with its cause, at most once a minute for each action'
     'Reading failed: not an error',
     'Writing failed: Error: again',
   ]);
+});
+
+const captureLog = () => {
+  const log = vi.fn();
+  setFailureLog(log);
+  onTestFinished(() => {
+    setFailureLog(undefined);
+  });
+  return log;
+};
+
+test('a rejection is logged without its URL or cause, and gives the fallback', async () => {
+  const log = captureLog();
+  const error = new Error('cannot reach https://rpc.example/token now', { cause: 'token' });
+
+  expect(await Promise.reject(error).catch(logAndReturn('Reading', null))).toBe(null);
+  expect(log.mock.calls).toEqual([['Reading', 'Error: cannot reach <url> now']]);
+});
+
+test('a missing file is not logged, but an unreadable one is', () => {
+  const log = captureLog();
+
+  logUnlessMissing('Reading', Object.assign(new Error('missing'), { code: 'ENOENT' }));
+  logUnlessMissing('Reading', Object.assign(new Error('denied'), { code: 'EACCES' }));
+
+  expect(log.mock.calls).toEqual([['Reading', 'Error: denied']]);
 });

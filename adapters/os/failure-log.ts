@@ -1,9 +1,10 @@
 import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 
-/** Logs a failure that the guard survives. `action` is a phrase such as "Writing the report". */
+/** Logs a failure that the caller survives. `action` is a phrase such as "Writing the report". */
 export type LogFailure = (action: string, error: unknown) => void;
 
 const repeatAfterMs = 60_000;
+const maxErrorLength = 300;
 
 const describeError = (error: unknown): string =>
   error instanceof Error && error.cause instanceof Error
@@ -23,4 +24,40 @@ export const createFailureLog = (
     loggedMs.set(action, nowMs);
     log(`${action} failed: ${describeError(error)}`);
   };
+};
+
+let processLog: LogFailure | undefined;
+
+/**
+ * Sets where `logFailure` writes. The guard and the Lambda functions call this once. The CLI does
+ * not, so its output stays clean.
+ */
+export const setFailureLog = (log: LogFailure | undefined): void => {
+  processLog = log;
+};
+
+/**
+ * Logs a failure in a chain or adapter. URLs and the error's cause are left out, because an
+ * endpoint's URL may contain a token.
+ */
+export const logFailure: LogFailure = (action, error) => {
+  processLog?.(
+    action,
+    String(error)
+      .replaceAll(/https?:\/\/\S+/g, '<url>')
+      .slice(0, maxErrorLength),
+  );
+};
+
+/** For `catch` on a promise: logs the failure, and continues with `fallback`. */
+export const logAndReturn =
+  <const T>(action: string, fallback: T) =>
+  (error: unknown): T => {
+    logFailure(action, error);
+    return fallback;
+  };
+
+/** For a file that need not exist. */
+export const logUnlessMissing: LogFailure = (action, error) => {
+  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') logFailure(action, error);
 };

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
+import { logUnlessMissing } from './failure-log.ts';
 
 /**
  * Finds the user at the other end of a connection from 127.0.0.1, using the kernel's socket tables.
@@ -28,10 +29,17 @@ export const parseOwners = (table: string, loopback: string): [string, number][]
     return [[ends.map(([, port = '']) => Number.parseInt(port, 16)).join('>'), Number(uid)]];
   });
 
+/** A machine without IPv6 has no table for it. */
+const readTable = (file: string): Promise<string> =>
+  readFile(file, 'utf8').catch((error: unknown) => {
+    logUnlessMissing('Reading the socket table', error);
+    return '';
+  });
+
 const readOwners = async (): Promise<Map<string, number>> => {
   const owners = await Promise.all(
     Object.entries(tables).map(async ([file, loopback]) =>
-      parseOwners(await readFile(file, 'utf8').catch(() => ''), loopback),
+      parseOwners(await readTable(file), loopback),
     ),
   );
   return new Map(owners.flat());

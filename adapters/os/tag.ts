@@ -73,7 +73,7 @@ export class Tag {
     this.#disk = disk;
   }
 
-  #list(): { path: string; word: string; birth: string; isOwn: boolean }[] {
+  #list(): { path: string; label: string; birth: string; isOwn: boolean }[] {
     const folder = dirname(this.#file);
     const prefix = `${basename(this.#file)}@`;
     return this.#listFolder(folder).flatMap((name) => {
@@ -85,7 +85,7 @@ export class Tag {
       return [
         {
           path,
-          word: label,
+          label,
           birth,
           isOwn: birth === unknownBirth || birth === this.#disk.getBirthTime(path),
         },
@@ -107,8 +107,8 @@ export class Tag {
     this.#isOnlyTag = false;
     const tags = this.#list();
     return {
-      labels: tags.map(({ word: label }) => label),
-      own: tags.find(({ isOwn }) => isOwn)?.word ?? null,
+      labels: tags.map(({ label }) => label),
+      own: tags.find(({ isOwn }) => isOwn)?.label ?? null,
     };
   }
 

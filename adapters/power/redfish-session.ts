@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { logAndReturn } from '../os/failure-log.ts';
 import type { RedfishPower } from '../../core/config/power.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { call, getAddressScope, type Reply } from './call.ts';
@@ -190,7 +191,8 @@ export class RedfishSessions {
         { 'x-auth-token': token },
         this.#options.clock.timeout(logoutTimeoutMs),
       );
-      if (path !== null) await request('DELETE', path).catch(() => undefined);
+      if (path !== null)
+        await request('DELETE', path).catch(logAndReturn('Logging out of Redfish', undefined));
     };
     return { token, logOut };
   }

@@ -1,3 +1,4 @@
+import { logAndReturn } from '../os/failure-log.ts';
 import type { PowerConfig } from '../../core/config/power.ts';
 import type { PowerTest } from '../../core/fleet/fence-test.ts';
 import type { PowerRequest, PowerReading } from '../../core/safety/power-proof.ts';
@@ -120,7 +121,9 @@ export class OrderTracker {
   async recordOn(target: PowerTarget, signal: AbortSignal): Promise<void> {
     if (this.#tracked.get(toKey(target))?.wasOn) return;
     this.#set(target, { wasOn: true });
-    await this.#sightings.record(target, signal).catch(() => undefined);
+    await this.#sightings
+      .record(target, signal)
+      .catch(logAndReturn('Recording that the power is on', undefined));
   }
 
   /**
@@ -129,7 +132,9 @@ export class OrderTracker {
    */
   async wasOn(target: PowerTarget, signal: AbortSignal): Promise<boolean> {
     if (this.#tracked.get(toKey(target))?.wasOn) return true;
-    const wasOn = await this.#sightings.has(target, signal).catch(() => false);
+    const wasOn = await this.#sightings
+      .has(target, signal)
+      .catch(logAndReturn('Reading whether the power was on', false));
     if (wasOn) this.#set(target, { wasOn: true });
     return wasOn;
   }

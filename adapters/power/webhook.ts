@@ -136,7 +136,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
     type: FenceRequestType,
     target: PowerRequest<WebhookPower>,
     callerSignal: AbortSignal,
-  ): Promise<{ asked: PowerSubject; answered: FenceResponse }> {
+  ): Promise<{ requested: PowerSubject; response: FenceResponse }> {
     const { clock, randomHex, secret, loopback } = this.#options;
     const { power, validator, node, term } = target;
     const signal = AbortSignal.any([callerSignal, clock.timeout(requestTimeoutMs)]);
@@ -167,7 +167,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
           signal,
         },
       );
-      return { asked: requested, answered: parseResponse(reply, { secrets, id }) };
+      return { requested, response: parseResponse(reply, { secrets, id }) };
     } catch (error) {
       throw toPowerError(error, 'it');
     }
@@ -188,11 +188,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
       ) {
         throw new PowerError('PowerUnreachable', 'it does not tell the state of the power');
       }
-      const { asked: requested, answered: response } = await this.#send(
-        'fence.off',
-        target,
-        signal,
-      );
+      const { requested, response } = await this.#send('fence.off', target, signal);
       if (!isAbout(requested, response)) {
         throw new PowerError('PowerOtherMachine', 'its answer is about something else');
       }
@@ -212,11 +208,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
 
   async state(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerReading> {
     try {
-      const { asked: requested, answered: response } = await this.#send(
-        'fence.state',
-        target,
-        signal,
-      );
+      const { requested, response } = await this.#send('fence.state', target, signal);
       const { validator, node, term, nonce, state } = response;
       if (state !== offStates.webhook && isAbout(requested, response)) {
         await this.#orders.recordOn(target, signal);
@@ -236,11 +228,7 @@ export class WebhookSwitch implements PowerSwitch<WebhookPower> {
 
   async test(target: PowerRequest<WebhookPower>, signal: AbortSignal): Promise<PowerTest> {
     try {
-      const { asked: requested, answered: response } = await this.#send(
-        'fence.test',
-        target,
-        signal,
-      );
+      const { requested, response } = await this.#send('fence.test', target, signal);
       if (!isAbout(requested, response)) {
         throw new PowerError('PowerOtherMachine', 'its answer is about something else');
       }

@@ -36,7 +36,7 @@ export class CometbftMemberDriver implements MemberDriver {
       clock,
       maySign,
       claim,
-      look: readArbiter,
+      readArbiter,
       fetchJson = getJson,
       restart = async () => false,
     } = options;
@@ -64,7 +64,7 @@ export class CometbftMemberDriver implements MemberDriver {
       state,
       isOpen: () => this.#isGateOpen && maySign(),
       claim,
-      look: readArbiter,
+      readArbiter,
       clock,
       memory: new ArbiterVersions({ stateDir: config.paths.stateDir, clock }),
     });

@@ -1,3 +1,4 @@
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import type { getJson } from '../http.ts';
 import { parseCommit } from './commit.ts';
@@ -52,7 +53,8 @@ export class MissDetector {
     if (final <= this.#checkedHeight) return this.#isMissing;
     try {
       this.#lastSigned = await this.#findLastSigned(final, signal);
-    } catch {
+    } catch (error) {
+      logFailure('Reading the latest commits', error);
       return this.#isMissing;
     }
     this.#checkedHeight = final;

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { logUnlessMissing } from '../../adapters/os/failure-log.ts';
 import { loweringOrder, type LoweringOrder } from '../../core/failover/lower-floor.ts';
 import { covers, isSameWatermark, watermark, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
@@ -41,6 +42,7 @@ export class OwnVote {
     try {
       return recordSchema.parse(JSON.parse(readFileSync(this.#file, 'utf8')));
     } catch (error) {
+      logUnlessMissing('Reading the last own vote', error);
       return (error as NodeJS.ErrnoException).code === 'ENOENT' ? 'none' : 'unknown';
     }
   }

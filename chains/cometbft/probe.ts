@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseJsonResponse, joinUrl, request } from '../http.ts';
 import {
@@ -117,7 +118,8 @@ const findSlashing = async (
     return offenders.has(ownAddress)
       ? `Block ${height} holds evidence that ${ownAddress} signed twice.`
       : undefined;
-  } catch {
+  } catch (error) {
+    logFailure('Reading the evidence in a block', error);
     return `Block ${height} holds evidence of a double signature, and whose could not be read.`;
   }
 };
@@ -179,7 +181,7 @@ const observeStalledHead = async (
   const { stillMs } = unchanged.memory;
   if (stillMs < Math.min(stuckMs, config.policy.haltAfterMs)) return unchanged;
   const round = await fetchCached(endpoint, '/consensus_state', parseAwaitedRound).catch(
-    () => null,
+    logAndReturn('Reading the consensus round', null),
   );
   if (round?.duty.height !== head + 1) return unchanged;
   const since = `The head stands at ${head} since ${Math.round(stillMs / 1_000)} s`;
@@ -189,7 +191,9 @@ const observeStalledHead = async (
   }
   if (
     !round.othersVote ||
-    !(await isInValidatorSet(endpoint, head, getIdentity(config).address).catch(() => false))
+    !(await isInValidatorSet(endpoint, head, getIdentity(config).address).catch(
+      logAndReturn('Reading the validator set', false),
+    ))
   ) {
     return unchanged;
   }
@@ -253,7 +257,8 @@ export const cometbftProbe: ChainProbe = {
         }
       }
       return { signed: false, head, whole: head <= above + maxCommits };
-    } catch {
+    } catch (error) {
+      logFailure('Searching for a signature', error);
       return { signed: false, head: null, whole: false };
     }
   },
@@ -271,9 +276,11 @@ export const cometbftProbe: ChainProbe = {
         round.duty.height === head + 1 &&
         (await isInValidatorSet(endpoint, head, getIdentity(config).address));
       return owesVote ? round.duty : null;
-    } catch {
+    } catch (error) {
+      logFailure('Reading the awaited duty', error);
       return null;
     }
   },
-  getHead: (config, url, signal) => readHead(config, createEndpoint(url, signal)).catch(() => null),
+  getHead: (config, url, signal) =>
+    readHead(config, createEndpoint(url, signal)).catch(logAndReturn('Reading the head', null)),
 };

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Distress, DistressCode } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type Clock, type SteadyMs } from '../../core/safety/time.ts';
 import { covers, dutyOf, encodeWatermark, type Watermark } from '../../core/safety/watermark.ts';
@@ -59,7 +60,7 @@ export class VoteReplay {
     const { fetchJson, rpc, address } = this.#options;
     const round = await fetchJson(rpc, '/consensus_state', signal).then(
       parseAwaitedRound,
-      () => null,
+      logAndReturn('Reading the consensus round', null),
     );
     return round?.duty.height === height + 1 && lacksVoteFrom(round, address) ? round : null;
   }
@@ -67,7 +68,9 @@ export class VoteReplay {
   /** A jailed or unbonded validator owes no vote. */
   async #isInSet(signal: AbortSignal): Promise<boolean> {
     const { fetchJson, rpc } = this.#options;
-    const status = votingPower.safeParse(await fetchJson(rpc, '/status', signal).catch(() => null));
+    const status = votingPower.safeParse(
+      await fetchJson(rpc, '/status', signal).catch(logAndReturn('Reading the voting power', null)),
+    );
     return !status.success || Number(status.data.validator_info.voting_power) > 0;
   }
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { getJson, parseJsonResponse, joinUrl, request } from '../http.ts';
 import type { Endpoint } from '../round-cache.ts';
@@ -199,7 +200,8 @@ export const beacon = {
       return liveness
         .parse(parseJsonResponse(reply))
         .data.some((entry) => entry.is_live && query.indices.includes(entry.index));
-    } catch {
+    } catch (error) {
+      logFailure('Reading validator liveness', error);
       return null;
     }
   },

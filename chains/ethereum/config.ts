@@ -130,18 +130,18 @@ export const node = z
   })
   .superRefine(({ publicKeys: configuredKeys, exitKeys = [], keymanager }, context) => {
     const references = [
-      ...exitKeys.map((publicKey) => ({ one: publicKey, path: ['exitKeys'] })),
+      ...exitKeys.map((publicKey) => ({ publicKey, path: ['exitKeys'] })),
       ...Object.keys(keymanager?.proposers ?? {}).map((publicKey) => ({
-        one: publicKey,
+        publicKey,
         path: ['keymanager', 'proposers'],
       })),
     ];
-    for (const { one, path } of references) {
-      if (one === 'default' || configuredKeys.includes(one)) continue;
+    for (const { publicKey, path } of references) {
+      if (publicKey === 'default' || configuredKeys.includes(publicKey)) continue;
       context.addIssue({
         code: 'custom',
         path,
-        message: `expected keys of publicKeys, not ${one}`,
+        message: `expected keys of publicKeys, not ${publicKey}`,
       });
     }
   });

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join as joinPath } from 'node:path';
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { findLastPossibleDuty, type Watermark } from '../../core/safety/watermark.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
@@ -300,7 +301,9 @@ export class KeymanagerDriver implements Driver {
     const { config, systemctl } = this.#options;
     const { synced, height, isReachable } = await checkBeaconHealth(config.chain.beacon, signal);
     if (!this.#open) {
-      const loadedKeys = await this.#keymanager.listLoaded(config.chain.publicKeys).catch(() => []);
+      const loadedKeys = await this.#keymanager
+        .listLoaded(config.chain.publicKeys)
+        .catch(logAndReturn('Listing the keys of the client', []));
       // The guard did not import these keys, and nothing may sign here.
       if (loadedKeys.length > 0 && !this.#isOpen()) {
         await systemctl.kill(config.unit);

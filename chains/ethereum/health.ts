@@ -1,3 +1,4 @@
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { createEndpoint } from '../round-cache.ts';
 import { beacon } from './beacon.ts';
 
@@ -20,7 +21,8 @@ export const checkBeaconHealth = async (
       height: headSlot,
       isReachable: true,
     };
-  } catch {
+  } catch (error) {
+    logFailure('Checking the beacon node', error);
     return { synced: false, height: null, isReachable: false };
   }
 };

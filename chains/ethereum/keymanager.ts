@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs, type Clock } from '../../core/safety/time.ts';
 import { noHistory, type KeyHistory } from './eip3076.ts';
 import { messagesUpTo, nextWatermark, type BackfillRange } from './backfill.ts';
@@ -91,7 +92,8 @@ export class Keymanager {
     try {
       const histories = readInterchange(String(text), options.genesisValidatorsRoot);
       return remembered.every((key) => histories.has(key)) ? histories : null;
-    } catch {
+    } catch (error) {
+      logFailure('Reading the history of the client', error);
       return null;
     }
   }

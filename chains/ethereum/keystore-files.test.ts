@@ -50,7 +50,7 @@ describe('keystores', () => {
     expect(found).toMatchObject({
       publicKeys: [vector.publicKey],
       set: hashKeySet([vector.publicKey]),
-      passedOver: [deposits],
+      skipped: [deposits],
     });
   });
   test.each<[string, (one: { publicKey: string }) => string]>([

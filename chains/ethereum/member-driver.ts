@@ -34,7 +34,7 @@ export class EthereumMemberDriver implements MemberDriver {
     const memory = new ArbiterVersions({ stateDir: paths.stateDir, clock: options.clock });
     this.#arbiter = new ArbiterClient({
       claim: options.claim,
-      look: options.look,
+      readArbiter: options.readArbiter,
       clock: options.clock,
       memory,
     });

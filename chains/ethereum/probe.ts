@@ -1,3 +1,4 @@
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
   unchangedHead,
@@ -166,11 +167,10 @@ const classifySilence = async (
     missed: number;
     slotsPerEpoch: number;
   },
-): Promise<{ observation: 'failing' | 'unobservable'; sentence: string }> => {
+): Promise<{ observation: 'failing' | 'unobservable'; message: string }> => {
   const { head, lastSigned, missed, slotsPerEpoch } = options;
   const epoch = toEpoch(head, slotsPerEpoch);
-  const inconclusive = (message: string) =>
-    ({ observation: 'unobservable', sentence: message }) as const;
+  const inconclusive = (message: string) => ({ observation: 'unobservable', message }) as const;
   if (missed < minMissedSlots) {
     return inconclusive(`A vote was not seen in ${missed} slot; one may be missed by anybody.`);
   }
@@ -185,7 +185,7 @@ const classifySilence = async (
       `No vote landed in ${missed} slots, but the node has seen the keys at work in epoch ${epoch}.`,
     );
   }
-  return { observation: 'failing', sentence: `No vote landed in ${missed} slots, head ${head}.` };
+  return { observation: 'failing', message: `No vote landed in ${missed} slots, head ${head}.` };
 };
 
 interface SlotWindow {
@@ -203,10 +203,10 @@ interface SlotWindow {
 const getSlotWindow = (options: {
   head: number;
   now: number;
-  before: PreviousProbe | null;
+  previous: PreviousProbe | null;
   slotsPerEpoch: number;
 }): SlotWindow => {
-  const { head, before: previous, slotsPerEpoch } = options;
+  const { head, previous, slotsPerEpoch } = options;
   const previousHead = previous?.memory.head ?? null;
   const from = Math.max(1, head - maxBlocks + 1, previousHead === null ? 0 : previousHead + 1);
   const lastSigned = previous?.memory.lastSigned ?? null;
@@ -228,10 +228,10 @@ const evaluate = async (
   options: SlotWindow & {
     indices: readonly number[];
     slotsPerEpoch: number;
-    before: PreviousProbe | null;
+    previous: PreviousProbe | null;
   },
 ): Promise<ProbeReading> => {
-  const { head, since, before: previous } = options;
+  const { head, since, previous } = options;
   const scan = await readVotes(endpoint, { ...options, to: head });
   const lastSigned =
     scan.lastSigned === null
@@ -257,7 +257,7 @@ const evaluate = async (
     const carriedOver = previous?.memory.observation === 'signing' ? 'signing' : 'unobservable';
     return buildReading(carriedOver, `No vote was due since slot ${since}, head ${head}.`);
   }
-  const { observation, sentence: message } = await classifySilence(endpoint, {
+  const { observation, message } = await classifySilence(endpoint, {
     ...options,
     lastSigned,
     missed,
@@ -288,10 +288,10 @@ const observe = async (
   }
   return withSlashing(
     await evaluate(endpoint, {
-      ...getSlotWindow({ head, now, before: previous, slotsPerEpoch }),
+      ...getSlotWindow({ head, now, previous, slotsPerEpoch }),
       indices,
       slotsPerEpoch,
-      before: previous,
+      previous,
     }),
   );
 };
@@ -336,7 +336,8 @@ export const ethereumProbe: ChainProbe = {
         head: nowSlot,
         whole: headSlot <= above + maxBlocks && chain.publicKeys.length <= maxKeys,
       };
-    } catch {
+    } catch (error) {
+      logFailure('Searching for a signature', error);
       return { signed: false, head: null, whole: false };
     }
   },
@@ -344,5 +345,5 @@ export const ethereumProbe: ChainProbe = {
   getHead: (config, url, signal) =>
     readSync(config, createEndpoint(url, signal))
       .then(({ nowSlot }) => nowSlot)
-      .catch(() => null),
+      .catch(logAndReturn('Reading the head', null)),
 };

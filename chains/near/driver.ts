@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe, writeNew } from '../../adapters/os/key-files.ts';
@@ -122,7 +123,8 @@ export class NearDriver implements Driver {
         .looseObject({ validator_key_file: z.string() })
         .parse(parseSettings(readFileSync(this.#configFile(), 'utf8')));
       return resolve(chain.home, file) === resolve(paths.keyDir, keyFileName);
-    } catch {
+    } catch (error) {
+      logFailure('Reading the config.json of neard', error);
       return false;
     }
   }
@@ -145,7 +147,7 @@ export class NearDriver implements Driver {
       { clock: this.#options.clock, timeoutMs: maxStepMs, signal, intervalMs: tickMs },
       async () => {
         if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
-        const sync = (await this.#status(signal).catch(() => null))?.sync_info;
+        const sync = (await this.#tryStatus(signal))?.sync_info;
         lastStatus = sync
           ? `${sync.syncing ? 'syncing' : 'synced'} at ${sync.latest_block_height}`
           : 'no answer';
@@ -159,12 +161,16 @@ export class NearDriver implements Driver {
     return getJson(this.#options.chain.rpc, '/status', signal).then(parseStatus);
   }
 
+  #tryStatus(signal: AbortSignal): Promise<Status | null> {
+    return this.#status(signal).catch(logAndReturn('Reading the status of neard', null));
+  }
+
   #isValidator({ validator_account_id: account, validator_public_key: key }: Status): boolean {
     return account === this.#options.chain.accountId && key === this.#options.chain.publicKey;
   }
 
   async #reportsAnyValidator(signal: AbortSignal): Promise<boolean> {
-    const status = await this.#status(signal).catch(() => null);
+    const status = await this.#tryStatus(signal);
     return (status?.validator_account_id ?? null) !== null;
   }
 
@@ -176,7 +182,7 @@ export class NearDriver implements Driver {
   ): Promise<boolean> {
     const { clock } = this.#options;
     const matches = async (): Promise<boolean> => {
-      const status = await this.#status(signal).catch(() => null);
+      const status = await this.#tryStatus(signal);
       if (status === null) return false;
       return expectValidator
         ? this.#isValidator(status)
@@ -261,7 +267,7 @@ export class NearDriver implements Driver {
         return { ...progress, distress: null };
       }
       // It got a key from somewhere else. Demote it before reporting.
-      await this.demote(signal).catch(() => undefined);
+      await this.demote(signal).catch(logAndReturn('Demoting an unexpected validator', undefined));
       return {
         ...progress,
         distress: {
@@ -326,8 +332,9 @@ export class NearDriver implements Driver {
   #clearShutdown(): void {
     try {
       this.#writeShutdown(null);
-    } catch {
+    } catch (error) {
       // Start it anyway. If it exits again, the guard notices and retries this.
+      logFailure('Clearing expected_shutdown', error);
     }
   }
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { logFailure } from '../../adapters/os/failure-log.ts';
 import { RpcRefused, type RpcCall } from '../rpc.ts';
 
 /** Typed queries to a NEAR RPC. Each throws if the response cannot be parsed. */
@@ -129,7 +130,8 @@ export const fetchAuthors = async (
         return chunk.parse(
           await call(query.url, { method: 'chunk', params: { chunk_id: hash } }, signal),
         ).author;
-      } catch {
+      } catch (error) {
+        logFailure('Reading a chunk', error);
         return null;
       }
     }),

@@ -1,3 +1,4 @@
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import {
@@ -62,9 +63,9 @@ const getWorkSince = (
 const evaluate = (input: {
   head: number;
   work: Work;
-  before: PreviousProbe | null;
+  previous: PreviousProbe | null;
 }): ProbeReading => {
-  const { head, work, before: previous } = input;
+  const { head, work, previous } = input;
   const counts = { epochStart: work.epochStart, expected: work.expected, produced: work.produced };
   const { expected, produced } = getWorkSince(work, previous);
   const missed = expected - produced;
@@ -123,7 +124,7 @@ const probe = {
       }
       const work = await fetchWork(call, { url, account: config.chain.accountId }, signal);
       if ('kickedOut' in work) return observeInactive(config.chain.accountId, work, previous);
-      return evaluate({ head, work, before: previous });
+      return evaluate({ head, work, previous });
     } catch (error) {
       return unobservable(
         `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
@@ -149,12 +150,13 @@ const probe = {
         isComplete &&= authored.whole;
       }
       return { signed: false, head, whole: isComplete };
-    } catch {
+    } catch (error) {
+      logFailure('Searching for a signature', error);
       return { signed: false, head: null, whole: false };
     }
   },
   getHead: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
-    readHead(config, callRpc, url, signal).catch(() => null),
+    readHead(config, callRpc, url, signal).catch(logAndReturn('Reading the head', null)),
   /** Windows consider only blocks and chunks, not endorsements. */
   getQuietDelay: async (
     config: ProbeConfig,
@@ -174,7 +176,8 @@ const probe = {
         enough: quietBlocks,
       });
       return best === null ? null : (best.start - head) * blockMs;
-    } catch {
+    } catch (error) {
+      logFailure('Reading the maintenance windows', error);
       return null;
     }
   },

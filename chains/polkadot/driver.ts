@@ -1,4 +1,5 @@
 import { mkdirSync, readdirSync } from 'node:fs';
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
@@ -244,8 +245,11 @@ export class PolkadotDriver implements Driver {
       { clock, timeoutMs: maxWaitMs, signal, intervalMs: tickMs },
       async () => {
         if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
-        head = (await fetchFinalizedHeader(this.#call, url, signal).catch(() => ({ number: head })))
-          .number;
+        head = (
+          await fetchFinalizedHeader(this.#call, url, signal).catch(
+            logAndReturn('Reading the finalized head', { number: head }),
+          )
+        ).number;
         return head > floor;
       },
     );
@@ -290,8 +294,12 @@ export class PolkadotDriver implements Driver {
         return;
       }
       const [isUnregistered, finalized] = await Promise.all([
-        this.#isUnregistered(chain.rpc, deadline).catch(() => false),
-        fetchFinalizedHeader(this.#call, chain.rpc, deadline).catch(() => null),
+        this.#isUnregistered(chain.rpc, deadline).catch(
+          logAndReturn('Reading the registered keys', false),
+        ),
+        fetchFinalizedHeader(this.#call, chain.rpc, deadline).catch(
+          logAndReturn('Reading the finalized head', null),
+        ),
       ]);
       this.#finalized = finalized?.number ?? this.#finalized;
       this.#unregistered.record(isUnregistered);
@@ -302,7 +310,9 @@ export class PolkadotDriver implements Driver {
     }
     // Deleting the file does not remove the key from a running node.
     const isEmpty = readdirSync(paths.keyDir).length === 0;
-    const reportsKeys = isDown ? false : await this.#hasKeys(signal).catch(() => null);
+    const reportsKeys = isDown
+      ? false
+      : await this.#hasKeys(signal).catch(logAndReturn('Checking the session keys', null));
     const hasKeys = reportsKeys !== false;
     this.#sawKeys ||= reportsKeys === true;
     if (!isDown && isEmpty && !hasKeys) return;
@@ -337,7 +347,10 @@ export class PolkadotDriver implements Driver {
   async #isUnregisteredWhileDown(signal: AbortSignal): Promise<boolean> {
     const { witness } = this.#options.chain;
     if (witness === undefined) return this.#unregistered.isValid;
-    return this.#isUnregistered(witness, signal).catch(() => this.#unregistered.isValid);
+    return this.#isUnregistered(witness, signal).catch((error: unknown) => {
+      logFailure('Querying the witness', error);
+      return this.#unregistered.isValid;
+    });
   }
 
   /** Queries the chain once a minute, so that this node can start automatically after a reboot. */
@@ -357,7 +370,9 @@ export class PolkadotDriver implements Driver {
     if (!this.#keepDown || elapsedMs(this.#startedMs, clock.steadyMs()) >= startupDelayMs)
       return false;
     // Until it knows the head, it cannot show that the stash has set other keys.
-    const head = await this.#readHead(chain.rpc, signal).catch(() => null);
+    const head = await this.#readHead(chain.rpc, signal).catch(
+      logAndReturn('Reading the head', null),
+    );
     if (head === null || (await this.#isUnregistered(chain.rpc, signal))) return false;
     if (this.#lifecycle.isActivationRequested) return false;
     await ensureStopped(this.#options);
@@ -410,7 +425,7 @@ export class PolkadotDriver implements Driver {
       if (isHolder || this.#lifecycle.isActivationRequested || !hasKeys)
         return { ...progress, distress: null };
       // It got the keys from somewhere else. Demote it before reporting.
-      await this.demote(signal).catch(() => undefined);
+      await this.demote(signal).catch(logAndReturn('Demoting an unexpected validator', undefined));
       return {
         ...progress,
         distress: {

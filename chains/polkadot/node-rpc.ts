@@ -160,14 +160,3 @@ export const hasSessionKeys = async (
     .parse(
       await call(query.url, { method: 'author_hasSessionKeys', params: [query.keys] }, signal),
     );
-
-export const hasKeyAt = async (
-  call: RpcCall,
-  query: { url: string; key: string; type: string },
-  signal: AbortSignal,
-): Promise<boolean> =>
-  z
-    .boolean()
-    .parse(
-      await call(query.url, { method: 'author_hasKey', params: [query.key, query.type] }, signal),
-    );

@@ -1,3 +1,4 @@
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
   advancedHead,
@@ -54,14 +55,14 @@ interface Scan {
 
 /** Searches from the head down to `from` for a block that the stash authored. */
 const scanBlocks = async (
-  options: { ask: RpcCall; url: string; stash: string; head: Header; from: number },
+  options: { call: RpcCall; url: string; stash: string; head: Header; from: number },
   signal: AbortSignal,
 ): Promise<Scan> => {
   let header = options.head;
   let result: Scan | null = null;
   for (;;) {
     const { author, validators } = await fetchAuthorship(
-      options.ask,
+      options.call,
       { url: options.url, header },
       signal,
     );
@@ -69,7 +70,7 @@ const scanBlocks = async (
     if (author === options.stash) return { ...result, last: header.number };
     if (header.number <= options.from) return result;
     const parent = await fetchHeader(
-      options.ask,
+      options.call,
       { url: options.url, hash: header.parentHash },
       signal,
     );
@@ -85,10 +86,10 @@ const scanBlocks = async (
  * era ends. The index refers to the parent's validator set.
  */
 const describeSlashing = async (
-  options: { ask: RpcCall; url: string; hash: string; index: number },
+  options: { call: RpcCall; url: string; hash: string; index: number },
   signal: AbortSignal,
 ): Promise<string | undefined> => {
-  const severity = await fetchOffenceSeverity(options.ask, options, signal);
+  const severity = await fetchOffenceSeverity(options.call, options, signal);
   if (severity === null) return undefined;
   return `Disabled in this era for an offence (two signatures, or a vote for what is invalid) of severity ${+(severity * 100).toFixed(6)} %.`;
 };
@@ -106,7 +107,7 @@ const observe = async (
     return unchangedHead(previous, previousHead, config.policy.haltAfterMs);
   }
   const from = Math.max(1, head.number - maxBlocks + 1, (previousHead ?? 0) + 1);
-  const { last, index, size } = await scanBlocks({ ask: call, url, stash, head, from }, signal);
+  const { last, index, size } = await scanBlocks({ call, url, stash, head, from }, signal);
   // Every block from `since` on was read, and the validator authored none. A gap resets the count,
   // because it may have authored an unread block.
   const isContiguous = previousHead !== null && from === previousHead + 1;
@@ -115,7 +116,7 @@ const observe = async (
   const slashed =
     index === -1
       ? undefined
-      : await describeSlashing({ ask: call, url, hash: head.parentHash, index }, signal);
+      : await describeSlashing({ call, url, hash: head.parentHash, index }, signal);
   const withScan = ({ result, memory }: ProbeReading): ProbeReading => ({
     result: slashed === undefined ? result : { ...result, slashed },
     memory: { ...memory, head: head.number, lastSigned, counts: { since } },
@@ -162,7 +163,7 @@ export const polkadotProbe: ChainProbe = {
       if (head.number <= above) return { signed: false, head: head.number, whole: true };
       const from = Math.max(above + 1, head.number - maxBlocks + 1);
       const { last } = await scanBlocks(
-        { ask: callRpc, url, stash: parseConfig(config.chain).stash, head, from },
+        { call: callRpc, url, stash: parseConfig(config.chain).stash, head, from },
         signal,
       );
       return {
@@ -170,13 +171,14 @@ export const polkadotProbe: ChainProbe = {
         head: head.number,
         whole: last !== null || from === above + 1,
       };
-    } catch {
+    } catch (error) {
+      logFailure('Searching for a signature', error);
       return { signed: false, head: null, whole: false };
     }
   },
   getHead: (config, url, signal) =>
     readHead(config, callRpc, url, signal).then(
       ({ number }) => number,
-      () => null,
+      logAndReturn('Reading the head', null),
     ),
 };

@@ -1,5 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { logFailure, logUnlessMissing } from '../../adapters/os/failure-log.ts';
 import { durationMs, type Clock, type DurationMs } from '../../core/safety/time.ts';
 import { replaceDurably } from '../../adapters/os/durable.ts';
 
@@ -31,7 +32,8 @@ export class UnregisteredCache {
   #read(): number {
     try {
       return Number(readFileSync(this.#file, 'utf8'));
-    } catch {
+    } catch (error) {
+      logUnlessMissing('Reading the registration cache', error);
       return Number.NaN;
     }
   }
@@ -59,8 +61,9 @@ export class UnregisteredCache {
           description: 'what the chain names',
         });
       }
-    } catch {
+    } catch (error) {
       // A failed write only means that the chain must be queried again after a reboot.
+      logFailure('Saving the registration cache', error);
     }
   }
 }

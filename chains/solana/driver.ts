@@ -1,3 +1,4 @@
+import { logAndReturn } from '../../adapters/os/failure-log.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
@@ -193,7 +194,9 @@ export class SolanaDriver implements Driver {
       { clock, timeoutMs: maxWaitMs, signal, intervalMs: tickMs },
       async () => {
         if (this.#lifecycle.isClosing) throw new Error('closed before it was started');
-        head = await fetchSlot(this.#call, chain.rpc, signal, commitment).catch(() => head);
+        head = await fetchSlot(this.#call, chain.rpc, signal, commitment).catch(
+          logAndReturn('Reading the slot', head),
+        );
         return head > floor;
       },
     );
@@ -218,10 +221,7 @@ export class SolanaDriver implements Driver {
         timeoutMs: commandTimeoutMs,
       }))
     ) {
-      if (
-        (await this.#readIdentity(signal).catch(() => '')) === chain.spareIdentity &&
-        !earlierVotes.isSaved
-      ) {
+      if ((await this.#tryIdentity(signal)) === chain.spareIdentity && !earlierVotes.isSaved) {
         this.#record.save({ term, exact: false });
       }
       throw new Error('set-identity failed');
@@ -230,10 +230,14 @@ export class SolanaDriver implements Driver {
       { clock, timeoutMs: commandTimeoutMs, signal, intervalMs: tickMs },
       async () => {
         if (this.#lifecycle.isClosing) throw new Error('closed while it was started');
-        return (await this.#readIdentity(signal).catch(() => '')) === chain.identity;
+        return (await this.#tryIdentity(signal)) === chain.identity;
       },
     );
     if (!isStaked) throw new Error('the validator does not show the staked identity');
+  }
+
+  #tryIdentity(signal: AbortSignal): Promise<string | null> {
+    return this.#readIdentity(signal).catch(logAndReturn('Reading the identity', null));
   }
 
   #readIdentity(signal: AbortSignal): Promise<string> {
@@ -261,7 +265,9 @@ export class SolanaDriver implements Driver {
           await units.property(unit, 'ExecStart'),
           this.#options.chain.identity,
         );
-      } else if (!(await this.#toSpare(signal).catch(() => false)))
+      } else if (
+        !(await this.#toSpare(signal).catch(logAndReturn('Switching to the spare identity', false)))
+      )
         await ensureStopped(this.#options);
     });
   }
@@ -272,11 +278,11 @@ export class SolanaDriver implements Driver {
     const leftMs = (): number =>
       Math.max(0, stopMs * 0.75 - elapsedMs(startedMs, clock.steadyMs()));
     const deadline = AbortSignal.any([signal, clock.timeout(durationMs(Math.max(1, leftMs())))]);
-    const wasStaked = (await this.#readIdentity(deadline).catch(() => '')) === chain.identity;
+    const wasStaked = (await this.#tryIdentity(deadline)) === chain.identity;
     this.#isTowerCurrent ||= wasStaked;
     if (!(await this.#client.toSpare(leftMs() / 2))) return false;
     const isSpare = async (): Promise<boolean> =>
-      (await this.#readIdentity(deadline).catch(() => '')) === chain.spareIdentity;
+      (await this.#tryIdentity(deadline)) === chain.spareIdentity;
     if (
       !(await pollUntil(
         { clock, timeoutMs: leftMs(), signal: deadline, intervalMs: tickMs },
@@ -355,7 +361,7 @@ export class SolanaDriver implements Driver {
       // It got the key from somewhere else. Demote it before reporting, and keep it down so that a
       // restart cannot bring the key back.
       this.#keepDown = true;
-      await this.demote(signal).catch(() => undefined);
+      await this.demote(signal).catch(logAndReturn('Demoting an unexpected validator', undefined));
       return {
         synced,
         height,

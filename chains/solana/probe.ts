@@ -1,3 +1,4 @@
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { Policy, ValidatorConfig } from '../../core/config/config.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
 import {
@@ -95,7 +96,8 @@ const getTicketWarning = async (
     return lamports >= ticketLamports
       ? ''
       : ` LowTicket: the vote account has ${lamports} lamports, and the next epoch's admission needs up to ${ticketLamports}; send it some.`;
-  } catch {
+  } catch (error) {
+    logFailure('Checking the admission ticket', error);
     return '';
   }
 };
@@ -104,10 +106,10 @@ const admissionHint = 'It needs active stake, a BLS key and the money for its ad
 
 const evaluate = async (
   config: ProbeConfig,
-  input: { head: number; account: VoteAccount; before: PreviousProbe | null },
+  input: { head: number; account: VoteAccount; previous: PreviousProbe | null },
   endpoint: Endpoint,
 ): Promise<ProbeReading> => {
-  const { head, account, before: previous } = input;
+  const { head, account, previous } = input;
   const { url, signal } = endpoint;
   const { chain } = config;
   const counts = { credits: account.credits };
@@ -147,7 +149,9 @@ const evaluate = async (
   // Under Alpenglow a vote is not a transaction, so it costs the identity nothing.
   if (
     lamports < chain.minBalanceLamports &&
-    (await fetchConsensus(callRpc, url, signal).catch(() => 'tower')) === 'tower'
+    (await fetchConsensus(callRpc, url, signal).catch(
+      logAndReturn('Reading the consensus kind', 'tower'),
+    )) === 'tower'
   ) {
     return withCounts(
       unobservable(
@@ -199,7 +203,7 @@ const probe = {
       if (!account.staked) {
         return unobservable(`${config.chain.voteAccount} has no stake in this epoch.`, previous);
       }
-      return await evaluate(config, { head, account, before: previous }, { url, signal, cache });
+      return await evaluate(config, { head, account, previous }, { url, signal, cache });
     } catch (error) {
       return unobservable(formatError(error), previous);
     }
@@ -219,12 +223,13 @@ const probe = {
       );
       if (account === null) throw new Error('no such vote account');
       return { signed: account.lastVote > above, head, whole: true };
-    } catch {
+    } catch (error) {
+      logFailure('Searching for a signature', error);
       return { signed: false, head: null, whole: false };
     }
   },
   getHead: (config: ProbeConfig, url: string, signal: AbortSignal): Promise<number | null> =>
-    readHead(config, callRpc, url, signal).catch(() => null),
+    readHead(config, callRpc, url, signal).catch(logAndReturn('Reading the head', null)),
   /** Votes are always due, so this looks for a window without leader slots. */
   getQuietDelay: async (
     config: ProbeConfig,
@@ -238,7 +243,9 @@ const probe = {
       const query = { url, identity: config.chain.identity };
       const slotMs = Math.min(
         maxSlotMs,
-        await fetchSlotMs(callRpc, url, signal).catch(() => Infinity),
+        await fetchSlotMs(callRpc, url, signal).catch(
+          logAndReturn('Reading the slot time', Infinity),
+        ),
       );
       const quietSlots = Math.ceil(quietMs / slotMs);
       const within = Math.floor(withinMs / slotMs);
@@ -258,7 +265,8 @@ const probe = {
         },
       );
       return best === null ? null : (best.start - head) * slotMs;
-    } catch {
+    } catch (error) {
+      logFailure('Reading the leader schedule', error);
       return null;
     }
   },

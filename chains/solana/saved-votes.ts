@@ -1,6 +1,7 @@
 import { verify } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { logUnlessMissing } from '../../adapters/os/failure-log.ts';
 import { toPublicKey } from '../../adapters/os/ed25519.ts';
 import { replaceForUser } from '../../adapters/os/users-file.ts';
 import { fromBase58 } from '../base58.ts';
@@ -58,7 +59,8 @@ export const readVotes = (
     if (statSync(file).size > formats[consensus].maxBytes) return null;
     const bytes = readFileSync(file);
     return isValidVotesFile(bytes, identity, consensus) ? bytes : null;
-  } catch {
+  } catch (error) {
+    logUnlessMissing('Reading the saved votes', error);
     return null;
   }
 };

@@ -1,3 +1,4 @@
+import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getJson } from '../http.ts';
 import { advancedHead, unchangedHead, unobservable, type ChainProbe } from '../probe.ts';
@@ -81,9 +82,11 @@ export const systemdProbe: ChainProbe = {
       const endpoint = createEndpoint(url, signal);
       const progress = await readProgress(config, endpoint);
       return { signed: progress > above, head: await readHead(config, endpoint), whole: true };
-    } catch {
+    } catch (error) {
+      logFailure('Searching for a signature', error);
       return { signed: false, head: null, whole: false };
     }
   },
-  getHead: (config, url, signal) => readHead(config, createEndpoint(url, signal)).catch(() => null),
+  getHead: (config, url, signal) =>
+    readHead(config, createEndpoint(url, signal)).catch(logAndReturn('Reading the head', null)),
 };

@@ -1,6 +1,7 @@
 import { createConnection, type Socket } from 'node:net';
 import { constants, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import type { Horizon } from '../../horizon.ts';
 import { FrameReader } from './frames.ts';
@@ -123,7 +124,8 @@ export class Connection {
         this.#isConnected = true;
         retryMs = minRetryMs;
         await this.#serve(socket);
-      } catch {
+      } catch (error) {
+        if (!signal.aborted) logFailure('Serving the privval socket', error);
         retryMs = Math.min(maxRetryMs, retryMs * 2);
       } finally {
         this.#isConnected = false;

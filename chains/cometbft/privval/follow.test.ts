@@ -82,7 +82,7 @@ const signerOn = (node: NodeId, key?: MemberKey) => {
       state: new StateFile(file),
       isOpen: () => true,
       claim,
-      look: readArbiter,
+      readArbiter,
       clock,
     });
     signer.load(key ?? Buffer.from(seed));

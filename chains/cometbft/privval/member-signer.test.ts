@@ -83,7 +83,7 @@ const signerOn = (
     state: of.state ?? new StateFile(join(dir, `${of.node ?? amber}.json`)),
     isOpen: of.isOpen ?? (() => true),
     claim: table.claim,
-    ...(of.look ? { look: of.look } : {}),
+    ...(of.readArbiter ? { readArbiter: of.readArbiter } : {}),
     clock: { timeout: () => new AbortController().signal, sleep: async () => undefined },
     ...(of.clock ? { clock: of.clock } : {}),
   });

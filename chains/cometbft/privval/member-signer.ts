@@ -1,4 +1,5 @@
 import { sign, verify, type KeyObject } from 'node:crypto';
+import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { Distress } from '../../../core/guard/distress.ts';
 import {
@@ -47,7 +48,7 @@ export interface MemberSignerOptions {
   /** One claim request to the arbiter. Never rejects, even on abort. */
   readonly claim: (claim: DutyClaim, signal: AbortSignal) => Promise<ClaimOutcome | UnknownOutcome>;
   /** A consistent read of the arbiter's item. Without it, every duty is claimed. */
-  readonly look?: ReadArbiter | undefined;
+  readonly readArbiter?: ReadArbiter | undefined;
   readonly clock: Pick<Clock, 'timeout' | 'sleep'>;
   /** Arbiter versions seen before this process started. */
   readonly memory?: ArbiterVersions;
@@ -108,7 +109,7 @@ export class MemberSigner {
     this.#publicKey = toPublicKey(options.publicKey);
     this.#arbiter = new ArbiterClient({
       claim: options.claim,
-      look: options.look,
+      readArbiter: options.readArbiter,
       clock: options.clock,
       memory: options.memory,
     });
@@ -310,9 +311,10 @@ export class MemberSigner {
   #save(state: SignState): boolean {
     try {
       this.#options.state.save(state);
-    } catch {
+    } catch (error) {
       // The state on disk is now unknown, so sign nothing until the key is loaded again.
       this.#key = null;
+      logFailure('Writing the watermark', error);
       return false;
     }
     this.#last = state;

@@ -1,4 +1,5 @@
 import { sign, type KeyObject } from 'node:crypto';
+import { logFailure } from '../../../adapters/os/failure-log.ts';
 import {
   dutyOf,
   maxWatermark,
@@ -153,9 +154,10 @@ export class Signer {
     };
     try {
       this.#state.save(next);
-    } catch {
+    } catch (error) {
       // The state on disk is now unknown, so sign nothing until the key is loaded again.
       this.#key = null;
+      logFailure('Writing the watermark', error);
       return { ok: false, code: refusalCodes.state, reason: 'the watermark could not be written' };
     }
     this.#last = next;

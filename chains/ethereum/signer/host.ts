@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { logAndReturn } from '../../../adapters/os/failure-log.ts';
 import type { Distress } from '../../../core/guard/distress.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
 import { untilAborted, type Health, type DriverOptions } from '../../driver.ts';
@@ -114,12 +115,12 @@ export class SignerHost {
       }
       this.#capellaVersion ??= await beacon
         .capellaForkVersion(createBeaconEndpoint())
-        .catch(() => undefined);
+        .catch(logAndReturn('Reading a fork version', undefined));
     }
     if (isForBuilders(duty)) {
       this.#forkVersion ??= await beacon
         .genesisForkVersion(createBeaconEndpoint())
-        .catch(() => undefined);
+        .catch(logAndReturn('Reading a fork version', undefined));
     }
     const recipient = getFeeRecipient(duty)?.toLowerCase();
     if (recipient !== undefined) {

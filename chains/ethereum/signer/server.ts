@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { logFailure } from '../../../adapters/os/failure-log.ts';
 import type { BlsOutcome } from './signer.ts';
 
 /** Serves the signer over HTTP with the Web3Signer API, on loopback only. */
@@ -89,7 +90,10 @@ export const serveSigner = async (options: {
   const server: Server = createServer(
     { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs },
     (request, response) => {
-      handleRequest(options.signer, request, response).catch(() => response.destroy());
+      handleRequest(options.signer, request, response).catch((error: unknown) => {
+        logFailure('Handling a signing request', error);
+        response.destroy();
+      });
     },
   );
   server.listen(options.port, '127.0.0.1');

@@ -1,3 +1,4 @@
+import { logFailure } from '../../../adapters/os/failure-log.ts';
 import { covers } from '../../../core/safety/watermark.ts';
 import {
   joinWatermarks,
@@ -225,9 +226,10 @@ export class EthereumSigner {
     }
     try {
       if (verdict === 'sign') this.#advance(options.name, next, options.duty);
-    } catch {
+    } catch (error) {
       // The state on disk is now unknown, so sign nothing until the keys are loaded again.
       this.unload();
+      logFailure('Writing the signing history', error);
       return refused(500, 'the record of what was signed could not be written');
     }
     const signature = options.key.sign(options.root);
@@ -252,8 +254,9 @@ export class EthereumSigner {
     if (last === null || last.signingRoot === null) return;
     try {
       store.advance(keyId, { ...history, [kind]: { ...last, signingRoot: null } });
-    } catch {
+    } catch (error) {
       this.unload();
+      logFailure('Writing the signing history', error);
     }
   }
 

@@ -63,7 +63,7 @@ export const createMemberGuard = (
         clock,
         maySign: () => maySign() && memberTable.isCurrent(),
         claim: (claim, signal) => arbiter.claim(claim, signal),
-        look: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
+        readArbiter: ({ validator, lane }, signal) => arbiter.read(validator, signal, lane),
       }),
   });
 };

@@ -198,7 +198,7 @@ describe('a node with keys of its own that gets a new term after a power cut', (
     const { driver, units } = boot('distinct-keys', { clock: fast });
     await driver.demote(made.never);
     await systemClock.sleep(durationMs(1_300));
-    const activation = { key: made.key(), floor: made.floor(10), again: false };
+    const activation = { key: made.key(), floor: made.floor(10), isResumed: false };
     await expect(driver.activate(activation, made.never)).rejects.toThrow('rests for');
     expect(units.starts).toBe(0);
     await systemClock.sleep(durationMs(1_200));
