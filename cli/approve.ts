@@ -12,7 +12,8 @@ import type { ApprovalRecord, WaitingRecord } from '../core/safety/approval.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { atStake } from '../core/watch/still-signing.ts';
-import { loadConfig, parseValidator, parseFreeText, type Context } from './shared/context.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
+import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 import { isYes } from './shared/terminal.ts';
 
@@ -149,7 +150,7 @@ export const answer = async (
 ): Promise<CommandResult<'approve'>> => {
   const givenStatement =
     options.statement === undefined ? undefined : parseFreeText(options.statement, '--statement');
-  const { config } = await loadConfig(context, parseValidator(name));
+  const { config } = await requireConfig(context, parseValidator(name));
   const needsPrompt =
     options.purpose === 'attestation' &&
     options.answer === 'approve' &&

@@ -6,7 +6,8 @@ import {
   type ExecutionName,
   type ValidatorId,
 } from '../core/safety/ids.ts';
-import { loadConfig, type Context } from './shared/context.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
+import type { Context } from './shared/context.ts';
 import { exitCodes } from './shared/exit-codes.ts';
 import type { CommandResult } from './shared/output.ts';
 
@@ -36,7 +37,7 @@ export const cancel = async (context: Context, name: string): Promise<CommandRes
     code: 'InputInvalid',
     fix: 'baton status shows the planned moves.',
   });
-  const { config } = await loadConfig(context, parseValidatorFromExecution(execution));
+  const { config } = await requireConfig(context, parseValidatorFromExecution(execution));
   const move = await context.records.readPlanned(config.id);
   if (move?.execution !== execution) {
     throw new BatonError('MoveUnknown', `${execution} is not a planned move of ${config.id}`, {

@@ -6,7 +6,8 @@ import { BatonError } from '../core/errors.ts';
 import { isEnded } from '../core/safety/lease.ts';
 import { durationMs } from '../core/safety/time.ts';
 import type { Watermark } from '../core/safety/watermark.ts';
-import { nodeLabel, type Context, loadConfig, parseValidator } from './shared/context.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
+import { nodeLabel, type Context, parseValidator } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 import { estimateWatermark } from './recover/next-step.ts';
 import { readAssessState } from './explain/policy.ts';
@@ -77,7 +78,7 @@ export const exportState = async (
 ): Promise<CommandResult<'export-state'>> => {
   const validator = parseValidator(name);
   const retired = await context.records.past.retirement(validator);
-  const { config } = retired ?? (await loadConfig(context, validator));
+  const { config } = retired ?? (await requireConfig(context, validator));
   const formatState = getStateWriter(config, options.format);
   const watermark = await readFinalWatermark(context, config);
   if (retired && !isEnded(await context.lease.read(validator))) {

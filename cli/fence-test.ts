@@ -7,7 +7,8 @@ import {
 } from '../core/fleet/fence-test.ts';
 import type { ValidatorId } from '../core/safety/ids.ts';
 import { utcOf } from '../core/safety/time.ts';
-import { loadConfig, nodeLabel, parseValidator, type Context } from './shared/context.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
+import { nodeLabel, parseValidator, type Context } from './shared/context.ts';
 import { exitCodes } from './shared/exit-codes.ts';
 import type { CommandResult } from './shared/output.ts';
 
@@ -29,7 +30,7 @@ interface FenceTestSummary {
 
 const summarize = async (context: Context, validator: ValidatorId): Promise<FenceTestSummary> => {
   const [{ config }, record] = await Promise.all([
-    loadConfig(context, validator),
+    requireConfig(context, validator),
     context.fenceTests.read(validator),
   ]);
   const { ok, sentence } = describeFences({ config, record }, context.clock.epochMs());
@@ -63,7 +64,7 @@ export const fenceTest = async (
     });
   }
   if (only !== undefined) {
-    const { config } = await loadConfig(context, only);
+    const { config } = await requireConfig(context, only);
     if (
       node !== undefined &&
       !config.nodes.some((candidate) => candidate.name === node || candidate.id === node)

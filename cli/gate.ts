@@ -6,11 +6,12 @@ import { isAdmitted } from '../core/safety/member-table.ts';
 import type { NodeReport } from '../core/safety/report.ts';
 import { durationMs } from '../core/safety/time.ts';
 import { dutyOf } from '../core/safety/watermark.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
 import { checkExistingKeys, requireSilentKeys } from './shared/admission/admit.ts';
 import { explainsSignatures } from './shared/admission/own-signer.ts';
 import { requireAdoptedTable } from './shared/adopted-table.ts';
 import { closeLanes, readArbiter, type CombinedArbiter } from './shared/arbiter-lanes.ts';
-import { loadConfig, nodeLabel, parseValidator, type Context } from './shared/context.ts';
+import { nodeLabel, parseValidator, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 import { checkFarWatermark } from './plan/watermarks.ts';
 
@@ -27,7 +28,7 @@ export interface GateOptions {
 }
 
 const requireActiveActive = async (context: Context, name: string): Promise<ValidatorConfig> => {
-  const { config } = await loadConfig(context, parseValidator(name));
+  const { config } = await requireConfig(context, parseValidator(name));
   if (config.custody === 'gate') return config;
   throw new BatonError(
     'InputInvalid',

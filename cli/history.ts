@@ -8,7 +8,8 @@ import { utcOf } from '../core/safety/time.ts';
 import { formatAttempt } from '../core/view/attempt.ts';
 import { findEnding } from '../core/view/standing.ts';
 import { mapConcurrently } from '../adapters/os/map-concurrently.ts';
-import { loadConfig, parseValidator, type Context } from './shared/context.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
+import { parseValidator, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 
 export interface HistoryOptions {
@@ -94,7 +95,7 @@ export const history = async (
   name: string,
   options: HistoryOptions,
 ): Promise<CommandResult<'history'>> => {
-  const { config } = await loadConfig(context, parseValidator(name));
+  const { config } = await requireConfig(context, parseValidator(name));
   const count = parseWith(countSchema, options.last, {
     what: '--last',
     code: 'InputInvalid',

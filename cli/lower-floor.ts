@@ -2,8 +2,8 @@ import { BatonError } from '../core/errors.ts';
 import { failoverName } from '../core/failover/execution-names.ts';
 import { dutyOf } from '../core/safety/watermark.ts';
 import { randomHex } from '../adapters/os/clock.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
 import {
-  loadConfig,
   requireReleaseCustody,
   nodeLabel,
   parseValidator,
@@ -29,7 +29,7 @@ export const lowerFloor = async (
   name: string,
   options: LowerFloorOptions,
 ): Promise<CommandResult<'failover'>> => {
-  const { config } = await loadConfig(context, parseValidator(name));
+  const { config } = await requireConfig(context, parseValidator(name));
   requireReleaseCustody(config);
   const reason = parseFreeText(options.reason, '--reason');
   const lease = await context.lease.read(config.id);

@@ -1,6 +1,7 @@
 import { parseDuration, type Pause } from '../core/failover/pause.ts';
 import { utcOf } from '../core/safety/time.ts';
-import { loadConfig, parseValidator, parseFreeText, type Context } from './shared/context.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
+import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 
 export interface PauseOptions {
@@ -21,7 +22,7 @@ export const pause = async (
   name: string,
   options: PauseOptions,
 ): Promise<CommandResult<'pause'>> => {
-  const { config } = await loadConfig(context, parseValidator(name));
+  const { config } = await requireConfig(context, parseValidator(name));
   const reason = parseFreeText(options.reason, '--reason');
   const lengthMs = options.for === undefined ? undefined : parseDuration(options.for, '--for');
   const by = await context.whoAmI();
@@ -43,7 +44,7 @@ export const pause = async (
 };
 
 export const resume = async (context: Context, name: string): Promise<CommandResult<'resume'>> => {
-  const { config } = await loadConfig(context, parseValidator(name));
+  const { config } = await requireConfig(context, parseValidator(name));
   await context.records.resume(config.id);
   return {
     lines: [`${config.id} is watched and may be failed over again.`],

@@ -1,6 +1,7 @@
 import { BatonError } from '../core/errors.ts';
 import { isQuarantined } from '../core/failover/quarantine.ts';
-import { loadConfig, parseValidator, parseFreeText, type Context } from './shared/context.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
+import { parseValidator, parseFreeText, type Context } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 
 /**
@@ -13,7 +14,7 @@ export const readmit = async (
   nodeName: string,
   options: { readonly reason: string },
 ): Promise<CommandResult<'readmit'>> => {
-  const { config } = await loadConfig(context, parseValidator(name));
+  const { config } = await requireConfig(context, parseValidator(name));
   const node = config.nodes.find(
     (candidate) => candidate.name === nodeName || candidate.id === nodeName,
   );

@@ -2,14 +2,9 @@ import type { Retirement } from '../adapters/aws/past-configs.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { isPlaceholder, minStatementLength } from '../core/approvals/statement.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
 import { readLastLane } from './shared/arbiter-lanes.ts';
-import {
-  loadConfig,
-  type Context,
-  parseValidator,
-  parseFreeText,
-  requireYes,
-} from './shared/context.ts';
+import { type Context, parseValidator, parseFreeText, requireYes } from './shared/context.ts';
 import { endLease } from './shared/end-lease.ts';
 import type { CommandResult } from './shared/output.ts';
 
@@ -86,7 +81,7 @@ export const retire = async (
     );
   let retired = await context.records.past.retirement(validator);
   if (!retired) {
-    const stored = await loadConfig(context, validator);
+    const stored = await requireConfig(context, validator);
     await confirm();
     retired = await writeRetirement(context, stored);
   } else if (options.stop) {

@@ -3,6 +3,7 @@ import { registry } from '../chains/registry.ts';
 import { checkValidator } from '../core/config/check.ts';
 import { BatonError } from '../core/errors.ts';
 import { endClaim } from '../core/safety/lease.ts';
+import { requireConfig } from '../functions/queries/validator.ts';
 import {
   checkAdmission,
   checkExistingKeys,
@@ -12,7 +13,7 @@ import {
 } from './shared/admission/admit.ts';
 import { raiseStartingWatermark } from './shared/admission/watermark.ts';
 import { isSigningHere } from './shared/admission/own-signer.ts';
-import { loadConfig, type Context, parseValidator, requireYes } from './shared/context.ts';
+import { type Context, parseValidator, requireYes } from './shared/context.ts';
 import type { CommandResult } from './shared/output.ts';
 import { formatChange, diffValidator } from './plan/changes.ts';
 import { checkImportedState } from './plan/watermarks.ts';
@@ -95,7 +96,7 @@ export const undo = async (
   const { past } = context.records;
   const retired = await past.retirement(validator);
   if (retired) return restoreRetired(context, retired, yes);
-  const { hash } = await loadConfig(context, validator);
+  const { hash } = await requireConfig(context, validator);
   const before = await past.readPrevious(validator, hash);
   if (!before) {
     throw new BatonError('NothingToUndo', `no earlier configuration of ${validator} is kept`, {

@@ -32,8 +32,3 @@ export const createRecords = (table: Table) => {
   };
 };
 export type Records = ReturnType<typeof createRecords>;
-
-/** @deprecated Use `createRecords`. */
-export const Records = function (table: Table) {
-  return createRecords(table);
-} as unknown as new (table: Table) => Records;

@@ -8,7 +8,8 @@ import {
 } from '../../core/failover/hourly-limit.ts';
 import { utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { loadConfig, parseValidator, type Context } from '../shared/context.ts';
+import { requireConfig } from '../../functions/queries/validator.ts';
+import { parseValidator, type Context } from '../shared/context.ts';
 import { logAndReturn, type CommandResult } from '../shared/output.ts';
 import { readFreeText } from '../shared/free-text.ts';
 
@@ -171,7 +172,7 @@ export const liftHourlyLimit = async (
     option: '--reason',
     question: 'What did you find?',
   });
-  const { config } = await loadConfig(context, parseValidator(name));
+  const { config } = await requireConfig(context, parseValidator(name));
   const chain = chainLabel(config.chain);
   const by = await context.whoAmI();
   const atMs = context.clock.epochMs();

@@ -13,7 +13,8 @@ import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import { formatWhoMaySign } from '../../core/view/standing.ts';
 import { readReports } from '../../functions/queries/reports.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
-import { loadConfig, nodeLabel, parseValidator, type Context } from '../shared/context.ts';
+import { requireConfig } from '../../functions/queries/validator.ts';
+import { nodeLabel, parseValidator, type Context } from '../shared/context.ts';
 import { exitCodes } from '../shared/exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
 import type { CommandResult } from '../shared/output.ts';
@@ -350,7 +351,7 @@ export const drillReal = async (
   name: string,
   options: RealDrillOptions,
 ): Promise<RealDrillResult> => {
-  const { config } = await loadConfig(context, parseValidator(name));
+  const { config } = await requireConfig(context, parseValidator(name));
   requireInWindow(context, options.window);
   const to = options.to === undefined ? undefined : requireNodeId(config.nodes, options.to);
   const lease = await requireIdle(context, config);

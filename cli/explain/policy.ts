@@ -19,8 +19,8 @@ import {
   waitForNewReports,
 } from '../../functions/queries/reports.ts';
 import { inspectTableIdentity } from '../../functions/queries/table-identity.ts';
-import { isClaimActive } from '../../functions/queries/validator.ts';
-import { loadConfig, nodeLabel, parseValidator, type Context } from '../shared/context.ts';
+import { isClaimActive, requireConfig } from '../../functions/queries/validator.ts';
+import { nodeLabel, parseValidator, type Context } from '../shared/context.ts';
 import type { CommandResult } from '../shared/output.ts';
 import { explain } from './explain.ts';
 import { formatPrecondition, verdictLabels } from './preconditions.ts';
@@ -93,7 +93,7 @@ export const loadAssessState = async (
   context: Context,
   name: string,
 ): ReturnType<typeof readAssessState> =>
-  readAssessState(context, await loadConfig(context, parseValidator(name)));
+  readAssessState(context, await requireConfig(context, parseValidator(name)));
 
 export const scenarios = [
   {

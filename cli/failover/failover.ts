@@ -16,8 +16,8 @@ import { durationMs, type EpochMs } from '../../core/safety/time.ts';
 import { describePendingRequest, type PendingRequest } from '../../core/view/pending-request.ts';
 import { formatEnding, findEnding } from '../../core/view/standing.ts';
 import { randomHex } from '../../adapters/os/clock.ts';
+import { requireConfig } from '../../functions/queries/validator.ts';
 import {
-  loadConfig,
   requireReleaseCustody,
   parseValidator,
   parseFreeText,
@@ -198,7 +198,7 @@ export const failover = async (
   name: string,
   options: FailoverOptions,
 ): Promise<CommandResult<'failover'>> => {
-  const { config, hash } = await loadConfig(context, parseValidator(name));
+  const { config, hash } = await requireConfig(context, parseValidator(name));
   requireReleaseCustody(config);
   const reason = parseFreeText(options.reason, '--reason');
   const window = parseMoveWindow(options, context.clock.epochMs());

@@ -84,6 +84,7 @@ const requireNoUnknownFields = (config: ValidatorConfig): void => {
     'LeaseInvalid',
     `${config.id}: a newer version of Baton stored its configuration, with ${names.join(', ').slice(0, 300)}`,
     {
+      reason: 'UpgradeRequired',
       fix: 'Upgrade this program: docs/upgrade.md. Until then, change it with the newer one.',
     },
   );

@@ -8,8 +8,9 @@ import { parseValidatorsFile } from '../../core/config/validators-file.ts';
 import { BatonError } from '../../core/errors.ts';
 import { parseWith } from '../../core/parse.ts';
 import { nodeId, type ValidatorId } from '../../core/safety/ids.ts';
+import { requireConfig } from '../../functions/queries/validator.ts';
 import { apply } from '../apply/apply.ts';
-import { loadConfig, type Context } from '../shared/context.ts';
+import type { Context } from '../shared/context.ts';
 import { addToDraft } from '../init/file.ts';
 import { writeAtomically } from '../shared/files.ts';
 import { formatChange, diffText, shortId, type Changes } from '../plan/changes.ts';
@@ -156,7 +157,7 @@ export const configureNode = async (
   options: NewNodeOptions,
   role: CallerRole,
 ): Promise<ConfigureResult> => {
-  const { config } = await loadConfig(context, validator);
+  const { config } = await requireConfig(context, validator);
   const configured = findNode(config, options.to);
   if (configured) {
     return {
@@ -198,7 +199,7 @@ export const configureNode = async (
     if (isAccessDenied(error)) return { place: 'file', plan, wrote };
     throw error;
   }
-  const after = await loadConfig(context, validator);
+  const after = await requireConfig(context, validator);
   const node = findNode(after.config, name);
   if (!node) {
     throw new BatonError('PlanChanged', `${name} was taken out again in the meantime`, {

@@ -7,7 +7,8 @@ import { parseWith } from '../../core/parse.ts';
 import { executionName, type ValidatorId } from '../../core/safety/ids.ts';
 import { dayMs, utcOf } from '../../core/safety/time.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { loadConfig, parseValidator, type Context } from '../shared/context.ts';
+import { requireConfig } from '../../functions/queries/validator.ts';
+import { parseValidator, type Context } from '../shared/context.ts';
 import { overdueDays } from '../doctor/check-validator.ts';
 import type { CommandResult } from '../shared/output.ts';
 import {
@@ -129,7 +130,7 @@ const buildValidatorReport = async (
   runs: readonly FailoverRun[],
   period: Period,
 ): Promise<ValidatorReport> => {
-  const { config } = await loadConfig(context, validator);
+  const { config } = await requireConfig(context, validator);
   const history = await context.records.readHistory(validator);
   const { nowMs, lengthMs } = period;
   const known = new Set<string>(runs.map(({ execution }) => execution));

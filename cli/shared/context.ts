@@ -280,20 +280,6 @@ export const requireYes = async (
   });
 };
 
-/** @throws BatonError ValidatorUnknown. */
-export const loadConfig = async (
-  { records }: Pick<Context, 'records'>,
-  validator: ValidatorId,
-): Promise<{ config: ValidatorConfig; hash: string }> => {
-  const stored = await records.readConfig(validator);
-  if (!stored) {
-    throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
-      fix: 'Type `baton status` for the known ones, or `baton apply validators.yaml` to add it.',
-    });
-  }
-  return stored;
-};
-
 /** @throws BatonError NothingToMove for an active-active validator, where every member signs. */
 export const requireReleaseCustody = ({ id, custody }: ValidatorConfig): void => {
   if (custody === 'release') return;

@@ -3,7 +3,7 @@ import { parseEnv } from 'node:util';
 import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { requestLimits } from '../../adapters/aws/clients.ts';
 import type { AwsCredentials } from '../../adapters/aws/reach.ts';
-import { BatonError } from '../../core/errors.ts';
+import { BatonError, type ErrorReason } from '../../core/errors.ts';
 import { readTextFile } from '../../adapters/os/text-file.ts';
 import type { GlobalOptions } from './global-options.ts';
 import { promptAtTerminal } from './terminal.ts';
@@ -95,8 +95,8 @@ const findCredentialsProblem = async (): Promise<string | null> => {
 const describeStackError = (stack: string, cause: unknown): BatonError => {
   const { name } = cause as Error;
   const where = `${stack} in ${process.env['AWS_REGION']}`;
-  const invalid = (message: string, fix: string): BatonError =>
-    new BatonError('InputInvalid', message, { cause, field: '--stack', fix });
+  const invalid = (message: string, fix: string, reason?: ErrorReason): BatonError =>
+    new BatonError('InputInvalid', message, { reason, cause, field: '--stack', fix });
   if (name === 'ValidationError') {
     return invalid(
       `there is no stack ${where}`,
@@ -107,15 +107,17 @@ const describeStackError = (stack: string, cause: unknown): BatonError => {
     return invalid(
       `you may not read the outputs of stack ${where} (cloudformation:DescribeStacks)`,
       'Use one of the stack’s roles for people, or export the variables of its output NextCommand.',
+      'AccessDenied',
     );
   }
   if (/Token|Signature|UnrecognizedClient/.test(name)) {
-    return invalid(`AWS refuses your credentials (${name})`, 'aws sso login');
+    return invalid(`AWS refuses your credentials (${name})`, 'aws sso login', 'CredentialsInvalid');
   }
   const fallbackFix =
     'Run it again, or export the variables of the stack’s output NextCommand: they need no CloudFormation.';
   const isLocal = process.env['BATON_LOCAL'] !== undefined;
   return new BatonError('LeaseUnreachable', `CloudFormation did not answer for stack ${where}`, {
+    reason: 'ServiceUnreachable',
     cause,
     fix: isLocal
       ? 'This terminal points at a local cloud. See whether it still runs: baton local status'
@@ -190,6 +192,7 @@ export const loadSettings = async (options: GlobalOptions): Promise<void> => {
   if (missing.length > 0) {
     const fixes = [...new Set(missing.map(({ fix }) => fix))];
     throw new BatonError('InputInvalid', missing.map(({ cause }) => cause).join('; '), {
+      reason: credentialsProblem === null ? undefined : 'CredentialsInvalid',
       field: missing[0]?.field,
       fix: `${fixes.join('; ')}. To try Baton without AWS: baton local`,
     });

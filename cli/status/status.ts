@@ -3,7 +3,7 @@ import { Approvals } from '../../adapters/aws/approvals.ts';
 import { BatchReads } from '../../adapters/aws/batch.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
-import { Records } from '../../adapters/aws/records.ts';
+import { createRecords } from '../../adapters/aws/records.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getUpcomingMove } from '../../core/failover/planned-move.ts';
 import { describeFences } from '../../core/fleet/fence-test.ts';
@@ -13,7 +13,8 @@ import type { ValidatorSnapshot } from '../../core/view/snapshot.ts';
 import { downSince, countMissed } from '../../core/view/standing.ts';
 import { buildValidatorStatus } from '../../core/view/status.ts';
 import { readSnapshots } from '../../functions/queries/snapshot.ts';
-import { loadConfig, type Context, parseValidator } from '../shared/context.ts';
+import { requireConfig } from '../../functions/queries/validator.ts';
+import { type Context, parseValidator } from '../shared/context.ts';
 import { toExitCode } from '../shared/exit-codes.ts';
 import type { JsonOutput } from '../json/index.ts';
 import { logAndReturn, type CommandResult } from '../shared/output.ts';
@@ -32,7 +33,7 @@ const withBatchedReads = (context: Context): Context => {
   const table = { ...context.table, batch: new BatchReads(context.table) };
   return {
     ...context,
-    records: new Records(table),
+    records: createRecords(table),
     lease: new LeaseStore(table),
     approvals: new Approvals(table),
     fenceTests: new FenceTests(table),
@@ -121,7 +122,7 @@ export const status = async (
   const validators =
     name === undefined
       ? await baseContext.records.readFleet()
-      : [(await loadConfig(baseContext, parseValidator(name))).config.id];
+      : [(await requireConfig(baseContext, parseValidator(name))).config.id];
   const context = name === undefined ? withBatchedReads(baseContext) : baseContext;
   const signal = context.clock.timeout(readMs);
   setMaxListeners(0, signal);
@@ -136,7 +137,7 @@ export const status = async (
   );
   // The fleet lists this validator, but its configuration is missing.
   const unconfigured = snapshots.find(({ config, trouble }) => !config && !trouble.error);
-  if (unconfigured) await loadConfig(context, unconfigured.validator);
+  if (unconfigured) await requireConfig(context, unconfigured.validator);
   const [entries, held] = await Promise.all([
     Promise.all(snapshots.map((snapshot) => readEntry(context, snapshot))),
     name === undefined

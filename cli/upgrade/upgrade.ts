@@ -3,7 +3,8 @@ import { BatonError } from '../../core/errors.ts';
 import { parseDuration } from '../../core/failover/pause.ts';
 import { canaryWatcher, homeVantage } from '../../core/watch/shard.ts';
 import { mapConcurrently } from '../../adapters/os/map-concurrently.ts';
-import { loadConfig, type Context, parseValidator, requireYes } from '../shared/context.ts';
+import { requireConfig } from '../../functions/queries/validator.ts';
+import { type Context, parseValidator, requireYes } from '../shared/context.ts';
 import {
   type Admin,
   type AdminOptions,
@@ -39,7 +40,11 @@ const loadConfigs = async (
     names.length === 0
       ? await context.records.readFleet()
       : [...new Set(names)].map(parseValidator);
-  return mapConcurrently(ids, maxConcurrency, async (id) => (await loadConfig(context, id)).config);
+  return mapConcurrently(
+    ids,
+    maxConcurrency,
+    async (id) => (await requireConfig(context, id)).config,
+  );
 };
 
 const requireCanaries = ({ stack }: Admin, names: readonly string[]): void => {
@@ -140,7 +145,7 @@ export const upgrade = async (
   const validators: RollResult[] = [];
   for (const { id } of configs) {
     // A large fleet takes hours, during which operators may change it.
-    const { config } = await loadConfig(context, id);
+    const { config } = await requireConfig(context, id);
     validators.push(
       await roll(config, createRollActions(admin, config, { client, waitMs }), options),
     );

@@ -1,4 +1,4 @@
-import type { ValidatorConfig } from '../../core/config/config.ts';
+import type { StoredConfig } from '../../adapters/aws/config-records.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import type { TermOwner, Lease } from '../../core/safety/lease.ts';
@@ -10,12 +10,12 @@ import type { Sources } from './sources.ts';
 export const requireConfig = async (
   deps: Pick<Sources, 'records'>,
   validator: ValidatorId,
-  signal: AbortSignal,
-): Promise<{ config: ValidatorConfig; hash: string }> => {
+  signal?: AbortSignal,
+): Promise<StoredConfig> => {
   const stored = await deps.records.readConfig(validator, signal);
   if (!stored) {
     throw new BatonError('ValidatorUnknown', `no validator ${validator} is configured`, {
-      fix: 'baton apply validators.yaml',
+      fix: 'Type `baton status` for the known ones, or `baton apply validators.yaml` to add it.',
     });
   }
   return stored;

@@ -1,7 +1,12 @@
 import type { CommandUnknownOpts, Option } from 'commander';
 import { toExitCode } from '../../../cli/shared/exit-codes.ts';
 import { examples } from '../../../cli/program/examples.ts';
-import type { ErrorCode } from '../../../core/errors.ts';
+import {
+  errorCodes,
+  errorReasons,
+  type ErrorCode,
+  type ErrorReason,
+} from '../../../core/errors.ts';
 
 /**
  * docs/cli.md: every command with its options, as the program itself knows them. `npm run schema`
@@ -48,29 +53,22 @@ const sectionOf = (command: CommandUnknownOpts): string => {
 const exitCodesIn = (help: string): string[] =>
   [...help.matchAll(/^ {2}(\d+) {2}(.+)$/gm)].map(([, code, about]) => `| ${code} | ${about} |`);
 
-export interface Failure {
-  readonly code: ErrorCode;
-  readonly about: string;
-}
+type Describe = (name: ErrorCode | ErrorReason) => string;
 
-const byExitCode = (failures: readonly Failure[]): string[] =>
-  [...new Set(failures.map(({ code }) => toExitCode(code)))]
+const byExitCode = (describe: Describe): string[] =>
+  [...new Set(errorCodes.map(toExitCode))]
     .sort((a, b) => a - b)
     .flatMap((exitCode) => [
       `### Exit code ${exitCode}`,
       '',
-      ...failures
-        .filter(({ code }) => toExitCode(code) === exitCode)
-        .map(({ code, about }) => `- \`${code}\`: ${about}`),
+      ...errorCodes
+        .filter((code) => toExitCode(code) === exitCode)
+        .map((code) => `- \`${code}\`: ${describe(code)}`),
       '',
     ]);
 
 /** @param help what `baton --help` prints. */
-export const cliPage = (
-  program: CommandUnknownOpts,
-  help: string,
-  failures: readonly Failure[],
-): string =>
+export const cliPage = (program: CommandUnknownOpts, help: string, describe: Describe): string =>
   [
     '# The command line',
     '',
@@ -104,5 +102,11 @@ export const cliPage = (
     '',
     'Each failure has a stable code, a message and a next step. With `--json` they are in `error`. New versions add codes but never rename them.',
     '',
-    ...byExitCode(failures),
+    ...byExitCode(describe),
+    '### Reasons',
+    '',
+    'Where one code covers several situations, `error.reason` tells them apart. It does not affect the exit code.',
+    '',
+    ...errorReasons.map((reason) => `- \`${reason}\`: ${describe(reason)}`),
+    '',
   ].join('\n');

@@ -7,8 +7,7 @@ import { z } from 'zod';
 import { validatorsFile } from '../../../chains/registry.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { cliJson } from '../../../cli/json/index.ts';
-import { errorCodes } from '../../../core/errors.ts';
-import { cliPage, type Failure } from './cli-page.ts';
+import { cliPage } from './cli-page.ts';
 
 /**
  * `npm run schema` writes docs/validators.schema.json: what an editor may know of validators.yaml.
@@ -119,19 +118,14 @@ export const wholeProgram = (): Command => {
   return program;
 };
 
-/** Each code with its comment. @throws Error when one has none. */
-const failures = (): Failure[] => {
+/** Returns the comment on a code or reason. @throws Error if it has none. */
+const describeError = (name: string): string => {
   const file = 'core/errors.ts';
   const text = readFileSync(join(root, file), 'utf8');
   const comments = [...text.matchAll(/^ {2}\/\*\*(.+?)\*\/\n {2}'(\w+)',$/gms)];
-  const found = new Map(
-    comments.map(([, about = '', code = '']) => [code, about.replaceAll(/\n +\*/g, '').trim()]),
-  );
-  return errorCodes.map((code) => {
-    const about = found.get(code);
-    if (about === undefined) throw new Error(`${file}: ${code} says nothing about itself`);
-    return { code, about };
-  });
+  const comment = comments.find((match) => match[2] === name)?.[1];
+  if (comment === undefined) throw new Error(`${file}: ${name} has no comment`);
+  return comment.replaceAll(/\n +\*/g, '').trim();
 };
 
 /** The reference of commands as text, as it is to stand in the file. */
@@ -139,7 +133,7 @@ export const cliPageText = (): string => {
   const program = wholeProgram();
   let help = '';
   program.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
-  return cliPage(program, help, failures());
+  return cliPage(program, help, describeError);
 };
 
 if (import.meta.main) {
