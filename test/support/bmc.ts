@@ -159,7 +159,8 @@ export class Bmc {
     }
     if (this.tokens.size >= this.mostSessions) return failure(503, 'SessionLimitExceeded');
     this.#count += 1;
-    const [id, token] = [String(this.#count), `token-${this.#count}`];
+    const id = String(this.#count);
+    const token = `token-${this.#count}`;
     this.tokens.add(token);
     const own = `${sessions}/${id}`;
     const locations = {

@@ -110,11 +110,9 @@ const createChains = (): Context['chains'] => ({
 
 export const createTestContext = (output: Output): Context => {
   const table = { client, table: 'baton' };
-  const [approvals, clock, check] = [
-    new Approvals(table),
-    new InstantClock(),
-    new TableCheck(table),
-  ];
+  const approvals = new Approvals(table);
+  const clock = new InstantClock();
+  const check = new TableCheck(table);
   const whoAmI = async (): Promise<string> => caller;
   const send = async (notice: Notice): Promise<boolean> => {
     if (!unreachable) notices.push(notice);

@@ -11,10 +11,8 @@ import { chainRoot, publicKeys } from './ethereum.ts';
  * filled in.
  */
 
-const [base58, spare] = [
-  '7Np41oeYqPefeNQEHSv1UDhYrehxin3NStELsSKCT4K2',
-  '4vJ9JU1bJJE96FWSJKvHsmmFADCg4gpZQff4P3bkLKi',
-];
+const base58 = '7Np41oeYqPefeNQEHSv1UDhYrehxin3NStELsSKCT4K2';
+const spare = '4vJ9JU1bJJE96FWSJKvHsmmFADCg4gpZQff4P3bkLKi';
 const hash = `0x${'12'.repeat(32)}`;
 const ethereum = {
   kind: 'ethereum',

@@ -15,7 +15,9 @@ export const cedar = {
 export const scriptedTerminal = (
   lines: readonly string[],
 ): { terminal: Terminal; questions: string[]; printed: string[]; remaining: string[] } => {
-  const [questions, printed, remaining]: [string[], string[], string[]] = [[], [], [...lines]];
+  const questions: string[] = [];
+  const printed: string[] = [];
+  const remaining: string[] = [...lines];
   const terminal: Terminal = {
     ask: async (question) => {
       questions.push(question);

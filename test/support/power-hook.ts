@@ -67,7 +67,8 @@ export class PowerHook {
 
   /** The checks that docs/fences.md requires: the signature, the timestamp, and an unused id. */
   #isAuthorized(headers: IncomingHttpHeaders, body: string): boolean {
-    const [id, seconds] = [String(headers['webhook-id']), Number(headers['webhook-timestamp'])];
+    const id = String(headers['webhook-id']);
+    const seconds = Number(headers['webhook-timestamp']);
     if (Math.abs(seconds - this.nowSeconds) > 300 || this.#seen.has(id)) return false;
     this.#seen.add(id);
     return String(headers['webhook-signature'])

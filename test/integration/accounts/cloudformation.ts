@@ -74,10 +74,9 @@ export class CloudFormation implements Service {
     }
     const parameters: Record<string, string> = {};
     for (const field of Object.keys(input).filter((one) => one.endsWith('.ParameterKey'))) {
-      const [key, beside] = [
-        textOf(input, field),
-        (name: string) => input[field.replace('ParameterKey', name)] as string | undefined,
-      ];
+      const key = textOf(input, field);
+      const beside = (name: string) =>
+        input[field.replace('ParameterKey', name)] as string | undefined;
       const value =
         beside('UsePreviousValue') === 'true'
           ? before?.resolved.parameters[key]
@@ -154,7 +153,8 @@ export class CloudFormation implements Service {
   }
 
   async handle(action: string, input: Input, caller: Caller): Promise<string> {
-    const [site, name] = [siteOfCall(caller), textOf(input, 'StackName')];
+    const site = siteOfCall(caller);
+    const name = textOf(input, 'StackName');
     const key = `${siteName(site)}/${name}`;
     const found = this.stacks.get(key);
     if (name === samStack.StackName) return xml({ Stacks: [samStack] });

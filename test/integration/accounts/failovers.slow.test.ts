@@ -124,7 +124,8 @@ const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
       people[role],
       silent(() => undefined),
     );
-  const [requester, approver] = [as('requester'), as('approver')];
+  const requester = as('requester');
+  const approver = as('approver');
   const file = join(dir, 'validators.yaml');
   const configure = async (evidence: string[], listed: Partial<Node>[] = nodes) => {
     const assumptions = {

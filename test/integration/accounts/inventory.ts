@@ -113,7 +113,8 @@ export class Inventory {
       ),
     }),
     CreateActivation: (input, site) => {
-      const [ActivationId, code] = [randomHex(16), randomHex(10)];
+      const ActivationId = randomHex(16);
+      const code = randomHex(10);
       this.activations.set(ActivationId, {
         ...site,
         code,

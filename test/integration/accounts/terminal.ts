@@ -21,7 +21,8 @@ export const runInShell = async (
   const child = answer
     ? spawn('script', ['-qec', `stty cols 400; ${line}`, '/dev/null'], shell)
     : spawn('sh', ['-c', `exec ${line} 2>&1 </dev/null`], shell);
-  let [transcript, answeredAt] = ['', 0];
+  let transcript = '';
+  let answeredAt = 0;
   child.stdin.on('error', () => undefined);
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     transcript += stripVTControlCharacters(text);

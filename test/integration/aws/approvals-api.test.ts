@@ -151,7 +151,8 @@ describe('a signed decision', () => {
   });
   test('is counted once if it is sent again', async () => {
     const signed = { 'x-note': 'kept' };
-    const [first, second] = [await post({ signed }), await post({ signed })];
+    const first = await post({ signed });
+    const second = await post({ signed });
     expect([first.status, second]).toEqual([200, first]);
     expect(listApprovers()).toEqual([alex]);
   });

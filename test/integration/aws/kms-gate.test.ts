@@ -114,7 +114,8 @@ describe('the local KMS refuses', () => {
     ).rejects.toMatchObject({ name });
   });
   test('Ed25519 with a P-256 key, a missing key, a disabled key, and a caller outside the policy', async () => {
-    const [{ arn: p256 }, { arn }] = [await createKey('ECC_NIST_P256'), await createKey()];
+    const { arn: p256 } = await createKey('ECC_NIST_P256');
+    const { arn } = await createKey();
     const node = kmsAs(nodeArn(amber));
     await expect(node.send(new SignCommand({ KeyId: p256, ...raw }))).rejects.toMatchObject({
       name: 'InvalidKeyUsageException',
@@ -270,7 +271,8 @@ test('three members with the key in KMS produce one signature per duty, and none
 });
 
 test('a member without kms:Sign, or with the wrong public key, signs nothing and reports why', async () => {
-  const [{ arn, publicKey }, other] = [await createKey(), await createKey()];
+  const { arn, publicKey } = await createKey();
+  const other = await createKey();
   const arbiter = { claim: () => Promise.reject(new Error('it must not be called')) };
   const denied = await startMember(amber, { arn, publicKey, arbiter, as: nodeArn('other') });
   expect(await denied.sign(vote())).toMatchObject({ ok: false, code: 6 });
@@ -289,10 +291,8 @@ test('control: without a working arbiter, two members sign different messages fo
     claim: async (claim: Parameters<ArbiterStore['claim']>[0]) =>
       ({ outcome: 'repeat', claimed: claim.claimed }) as const,
   };
-  const [one, two] = [
-    await startMember(amber, { arn, publicKey, arbiter: agrees }),
-    await startMember(birch, { arn, publicKey, arbiter: agrees }),
-  ];
+  const one = await startMember(amber, { arn, publicKey, arbiter: agrees });
+  const two = await startMember(birch, { arn, publicKey, arbiter: agrees });
   const left = [await one.sign(vote()), await two.sign(vote({ blockId: block(2) }))].flatMap(
     (outcome) => (outcome?.ok ? [Buffer.from(outcome.signed.signature)] : []),
   );

@@ -174,10 +174,8 @@ describe('keys', () => {
       plaintext: Buffer.from(secret),
     });
     const of = { vault, validator: v, node: birch, term: t(6), principal: nodeArn(birch) };
-    const [one, two] = [
-      await createKeys(custodian).releaseTo(of),
-      await createKeys(custodian).releaseTo(of),
-    ];
+    const one = await createKeys(custodian).releaseTo(of);
+    const two = await createKeys(custodian).releaseTo(of);
     expect(two.grantToken).toBe(one.grantToken);
   });
   test('a modified box does not open', async () => {
@@ -365,7 +363,8 @@ describe("doctor's queries", () => {
     });
   };
   test('get responses over HTTP', async () => {
-    const [reader, signal] = [createReader(), systemClock.timeout(durationMs(10_000))];
+    const reader = createReader();
+    const signal = systemClock.timeout(durationMs(10_000));
     expect(await reader.document('baton-fence', signal)).toEqual(
       readDocument(join(import.meta.dirname, '..', '..', '..', 'infra', 'documents', 'fence.yaml')),
     );
@@ -379,7 +378,8 @@ describe("doctor's queries", () => {
     });
   });
   test('report no response for a service that is not available', async () => {
-    const [reader, signal] = [createReader(), systemClock.timeout(durationMs(10_000))];
+    const reader = createReader();
+    const signal = systemClock.timeout(durationMs(10_000));
     expect(await reader.document('baton-other', signal)).toBeNull();
     const settled = await Promise.allSettled([reader.alarms(signal), reader.schedules(signal)]);
     expect(settled).toEqual(

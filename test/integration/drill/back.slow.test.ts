@@ -33,7 +33,8 @@ test('a standby that cannot start gives the key back, and the bundle contains bo
     progress: () => undefined,
     onClose: onTestFinished,
   });
-  const [requester, approver] = [contextOf('requester'), contextOf('approver')];
+  const requester = contextOf('requester');
+  const approver = contextOf('approver');
   await until(() => chain.firstSignedAbove(0));
   await until(async () => (await requester.records.readReport(drill, birch.id))?.synced);
   await chain.breakProcess(birch);

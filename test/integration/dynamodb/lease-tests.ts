@@ -129,7 +129,9 @@ const matrixTests = (getHarness: () => TableHarness): void => {
       for (let index = 0; index < transitions; index += 1) {
         const write = (validator: ValidatorId) =>
           (listWrites(validator)[index] as ReturnType<typeof listWrites>[number]).write;
-        const [other, later, sooner] = [newValidatorId(), newValidatorId(), newValidatorId()];
+        const other = newValidatorId();
+        const later = newValidatorId();
+        const sooner = newValidatorId();
         const { expect: expected, transition } = write(other);
         const fits =
           transition === 'TakeTerm' && !expected.absent && expected.phases.includes(phase);
@@ -251,10 +253,8 @@ const unreachableTests = (getHarness: () => TableHarness): void => {
     );
     await once(hole, 'listening');
     const endpoint = `http://127.0.0.1:${(hole.address() as AddressInfo).port}`;
-    const [hasty, patient] = [
-      createTestClient(endpoint, 1, 100),
-      createTestClient(endpoint, 1, 60_000),
-    ];
+    const hasty = createTestClient(endpoint, 1, 100);
+    const patient = createTestClient(endpoint, 1, 60_000);
     expect(
       (
         await new LeaseStore({ client: hasty, table: tableName }).write(

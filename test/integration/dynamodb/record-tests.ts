@@ -19,11 +19,13 @@ const approverArn = (index: number): string =>
   `arn:aws:sts::123456789012:assumed-role/approver/p${index}`;
 const approve = (by: string): Decision => ({ by, answer: 'approve', atMs: 1 });
 
-const [writerA, writerB] = ['a'.repeat(32), 'b'.repeat(32)];
+const writerA = 'a'.repeat(32);
+const writerB = 'b'.repeat(32);
 
 const reportTests = (getHarness: () => TableHarness): void => {
   test('a report is written only over the report that its guard expects', async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
     const report = (sequence: number, after: number, of: Partial<NodeReport> = {}) =>
       reportOf({ validator, writer: writerA, sequence, after, ...of });
     const over = (sequence: number, writer = writerA) => ({
@@ -61,7 +63,8 @@ const reportTests = (getHarness: () => TableHarness): void => {
     expect(await records.readReport(validator, amber)).toEqual(taken);
   });
   test('a guard that cannot write marks itself as a rival of the guard that can', async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
     const first = reportOf({ validator, writer: writerA, sequence: 1, after: 0 });
     await records.writeReport(first);
     expect(await records.markRival(first, writerB)).toBe(true);
@@ -74,7 +77,8 @@ const reportTests = (getHarness: () => TableHarness): void => {
     expect(await records.readReport(validator, amber)).toEqual(second);
   });
   test("the table's condition on a report matches core's rule", async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
     const small = fc.integer({ min: 0, max: 3 });
     const writer = fc.constantFrom(writerA, writerB);
     await fc.assert(
@@ -110,7 +114,8 @@ const reportTests = (getHarness: () => TableHarness): void => {
     );
   });
   test("a node's item that names another node or validator is rejected", async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
     await putRaw(getHarness(), `node#${validator}#${amber}`, reportOf({ validator, node: birch }));
     await expect(records.readReport(validator, amber)).rejects.toMatchObject({
       code: 'LeaseInvalid',
@@ -128,19 +133,15 @@ const reportTests = (getHarness: () => TableHarness): void => {
 
 const configTests = (getHarness: () => TableHarness): void => {
   test('a configuration round-trips with its hash', async () => {
-    const [records, config] = [
-      createRecords(getHarness()),
-      validatorConfig.parse({ ...configOf(), id: newValidatorId() }),
-    ];
+    const records = createRecords(getHarness());
+    const config = validatorConfig.parse({ ...configOf(), id: newValidatorId() });
     expect(await records.readConfig(config.id)).toBeUndefined();
     await records.writeConfig(config);
     expect(await records.readConfig(config.id)).toEqual({ config, hash: hashOf(config) });
   });
   test('a configuration that does not match its hash is rejected, because a plan binds to that hash', async () => {
-    const [records, config] = [
-      createRecords(getHarness()),
-      validatorConfig.parse({ ...configOf(), id: newValidatorId() }),
-    ];
+    const records = createRecords(getHarness());
+    const config = validatorConfig.parse({ ...configOf(), id: newValidatorId() });
     const policy = { ...config.policy, evidence: [...config.policy.evidence, 'lapsed'] };
     await putRaw(getHarness(), `config#${config.id}`, {
       config: { ...config, policy },
@@ -149,11 +150,9 @@ const configTests = (getHarness: () => TableHarness): void => {
     await expect(records.readConfig(config.id)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
   test("another validator's configuration under this key is rejected", async () => {
-    const [records, config, other] = [
-      createRecords(getHarness()),
-      validatorConfig.parse({ ...configOf(), id: newValidatorId() }),
-      newValidatorId(),
-    ];
+    const records = createRecords(getHarness());
+    const config = validatorConfig.parse({ ...configOf(), id: newValidatorId() });
+    const other = newValidatorId();
     await putRaw(getHarness(), `config#${other}`, { config, hash: hashOf(config) });
     await expect(records.readConfig(other)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
@@ -167,11 +166,10 @@ const configTests = (getHarness: () => TableHarness): void => {
     expect(new Set(found).size).toBe(found.length);
   });
   test('the pause, vault and watch records are stored and removed', async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
-    const [pause, vault] = [
-      { by: alex, reason: 'Upgrade.', atMs: 1 },
-      { box: 'Ym94', dataKey: 'a2V5' },
-    ];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
+    const pause = { by: alex, reason: 'Upgrade.', atMs: 1 };
+    const vault = { box: 'Ym94', dataKey: 'a2V5' };
     const watch = {
       samples: [{ observations: { home: 'failing' as const } }],
       state: 'suspect' as const,
@@ -218,7 +216,8 @@ const configTests = (getHarness: () => TableHarness): void => {
     });
   });
   test('a field from a newer build is ignored, unless it is marked as required', async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
     const pause = { by: alex, reason: 'Upgrade.', atMs: 1 };
     await putRaw(getHarness(), `pause#${validator}`, { ...pause, until: 2 });
     expect(await records.readPause(validator)).toMatchObject(pause);
@@ -229,7 +228,8 @@ const configTests = (getHarness: () => TableHarness): void => {
 
 const progressTests = (getHarness: () => TableHarness): void => {
   test('the watch has one owner', async () => {
-    const [records, vantage] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const vantage = newValidatorId();
     expect(await records.keepWatcher(vantage, { owner: 'first', atMs: 7 })).toBe(false);
     await records.takeWatcher(vantage, { owner: 'first', plan: 'p1' });
     expect(await records.keepWatcher(vantage, { owner: 'first', atMs: 7 })).toBe(true);
@@ -245,7 +245,8 @@ const progressTests = (getHarness: () => TableHarness): void => {
     });
   });
   test('the history keeps the newest 20, each once', async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
     for (let index = 0; index < 22; index += 1) {
       await records.addHistory(validator, { execution: `x-${index}`, atMs: index });
     }
@@ -256,7 +257,8 @@ const progressTests = (getHarness: () => TableHarness): void => {
     );
   });
   test('the circuit breaker counts every concurrent failover', async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
     await Promise.all(
       Array.from({ length: 6 }, (_, index) =>
         records.addHistory(validator, { execution: `x-${index}`, atMs: 7 }),
@@ -273,7 +275,8 @@ const progressTests = (getHarness: () => TableHarness): void => {
     ]);
   });
   test('a late intent does not erase a recorded command id', async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
     expect(await records.readFenceIntent(validator, t(2))).toBeUndefined();
     await records.writeFenceIntent(validator, t(2), { nonce });
     expect(await records.readFenceIntent(validator, t(2))).toEqual({ nonce });
@@ -284,7 +287,8 @@ const progressTests = (getHarness: () => TableHarness): void => {
     expect(await records.readFenceIntent(validator, t(3))).toBeUndefined();
   });
   test('a different intent in the same term is refused, not overwritten', async () => {
-    const [records, validator] = [createRecords(getHarness()), newValidatorId()];
+    const records = createRecords(getHarness());
+    const validator = newValidatorId();
     await records.writeFenceIntent(validator, t(2), { nonce });
     await expect(
       records.writeFenceIntent(validator, t(2), { nonce: 'b'.repeat(32) }),
@@ -295,7 +299,9 @@ const progressTests = (getHarness: () => TableHarness): void => {
 
 const approvalTests = (getHarness: () => TableHarness): void => {
   test('two concurrent decisions are both counted', async () => {
-    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
+    const approvals = new Approvals(getHarness());
+    const validator = newValidatorId();
+    const id = freshId();
     await putPendingApproval(approvals, recordOf({ id, validator, quorum: 2 }));
     const results = await Promise.all([alex, sam].map((by) => approvals.decide(id, approve(by))));
     expect(results.map(({ state }) => state).sort()).toEqual(['approved', 'pending']);
@@ -311,7 +317,9 @@ const approvalTests = (getHarness: () => TableHarness): void => {
   test.each([1, 2, 5, 10])(
     'of 14 concurrent approvals with a quorum of %i, exactly that many count and one completes it',
     async (quorum) => {
-      const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
+      const approvals = new Approvals(getHarness());
+      const validator = newValidatorId();
+      const id = freshId();
       await putPendingApproval(approvals, recordOf({ id, validator, quorum }));
       const results = await Promise.allSettled(
         Array.from({ length: 14 }, (_, index) => approvals.decide(id, approve(approverArn(index)))),
@@ -331,7 +339,9 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     },
   );
   test('the displayed record has every field but the token', async () => {
-    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
+    const approvals = new Approvals(getHarness());
+    const validator = newValidatorId();
+    const id = freshId();
     expect(await approvals.waiting(validator)).toBeUndefined();
     const record = recordOf({
       id,
@@ -347,7 +357,9 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     expect(await approvals.findOpen(validator)).toEqual(record);
   });
   test('a denial among concurrent approvals gives exactly one outcome', async () => {
-    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
+    const approvals = new Approvals(getHarness());
+    const validator = newValidatorId();
+    const id = freshId();
     await putPendingApproval(approvals, recordOf({ id, validator, quorum: 3 }));
     const answers = Array.from({ length: 5 }, (_, index): Decision => ({
       ...approve(approverArn(index)),
@@ -361,7 +373,9 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     expect((await approvals.read(id))?.state).toBe(ends[0]);
   });
   test('the same approver at two terminals is counted once', async () => {
-    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
+    const approvals = new Approvals(getHarness());
+    const validator = newValidatorId();
+    const id = freshId();
     await putPendingApproval(approvals, recordOf({ id, validator, quorum: 2 }));
     const results = await Promise.allSettled([
       approvals.decide(id, { ...approve(alex), atMs: 1 }),
@@ -371,7 +385,9 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     expect(await approvals.read(id)).toMatchObject({ state: 'pending', version: 2 });
   });
   test('a decision whose response was lost is counted once, and not reported as refused', async () => {
-    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
+    const approvals = new Approvals(getHarness());
+    const validator = newValidatorId();
+    const id = freshId();
     await putPendingApproval(approvals, recordOf({ id, validator }));
     const { client, sent } = lossyClient(getHarness().endpoint, 3);
     expect(
@@ -382,7 +398,9 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     client.destroy();
   });
   test('that holds even if another decision was counted before the retry', async () => {
-    const [approvals, validator, id] = [new Approvals(getHarness()), newValidatorId(), freshId()];
+    const approvals = new Approvals(getHarness());
+    const validator = newValidatorId();
+    const id = freshId();
     await putPendingApproval(approvals, recordOf({ id, validator, quorum: 3 }));
     const { client } = lossyClient(getHarness().endpoint, 3, () =>
       approvals.decide(id, approve(sam)),
@@ -395,12 +413,10 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     client.destroy();
   });
   test('a retried request changes neither the record nor the pointer to it', async () => {
-    const [approvals, validator, id, next] = [
-      new Approvals(getHarness()),
-      newValidatorId(),
-      freshId(),
-      freshId(),
-    ];
+    const approvals = new Approvals(getHarness());
+    const validator = newValidatorId();
+    const id = freshId();
+    const next = freshId();
     await putPendingApproval(approvals, recordOf({ id, validator }));
     await approvals.decide(id, approve(alex));
     await putPendingApproval(
@@ -412,7 +428,8 @@ const approvalTests = (getHarness: () => TableHarness): void => {
     expect(await approvals.findOpen(validator)).toMatchObject({ id: next, purpose: 'attestation' });
   });
   test('a missing record, and a record under another id, are reported as such', async () => {
-    const [approvals, id] = [new Approvals(getHarness()), freshId()];
+    const approvals = new Approvals(getHarness());
+    const id = freshId();
     await expect(approvals.decide('c'.repeat(32), approve(alex))).rejects.toMatchObject({
       code: 'ApprovalUnknown',
     });

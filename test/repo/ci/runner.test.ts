@@ -101,7 +101,8 @@ test('a job that hangs fails', async () => {
 });
 
 test('jobs of two parts share the cores, and one that needs all of them runs alone', async () => {
-  const [pipe, order] = [join(folder, 'pipe'), join(folder, 'order')];
+  const pipe = join(folder, 'pipe');
+  const order = join(folder, 'order');
   // Each end of a pipe blocks until the other is open.
   const { ok } = await run({
     first: [
@@ -115,7 +116,8 @@ test('jobs of two parts share the cores, and one that needs all of them runs alo
 
 test('an interrupt stops the running job and starts no other', async () => {
   const interrupt = new AbortController();
-  const [first, second] = [join(folder, 'first'), join(folder, 'second')];
+  const first = join(folder, 'first');
+  const second = join(folder, 'second');
   const running = run(
     { part: [{ command: `touch ${first}; sleep 60` }, { command: `touch ${second}` }] },
     { cores: 1, signal: interrupt.signal },

@@ -95,7 +95,8 @@ describe('scripts that the documents name', () => {
     ),
   ];
   test.each(named)('%s is run by .ci/run or by a test', (name) => {
-    const [runs, inTest] = [new RegExp(`npm run (--silent )?${name}\\b`).test(ci), elsewhere[name]];
+    const runs = new RegExp(`npm run (--silent )?${name}\\b`).test(ci);
+    const inTest = elsewhere[name];
     expect(runs || (inTest !== undefined && existsSync(join(root, inTest)))).toBe(true);
   });
 });

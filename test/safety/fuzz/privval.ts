@@ -126,7 +126,8 @@ const readFields = (bytes: Buffer): Field[] => {
   while (at < bytes.length) {
     const tag = readVarint(bytes, at);
     at = tag.to;
-    const [number, wire] = [Number(tag.value >> 3n), Number(tag.value & 7n)];
+    const number = Number(tag.value >> 3n);
+    const wire = Number(tag.value & 7n);
     if (number === 0 || number > 0x1fffffff) throw new Refused();
     let [value, content] = [0n, Buffer.alloc(0)] as [bigint, Buffer];
     // A group's content is skipped, however long its varints are.
@@ -182,7 +183,9 @@ const readTime = (fields: Field[]): unknown => ({
 });
 
 const readDuty = (fields: Field[], kind: 'vote' | 'proposal'): unknown => {
-  const [type, height, round] = [int(fields, 1), long(fields, 2), int(fields, 3)];
+  const type = int(fields, 1);
+  const height = long(fields, 2);
+  const round = int(fields, 3);
   if (kind === 'proposal') {
     return {
       kind,

@@ -28,7 +28,9 @@ const createLatch = (): { readonly open: () => void; readonly opened: Promise<vo
 test('a crash is followed from healthy to SUCCEEDED', async () => {
   const page = await browser.newPage();
   const pageErrors = collectPageErrors(page);
-  const [healthy, approved, left] = [createLatch(), createLatch(), createLatch()];
+  const healthy = createLatch();
+  const approved = createLatch();
+  const left = createLatch();
   const { promise: opened, resolve: open, reject } = Promise.withResolvers<string>();
   const { promise: found, resolve: find } = Promise.withResolvers<string>();
   const stay = (message: string): Promise<void> => {

@@ -22,7 +22,8 @@ afterAll(async () => {
 
 /** Starts the drill and exposes its page. The drill ends after `over` is called. */
 const startDrill = () => {
-  const [page, over] = [Promise.withResolvers<string>(), Promise.withResolvers<void>()];
+  const page = Promise.withResolvers<string>();
+  const over = Promise.withResolvers<void>();
   const progressLines: string[] = [];
   const result = runDrill(
     {

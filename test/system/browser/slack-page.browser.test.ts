@@ -190,7 +190,8 @@ test('a dialog keeps the typed text, shows errors at their fields, and traps the
   await open(modal());
   const dialog = page.getByRole('dialog', { name: 'Say it' });
   await dialog.waitFor();
-  const [what, more] = [dialog.getByLabel('What'), dialog.getByLabel('More (optional)')];
+  const what = dialog.getByLabel('What');
+  const more = dialog.getByLabel('More (optional)');
   await more.fill('kept');
   await dialog.getByRole('button', { name: 'Send' }).click();
   await dialog.getByText('Please complete this required field.').waitFor();

@@ -180,7 +180,7 @@ const createContext = ({
   const seen: Context['chains'] = {
     ...chains,
     getHead: async () => 100,
-    probe: async () => unobservable('Nobody looks.', null),
+    probe: async () => unobservable('Not probed.', null),
   };
   const approvals = new Approvals(at);
   const whoAmI = async (): Promise<string> =>

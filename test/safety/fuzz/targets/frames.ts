@@ -22,7 +22,8 @@ interface Input {
 const splitFrames = (stream: Buffer): Buffer[] | null => {
   const frames: Buffer[] = [];
   for (let at = 0; ;) {
-    let [length, shift] = [0n, 0n];
+    let length = 0n;
+    let shift = 0n;
     let from = at;
     for (;;) {
       const byte = stream[from];

@@ -273,11 +273,9 @@ const signState = target<Input>({
     check.assertValid(check.isWatermark, found, 'a watermark');
     const given = JSON.parse(text) as Plain;
     const own = (key: string): unknown => (Object.hasOwn(given, key) ? given[key] : undefined);
-    const [height, round, step] = [
-      number(own('height')),
-      number(own('round')),
-      number(own('step')),
-    ];
+    const height = number(own('height'));
+    const round = number(own('round'));
+    const step = number(own('step'));
     ensure(found.kind === 'consensus' && found.height === height, 'another height');
     // Never lower than any interpretation of what the other signer wrote.
     ensure(

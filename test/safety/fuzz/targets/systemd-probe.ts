@@ -84,7 +84,8 @@ export const systemdProbe = target<Input>({
   run: async ({ progress, head, pointer }) => {
     stubFetch(({ pathname }) => ({ status: 200, body: pathname === '/h' ? head : progress }));
     const config = configs[pointer] as (typeof configs)[number];
-    const [duty, top] = [find(progress, pointers[pointer] ?? ''), find(head, '/height')];
+    const duty = find(progress, pointers[pointer] ?? '');
+    const top = find(head, '/height');
     const { result } = await chains.probe(config, 'east', null, never);
     const seen =
       duty === null || top === null ? 'unobservable' : top - duty <= 2 ? 'signing' : 'failing';

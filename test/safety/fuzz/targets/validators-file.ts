@@ -67,7 +67,8 @@ const isChain = (value: unknown): boolean =>
 
 const isTime = (value: unknown): boolean => {
   if (typeof value !== 'string' || value.length !== 5 || value[2] !== ':') return false;
-  const [hour, minute] = [Number(value.slice(0, 2)), Number(value.slice(3))];
+  const hour = Number(value.slice(0, 2));
+  const minute = Number(value.slice(3));
   return (
     Number.isInteger(hour) &&
     Number.isInteger(minute) &&
