@@ -49,41 +49,48 @@ export interface SignatureSearch {
   readonly whole: boolean;
 }
 
-export interface ChainProbe {
+export interface ChainProbe<Config = ValidatorConfig> {
   /** @param previous the previous probe's memory and age, or null. */
   observe(
-    config: ValidatorConfig,
+    config: Config,
     endpoint: Endpoint,
     previous: PreviousProbe | null,
   ): Promise<ProbeReading>;
   /** Searches for a signature of the validator above this height, and returns the head. */
   findSignature(
-    config: ValidatorConfig,
+    config: Config,
     url: string,
     above: number,
     signal: AbortSignal,
   ): Promise<SignatureSearch>;
-  getHead(config: ValidatorConfig, url: string, signal: AbortSignal): Promise<number | null>;
+  getHead(config: Config, url: string, signal: AbortSignal): Promise<number | null>;
   /**
    * This validator's duty that the current consensus round is waiting for. Null if there is none,
    * or if this vantage does not know.
    */
-  findAwaitedDuty?(
-    config: ValidatorConfig,
-    url: string,
-    signal: AbortSignal,
-  ): Promise<Watermark | null>;
+  findAwaitedDuty?(config: Config, url: string, signal: AbortSignal): Promise<Watermark | null>;
   /**
    * For chains that publish their schedule: milliseconds until the best start of a planned move
    * within `withinMs`. 0 means now, and null that this vantage does not know.
    */
   getQuietDelay?(
-    config: ValidatorConfig,
+    config: Config,
     url: string,
     withinMs: DurationMs,
     signal: AbortSignal,
   ): Promise<number | null>;
 }
+
+/** Adapts the probe of a chain with a schedule, whose methods take a parsed configuration. */
+export const withParsedConfig = <Config>(
+  parse: (config: ValidatorConfig) => Config,
+  probe: Required<Omit<ChainProbe<Config>, 'findAwaitedDuty'>>,
+): ChainProbe => ({
+  observe: (config, ...args) => probe.observe(parse(config), ...args),
+  findSignature: (config, ...args) => probe.findSignature(parse(config), ...args),
+  getHead: (config, ...args) => probe.getHead(parse(config), ...args),
+  getQuietDelay: (config, ...args) => probe.getQuietDelay(parse(config), ...args),
+});
 
 export const unobservable = (message: string, previous: PreviousProbe | null): ProbeReading => ({
   result: { observation: 'unobservable', head: null, lastSigned: null, sentence: message },
@@ -94,6 +101,10 @@ export const unobservable = (message: string, previous: PreviousProbe | null): P
     observation: 'unobservable',
   },
 });
+
+/** The reading when the vantage's request failed. */
+export const probeFailed = (error: unknown, previous: PreviousProbe | null): ProbeReading =>
+  unobservable(`${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`, previous);
 
 /**
  * The reading when the head has not advanced. There is no new information until it has been

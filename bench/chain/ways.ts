@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { type Clock } from '../../core/safety/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { cometbftView } from '../../cli/drill/chain-cometbft.ts';
 import { toWitness } from '../../cli/drill/chain.ts';
 import { runDrill } from '../../cli/drill/run.ts';

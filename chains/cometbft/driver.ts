@@ -1,4 +1,4 @@
-import { unitDead } from '../../core/guard/distress.ts';
+import { unitDead, signerStopped } from '../../core/guard/distress.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { isSameWatermark, type Watermark } from '../../core/safety/watermark.ts';
 import type { Activation, Driver, DriverOptions, Handover, Health } from '../driver.ts';
@@ -155,14 +155,7 @@ export class CometbftDriver implements Driver {
     this.#voteReplay.recordHeight(health.height);
     if (!isHolder || !this.#isGateOpen) return health;
     if (!this.#signer.loaded) {
-      return {
-        ...health,
-        stalled: true,
-        distress: {
-          code: 'SignerStopped',
-          message: 'the watermark could not be written, so nothing more is signed.',
-        },
-      };
+      return { ...health, stalled: true, distress: signerStopped };
     }
     return {
       ...health,

@@ -1,3 +1,4 @@
+import { signerStopped } from '../../core/guard/distress.ts';
 import { ArbiterVersions } from '../arbiter-versions.ts';
 import type { Health } from '../driver.ts';
 import { getJson } from '../http.ts';
@@ -107,14 +108,7 @@ export class CometbftMemberDriver implements MemberDriver {
     this.#voteReplay.recordHeight(health.height);
     if (!isMember || !this.#isGateOpen) return health;
     if (!this.#signer.loaded) {
-      return {
-        ...health,
-        stalled: true,
-        distress: {
-          code: 'SignerStopped',
-          message: 'the watermark could not be written, so nothing more is signed.',
-        },
-      };
+      return { ...health, stalled: true, distress: signerStopped };
     }
     // A duty is refused when the arbiter does not respond, and the node never requests it again, so
     // replay it. No starting watermark can forbid that here.

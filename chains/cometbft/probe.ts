@@ -7,6 +7,7 @@ import {
   advancedHead,
   unchangedHead,
   unobservable,
+  probeFailed,
   type PreviousProbe,
   type ChainProbe,
   type ProbeReading,
@@ -240,10 +241,7 @@ export const cometbftProbe: ChainProbe = {
         advancedHead(head, lastSigned, false, `No signature in commits ${from} to ${final}.`),
       );
     } catch (error) {
-      return unobservable(
-        `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-        previous,
-      );
+      return probeFailed(error, previous);
     }
   },
   findSignature: async (config, url, above, signal) => {

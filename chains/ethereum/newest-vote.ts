@@ -3,6 +3,7 @@ import {
   advancedHead,
   unchangedHead,
   unobservable,
+  probeFailed,
   type PreviousProbe,
   type ProbeReading,
 } from '../probe.ts';
@@ -88,9 +89,6 @@ export const probeLatestVote = async (
   try {
     return await observe(config, endpoint, previous);
   } catch (error) {
-    return unobservable(
-      `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-      previous,
-    );
+    return probeFailed(error, previous);
   }
 };

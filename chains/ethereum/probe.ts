@@ -3,6 +3,7 @@ import type { ValidatorConfig } from '../../core/config/config.ts';
 import {
   unchangedHead,
   unobservable,
+  probeFailed,
   type PreviousProbe,
   type ChainProbe,
   type ProbeReading,
@@ -301,10 +302,7 @@ export const ethereumProbe: ChainProbe = {
     try {
       return await observe(config, endpoint, previous);
     } catch (error) {
-      return unobservable(
-        `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-        previous,
-      );
+      return probeFailed(error, previous);
     }
   },
   findSignature: async (config, url, above, signal) => {

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
+import { validatorDown } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe, writeNew } from '../../adapters/os/key-files.ts';
@@ -276,13 +277,7 @@ export class NearDriver implements Driver {
         },
       };
     } catch (error) {
-      return {
-        synced: false,
-        height: null,
-        distress: isHolder
-          ? { code: 'ValidatorDown', message: (error as Error).message.slice(0, 200) }
-          : null,
-      };
+      return { synced: false, height: null, distress: isHolder ? validatorDown(error) : null };
     }
   }
 

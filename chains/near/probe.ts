@@ -5,6 +5,8 @@ import {
   advancedHead,
   unchangedHead,
   unobservable,
+  probeFailed,
+  withParsedConfig,
   type PreviousProbe,
   type ChainProbe,
   type SignatureSearch,
@@ -126,10 +128,7 @@ const probe = {
       if ('kickedOut' in work) return observeInactive(config.chain.accountId, work, previous);
       return evaluate({ head, work, previous });
     } catch (error) {
-      return unobservable(
-        `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-        previous,
-      );
+      return probeFailed(error, previous);
     }
   },
   /** Blocks and chunks name their author, but endorsements do not. */
@@ -188,11 +187,4 @@ const toProbeConfig = ({ chain, policy }: ValidatorConfig): ProbeConfig => ({
   policy,
 });
 
-export const nearProbe: ChainProbe = {
-  observe: (config, endpoint, previous) => probe.observe(toProbeConfig(config), endpoint, previous),
-  findSignature: (config, url, above, signal) =>
-    probe.findSignature(toProbeConfig(config), url, above, signal),
-  getHead: (config, url, signal) => probe.getHead(toProbeConfig(config), url, signal),
-  getQuietDelay: (config, url, withinMs, signal) =>
-    probe.getQuietDelay(toProbeConfig(config), url, withinMs, signal),
-};
+export const nearProbe: ChainProbe = withParsedConfig(toProbeConfig, probe);

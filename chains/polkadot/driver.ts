@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
-import type { Distress } from '../../core/guard/distress.ts';
+import { validatorDown, type Distress } from '../../core/guard/distress.ts';
 import { durationMs, elapsedMs, type SteadyMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
 import { wipe } from '../../adapters/os/key-files.ts';
@@ -437,9 +437,7 @@ export class PolkadotDriver implements Driver {
       return {
         synced: false,
         height: null,
-        distress: isHolder
-          ? { code: 'ValidatorDown', message: (error as Error).message.slice(0, 200) }
-          : this.#explainKeptDown(),
+        distress: isHolder ? validatorDown(error) : this.#explainKeptDown(),
       };
     }
   }

@@ -4,6 +4,7 @@ import {
   advancedHead,
   unchangedHead,
   unobservable,
+  probeFailed,
   type PreviousProbe,
   type ChainProbe,
   type ProbeReading,
@@ -151,10 +152,7 @@ export const polkadotProbe: ChainProbe = {
     try {
       return await observe(config, endpoint, previous);
     } catch (error) {
-      return unobservable(
-        `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-        previous,
-      );
+      return probeFailed(error, previous);
     }
   },
   findSignature: async (config, url, above, signal) => {

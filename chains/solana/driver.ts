@@ -1,4 +1,5 @@
 import { logAndReturn } from '../../adapters/os/failure-log.ts';
+import { validatorDown } from '../../core/guard/distress.ts';
 import type { Term } from '../../core/safety/ids.ts';
 import { durationMs, elapsedMs } from '../../core/safety/time.ts';
 import type { Watermark } from '../../core/safety/watermark.ts';
@@ -371,13 +372,7 @@ export class SolanaDriver implements Driver {
         },
       };
     } catch (error) {
-      return {
-        synced: false,
-        height: null,
-        distress: isHolder
-          ? { code: 'ValidatorDown', message: (error as Error).message.slice(0, 200) }
-          : null,
-      };
+      return { synced: false, height: null, distress: isHolder ? validatorDown(error) : null };
     }
   }
 }

@@ -5,6 +5,8 @@ import {
   advancedHead,
   unchangedHead,
   unobservable,
+  probeFailed,
+  withParsedConfig,
   type PreviousProbe,
   type ChainProbe,
   type SignatureSearch,
@@ -69,9 +71,6 @@ const readHead = async (
   await requireHealthy(call, url, signal);
   return fetchSlot(call, url, signal);
 };
-
-const formatError = (error: unknown): string =>
-  `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`;
 
 const isVoting = (account: VoteAccount, head: number, previous: PreviousProbe | null): boolean => {
   const previousVote = previous?.memory.lastSigned ?? null;
@@ -205,7 +204,7 @@ const probe = {
       }
       return await evaluate(config, { head, account, previous }, { url, signal, cache });
     } catch (error) {
-      return unobservable(formatError(error), previous);
+      return probeFailed(error, previous);
     }
   },
   findSignature: async (
@@ -277,11 +276,4 @@ const toProbeConfig = ({ chain, policy }: ValidatorConfig): ProbeConfig => ({
   policy,
 });
 
-export const solanaProbe: ChainProbe = {
-  observe: (config, endpoint, previous) => probe.observe(toProbeConfig(config), endpoint, previous),
-  findSignature: (config, url, above, signal) =>
-    probe.findSignature(toProbeConfig(config), url, above, signal),
-  getHead: (config, url, signal) => probe.getHead(toProbeConfig(config), url, signal),
-  getQuietDelay: (config, url, withinMs, signal) =>
-    probe.getQuietDelay(toProbeConfig(config), url, withinMs, signal),
-};
+export const solanaProbe: ChainProbe = withParsedConfig(toProbeConfig, probe);

@@ -1,7 +1,7 @@
 import { logAndReturn, logFailure } from '../../adapters/os/failure-log.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { getJson } from '../http.ts';
-import { advancedHead, unchangedHead, unobservable, type ChainProbe } from '../probe.ts';
+import { advancedHead, unchangedHead, probeFailed, type ChainProbe } from '../probe.ts';
 import { createEndpoint, type Endpoint } from '../round-cache.ts';
 import { parseConfig } from './config.ts';
 
@@ -71,10 +71,7 @@ export const systemdProbe: ChainProbe = {
           : `No duty since ${previousDuty}, head ${head}.`,
       );
     } catch (error) {
-      return unobservable(
-        `${(error as Error).name}: ${(error as Error).message.slice(0, 200)}`,
-        previous,
-      );
+      return probeFailed(error, previous);
     }
   },
   findSignature: async (config, url, above, signal) => {

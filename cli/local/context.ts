@@ -29,7 +29,7 @@ import type { Context } from '../shared/context.ts';
 import { createStackReader } from '../doctor/stack-reader-aws.ts';
 import type { Output } from '../shared/output.ts';
 import { BatonError } from '../../core/errors.ts';
-import { type Clock } from '../../core/safety/time.ts';
+import type { Clock } from '../../core/safety/time.ts';
 import { region, stack, type Deployment } from '../../local/deployment.ts';
 import type { Cloud } from '../../local/cloud.ts';
 

@@ -6,7 +6,7 @@ import { computeNextTerm } from '../safety/table-identity.ts';
 import type { AssessInput, RefusalCode } from './assess-input.ts';
 import { chooseCandidate, checkLowering } from './candidate.ts';
 import { describeLoweringRisk } from './lower-floor.ts';
-import { type Plan, type NamedNode } from './plan.ts';
+import type { Plan, NamedNode } from './plan.ts';
 import type { Precondition, PreconditionResult, Refusal } from './precondition.ts';
 import {
   refuseNothingToMove,

@@ -20,6 +20,17 @@ export const unitDead: Distress = {
   message: 'systemd cannot keep the node running.',
 };
 
+/** The node did not respond to the guard. */
+export const validatorDown = (error: unknown): Distress => ({
+  code: 'ValidatorDown',
+  message: (error as Error).message.slice(0, 200),
+});
+
+export const signerStopped: Distress = {
+  code: 'SignerStopped',
+  message: 'the watermark could not be written, so nothing more is signed.',
+};
+
 export const healthUnknown: Distress = { code: 'HealthUnknown', message: 'no answer.' };
 
 const maxLength = 500;

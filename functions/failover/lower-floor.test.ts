@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { hashOf } from '../../core/canonical.ts';
-import { type Plan, type Cause } from '../../core/failover/plan.ts';
+import type { Plan, Cause } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {
   amber,

@@ -1,4 +1,5 @@
-import type { Watermark } from '../../../core/safety/watermark.ts';
+import type { Watermark, LastDuty } from '../../../core/safety/watermark.ts';
+import type { SignState } from '../../watermark-file.ts';
 import { voteTypes, type Proposal, type Vote } from './read.ts';
 
 const getStep = (duty: Vote | Proposal): number => {
@@ -24,3 +25,6 @@ export const isSignable = (duty: Vote | Proposal): boolean => {
     duty.round >= 0
   );
 };
+
+export const toLastDuty = (state: SignState | null): LastDuty | null =>
+  state && { watermark: state.watermark, content: state.detail?.content ?? '' };

@@ -12,18 +12,13 @@ import {
 } from '../../../core/safety/arbiter.ts';
 import type { NodeId, ValidatorId } from '../../../core/safety/ids.ts';
 import { durationMs, type Clock } from '../../../core/safety/time.ts';
-import {
-  dutyOf,
-  checkDuty,
-  type LastDuty,
-  type Watermark,
-} from '../../../core/safety/watermark.ts';
+import { dutyOf, checkDuty, type Watermark } from '../../../core/safety/watermark.ts';
 import { toPrivateKey, toPublicKey } from '../../../adapters/os/ed25519.ts';
 import type { ArbiterVersions } from '../../arbiter-versions.ts';
 import { ArbiterClient, type ReadArbiter } from '../../arbiter-client.ts';
 import type { MemberKey } from '../../member-driver.ts';
 import type { SignState, StateFile } from '../../watermark-file.ts';
-import { isSignable, toWatermark } from './duty.ts';
+import { isSignable, toWatermark, toLastDuty } from './duty.ts';
 import type { Proposal, Vote } from './read.ts';
 import { seedBytes, type SignOutcome } from './signer.ts';
 import { hashContent, extensionBytes, refusalCodes, signBytes, hasExtension } from './write.ts';
@@ -203,10 +198,8 @@ export class MemberSigner {
     const content = hashContent(duty, chainId);
     const watermark = toWatermark(duty);
     const last = this.#last;
-    const lastDuty: LastDuty | null =
-      last === null ? null : { watermark: last.watermark, content: last.detail?.content ?? '' };
     const verdict = checkDuty({
-      last: lastDuty,
+      last: toLastDuty(last),
       startingWatermark: null,
       duty: { watermark, content },
     });

@@ -1,15 +1,9 @@
 import { sign, type KeyObject } from 'node:crypto';
 import { logFailure } from '../../../adapters/os/failure-log.ts';
-import {
-  dutyOf,
-  maxWatermark,
-  checkDuty,
-  type LastDuty,
-  type Watermark,
-} from '../../../core/safety/watermark.ts';
+import { dutyOf, maxWatermark, checkDuty, type Watermark } from '../../../core/safety/watermark.ts';
 import { toPrivateKey } from '../../../adapters/os/ed25519.ts';
 import type { StateFile, SignState } from '../../watermark-file.ts';
-import { isSignable, toWatermark } from './duty.ts';
+import { isSignable, toWatermark, toLastDuty } from './duty.ts';
 import type { Proposal, Vote } from './read.ts';
 import {
   hashContent,
@@ -117,10 +111,8 @@ export class Signer {
     const content = hashContent(duty, chainId);
     const watermark = toWatermark(duty);
     const last = this.#last;
-    const lastDuty: LastDuty | null =
-      last === null ? null : { watermark: last.watermark, content: last.detail?.content ?? '' };
     const verdict = checkDuty({
-      last: lastDuty,
+      last: toLastDuty(last),
       startingWatermark: this.#floor,
       duty: { watermark, content },
     });
