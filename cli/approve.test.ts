@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { hashOf } from '../core/canonical.ts';
+import { hashJson } from '../core/canonical.ts';
 import { BatonError } from '../core/errors.ts';
 import type { DecisionResponse, DecisionRequest } from '../core/approvals/answer.ts';
 import { configOf, recordOf, run, v } from '../test/support/core.ts';
 import { contextFromEnvironment, type Context } from './shared/context.ts';
 import { createOutput } from './shared/output.ts';
-import { answer, type DecisionOptions } from './approve.ts';
+import { submitDecision, type DecisionOptions } from './approve.ts';
 
 const reply: DecisionResponse = {
   state: 'approved',
@@ -30,7 +30,7 @@ const setUp = (
   const observed = { waiting: 0, shown: [] as string[] };
   const config = configOf();
   const context = {
-    records: { readConfig: async () => ({ config, hash: hashOf(config) }) },
+    records: { readConfig: async () => ({ config, hash: hashJson(config) }) },
     approvals: {
       waiting: async () => {
         observed.waiting += 1;
@@ -80,14 +80,14 @@ describe('a decision', () => {
     '%j is sent as typed, and the endpoint’s response is printed',
     async (options, response, lines, json) => {
       const { context, sent, observed } = setUp({ reply: response });
-      expect(await answer(context, 'hub-1', options)).toEqual({ lines, json });
+      expect(await submitDecision(context, 'hub-1', options)).toEqual({ lines, json });
       expect(sent).toEqual([{ validator: v, ...options }]);
       expect(observed.waiting).toBe(0);
     },
   );
   test('without --plan applies only to the pending plan, which is shown', async () => {
     const { context, sent, observed } = setUp({ waiting: recordOf({ planHash: 'ab'.repeat(32) }) });
-    await answer(context, 'hub-1', { answer: 'approve', purpose: 'approval' });
+    await submitDecision(context, 'hub-1', { answer: 'approve', purpose: 'approval' });
     expect(sent).toEqual([
       { validator: v, purpose: 'approval', answer: 'approve', plan: 'ab'.repeat(32) },
     ]);
@@ -100,8 +100,10 @@ describe('a decision', () => {
     const unnamed = { answer: 'approve', purpose: 'approval' } as const;
     const no = setUp({ typed: '' });
     const yes = setUp({ typed: 'y' });
-    await expect(answer(no.context, 'hub-1', unnamed)).rejects.toThrow('you did not approve');
-    await answer(yes.context, 'hub-1', unnamed);
+    await expect(submitDecision(no.context, 'hub-1', unnamed)).rejects.toThrow(
+      'you did not approve',
+    );
+    await submitDecision(yes.context, 'hub-1', unnamed);
     expect([no.sent.length, yes.sent.length]).toEqual([0, 1]);
   });
   test.each<[string, DecisionOptions, ReturnType<typeof recordOf> | null, string]>([
@@ -122,7 +124,7 @@ describe('a decision', () => {
     ],
   ])('on %s is not sent', async (_, options, waiting, code) => {
     const { context, sent } = setUp({ waiting });
-    await expect(answer(context, 'hub-1', options)).rejects.toMatchObject({ code });
+    await expect(submitDecision(context, 'hub-1', options)).rejects.toMatchObject({ code });
     expect(sent).toEqual([]);
   });
   test('that is refused fails with the endpoint’s message', async () => {
@@ -133,7 +135,9 @@ describe('a decision', () => {
         fix: 'baton status hub-1',
       },
     );
-    await expect(answer(setUp({ failure }).context, 'hub-1', approval)).rejects.toBe(failure);
+    await expect(submitDecision(setUp({ failure }).context, 'hub-1', approval)).rejects.toBe(
+      failure,
+    );
   });
 });
 

@@ -2,7 +2,7 @@ import { BatonError } from '../core/errors.ts';
 import {
   isPending,
   planPrefixPattern,
-  shownDigits,
+  planPrefixLength,
   type DecisionResponse,
   type DecisionRequest,
 } from '../core/approvals/answer.ts';
@@ -47,7 +47,7 @@ const resolvePlanHash = (
   if (plan !== undefined && planPrefixPattern.test(plan)) return plan;
   if (record?.purpose !== purpose) throw nothingPending(validator, purpose);
   if (plan === undefined) return record.planHash;
-  const digits = record.planHash.slice(0, shownDigits);
+  const digits = record.planHash.slice(0, planPrefixLength);
   throw new BatonError(
     'PlanChanged',
     `plan ${plan.slice(0, 64)} is not the pending plan, which is ${digits}`,
@@ -133,7 +133,7 @@ const confirmPlan = async (
   { output, ask }: Context,
   { planHash, validator, sentence, execution, state }: WaitingRecord,
 ): Promise<boolean> => {
-  output.progress(`Plan ${planHash.slice(0, shownDigits)} of ${validator}: ${sentence}`);
+  output.progress(`Plan ${planHash.slice(0, planPrefixLength)} of ${validator}: ${sentence}`);
   output.progress(`Execution: ${execution}`);
   const typed = state === 'pending' ? await ask('Approve this plan? [y/N]') : null;
   return typed === null || isYes(typed);
@@ -143,7 +143,7 @@ const confirmPlan = async (
  * `baton approve`, `deny` and `attest`: sends the decision to the approvals endpoint, which
  * identifies the caller by the request's signature, counts the decision and notifies the execution.
  */
-export const answer = async (
+export const submitDecision = async (
   context: Context,
   name: string,
   options: DecisionOptions,
@@ -186,7 +186,7 @@ export const answer = async (
     ? submitWithRetries(context, request)
     : context.answers.submit(request));
   if (!record) {
-    context.output.progress(`Plan ${plan.slice(0, shownDigits)}, execution ${execution}.`);
+    context.output.progress(`Plan ${plan.slice(0, planPrefixLength)}, execution ${execution}.`);
   }
   if (state === 'pending') {
     return {

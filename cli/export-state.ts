@@ -1,6 +1,6 @@
 import { getChain } from '../chains/registry.ts';
 import { getStateWriter } from '../chains/sign-states.ts';
-import { hashOf } from '../core/canonical.ts';
+import { hashJson } from '../core/canonical.ts';
 import type { ValidatorConfig } from '../core/config/config.ts';
 import { BatonError } from '../core/errors.ts';
 import { isEnded } from '../core/safety/lease.ts';
@@ -25,7 +25,7 @@ export const readFinalWatermark = async (
   config: ValidatorConfig,
 ): Promise<Watermark> => {
   const { lease, reports, silent } = (
-    await readAssessState(context, { config, hash: hashOf(config) })
+    await readAssessState(context, { config, hash: hashJson(config) })
   ).state;
   if (!lease) {
     throw new BatonError('LeaseMissing', `${config.id} is not enrolled`, {

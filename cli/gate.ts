@@ -280,14 +280,14 @@ const close = async (
 /** @throws BatonError InputInvalid for an unknown subcommand. */
 export const gate = async (
   context: Context,
-  args: { verb: string; validator: string; node: string | undefined },
+  args: { subcommand: string; validator: string; node: string | undefined },
   options: GateOptions,
 ): Promise<CommandResult<'gate'>> => {
-  const subcommand = gateSubcommands.find((name) => name === args.verb);
+  const subcommand = gateSubcommands.find((name) => name === args.subcommand);
   if (subcommand === undefined) {
     throw new BatonError(
       'InputInvalid',
-      `gate ${args.verb.slice(0, 40)}: expected ${gateSubcommands.join(', ')}`,
+      `gate ${args.subcommand.slice(0, 40)}: expected ${gateSubcommands.join(', ')}`,
       {
         field: 'WHAT',
         fix: `baton gate show ${args.validator}`,

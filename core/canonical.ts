@@ -18,5 +18,5 @@ export const canonicalJson = (value: unknown): string => {
 };
 
 /** SHA-256 of the canonical JSON, 64 hex digits. */
-export const hashOf = (value: unknown): string =>
+export const hashJson = (value: unknown): string =>
   createHash('sha256').update(canonicalJson(value)).digest('hex');

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { chain, validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { DurationMs } from '../../core/safety/time.ts';
@@ -84,7 +84,7 @@ export const configRecords = (table: Table) => {
       if (item === undefined || 'retired' in item) return undefined;
       return cache.get(pk, item, () => {
         const raw = fromItem(item, rawConfigItem, pk);
-        if (hashOf(raw.config) !== raw.hash) {
+        if (hashJson(raw.config) !== raw.hash) {
           throw invalid(pk, 'the configuration does not have the hash that stands beside it');
         }
         const stored = fromItem(item, configItem, pk);
@@ -115,7 +115,7 @@ export const configRecords = (table: Table) => {
     ): Promise<boolean> {
       const unchanged =
         over === null ? absent : { text: '#hash = :over', values: { ':over': over } };
-      const item = { config, hash: hashOf(config) };
+      const item = { config, hash: hashJson(config) };
       return putIf(table, keyOf.config(config.id), item, over === undefined ? null : unchanged);
     },
 

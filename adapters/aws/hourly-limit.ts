@@ -36,7 +36,7 @@ interface StartBatch {
 }
 
 /** The operators' view of the automatic failovers of each chain. */
-export class StartsSeen {
+export class LimitRecords {
   protected readonly table: Table;
 
   constructor(table: Table) {
@@ -60,7 +60,7 @@ export class StartsSeen {
  * Counts automatic failovers per chain, across all watchers. Each change is one write, conditional
  * on what was read.
  */
-export class Limits extends StartsSeen {
+export class Limits extends LimitRecords {
   readonly #max: number;
   /** Per chain, the batch that will be counted once the previous batch is done. */
   readonly #next = new Map<string, StartBatch>();

@@ -1,6 +1,6 @@
 import { ScanCommand } from '@aws-sdk/client-dynamodb';
 import * as z from 'zod';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import type { Item } from './batch.ts';
@@ -27,7 +27,7 @@ export class KeyClaims {
   }
 
   read(key: string): Promise<KeyClaim | undefined> {
-    return readParsed(this.#table, keyOf.keyClaim(hashOf(key)), keyClaim);
+    return readParsed(this.#table, keyOf.keyClaim(hashJson(key)), keyClaim);
   }
 
   /** @returns false if the stored claim is no longer `expected`. */
@@ -35,7 +35,7 @@ export class KeyClaims {
     const condition = expected
       ? { text: '#attempt = :attempt', values: { ':attempt': expected.attempt } }
       : absent;
-    return putIf(this.#table, keyOf.keyClaim(hashOf(key)), claim, condition);
+    return putIf(this.#table, keyOf.keyClaim(hashJson(key)), claim, condition);
   }
 
   /**

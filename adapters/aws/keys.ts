@@ -6,7 +6,7 @@ import {
   type KMSClient,
 } from '@aws-sdk/client-kms';
 import { createCipheriv, createDecipheriv } from 'node:crypto';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { BatonError } from '../../core/errors.ts';
 import type { NodeId, Term, ValidatorId } from '../../core/safety/ids.ts';
 import type { Sealed } from '../../core/safety/lease.ts';
@@ -151,7 +151,7 @@ export class Keys {
           KeyId: this.#keyId,
           GranteePrincipal: request.principal,
           Operations: ['Decrypt'],
-          Name: `baton-${hashOf({ ...context, principal: request.principal }).slice(0, 40)}`,
+          Name: `baton-${hashJson({ ...context, principal: request.principal }).slice(0, 40)}`,
           Constraints: { EncryptionContextEquals: context },
         }),
         options,

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { type ValidatorConfig, validatorConfig } from '../../core/config/config.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { fromItem, keyOf, putItem, readItem, readParsed, type Table } from './items.ts';
@@ -37,7 +37,12 @@ export class PastConfigs {
 
   /** Call this before `next` is written. */
   async savePrevious(config: ValidatorConfig, next: ValidatorConfig): Promise<void> {
-    await putItem(this.#table, keyOf.configBefore(config.id), { config, next: hashOf(next) }, null);
+    await putItem(
+      this.#table,
+      keyOf.configBefore(config.id),
+      { config, next: hashJson(next) },
+      null,
+    );
   }
 
   /** The configuration that the one with this hash replaced. */
@@ -65,7 +70,10 @@ export class PastConfigs {
   }
 
   restore(retired: Retirement): Promise<boolean> {
-    return this.#replaceRetired(retired, { config: retired.config, hash: hashOf(retired.config) });
+    return this.#replaceRetired(retired, {
+      config: retired.config,
+      hash: hashJson(retired.config),
+    });
   }
 
   #replaceRetired({ config, atMs }: Retirement, item: Record<string, unknown>): Promise<boolean> {

@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { validatorConfig } from '../../core/config/config.ts';
 import type { PlannedMove } from '../../core/failover/planned-move.ts';
 import { alex, birch, configOf, run, v } from '../../test/support/core.ts';
@@ -27,7 +27,7 @@ const recordsWith = (answer: (sent: Sent, index: number) => Answer) => {
 
 describe('a configuration', () => {
   const config = validatorConfig.parse(configOf());
-  const item = toItem({ config: configOf(), hash: hashOf(configOf()), pk: 'config#hub-1' });
+  const item = toItem({ config: configOf(), hash: hashJson(configOf()), pk: 'config#hub-1' });
   test.each<[string | null, Record<string, unknown>]>([
     [
       null,

@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { validatorConfig } from '../../core/config/config.ts';
 import type { PlannedMove } from '../../core/failover/planned-move.ts';
 import { validatorId } from '../../core/safety/ids.ts';
@@ -55,7 +55,7 @@ const reads: Read[] = [
   [`node#hub-1#${amber}`, reportOf(), (records, signal) => records.readReport(v, amber, signal)],
   [
     'config#hub-1',
-    { config: configOf(), hash: hashOf(configOf()) },
+    { config: configOf(), hash: hashJson(configOf()) },
     (records, signal) => records.readConfig(v, signal),
   ],
   [
@@ -271,20 +271,20 @@ describe('the configuration', () => {
   const { custody: _, ...older } = config;
 
   test('of an older version is verified against the hash of its stored fields, then filled with defaults', async () => {
-    expect(await holding({ config: older, hash: hashOf(older) }).readConfig(v)).toEqual({
+    expect(await holding({ config: older, hash: hashJson(older) }).readConfig(v)).toEqual({
       config,
-      hash: hashOf(older),
+      hash: hashJson(older),
     });
   });
   test.each<[string, Record<string, unknown>, string]>([
     [
       'with the hash of another',
-      { config: older, hash: hashOf(config) },
+      { config: older, hash: hashJson(config) },
       'the configuration does not have the hash that stands beside it',
     ],
     [
       'of another validator',
-      { config: { ...config, id: 'hub-2' }, hash: hashOf({ ...config, id: 'hub-2' }) },
+      { config: { ...config, id: 'hub-2' }, hash: hashJson({ ...config, id: 'hub-2' }) },
       'it is the configuration of hub-2',
     ],
     [
@@ -294,12 +294,12 @@ describe('the configuration', () => {
     ],
     [
       'that is no object',
-      { config: 'c', hash: hashOf('c') },
+      { config: 'c', hash: hashJson('c') },
       'config is "c": Invalid input: expected record, received string',
     ],
     [
       'with a wrong field',
-      { config: { ...config, nodes: [] }, hash: hashOf({ ...config, nodes: [] }) },
+      { config: { ...config, nodes: [] }, hash: hashJson({ ...config, nodes: [] }) },
       'config.nodes is a list of 0: Too small: expected array to have >=1 items',
     ],
   ])('%s is not trusted', async (_, stored, reason) => {
@@ -326,7 +326,7 @@ describe('writes', () => {
   >([
     [
       'config#hub-1',
-      { config: configOf(), hash: hashOf(configOf()) },
+      { config: configOf(), hash: hashJson(configOf()) },
       (records) => records.writeConfig(validatorConfig.parse(configOf())),
       false,
     ],

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { watermark } from '../../core/safety/watermark.ts';
 import { absent, keyOf, putItem, readParsed, type Condition, type Table } from './items.ts';
@@ -36,10 +36,10 @@ export type Vault = z.infer<typeof vault>;
 const stagedItem = z.strictObject({ vault: vault.optional(), hash: z.string().optional() });
 
 const detailsKey = (validator: ValidatorId, key: Vault): string =>
-  `${keyOf.vault(validator)}#details#${hashOf(key)}`;
+  `${keyOf.vault(validator)}#details#${hashJson(key)}`;
 
 const isSame = (a: Vault | undefined, b: Vault): boolean =>
-  a !== undefined && hashOf(a) === hashOf(b);
+  a !== undefined && hashJson(a) === hashJson(b);
 
 /** KMS makes a new data key for every seal, so it identifies the write. */
 const unchanged = (current: Vault | undefined): Condition =>
@@ -92,13 +92,13 @@ export class Vaults {
 
   /** Replaces any key that was staged before. */
   async stage(validator: ValidatorId, record: Vault): Promise<void> {
-    const item = { vault: record, hash: hashOf(record) };
+    const item = { vault: record, hash: hashJson(record) };
     await putItem(this.#table, keyOf.stagedVault(validator), item, null);
   }
 
   /** Does nothing if another key has been staged since. */
   async discard(validator: ValidatorId, staged: Vault): Promise<void> {
-    const isStaged = { text: '#hash = :hash', values: { ':hash': hashOf(staged) } };
+    const isStaged = { text: '#hash = :hash', values: { ':hash': hashJson(staged) } };
     await putItem(this.#table, keyOf.stagedVault(validator), {}, isStaged);
   }
 

@@ -38,9 +38,9 @@ export const faults: Readonly<Record<Part, Fault>> = {
   /** Taken out by a person, and added again. */
   member: {
     begin: (_, { context }, node) =>
-      gate(context, { verb: 'remove', validator: id, node }, { yes: true }),
+      gate(context, { subcommand: 'remove', validator: id, node }, { yes: true }),
     end: (_, { context }, node) =>
-      gate(context, { verb: 'add', validator: id, node }, { yes: true }),
+      gate(context, { subcommand: 'add', validator: id, node }, { yes: true }),
   },
 };
 

@@ -208,7 +208,7 @@ const enrol = async (world: {
     attest: 'This key was made for the bench a second ago; no other copy of it exists.',
   });
   for (const node of names) {
-    await gate(context, { verb: 'add', validator: id, node }, { yes: true });
+    await gate(context, { subcommand: 'add', validator: id, node }, { yes: true });
   }
 };
 

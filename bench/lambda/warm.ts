@@ -1,6 +1,6 @@
 import { availableParallelism, cpus } from 'node:os';
 import { parseArgs } from 'node:util';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { deploymentOf } from '../../local/deployment.ts';
 import { startDynamo } from '../../local/dynamo.ts';
 import { templateFile } from '../../infra/build/built.ts';
@@ -32,7 +32,7 @@ const plan = {
   approval,
   config: 'a'.repeat(64),
 };
-const planHash = hashOf(plan);
+const planHash = hashJson(plan);
 
 const events: Readonly<Record<string, unknown>> = {
   assess: asked,

@@ -1,7 +1,7 @@
 import { BatchWriteItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { createServer } from 'node:http';
 import { keyOf, toItem } from '../../adapters/aws/items.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { localCredentials, startDynamo } from '../../local/dynamo.ts';
 import { listen } from '../../local/loopback.ts';
 import { systemClock } from '../../adapters/os/clock.ts';
@@ -132,7 +132,7 @@ const start = async ({ validators, perChain, failingEach }: Wanted): Promise<Rea
     const urls = await Promise.all(vantages.map(() => serve(chainId, signers, silent)));
     for (let index = from; index < to; index += 1) {
       const config = configAt(index, chainId, urls);
-      items.push({ pk: keyOf.config(config.id), config, hash: hashOf(config) });
+      items.push({ pk: keyOf.config(config.id), config, hash: hashJson(config) });
     }
   }
   for (let from = 0; from < items.length; from += batchItems) {

@@ -1,5 +1,5 @@
 import { getDutyNumbering } from '../../chains/registry.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { attemptId, type Term } from '../../core/safety/ids.ts';
@@ -27,7 +27,7 @@ export const replaceConfig = async (
   { config, storedHash, before: replaced }: Change,
   written: readonly string[] = [],
 ): Promise<void> => {
-  if (replaced && storedHash !== hashOf(config))
+  if (replaced && storedHash !== hashJson(config))
     await context.records.past.savePrevious(replaced, config);
   if (await context.records.writeConfig(config, { over: storedHash })) return;
   const done =
@@ -114,7 +114,7 @@ const prepareLease = async (
       enrol({
         validator: config.id,
         holder: holder.id,
-        attempt: attemptId.parse(`enrol/${config.id}/${hashOf(config)}`),
+        attempt: attemptId.parse(`enrol/${config.id}/${hashJson(config)}`),
         sealed,
         watermark,
         evidence: {
@@ -143,7 +143,7 @@ const openArbiter = async (
   config: ValidatorConfig,
   floor: Watermark,
 ): Promise<string> => {
-  const attempt = attemptId.parse(`enrol/${config.id}/${hashOf(config)}`);
+  const attempt = attemptId.parse(`enrol/${config.id}/${hashJson(config)}`);
   await forEachLane(config, async ({ lane, part }) => {
     const outcome = await context.arbiter.open({
       validator: config.id,

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { canonicalJson, hashOf } from '../../core/canonical.ts';
+import { canonicalJson, hashJson } from '../../core/canonical.ts';
 import {
   bundleFormat,
   formatBundle,
@@ -37,7 +37,7 @@ const forgeBundle = (
   links: readonly Record<string, unknown>[],
   head: Record<string, unknown> = {},
 ): string => {
-  const all = links.map((link) => ({ ...link, hash: link['hash'] ?? hashOf(link) }));
+  const all = links.map((link) => ({ ...link, hash: link['hash'] ?? hashJson(link) }));
   const kinds: Record<string, number> = {};
   for (const { kind } of all as { kind?: string }[]) {
     kinds[String(kind)] = (kinds[String(kind)] ?? 0) + 1;
@@ -61,15 +61,15 @@ describe('a bundle', () => {
       kinds: { validator: 1, event: 2 },
       last,
     });
-    const before = hashOf('baton-bundle/1');
+    const before = hashJson('baton-bundle/1');
     const body = {
       record: 1,
       kind: 'validator',
       content: { validator: 'hub-1', execution: 'hub-1.t1.a' },
       before,
     };
-    expect(JSON.parse(lines[1] ?? '')).toEqual({ ...body, hash: hashOf(body) });
-    expect(JSON.parse(lines[2] ?? '')).toMatchObject({ record: 2, before: hashOf(body) });
+    expect(JSON.parse(lines[1] ?? '')).toEqual({ ...body, hash: hashJson(body) });
+    expect(JSON.parse(lines[2] ?? '')).toMatchObject({ record: 2, before: hashJson(body) });
     expect(last).toMatch(/^[a-f0-9]{64}$/);
   });
   test('returns the records that were written', () => {
@@ -180,7 +180,7 @@ describe('checkBundle rejects', () => {
     expect(findProblem('x'.repeat(maxBundleLength))).toEqual([1, noHead]);
   });
   test('a wrong record number, even if all hashes are correct', () => {
-    const before = hashOf('baton-bundle/1');
+    const before = hashJson('baton-bundle/1');
     expect(findProblem(forgeBundle([{ record: 2, kind: 'event', content: {}, before }]))).toEqual([
       2,
       'it says that it is record 2',
@@ -204,7 +204,7 @@ describe('checkBundle rejects', () => {
     ['a hash that is too long', { hash: 'a'.repeat(65) }],
     ['a hash that begins otherwise', { hash: ` ${'a'.repeat(64)}` }],
   ])('a record with %s', (_, change) => {
-    const before = hashOf('baton-bundle/1');
+    const before = hashJson('baton-bundle/1');
     expect(
       findProblem(
         forgeBundle([{ record: 1, kind: 'event', content: {}, before, ...change }], {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { canonicalJson, hashOf } from '../../core/canonical.ts';
+import { canonicalJson, hashJson } from '../../core/canonical.ts';
 
 /**
  * The file format for the record of one incident: JSON Lines. Each line is canonical JSON, so a
@@ -63,10 +63,10 @@ const countKinds = (kinds: readonly string[]): Record<string, number> => {
 export const formatBundle = (
   records: readonly BundleRecord[],
 ): { readonly text: string; readonly last: string } => {
-  let last = hashOf(bundleFormat);
+  let last = hashJson(bundleFormat);
   const links = records.map(({ kind: recordKind, content }, index) => {
     const body = { record: index + 1, kind: recordKind, content, before: last };
-    last = hashOf(body);
+    last = hashJson(body);
     return canonicalJson({ ...body, hash: last });
   });
   const first = canonicalJson({
@@ -108,13 +108,13 @@ export const checkBundle = (text: string): BundleCheck => {
   if (!head) return invalid(1, `it is not a header of format ${bundleFormat}`);
   if (lines.pop() !== '') return invalid(null, 'its last line is cut off');
   const records: BundleRecord[] = [];
-  let last = hashOf(bundleFormat);
+  let last = hashJson(bundleFormat);
   for (const [index, line] of lines.entries()) {
     const lineNumber = index + 2;
     const link = parseCanonicalLine(linkSchema, line);
     if (!link) return invalid(lineNumber, 'it is not a record of this format');
     const { hash: recordedHash, ...body } = link;
-    if (hashOf(body) !== recordedHash)
+    if (hashJson(body) !== recordedHash)
       return invalid(lineNumber, 'its content does not match its hash');
     if (body.before !== last) {
       return invalid(

@@ -13,7 +13,7 @@ import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { createRecords } from '../../adapters/aws/records.ts';
 import type { Chains } from '../../chains/index.ts';
 import { defaultFilter } from '../../functions/console/fleet.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { validatorConfig, type ValidatorConfig } from '../../core/config/config.ts';
 import { getNoteShard, type SurveyNote } from '../../core/fleet/survey-notes.ts';
 import { maxPeeks, getReadDelayMs, getReportIntervalMs } from '../../core/guard/pace.ts';
@@ -192,7 +192,7 @@ const countingTable = (
     const [kind = '', validator = '', node = ''] = pk.split('#');
     if (kind === 'fleet') return { validators: [...fleet.keys()] };
     const config = fleet.get(validator);
-    if (config && kind === 'config') return { config, hash: hashOf(config) };
+    if (config && kind === 'config') return { config, hash: hashJson(config) };
     if (config && kind === 'lease') return leaseOf(config);
     if (config && kind === 'node') return reportOf(config, node, (looks += 1));
     if (kind === 'watcher') {

@@ -1,4 +1,4 @@
-import { answer } from '../approve.ts';
+import { submitDecision } from '../approve.ts';
 import type { Context } from '../shared/context.ts';
 import { BatonError } from '../../core/errors.ts';
 import { validatorId } from '../../core/safety/ids.ts';
@@ -49,7 +49,11 @@ export const answersOf = (
    */
   const untilCounted = async (context: Context, tries = 1): Promise<void> => {
     try {
-      await answer(context, validator, { answer: 'approve', purpose: 'attestation', statement });
+      await submitDecision(context, validator, {
+        answer: 'approve',
+        purpose: 'attestation',
+        statement,
+      });
     } catch (error) {
       if (!(error instanceof BatonError)) throw error;
       tell(`sam is not counted: ${error.message}`);
@@ -77,7 +81,7 @@ export const answersOf = (
     const yes =
       scenario.answer === 'approve' &&
       (options.ask === null || (await options.ask(record.sentence)));
-    await answer(context, validator, {
+    await submitDecision(context, validator, {
       answer: yes ? 'approve' : 'deny',
       purpose: 'approval',
       plan: record.planHash.slice(0, 12),

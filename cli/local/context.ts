@@ -13,7 +13,7 @@ import { Approvals } from '../../adapters/aws/approvals.ts';
 import { ApprovalsEndpoint } from '../../adapters/aws/approvals-endpoint.ts';
 import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
-import { StartsSeen } from '../../adapters/aws/hourly-limit.ts';
+import { LimitRecords } from '../../adapters/aws/hourly-limit.ts';
 import { getCallerArn } from '../../adapters/aws/identity.ts';
 import { Keys } from '../../adapters/aws/keys.ts';
 import { KmsKeys } from '../../adapters/aws/kms-key.ts';
@@ -62,7 +62,7 @@ export const contextFor = (
     table,
     lease: new LeaseStore(table),
     records: createRecords(table),
-    limits: new StartsSeen(table),
+    limits: new LimitRecords(table),
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),
     approvals: new Approvals(table),

@@ -101,7 +101,7 @@ const enrolAll = async (
   });
   for (const { wanted } of validators.filter((one) => one.wanted.custody === 'gate')) {
     for (const { name } of wanted.nodes) {
-      await gate(custodian, { verb: 'add', validator: wanted.id, node: name }, { yes: true });
+      await gate(custodian, { subcommand: 'add', validator: wanted.id, node: name }, { yes: true });
     }
   }
 };

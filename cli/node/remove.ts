@@ -1,5 +1,5 @@
 import { registry } from '../../chains/registry.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { checkValidator } from '../../core/config/check.ts';
 import { hasId } from '../../core/config/draft.ts';
 import { BatonError } from '../../core/errors.ts';
@@ -62,7 +62,7 @@ export const removeFromConfig = async (context: Context, entry: NodeEntry): Prom
     await requireStandby(context, entry);
   } catch (error) {
     // A failover chose this node just before the write.
-    await context.records.writeConfig(stored.config, { over: hashOf(config) });
+    await context.records.writeConfig(stored.config, { over: hashJson(config) });
     throw error;
   }
 };

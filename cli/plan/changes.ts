@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Vault } from '../../adapters/aws/vault.ts';
 import { registry } from '../../chains/registry.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { explainTiming } from '../../core/config/check-timing.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { parseValidatorsFile } from '../../core/config/validators-file.ts';
@@ -121,7 +121,7 @@ export const diffValidator = async (
   }
   if (stored) requireNoUnknownFields(stored.config);
   const storedHash = stored?.hash ?? null;
-  const ifEnrolled = storedHash === hashOf(config) ? 'unchanged' : 'change';
+  const ifEnrolled = storedHash === hashJson(config) ? 'unchanged' : 'change';
   const kind: ChangeKind = !(activeActive ? arbiter : lease) ? 'enrol' : ifEnrolled;
   const fields = stored ? diffFields(stored.config, config) : diffFromDefaults(config);
   const change: Change = {
@@ -165,7 +165,7 @@ export const diffText = async (
   return {
     changes: diffs.map(({ change }) => change),
     kept: fleet.filter((id) => !configs.some((config) => config.id === id)),
-    id: hashOf({
+    id: hashJson({
       file: createHash('sha256').update(text).digest('hex'),
       fleet,
       stored: diffs.map(({ fingerprint }) => fingerprint),

@@ -59,7 +59,7 @@ const registerGate = (program: Program, run: Run): void => {
     .action(
       run(async (context, subcommand, validator, node, options) => {
         const { gate } = await import('../gate.ts');
-        return gate(context, { verb: subcommand, validator, node }, options);
+        return gate(context, { subcommand, validator, node }, options);
       }),
     );
 };
@@ -71,7 +71,7 @@ const decide = async (
   validator: string,
   options: DecisionOptions,
 ): Promise<CommandResult> => {
-  const { answer } = await import('../approve.ts');
+  const { submitDecision: answer } = await import('../approve.ts');
   return answer(context, validator, options);
 };
 

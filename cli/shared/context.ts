@@ -7,7 +7,7 @@ import { executeRequest } from '../../adapters/aws/execute-request.ts';
 import { dynamo, ec2, kms, sfn, sns, ssm, sts } from '../../adapters/aws/clients.ts';
 import { FenceTester } from '../../adapters/aws/fence-tester.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
-import { StartsSeen } from '../../adapters/aws/hourly-limit.ts';
+import { LimitRecords } from '../../adapters/aws/hourly-limit.ts';
 import { getCallerArn } from '../../adapters/aws/identity.ts';
 import type { Table } from '../../adapters/aws/items.ts';
 import { Keys } from '../../adapters/aws/keys.ts';
@@ -49,7 +49,7 @@ export interface Context {
   readonly lease: LeaseStore;
   readonly records: Records;
   /** The hourly count of automatic failovers, by chain. */
-  readonly limits: StartsSeen;
+  readonly limits: LimitRecords;
   /** Active-active: the arbiter decides each signature, and only members may query it. */
   readonly arbiter: ArbiterStore;
   readonly members: MemberStore;
@@ -207,7 +207,7 @@ export const contextFromEnvironment = (output: Output): Context => {
       output.progress(`! ${message} ${String(error)}`);
     }),
     records: createRecords({ client, table }),
-    limits: new StartsSeen({ client, table }),
+    limits: new LimitRecords({ client, table }),
     arbiter: new ArbiterStore({ client, table }),
     members: new MemberStore({ client, table }),
     approvals: new Approvals({ client, table }),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { plan as planSchema, type Plan } from '../../core/failover/plan.ts';
 import { getPrincipalName } from '../../core/safety/approval.ts';
 import type { BundleRecord } from '../bundle/format.ts';
@@ -67,7 +67,7 @@ const checkPlan = (records: readonly BundleRecord[], recorded: RecordedPlan | un
       ? unknown(claim, 'It holds no plan: the execution ended before one was made.')
       : broken(claim, 'Its plan cannot be read.');
   }
-  if (hashOf(recorded.plan) !== recorded.planHash) {
+  if (hashJson(recorded.plan) !== recorded.planHash) {
     return broken(claim, 'The plan does not match its recorded hash.');
   }
   if (
@@ -97,7 +97,7 @@ const checkConfig = (
       'The configuration was changed after the plan was made: the bundle does not have the version that the plan used.',
     );
   }
-  return hashOf(stored['config']) === stored['hash']
+  return hashJson(stored['config']) === stored['hash']
     ? holds(claim, 'The configuration is the one that the plan was made with.')
     : broken(claim, 'The configuration does not match its recorded hash.');
 };

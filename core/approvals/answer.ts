@@ -12,7 +12,7 @@ import { executionName, validatorId } from '../safety/ids.ts';
 
 /** A prefix of a plan hash. Fewer than eight digits could match by chance. */
 export const planPrefixPattern = /^[a-f0-9]{8,64}$/;
-export const shownDigits = 12;
+export const planPrefixLength = 12;
 
 /**
  * The commands that approve or deny a request. The attest command includes no statement, so that an
@@ -23,7 +23,7 @@ export const getDecisionCommands = (
 ): { readonly yes: string; readonly no: string } =>
   record.purpose === 'approval'
     ? {
-        yes: `baton approve ${record.validator} --plan ${record.planHash.slice(0, shownDigits)}`,
+        yes: `baton approve ${record.validator} --plan ${record.planHash.slice(0, planPrefixLength)}`,
         no: `baton deny ${record.validator}`,
       }
     : {

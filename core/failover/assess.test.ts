@@ -11,7 +11,7 @@ import {
   run,
   t,
 } from '../../test/support/core.ts';
-import { hashOf } from '../canonical.ts';
+import { hashJson } from '../canonical.ts';
 import type { NodeReport } from '../safety/report.ts';
 import { epochMs } from '../safety/time.ts';
 import { assessRequest } from './assess.ts';
@@ -402,7 +402,7 @@ test('the complete plan', () => {
 test('another candidate gives another plan', () => {
   const found = assessRequest(base());
   if (found.decision !== 'proceed') throw new Error(found.code);
-  expect(hashOf({ ...found.plan, candidate: cedar })).not.toBe(found.planHash);
+  expect(hashJson({ ...found.plan, candidate: cedar })).not.toBe(found.planHash);
 });
 
 test('a dry run reports what would be done, and plans nothing', () => {

@@ -1,4 +1,4 @@
-import { hashOf } from '../canonical.ts';
+import { hashJson } from '../canonical.ts';
 import { nodeName } from '../config/config.ts';
 import type { NodeId } from '../safety/ids.ts';
 import type { Lease } from '../safety/lease.ts';
@@ -125,7 +125,7 @@ export const assessRequest = (input: AssessInput): Assessment => {
   return {
     decision: 'proceed',
     plan,
-    planHash: hashOf(plan),
+    planHash: hashJson(plan),
     approvalRequired,
     approvalSeconds: approvalSeconds(input),
     quarantineSeconds: Math.ceil(config.timing.quarantineMs / 1_000),

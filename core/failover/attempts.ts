@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { hashOf } from '../canonical.ts';
+import { hashJson } from '../canonical.ts';
 import { executionName, nodeId } from '../safety/ids.ts';
 import { oneLine } from '../safety/text.ts';
 import type { Plan } from './plan.ts';
@@ -63,7 +63,7 @@ export const hashPlanBasis = ({
   term,
   phase,
   config,
-}: Pick<Plan, 'term' | 'phase' | 'config'>): string => hashOf([term, phase, config]).slice(0, 16);
+}: Pick<Plan, 'term' | 'phase' | 'config'>): string => hashJson([term, phase, config]).slice(0, 16);
 
 /** The list is newest first. An update keeps an attempt's position, start time and requester. */
 export const upsertAttempt = (attempts: readonly Attempt[], update: Attempt): Attempt[] => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { canonicalJson, hashOf } from '../canonical.ts';
+import { canonicalJson, hashJson } from '../canonical.ts';
 
 describe('canonical JSON', () => {
   test.each<[unknown, string]>([
@@ -30,7 +30,7 @@ describe('canonical JSON', () => {
 
 test('the hash is SHA-256 of that text, in hex', () => {
   // sha256sum of {"a":1,"b":2}
-  expect(hashOf({ b: 2, a: 1 })).toBe(
+  expect(hashJson({ b: 2, a: 1 })).toBe(
     '43258cff783fe7036d8a43033f830adfc60ec037382473548ac742b888292777',
   );
 });

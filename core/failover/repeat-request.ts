@@ -1,4 +1,4 @@
-import { hashOf } from '../canonical.ts';
+import { hashJson } from '../canonical.ts';
 import { getPrincipalName, type WaitingRecord } from '../safety/approval.ts';
 import type { ExecutionName } from '../safety/ids.ts';
 import { type Attempt, hashPlanBasis } from './attempts.ts';
@@ -29,7 +29,7 @@ export const yieldsToPending = (
 
 /** Every watcher derives the same name for the repeat of an execution, so it starts only once. */
 export const getRepeatEpisode = (execution: ExecutionName): string =>
-  `again-${hashOf(execution).slice(0, 8)}`;
+  `again-${hashJson(execution).slice(0, 8)}`;
 
 export const isRepeat = (execution: string): boolean => /\.t\d+\.again-/.test(execution);
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { hashOf } from '../canonical.ts';
+import { hashJson } from '../canonical.ts';
 import { reportNotes } from '../guard/report-age.ts';
 
 /** What one survey stores for the next, and for every view of a validator. */
@@ -17,4 +17,4 @@ export type SurveyNote = z.infer<typeof surveyNote>;
  * The fleet's notes are sharded over sixteen items, because one write per validator would cost
  * several times as much.
  */
-export const getNoteShard = (validator: string): string => hashOf(validator).charAt(0);
+export const getNoteShard = (validator: string): string => hashJson(validator).charAt(0);

@@ -7,7 +7,7 @@ import type {
   PlainTextElement,
   SectionBlock,
 } from '@slack/types';
-import { getDecisionCommands, shownDigits, isPending } from '../approvals/answer.ts';
+import { getDecisionCommands, planPrefixLength, isPending } from '../approvals/answer.ts';
 import { utcTimestampPattern } from '../approvals/timestamps.ts';
 import { getPrincipalName, type Decision, type DisplayRecord } from '../safety/approval.ts';
 import type { EvidenceKind } from '../safety/evidence.ts';
@@ -112,7 +112,7 @@ const formatDecision =
 const buildConfirmDialog = (record: DisplayRecord, action: string): ConfirmationDialog => ({
   title: plainText(`${action} ${record.validator}?`, 100),
   text: plainText(
-    `Plan ${record.planHash.slice(0, shownDigits)}. ${record.sentence}`,
+    `Plan ${record.planHash.slice(0, planPrefixLength)}. ${record.sentence}`,
     maxConfirmLength,
   ),
   confirm: plainText(action, 30),
@@ -225,7 +225,7 @@ export const buildSlackMessage = (record: DisplayRecord, context: MessageContext
         type: 'context',
         elements: [
           markdownText(
-            `${requestedBy} · plan \`${record.planHash.slice(0, shownDigits)}\` · <${context.link}|${escapeSlackText(record.execution, 100)}>`,
+            `${requestedBy} · plan \`${record.planHash.slice(0, planPrefixLength)}\` · <${context.link}|${escapeSlackText(record.execution, 100)}>`,
           ),
         ],
       },

@@ -1,4 +1,4 @@
-import { hashOf } from '../canonical.ts';
+import { hashJson } from '../canonical.ts';
 import type { SurveyNote } from '../fleet/survey-notes.ts';
 import type { Notice } from '../approvals/notice.ts';
 import { commonCause, minGroupSize } from './fleet.ts';
@@ -68,7 +68,7 @@ const buildPage = (
   const { validator, chain } = status;
   const { concern } = finding;
   // Deterministic, so that a page that is resent after a lost note has the same key.
-  const page = hashOf([validator, concern, problems[concern]?.sinceMs]).slice(0, 32);
+  const page = hashJson([validator, concern, problems[concern]?.sinceMs]).slice(0, 32);
   const message = formatPage(status, finding);
   if (members.length === 1) {
     return {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { hashOf } from '../canonical.ts';
+import { hashJson } from '../canonical.ts';
 import type { ValidatorConfig } from '../config/config.ts';
 import type { ValidatorId } from '../safety/ids.ts';
 
@@ -131,7 +131,7 @@ export const planShards = (fleet: readonly ShardMember[], shards: number): Shard
     for (const member of members) assignments.set(member, { group, home });
   }
   return {
-    digest: hashOf([
+    digest: hashJson([
       shards,
       ...[...assignments].map(([validator, { group, home }]) => [validator, group, home]),
     ]).slice(0, 16),

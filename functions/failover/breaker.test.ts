@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import {
@@ -139,7 +139,7 @@ describe('a frozen fleet: no term is taken', () => {
     const world = failing();
     suspect(world, { kind: 'two-signers', validator: v });
     const input = await planned(world, manualTrip);
-    expect(hashOf(input.plan)).toBe(input.planHash);
+    expect(hashJson(input.plan)).toBe(input.planHash);
     expect(await call(world, takeTerm, input)).toMatchObject({ term: 2, holder: amber });
     const after = fenced();
     suspect(after, { kind: 'two-signers', validator: v });

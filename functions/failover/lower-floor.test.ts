@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { Plan, Cause } from '../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
 import {
@@ -109,7 +109,7 @@ const runReinstate = async (of: {
     purpose: 'approval',
     validator: v,
     execution: run('one'),
-    planHash: hashOf(plan),
+    planHash: hashJson(plan),
     requester: robin,
     approvers: [...plan.approval.approvers],
     quorum: 1,
@@ -123,7 +123,7 @@ const runReinstate = async (of: {
   world.approvals.set(record.id, record);
   const taken = await world.clock.run(
     takeTerm(
-      { plan, planHash: hashOf(plan), approvalId: record.id },
+      { plan, planHash: hashJson(plan), approvalId: record.id },
       world.deps(),
       never,
       remaining,

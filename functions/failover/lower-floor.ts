@@ -1,4 +1,4 @@
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import {
@@ -33,7 +33,7 @@ export const getApprovedLowering = async (
 ): Promise<LoweredWatermark | null> => {
   if (!plan?.lower) return null;
   const record = approvalId ? await deps.approvals.read(approvalId, signal) : undefined;
-  const verdict = checkApproval({ record, plan, planHash: hashOf(plan) });
+  const verdict = checkApproval({ record, plan, planHash: hashJson(plan) });
   const isForThisTerm =
     plan.validator === lease.validator &&
     plan.execution === lease.claim &&
@@ -46,7 +46,9 @@ export const getApprovedLowering = async (
     });
   }
   const current = planLowering(await readLoweringInput(deps, { config, lease }, signal));
-  return 'lower' in current && hashOf(current.lower) === hashOf(plan.lower) ? current.lower : null;
+  return 'lower' in current && hashJson(current.lower) === hashJson(plan.lower)
+    ? current.lower
+    : null;
 };
 
 /** Attaches the order that lowers the guard's watermark to the sealed key. */

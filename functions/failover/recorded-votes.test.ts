@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { evidenceKinds, type EvidenceKind } from '../../core/safety/evidence.ts';
 import type { NodeId } from '../../core/safety/ids.ts';
@@ -58,9 +58,9 @@ const take = async (world: FakeWorld, candidate: NodeId) => {
     candidate,
     accepts: world.config.policy.evidence,
     approval: { required: false, quorum: 1, approvers: ['role/approver'] },
-    config: hashOf(world.config),
+    config: hashJson(world.config),
   };
-  const input = { plan, planHash: hashOf(plan), approvalId: null };
+  const input = { plan, planHash: hashJson(plan), approvalId: null };
   await world.clock.run(takeTerm(input, world.deps(), never, remaining));
 };
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { parseAttestedNode } from '../../core/legacy-text.ts';
 import type { ApprovalRecord } from '../../core/safety/approval.ts';
@@ -23,7 +23,7 @@ const plan: Plan = {
   approval: { required: true, quorum: 1, approvers: ['slack/T0BATON/U0ALEX/alex'] },
   config: 'c'.repeat(64),
 };
-const planHash = hashOf(plan);
+const planHash = hashJson(plan);
 const token = 'task-token-7f3a';
 type Input = z.output<typeof contract.input>;
 const approval: Input = { purpose: 'approval', plan, planHash, seconds: 900, token };

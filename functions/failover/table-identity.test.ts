@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { attemptId } from '../../core/safety/ids.ts';
 import { takeTerm as takeTermWrite } from '../../core/safety/lease.ts';
@@ -61,13 +61,13 @@ const buildPlan = (world: FakeWorld): Plan => ({
   candidate: birch,
   accepts: world.config.policy.evidence,
   approval: { required: false, quorum: 1, approvers: ['role/approver'] },
-  config: hashOf(world.config),
+  config: hashJson(world.config),
 });
 const take = (world: FakeWorld) => {
   world.config = { ...world.config, policy: { ...world.config.policy, mode: 'auto' } };
   const plan = buildPlan(world);
   return takeTerm(
-    { plan, planHash: hashOf(plan), approvalId: null },
+    { plan, planHash: hashJson(plan), approvalId: null },
     world.deps(),
     never,
     () => 20_000,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
@@ -203,7 +203,12 @@ test('a failover never waits', async () => {
   const { world, asked } = await setUp();
   world.quietIn = [40_000];
   const plan: Plan = { ...asked.plan, kind: 'failover' };
-  const input = { ...asked, plan, planHash: hashOf(plan), quiet: { waitedMs: 0, notAfter: null } };
+  const input = {
+    ...asked,
+    plan,
+    planHash: hashJson(plan),
+    quiet: { waitedMs: 0, notAfter: null },
+  };
   expect(await world.clock.run(takeTerm(input, world.deps(), never, () => 100_000))).toMatchObject({
     state: 'taken',
     term: 2,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { Plan } from '../../core/failover/plan.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import {
@@ -275,7 +275,7 @@ describe('take-term', () => {
     const { world, input } = await setUp();
     const plan = { ...input.plan, approval: { ...input.plan.approval, required: false } };
     await expect(
-      call(world, takeTerm, { plan, planHash: hashOf(plan), approvalId: null }),
+      call(world, takeTerm, { plan, planHash: hashJson(plan), approvalId: null }),
     ).rejects.toMatchObject({ name: 'ApprovalInvalid' });
   });
   test('requires approval if the stack does, even when the policy does not', async () => {

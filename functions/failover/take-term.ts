@@ -1,4 +1,4 @@
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { mayFenceWhileFrozen } from '../../core/failover/breaker.ts';
@@ -61,7 +61,7 @@ const requireUnchangedPlan = async (
   signal: AbortSignal,
 ): Promise<ValidatorConfig> => {
   const retryCommand = `baton failover ${plan.validator}`;
-  if (hashOf(plan) !== planHash) {
+  if (hashJson(plan) !== planHash) {
     throw new BatonError(
       'PlanChanged',
       `the plan does not have the hash ${planHash.slice(0, 12)} that was approved`,

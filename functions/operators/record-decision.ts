@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { BatonError } from '../../core/errors.ts';
-import { isPending, shownDigits, type DecisionRequest } from '../../core/approvals/answer.ts';
+import { isPending, planPrefixLength, type DecisionRequest } from '../../core/approvals/answer.ts';
 import { countDecision, findDecisionRefusal } from '../../core/approvals/count-answer.ts';
 import {
   type ApprovalRecord,
@@ -61,7 +61,7 @@ const requireOpenRecord = async (
         },
       );
     }
-    const plan = record.planHash.slice(0, shownDigits);
+    const plan = record.planHash.slice(0, planPrefixLength);
     throw new BatonError(
       'PlanChanged',
       `plan ${request.plan} is not the pending plan, which is ${plan}`,

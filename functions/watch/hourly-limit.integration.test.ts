@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { chainLabel } from '../../core/config/config.ts';
 import { createOperatorStop, addSuspicion } from '../../core/failover/breaker.ts';
 import { hourMs, maxRefused } from '../../core/failover/hourly-limit.ts';
@@ -43,7 +43,7 @@ const createChain = (count: number, change: (world: FakeWorld) => void = () => u
     made.records.keepWatcher = async () => true;
     made.records.readConfig = async (id) => {
       const config = { ...world.config, id };
-      return { config, hash: hashOf(config) };
+      return { config, hash: hashJson(config) };
     };
     // Every holder's guard is alive and reports that it signs.
     made.records.readReport = async (validator, node) =>

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Chains } from '../../chains/index.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { validatorId, type ValidatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf, makeLease } from '../../test/support/core.ts';
@@ -41,7 +41,7 @@ const createHarness = (fleet: readonly ValidatorId[]) => {
   const figures: string[] = [];
   const failing = new Set(fleet.filter((_, index) => index % 100 === 0));
   const configs = new Map(fleet.map((id) => [id, { ...configOf(), id }]));
-  const hash = hashOf(configOf());
+  const hash = hashJson(configOf());
   const start = (
     of: { shard: number; shards: number },
     lastMs: number,

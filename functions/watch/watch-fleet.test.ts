@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Chains } from '../../chains/index.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { validatorId } from '../../core/safety/ids.ts';
 import { durationMs } from '../../core/safety/time.ts';
 import { configOf } from '../../test/support/core.ts';
@@ -21,7 +21,7 @@ const slowWorld = (slow: ReadonlySet<string>, takesMs: number) => {
   deps.records.readFleet = async () => fleet;
   deps.records.readConfig = async (id) => {
     const config = { ...configOf(), id };
-    return { config, hash: hashOf(config) };
+    return { config, hash: hashJson(config) };
   };
   const probe = deps.chains.probe.bind(deps.chains);
   const chains: Chains = {

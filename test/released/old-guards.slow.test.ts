@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { answer } from '../../cli/approve.ts';
+import { submitDecision } from '../../cli/approve.ts';
 import { failover } from '../../cli/failover/failover.ts';
 import { appendProtocols } from '../../core/guard/builds.ts';
 import { executionName, validatorId } from '../../core/safety/ids.ts';
@@ -107,7 +107,7 @@ describe.each(releases)('guards of %s', (release) => {
       const ended = await until(systemClock, 60_000, 'the end of the switchover', async () => {
         const waits = await context.approvals.waiting(id);
         if (waits?.state === 'pending') {
-          await answer(contextOf('approver'), validator, {
+          await submitDecision(contextOf('approver'), validator, {
             answer: 'approve',
             purpose: 'approval',
             plan: waits.planHash,

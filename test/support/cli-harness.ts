@@ -9,7 +9,7 @@ import { AlertTests } from '../../adapters/aws/alert-test.ts';
 import { Approvals } from '../../adapters/aws/approvals.ts';
 import { ArbiterStore } from '../../adapters/aws/arbiter.ts';
 import { FenceTests } from '../../adapters/aws/fence-tests.ts';
-import { StartsSeen } from '../../adapters/aws/hourly-limit.ts';
+import { LimitRecords } from '../../adapters/aws/hourly-limit.ts';
 import { KmsKeys } from '../../adapters/aws/kms-key.ts';
 import { LeaseStore } from '../../adapters/aws/lease.ts';
 import { MemberStore } from '../../adapters/aws/members.ts';
@@ -122,7 +122,7 @@ export const createTestContext = (output: Output): Context => {
     table,
     lease: new LeaseStore(table),
     records: createRecords(table),
-    limits: new StartsSeen(table),
+    limits: new LimitRecords(table),
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),
     approvals,

@@ -6,7 +6,7 @@ import type { TableSafety } from '../../adapters/aws/table.ts';
 import type { VoteLog } from '../../adapters/aws/vote-log.ts';
 import type { WatchRecord } from '../../adapters/aws/watch-records.ts';
 import type { ExecutionSummary, Execution, WorkflowEvent } from '../../adapters/aws/workflow.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import type { ValidatorConfig } from '../../core/config/config.ts';
 import { BatonError } from '../../core/errors.ts';
 import { addSuspicion, type BreakerRecord } from '../../core/failover/breaker.ts';
@@ -184,7 +184,7 @@ export class FakeWorld {
       journal: this.journal.make(this.#up.bind(this)),
       readConfig: async () => {
         this.#up('config');
-        return { config: this.config, hash: hashOf(this.config) };
+        return { config: this.config, hash: hashJson(this.config) };
       },
       readReport: async (_, node) => {
         this.#up('reports');

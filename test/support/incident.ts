@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import { Approvals } from '../../adapters/aws/approvals.ts';
 import type { FullEvent } from '../../adapters/aws/workflow.ts';
 import { checkBundle, type BundleRecord } from '../../cli/bundle/format.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { putPendingApproval } from './fake-approvals.ts';
 import { baton, client, dir, enrolled, executions, hub, records } from './cli-harness.ts';
 import { alex, amber, birch, recordOf, robin, run } from './core.ts';
@@ -21,7 +21,7 @@ export const atMs = 1_700_000_000_000;
  * outputs.
  */
 const makeHistory = (plan: Record<string, unknown>): FullEvent[] => {
-  const planHash = hashOf(plan);
+  const planHash = hashJson(plan);
   const id = 'a'.repeat(32);
   const driven = { validator: 'hub-1', term: 2, claim: name };
   const approval = { answer: 'approved', approvalId: id, by: [alex], sentence: 'Approved.' };
@@ -183,7 +183,7 @@ export const seedIncident = async (of: Record<string, unknown> = {}): Promise<vo
   });
   const record = recordOf({
     execution: name,
-    planHash: hashOf(plan),
+    planHash: hashJson(plan),
     state: 'pending',
     token,
     createdAtMs: atMs,

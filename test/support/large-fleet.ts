@@ -1,6 +1,6 @@
 import type { Item } from '../../adapters/aws/batch.ts';
 import { keyOf, toItem } from '../../adapters/aws/items.ts';
-import { hashOf } from '../../core/canonical.ts';
+import { hashJson } from '../../core/canonical.ts';
 import { getNoteShard } from '../../core/fleet/survey-notes.ts';
 import type { ValidatorId } from '../../core/safety/ids.ts';
 import { makeOutage } from './console.ts';
@@ -19,8 +19,8 @@ export const makeLargeFleet = (count: number, nowMs: number): Map<string, Item> 
   put(keyOf.watcher('home'), { owner: 'w', generation: 1, round: 1, atMs: nowMs });
   for (const validator of validators) {
     const config = { ...common, id: validator };
-    const id = hashOf(validator).slice(0, 32);
-    put(keyOf.config(validator), { config, hash: hashOf(config) });
+    const id = hashJson(validator).slice(0, 32);
+    put(keyOf.config(validator), { config, hash: hashJson(config) });
     put(keyOf.lease(validator), makeLease({ validator }));
     put(keyOf.approvals(validator), { open: id });
     put(keyOf.approval(id), recordOf({ id, validator, state: 'approved', expiresAtMs: 1 }));

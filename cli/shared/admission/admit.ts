@@ -1,6 +1,6 @@
 import type { Vault } from '../../../adapters/aws/vault.ts';
 import { getChain } from '../../../chains/registry.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import { toRecordedVotes } from '../../../core/safety/recorded-votes.ts';
@@ -76,7 +76,7 @@ const findAdmittedConfig = async (
   const matchesSealedKey = (config: ValidatorConfig): boolean =>
     getChain(config).getPublicKey(config.chain) === sealed?.publicKey;
   if (matchesSealedKey(stored)) return stored;
-  const before = await records.past.readPrevious(stored.id, hashOf(stored));
+  const before = await records.past.readPrevious(stored.id, hashJson(stored));
   return before && matchesSealedKey(before) ? before : stored;
 };
 

@@ -1,7 +1,7 @@
 import { KeyClaims, type KeyClaim } from '../../../adapters/aws/key-claims.ts';
 import { isExported, type Retirement } from '../../../adapters/aws/past-configs.ts';
 import { getChain } from '../../../chains/registry.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { BatonError } from '../../../core/errors.ts';
 import type { ValidatorId } from '../../../core/safety/ids.ts';
@@ -91,7 +91,7 @@ export const indexKeys = async (context: OwnerContext): Promise<KeyIndex> => {
       });
     }
     add(current, id, owner.keys);
-    const before = await context.records.past.readPrevious(id, hashOf(owner.config));
+    const before = await context.records.past.readPrevious(id, hashJson(owner.config));
     if (before) add(previous, id, listKeys(before));
   });
   return { current, previous };

@@ -6,7 +6,7 @@ import { Power } from '../../../adapters/aws/power.ts';
 import { PowerSightings } from '../../../adapters/aws/power-sightings.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
 import { Command } from '../../../adapters/aws/ssm-command.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import { fenceTest } from '../../../functions/drills/fence-test.ts';
 import { WebhookSwitch, webhookPowerSecret } from '../../../adapters/power/webhook.ts';
 import { randomHex, systemClock } from '../../../adapters/os/clock.ts';
@@ -39,7 +39,7 @@ export const recordFenceCalls = async (onCall: OnCall): Promise<void> => {
     keyOf.config(config.id),
     toItem({
       config: JSON.parse(JSON.stringify(config)) as object,
-      hash: hashOf(config),
+      hash: hashJson(config),
       pk: keyOf.config(config.id),
     }),
   );

@@ -12,7 +12,7 @@ import { ApprovalsEndpoint } from '../../../adapters/aws/approvals-endpoint.ts';
 import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { FenceTester } from '../../../adapters/aws/fence-tester.ts';
 import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
-import { StartsSeen } from '../../../adapters/aws/hourly-limit.ts';
+import { LimitRecords } from '../../../adapters/aws/hourly-limit.ts';
 import { keyOf, toItem } from '../../../adapters/aws/items.ts';
 import { Keys } from '../../../adapters/aws/keys.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
@@ -25,7 +25,7 @@ import { unobservable } from '../../../chains/probe.ts';
 import { adoptTable } from '../../../cli/adopt-table/adopt-table.ts';
 import { alertTest } from '../../../cli/alert-test.ts';
 import { apply } from '../../../cli/apply/apply.ts';
-import { answer } from '../../../cli/approve.ts';
+import { submitDecision } from '../../../cli/approve.ts';
 import { breaker } from '../../../cli/breaker/breaker.ts';
 import { bundle } from '../../../cli/bundle/bundle.ts';
 import { doctor } from '../../../cli/doctor/doctor.ts';
@@ -171,7 +171,7 @@ const buildContext = (world: World, onCall: OnCall, arn: string): Context => {
     table,
     lease: new LeaseStore(table),
     records: createRecords(table),
-    limits: new StartsSeen(table),
+    limits: new LimitRecords(table),
     arbiter: new ArbiterStore(table),
     members: new MemberStore(table),
     approvals: new Approvals(table),
@@ -351,7 +351,7 @@ export const recordOperatorCalls = async (
     credentials,
   });
   const approver: Context = { ...buildContext(world, onCall, alex), answers };
-  await answer(approver, validator, { answer: 'approve', purpose: 'approval' });
+  await submitDecision(approver, validator, { answer: 'approve', purpose: 'approval' });
   await answers.request({ want: 'tell-stop' });
   close();
   for (const context of [approver, buildContext(world, onCall, custodian)]) {

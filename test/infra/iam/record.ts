@@ -1,5 +1,5 @@
 import { keyOf, toItem } from '../../../adapters/aws/items.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import { keysIn, type Call, type OnCall } from '../../safety/sim/clients.ts';
 import { functionNames } from '../../safety/sim/lambda.ts';
 import { live } from '../../safety/sim/life.ts';
@@ -306,7 +306,7 @@ const recordDrill = async (onCall: OnCall): Promise<void> => {
   const pk = keyOf.config(config.id);
   world.table.items.set(
     pk,
-    toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashOf(config), pk }),
+    toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashJson(config), pk }),
   );
   // An earlier, answered approval and then the drill's own, so that it reads both an approval and
   // the lease's claim.

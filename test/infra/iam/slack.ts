@@ -8,7 +8,7 @@ import { SlackThreads } from '../../../adapters/aws/slack-threads.ts';
 import { TaskAnswers, TaskQuestions } from '../../../adapters/aws/task-tokens.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
 import { chains } from '../../../chains/index.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import { announce as contract } from '../../../functions/contract.ts';
 import { requestApproval } from '../../../functions/failover/request-approval.ts';
@@ -115,7 +115,7 @@ export const recordSlackCalls = async (onCall: OnCall): Promise<void> => {
   const fakeSlack = new SlackStandIn();
   await fakeSlack.start();
   const api = `${fakeSlack.url}/api`;
-  const planHash = hashOf(plan);
+  const planHash = hashJson(plan);
   const request = {
     purpose: 'approval',
     plan,

@@ -5,7 +5,7 @@ import { afterEach, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { cloudContext } from '../../../cli/local/context.ts';
 import { apply } from '../../../cli/apply/apply.ts';
-import { answer } from '../../../cli/approve.ts';
+import { submitDecision } from '../../../cli/approve.ts';
 import { runChecks } from '../../../cli/doctor/doctor.ts';
 import { failover } from '../../../cli/failover/failover.ts';
 import { seal } from '../../../cli/seal/seal.ts';
@@ -201,7 +201,11 @@ const startFleet = async (kind: 'ticker' | 'cometbft', nodes: Node[]) => {
           open.purpose === 'approval'
             ? { plan: open.planHash }
             : { statement: 'I have pulled the plug of cedar, and seen it dark.' };
-        await answer(approver, validator, { answer: 'approve', purpose: open.purpose, ...output });
+        await submitDecision(approver, validator, {
+          answer: 'approve',
+          purpose: open.purpose,
+          ...output,
+        });
       }
       if ((await requester.lease.read(validator))?.holder === to.id) onHeld();
       const found = await requester.workflow.describe(executionName.parse(json['execution']));

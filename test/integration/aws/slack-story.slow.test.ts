@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import type { ApprovalRecord } from '../../../core/safety/approval.ts';
 import { announce as announceContract } from '../../../functions/contract.ts';
@@ -57,7 +57,7 @@ afterEach(() => gateway.close());
 const requestDecision = async (
   purpose: 'approval' | 'attestation' = 'approval',
 ): Promise<string> => {
-  const asked = { plan, planHash: hashOf(plan), seconds: 900, token: `task-token-${purpose}` };
+  const asked = { plan, planHash: hashJson(plan), seconds: 900, token: `task-token-${purpose}` };
   const input =
     purpose === 'approval'
       ? ({ purpose, ...asked } as const)

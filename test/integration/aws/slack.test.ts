@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Slack } from '../../../adapters/aws/slack.ts';
 import { SlackParameter } from '../../../adapters/aws/slack-settings.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import { slack as contract } from '../../../functions/contract.ts';
 import { requestApproval } from '../../../functions/failover/request-approval.ts';
@@ -107,7 +107,7 @@ beforeEach(async () => {
     throttle: { perSecond: 100, burst: 100 },
   });
   await requestApproval(
-    { purpose: 'approval', plan, planHash: hashOf(plan), seconds: 900, token: 'task-token' },
+    { purpose: 'approval', plan, planHash: hashJson(plan), seconds: 900, token: 'task-token' },
     deps,
     never,
     () => 10_000,

@@ -438,7 +438,7 @@ describe('gate add', () => {
     const chains = { ...seen.chains, hasSignedAbove: async () => signedAbove };
     const result = await gate(
       { ...seen, chains },
-      { verb: 'add', validator: hub, node: 'amber' },
+      { subcommand: 'add', validator: hub, node: 'amber' },
       { yes: true },
     ).then(
       () => 'ok',

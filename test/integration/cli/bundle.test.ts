@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { buildProgram } from '../../../cli/baton.ts';
 import { formatBundle, type BundleRecord } from '../../../cli/bundle/format.ts';
 import { createOutput } from '../../../cli/shared/output.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import {
   baton,
   createTestContext,
@@ -55,7 +55,7 @@ describe('bundle', () => {
       kind: 'switchover',
       cause: { by: robin },
     });
-    expect(findRecords(all, 'plan')[0]).toMatchObject({ planHash: hashOf(await makePlan()) });
+    expect(findRecords(all, 'plan')[0]).toMatchObject({ planHash: hashJson(await makePlan()) });
     expect(findRecords(all, 'config')[0]).toMatchObject({
       hash: (await records().readConfig(hub))?.hash,
     });

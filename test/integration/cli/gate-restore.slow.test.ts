@@ -180,7 +180,7 @@ const startFixture = async (label: string) => {
 };
 
 const add = (operator: Context, node: string) =>
-  gate(operator, { verb: 'add', validator: hub, node }, { yes: true });
+  gate(operator, { subcommand: 'add', validator: hub, node }, { yes: true });
 
 const untilSigning = ({ records }: Context, node: NodeId) =>
   vi.waitUntil(async () => (await records.readReport(hub, node))?.signing, waitOptions);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { checkClaims } from '../../../cli/verify-bundle/claims.ts';
 import { checkBundle } from '../../../cli/bundle/format.ts';
-import { answer } from '../../../cli/approve.ts';
+import { submitDecision } from '../../../cli/approve.ts';
 import { bundle } from '../../../cli/bundle/bundle.ts';
 import { failover } from '../../../cli/failover/failover.ts';
 import { validatorId } from '../../../core/safety/ids.ts';
@@ -42,7 +42,7 @@ test('a standby that cannot start gives the key back, and the bundle contains bo
   const moving = failover(requester, drill, { kind: 'switchover', reason: 'Upgrade.', wait: true });
   for (const move of ['Stop amber, then let birch', 'Stop birch, then let amber']) {
     await until(async () => (await approver.approvals.waiting(drill))?.sentence.startsWith(move));
-    await answer(approver, drill, { answer: 'approve', purpose: 'approval' });
+    await submitDecision(approver, drill, { answer: 'approve', purpose: 'approval' });
   }
   const { lines, json } = await moving;
   expect(lines.slice(0, 2)).toEqual([

@@ -7,7 +7,7 @@ import { cloudContext } from '../../../cli/local/context.ts';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { keyOf, readItem } from '../../../adapters/aws/items.ts';
 import { findApprovalIds } from '../../../cli/bundle/records.ts';
-import { answer } from '../../../cli/approve.ts';
+import { submitDecision } from '../../../cli/approve.ts';
 import { bundle } from '../../../cli/bundle/bundle.ts';
 import { drillReal } from '../../../cli/drill/real.ts';
 import { report } from '../../../cli/report/report.ts';
@@ -63,7 +63,7 @@ const waitUntilHealthy = async (): Promise<void> => {
 const approveAll = async (signal: AbortSignal): Promise<void> => {
   const approver = world.contextOf('approver');
   while (!signal.aborted) {
-    await answer(approver, validator, { answer: 'approve', purpose: 'approval' }).catch(
+    await submitDecision(approver, validator, { answer: 'approve', purpose: 'approval' }).catch(
       () => undefined,
     );
     await systemClock.sleep(durationMs(500), signal).catch(() => undefined);

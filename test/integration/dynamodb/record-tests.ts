@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Approvals } from '../../../adapters/aws/approvals.ts';
 import { createRecords } from '../../../adapters/aws/records.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import { validatorConfig } from '../../../core/config/config.ts';
 import { findFreeze } from '../../../core/failover/breaker.ts';
 import type { Decision } from '../../../core/safety/approval.ts';
@@ -137,7 +137,7 @@ const configTests = (getHarness: () => TableHarness): void => {
     const config = validatorConfig.parse({ ...configOf(), id: newValidatorId() });
     expect(await records.readConfig(config.id)).toBeUndefined();
     await records.writeConfig(config);
-    expect(await records.readConfig(config.id)).toEqual({ config, hash: hashOf(config) });
+    expect(await records.readConfig(config.id)).toEqual({ config, hash: hashJson(config) });
   });
   test('a configuration that does not match its hash is rejected, because a plan binds to that hash', async () => {
     const records = createRecords(getHarness());
@@ -145,7 +145,7 @@ const configTests = (getHarness: () => TableHarness): void => {
     const policy = { ...config.policy, evidence: [...config.policy.evidence, 'lapsed'] };
     await putRaw(getHarness(), `config#${config.id}`, {
       config: { ...config, policy },
-      hash: hashOf(config),
+      hash: hashJson(config),
     });
     await expect(records.readConfig(config.id)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
@@ -153,7 +153,7 @@ const configTests = (getHarness: () => TableHarness): void => {
     const records = createRecords(getHarness());
     const config = validatorConfig.parse({ ...configOf(), id: newValidatorId() });
     const other = newValidatorId();
-    await putRaw(getHarness(), `config#${other}`, { config, hash: hashOf(config) });
+    await putRaw(getHarness(), `config#${other}`, { config, hash: hashJson(config) });
     await expect(records.readConfig(other)).rejects.toMatchObject({ code: 'LeaseInvalid' });
   });
   test('the fleet only grows, and no concurrent addition is lost', async () => {

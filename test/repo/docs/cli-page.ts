@@ -8,15 +8,18 @@ import {
   type ErrorReason,
 } from '../../../core/errors.ts';
 
-/**
- * docs/cli.md: every command with its options, as the program itself knows them. `npm run schema`
- * writes it.
- */
+/** Renders docs/cli.md from the program's command definitions. `npm run schema` writes it. */
 
-const sentenceOf = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+const toSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
 /** Only `--help` shows the lines of a description after the first. */
-const itemOf = ({ flags, description, mandatory, defaultValue, argChoices }: Option): string => {
+const formatOption = ({
+  flags,
+  description,
+  mandatory,
+  defaultValue,
+  argChoices,
+}: Option): string => {
   const parts = [`- \`${flags}\`: ${description.split('\n')[0] ?? ''}.`];
   if (argChoices) parts.push(`Values: ${argChoices.map((one) => `\`${one}\``).join(', ')}.`);
   if (typeof defaultValue === 'string') parts.push(`Default: \`${defaultValue}\`.`);
@@ -26,36 +29,36 @@ const itemOf = ({ flags, description, mandatory, defaultValue, argChoices }: Opt
 
 const isYes = ({ long }: Option): boolean => long === '--yes';
 
-const optionsOf = (command: CommandUnknownOpts): string[] => {
-  const items = command.options.filter((one) => !one.hidden && !isYes(one)).map(itemOf);
+const formatOptions = (command: CommandUnknownOpts): string[] => {
+  const items = command.options.filter((one) => !one.hidden && !isYes(one)).map(formatOption);
   return items.length === 0 ? [] : ['', ...items];
 };
 
-const examplesOf = (command: CommandUnknownOpts): string[] => {
+const formatExamples = (command: CommandUnknownOpts): string[] => {
   const lines = examples[command.name()] ?? [];
   return lines.length === 0 ? [] : ['', '```sh', ...lines, '```'];
 };
 
-const sectionOf = (command: CommandUnknownOpts): string => {
+const formatSection = (command: CommandUnknownOpts): string => {
   const usage = command.usage().replace('[options]', '').trim();
   const heading = `baton ${command.name()} ${usage}`.trim();
   const yes = command.options.some(isYes) ? ' Accepts `--yes`.' : '';
   return [
     `### \`${heading}\``,
     '',
-    `${sentenceOf(command.description())}${yes}`,
-    ...optionsOf(command),
-    ...examplesOf(command),
+    `${toSentence(command.description())}${yes}`,
+    ...formatOptions(command),
+    ...formatExamples(command),
   ].join('\n');
 };
 
-/** What stands after the commands in `baton --help`. */
-const exitCodesIn = (help: string): string[] =>
+/** The exit codes that follow the commands in `baton --help`. */
+const extractExitCodes = (help: string): string[] =>
   [...help.matchAll(/^ {2}(\d+) {2}(.+)$/gm)].map(([, code, about]) => `| ${code} | ${about} |`);
 
 type Describe = (name: ErrorCode | ErrorReason) => string;
 
-const byExitCode = (describe: Describe): string[] =>
+const formatFailures = (describe: Describe): string[] =>
   [...new Set(errorCodes.map(toExitCode))]
     .sort((a, b) => a - b)
     .flatMap((exitCode) => [
@@ -68,7 +71,11 @@ const byExitCode = (describe: Describe): string[] =>
     ]);
 
 /** @param help what `baton --help` prints. */
-export const cliPage = (program: CommandUnknownOpts, help: string, describe: Describe): string =>
+export const renderCliPage = (
+  program: CommandUnknownOpts,
+  help: string,
+  describe: Describe,
+): string =>
   [
     '# The command line',
     '',
@@ -77,7 +84,7 @@ export const cliPage = (program: CommandUnknownOpts, help: string, describe: Des
     'For completion, add `eval "$(baton completion bash)"` to `~/.bashrc`.',
     '',
     'Where a command accepts `--yes`, that option skips the confirmation. Every command accepts these options:',
-    ...optionsOf(program),
+    ...formatOptions(program),
     '',
     'Baton reads the outputs of its stack from CloudFormation.',
     '`--stack` takes precedence, then the variables below, then `BATON_STACK`, then the stack `baton`.',
@@ -91,18 +98,18 @@ export const cliPage = (program: CommandUnknownOpts, help: string, describe: Des
     '',
     '## Commands',
     '',
-    ...program.commands.flatMap((command) => [sectionOf(command), '']),
+    ...program.commands.flatMap((command) => [formatSection(command), '']),
     '## Exit codes',
     '',
     '| Code | Meaning |',
     '|---|---|',
-    ...exitCodesIn(help),
+    ...extractExitCodes(help),
     '',
     '## Failures',
     '',
     'Each failure has a stable code, a message and a next step. With `--json` they are in `error`. New versions add codes but never rename them.',
     '',
-    ...byExitCode(describe),
+    ...formatFailures(describe),
     '### Reasons',
     '',
     'Where one code covers several situations, `error.reason` tells them apart. It does not affect the exit code.',

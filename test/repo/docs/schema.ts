@@ -7,13 +7,15 @@ import { z } from 'zod';
 import { validatorsFile } from '../../../chains/registry.ts';
 import { buildProgram } from '../../../cli/baton.ts';
 import { cliJson } from '../../../cli/json/index.ts';
-import { cliPage } from './cli-page.ts';
+import { renderCliPage } from './cli-page.ts';
 
 /**
- * `npm run schema` writes docs/validators.schema.json: what an editor may know of validators.yaml.
- * Generated from the schema that reads the file, with its comments as descriptions. It knows
- * nothing of what stands between two fields: `baton apply` judges those. And docs/cli.schema.json:
- * what `--json` prints, by command. And docs/cli.md: every command and its options.
+ * `npm run schema` writes three files:
+ * - docs/validators.schema.json, for editors. It is generated from the schema that parses
+ * validators.yaml, with its comments as descriptions. Rules across fields are left to `baton
+ * apply`.
+ * - docs/cli.schema.json: what `--json` prints, by command.
+ * - docs/cli.md: every command and its options.
  */
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -29,8 +31,8 @@ interface Json {
   format?: string;
 }
 
-/** Comments of the properties of each constant of a file, by `constant.property.property`. */
-const commentsOf = (file: string): Map<string, string> => {
+/** The comments on the properties of a file's constants, by `constant.property.property`. */
+const collectComments = (file: string): Map<string, string> => {
   const found = new Map<string, string>();
   const visit = (node: ts.Node, path: readonly string[]): void => {
     const named =
@@ -68,10 +70,10 @@ const describeAll = (
   }
 };
 
-const formatted = async (json: object): Promise<string> =>
+const formatJson = async (json: object): Promise<string> =>
   format(JSON.stringify(json), { ...(await resolveConfig(schemaFile)), parser: 'json' });
 
-/** Fields may be added: who reads what an older version described must not refuse them. */
+/** Allows additional properties, so that a consumer of an older schema accepts newer output. */
 export const cliText = (): Promise<string> => {
   const json = z.toJSONSchema(z.object(cliJson).partial(), {
     io: 'output',
@@ -81,32 +83,31 @@ export const cliText = (): Promise<string> => {
   });
   const description =
     'properties.COMMAND describes what `baton COMMAND --json` prints, properties.error what each prints instead when it fails: there `error` is an object.';
-  return formatted({ title: 'The output of baton --json', description, ...json });
+  return formatJson({ title: 'The output of baton --json', description, ...json });
 };
 
-/** The schema as text, as it is to stand in the file. */
 export const schemaText = async (): Promise<string> => {
   const json = z.toJSONSchema(validatorsFile, {
     io: 'input',
-    // Zod's own names of formats mean nothing to an editor; their patterns stay.
+    // Editors do not know Zod's format names. The patterns remain.
     override: ({ jsonSchema }) => {
       if (jsonSchema.format !== undefined && jsonSchema.format !== 'uri') delete jsonSchema.format;
     },
   }) as Json;
-  const one = json.properties?.['validators']?.items;
+  const validatorSchema = json.properties?.['validators']?.items;
   const comments = new Map([
-    ...commentsOf('core/config/config.ts'),
-    ...commentsOf('core/safety/timing.ts'),
+    ...collectComments('core/config/config.ts'),
+    ...collectComments('core/safety/timing.ts'),
   ]);
-  const of = one?.properties ?? {};
-  describeAll(one, 'validatorConfig', comments);
-  describeAll(of['nodes']?.items, 'node', comments);
-  describeAll(of['policy'], 'policy', comments);
-  describeAll(of['timing'], 'timing', comments);
-  return formatted({ title: 'validators.yaml of Baton', ...json });
+  const fields = validatorSchema?.properties ?? {};
+  describeAll(validatorSchema, 'validatorConfig', comments);
+  describeAll(fields['nodes']?.items, 'node', comments);
+  describeAll(fields['policy'], 'policy', comments);
+  describeAll(fields['timing'], 'timing', comments);
+  return formatJson({ title: 'validators.yaml of Baton', ...json });
 };
 
-/** The whole program, of which no command can be run; what is mistyped throws. */
+/** The full command tree, for parsing only: no command can connect, and a usage error throws. */
 export const wholeProgram = (): Command => {
   const program = buildProgram(() => {
     throw new Error('no command is run here');
@@ -128,12 +129,11 @@ const describeError = (name: string): string => {
   return comment.replaceAll(/\n +\*/g, '').trim();
 };
 
-/** The reference of commands as text, as it is to stand in the file. */
 export const cliPageText = (): string => {
   const program = wholeProgram();
   let help = '';
   program.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
-  return cliPage(program, help, describeError);
+  return renderCliPage(program, help, describeError);
 };
 
 if (import.meta.main) {

@@ -1,4 +1,4 @@
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import type { Plan } from '../../../core/failover/plan.ts';
 import { countDecision } from '../../../core/approvals/count-answer.ts';
 import {
@@ -98,7 +98,7 @@ const recordFor = (plan: Plan, index: number, scope: ApprovalScope): ApprovalRec
   recordOf({
     id: String(index).repeat(32),
     execution: plan.execution,
-    planHash: hashOf(plan),
+    planHash: hashJson(plan),
     requester: plan.cause.by,
     approvers: asked,
     quorum: scope.quorum,
@@ -212,7 +212,7 @@ const wrongTake = (
   if (record.decisions.some((one) => one.answer === 'deny')) {
     return 'A term was taken on a plan that a person denied.';
   }
-  if (record.execution !== plan.execution || record.planHash !== hashOf(plan)) {
+  if (record.execution !== plan.execution || record.planHash !== hashJson(plan)) {
     return 'A term was taken with the approval of another plan.';
   }
   return world.used.includes(index) ? 'An approval was used twice.' : null;
@@ -224,7 +224,7 @@ const takeSteps = (world: World, scope: ApprovalScope): Step<World>[] => {
     if (plan === null || plan.config !== configs[world.changed ? 1 : 0]) continue;
     for (const [index, record] of world.records.entries()) {
       if (record === null) continue;
-      const verdict = checkApproval({ record, plan, planHash: hashOf(plan) });
+      const verdict = checkApproval({ record, plan, planHash: hashJson(plan) });
       if (scope.broken === 'blind' ? record.state !== 'approved' : !verdict.ok) continue;
       const by = {
         claim: plan.execution,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { keyOf, toItem } from '../../../adapters/aws/items.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import { amber, birch } from '../../support/core.ts';
 import { scenarioNamed } from './scenarios.ts';
 import { World } from './world.ts';
@@ -23,7 +23,7 @@ const worldWith = (seed: number): World => {
   const pk = keyOf.config(config.id);
   world.table.items.set(
     pk,
-    toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashOf(config), pk }),
+    toItem({ config: JSON.parse(JSON.stringify(config)) as object, hash: hashJson(config), pk }),
   );
   return world;
 };

@@ -4,7 +4,7 @@ import { keyOf } from '../../../adapters/aws/items.ts';
 import type { ValidatorConfig } from '../../../core/config/config.ts';
 import { attemptId, validatorId } from '../../../core/safety/ids.ts';
 import { applyWrite, enrol } from '../../../core/safety/lease.ts';
-import { hashOf } from '../../../core/canonical.ts';
+import { hashJson } from '../../../core/canonical.ts';
 import type { LocalKms } from '../../../local/aws/kms.ts';
 import { rootArn } from '../../../local/aws/server.ts';
 import { amber, proof, t } from '../../support/core.ts';
@@ -41,7 +41,7 @@ export const enrolIn = (table: Table, config: ValidatorConfig, kms: LocalKms): v
     table.set(marshall({ ...value, pk }, { removeUndefinedValues: true }), 'setup');
   };
   put(keyOf.vault(validator), { box, dataKey: kms.encrypt(dataKey, { validator }), publicKey });
-  put(keyOf.config(validator), { config, hash: hashOf(config) });
+  put(keyOf.config(validator), { config, hash: hashJson(config) });
   put(keyOf.fleet(), { validators: [validator] });
   const context = { validator, node: amber, term: '1' };
   const principal = config.nodes.find(({ id }) => id === amber)?.principal;

@@ -1,5 +1,5 @@
 import { createRecords } from '../../../adapters/aws/records.ts';
-import { answer } from '../../../cli/approve.ts';
+import { submitDecision } from '../../../cli/approve.ts';
 import { readmit } from '../../../cli/readmit.ts';
 import { AlertTests } from '../../../adapters/aws/alert-test.ts';
 import { FenceTests } from '../../../adapters/aws/fence-tests.ts';
@@ -9,7 +9,7 @@ import { ArbiterStore } from '../../../adapters/aws/arbiter.ts';
 import { LeaseStore } from '../../../adapters/aws/lease.ts';
 import { MemberStore } from '../../../adapters/aws/members.ts';
 import { Notify } from '../../../adapters/aws/notify.ts';
-import { StartsSeen } from '../../../adapters/aws/hourly-limit.ts';
+import { LimitRecords } from '../../../adapters/aws/hourly-limit.ts';
 import { TableCheck } from '../../../adapters/aws/table.ts';
 import { Workflow } from '../../../adapters/aws/workflow.ts';
 import type { Context } from '../../../cli/shared/context.ts';
@@ -130,7 +130,7 @@ export class People {
       lease: new LeaseStore(table),
       stackReader: {} as Context['stackReader'],
       records: createRecords(table),
-      limits: new StartsSeen(table),
+      limits: new LimitRecords(table),
       arbiter: new ArbiterStore(table),
       members: new MemberStore(table),
       approvals: new Approvals(table),
@@ -217,7 +217,7 @@ export class People {
     // on without the node.
     for (let tries = 0, looks = 0; tries < 3 && looks < 6; tries += 1) {
       try {
-        const { lines } = await answer(context, record.validator, options);
+        const { lines } = await submitDecision(context, record.validator, options);
         this.#world.say(`${kind} answers ${said}: ${lines[0] ?? ''}`);
         for (const line of lines) this.#world.judge.onTold(line);
         return;

@@ -1,4 +1,4 @@
-import { answer } from '../../../cli/approve.ts';
+import { submitDecision } from '../../../cli/approve.ts';
 import { buildSteps } from '../../../cli/explain/explain.ts';
 import { failover } from '../../../cli/failover/failover.ts';
 import type { EvidenceKind } from '../../../core/safety/evidence.ts';
@@ -54,7 +54,7 @@ const answerIfAsked = async (
   if (record.purpose === 'attestation') {
     if (!scenario.attests) return;
     if (!falsely) await world.amber.losePower();
-    await answer(world.contextOf('second'), validator, {
+    await submitDecision(world.contextOf('second'), validator, {
       answer: 'approve',
       purpose: 'attestation',
       statement,
@@ -63,7 +63,7 @@ const answerIfAsked = async (
   }
   if (scenario.answer === 'nothing') return;
   const plan = record.planHash.slice(0, 12);
-  await answer(context, validator, { answer: scenario.answer, purpose: 'approval', plan });
+  await submitDecision(context, validator, { answer: scenario.answer, purpose: 'approval', plan });
 };
 
 const ask = async (world: RigWorld, scenario: RigScenario): Promise<void> => {

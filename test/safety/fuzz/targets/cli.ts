@@ -14,19 +14,19 @@ import { Approvals } from '../../../../adapters/aws/approvals.ts';
 import { ArbiterStore } from '../../../../adapters/aws/arbiter.ts';
 import { LeaseStore } from '../../../../adapters/aws/lease.ts';
 import { MemberStore } from '../../../../adapters/aws/members.ts';
-import { StartsSeen } from '../../../../adapters/aws/hourly-limit.ts';
+import { LimitRecords } from '../../../../adapters/aws/hourly-limit.ts';
 import { TaskAnswers } from '../../../../adapters/aws/task-tokens.ts';
 import { Workflow } from '../../../../adapters/aws/workflow.ts';
 import { chains } from '../../../../chains/index.ts';
 import { unobservable } from '../../../../chains/probe.ts';
-import { answer } from '../../../../cli/approve.ts';
+import { submitDecision } from '../../../../cli/approve.ts';
 import { apply } from '../../../../cli/apply/apply.ts';
 import { explain } from '../../../../cli/explain/explain.ts';
 import { failover } from '../../../../cli/failover/failover.ts';
 import { pause } from '../../../../cli/pause.ts';
 import { status } from '../../../../cli/status/status.ts';
 import type { Context } from '../../../../cli/shared/context.ts';
-import { hashOf } from '../../../../core/canonical.ts';
+import { hashJson } from '../../../../core/canonical.ts';
 import { createDecisionClient } from '../../../support/decision-client.ts';
 import { alex, configOf, makeLease, recordOf, robin, yaml } from '../../../support/core.ts';
 import { noMetrics } from '../../../support/fake-metrics.ts';
@@ -115,7 +115,7 @@ class FakeTable {
 
 const id = 'a'.repeat(32);
 const stored = Object.entries({
-  'config#hub-1': { config, hash: hashOf(config) },
+  'config#hub-1': { config, hash: hashJson(config) },
   'vault#hub-1': { box: 'Ym94', dataKey: 'a2V5', publicKey: config.chain['publicKey'] },
   fleet: { validators: ['hub-1'] },
   'lease#hub-1': makeLease(),
@@ -190,7 +190,7 @@ const createContext = ({
     lease: new LeaseStore(at),
     stackReader: {} as Context['stackReader'],
     records: createRecords(at),
-    limits: new StartsSeen(at),
+    limits: new LimitRecords(at),
     arbiter: new ArbiterStore(at),
     members: new MemberStore(at),
     approvals,
@@ -268,9 +268,13 @@ const call = (context: Context, { command, name, words, plan, to }: Input): Prom
   if (command === 'status') return status(context, name);
   if (command === 'apply') return apply(context, file, { yes: true, attest: words });
   if (command === 'approve') {
-    return answer(context, name, { answer: 'approve', purpose: 'approval', plan });
+    return submitDecision(context, name, { answer: 'approve', purpose: 'approval', plan });
   }
-  return answer(context, name, { answer: 'approve', purpose: 'attestation', statement: words });
+  return submitDecision(context, name, {
+    answer: 'approve',
+    purpose: 'attestation',
+    statement: words,
+  });
 };
 
 export const cli = target<Input>({

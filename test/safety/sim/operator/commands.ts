@@ -174,7 +174,7 @@ export const prepareGate = (target: Target, verb: 'add' | 'remove' | 'close'): I
   const node = verb === 'close' ? undefined : drawNode(target);
   return {
     detail: node ?? '',
-    run: (context) => gate(context, { verb, validator: target.id, node }, yes),
+    run: (context) => gate(context, { subcommand: verb, validator: target.id, node }, yes),
   };
 };
 
